@@ -1,8 +1,8 @@
 /**
- * How fast `check` is on a long trace, beside a bare `JSON.parse` loop over the same events. With
- * FOLDER, `check` is also timed as a process, beside that of the revision that is checked out there.
+ * Measures `check` on a long trace against a bare `JSON.parse` loop over the same events. With
+ * FOLDER, also compares `check` as a process with the revision that is checked out there.
  *
- *     deno run -A bench/check_bench.ts [EVENTS] [FOLDER]
+ * deno run -A bench/check_bench.ts [EVENTS] [FOLDER]
  *
  * @module
  */
@@ -15,7 +15,7 @@ import { formatUsages, HERE, measureCheck } from "./revisions.ts";
 const ROUNDS = 3;
 const SEED = 20171014;
 
-/** Writes the same events in both encodings and gives their number. */
+/** Writes the same events in both encodings and returns their number. */
 async function write(folder: string, wanted: number): Promise<number> {
   let events = 0;
   const lines = function* (line: (event: TraceEvent) => string) {
@@ -84,7 +84,7 @@ async function main(wanted: number, other?: string): Promise<void> {
       rows.push([`check, every invariant, .${encoding}`, await best(() => checkFile(file))]);
       rows.push([`only reading, .${encoding}`, await best(() => read(file))]);
     }
-    // Before the whole file is a text in memory.
+    // Measure memory before the baseline reads the whole file into a string.
     const { rss } = Deno.memoryUsage();
     const bare = await best(() => parse(`${folder}/log.jsonl`));
     for (const [what, seconds] of [["bare JSON.parse loop, .jsonl", bare] as const, ...rows]) {

@@ -13,7 +13,7 @@ import { twoPhaseCommit } from "../checker/examples/two_phase_commit.ts";
 import { type Exploration, explore, type System } from "../checker/mod.ts";
 import { formatCount } from "../conformance/cli/terminal.ts";
 
-/** What is published, and what an exploration says of it. */
+/** A system with published counts, and how to derive those counts from an exploration. */
 interface Oracle {
   readonly system: System;
   readonly source: string;
@@ -24,7 +24,10 @@ interface Oracle {
 /** TLC counts the first state as generated, and depth in states. */
 const asTlc = ({ states, transitions, depth }: Exploration) => [states, transitions + 1, depth + 1];
 
-/** TLC begins in many states, ours begins with a move to each of them. */
+/**
+ * Converts counts for a system with many initial states, which our checker reaches by one extra
+ * move.
+ */
 const asTlcFromMany = (
   { states, transitions, depth }: Exploration,
 ) => [states - 1, transitions, depth];

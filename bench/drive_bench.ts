@@ -41,7 +41,9 @@ function historyText(transactions: number): string {
   return [...lines, ...open, ""].join("\n");
 }
 
-/** The shortest time of each job. They take turns, so a slow spell hits all. Unit: milliseconds. */
+/**
+ * Returns each job's best time in milliseconds. Jobs alternate, so that load affects all equally.
+ */
 async function best<const Jobs extends (() => unknown)[]>(...jobs: Jobs) {
   const times = jobs.map(() => Infinity);
   for (let round = 0; round < ROUNDS; round++) {

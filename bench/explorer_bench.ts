@@ -1,8 +1,8 @@
 /**
- * The explorer in one Chromium: the frame rate of the live cluster beside that of an empty animated
- * page, and the time until the first story is ready beside that of an older revision.
+ * Measures the explorer in Chromium: the frame rate of the live cluster against an empty animated
+ * page, and the time until the first story is ready against an older revision.
  *
- *     deno run --allow-all bench/explorer_bench.ts [REVISION]
+ * deno run --allow-all bench/explorer_bench.ts [REVISION]
  *
  * @module
  */
@@ -40,7 +40,7 @@ function olderPage(): string {
   return join(cwd, "page.html");
 }
 
-/** From the navigation until the page waits for nothing more. Unit: milliseconds. */
+/** Measures the time from navigation until the page has no pending requests. Unit: milliseconds. */
 async function timeToReady(file: string): Promise<number> {
   await using page = await explorer.open("", MOVING, file);
   return await page.evaluate(() => performance.now());
@@ -77,7 +77,9 @@ async function emptyRate(): Promise<number> {
   return await frameRateOf(page);
 }
 
-/** With a clone, so 24 segments, and with the list of invariants open. */
+/**
+ * Measures the live cluster's frame rate with a clone (24 segments) and the invariant list open.
+ */
 async function liveRate(): Promise<number> {
   await using page = await explorer.open("live/20,clone%20v1%20w1,40", MOVING);
   await click(page, "Invariants");

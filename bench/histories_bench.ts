@@ -19,7 +19,7 @@ type Emit = (line: string) => void;
 class Volume {
   /** The last LSN that was given to a record. */
   last = 0;
-  /** No LSN up to here is given again. */
+  /** The highest LSN ever allocated. LSNs are not reused. */
   highest = 0;
   readonly #emit: Emit;
   readonly #copies: readonly string[];
@@ -30,7 +30,9 @@ class Volume {
     this.#copies = copies;
   }
 
-  /** Writes and acknowledges a transaction of one record; `epoch` stands on the lines of copies. */
+  /**
+   * Writes and acknowledges a one-record transaction. `epoch` is appended to the segments' lines.
+   */
   commit({ epoch = "", page = "", time = "", answer = "acked" } = {}): void {
     const [txn, lsn, prev] = [`t${++this.#transactions}`, ++this.highest, this.last];
     this.last = lsn;
@@ -63,10 +65,11 @@ type History = (
   emit: Emit,
 ) => { readonly kinds: string; readonly header?: string; begin(): void; round(nth: number): void };
 
-// Only `copies` get the records, `commits` of them between two faults. The monitor must keep what the
-// others lack, so a fault that costs a pass over the log shows only while a copy lags.
+// In these histories only `copies` receive records, with `commits` commits between faults. The
+// monitor must keep the records that other segments lack, so a fault that costs a pass over the log
+// is slow only while a segment lags.
 
-/** `more`: further kinds to declare, for which the monitor keeps more. */
+/** A history of repeated recoveries. `more` declares further kinds, which adds monitor state. */
 function recoveries(
   copies: readonly string[],
   commits: number,
@@ -226,7 +229,7 @@ const snapshots: History = (emit) => {
   };
 };
 
-/** The source writes four records between two clones, to one of so many pages each. */
+/** A history of clones. Between two clones, the source writes four records over `pages` pages. */
 function clonesOfMany(pages: number): History {
   return (emit) => {
     let last = 0;
@@ -378,7 +381,7 @@ function bothMembers(old: string, newcomer: string): string {
   return `${old}@C,${newcomer}@C write=${both.join("&")} read=${both.join("|")}`;
 }
 
-/** Measures `check` of each revision on a history of at least so many events. */
+/** Measures `check` of each revision on a history of at least `events` events. */
 function measureHistory(history: History, events: number, folders: string[]): Promise<Usage[]> {
   const lines: string[] = [];
   const { kinds, header = "profile=aurora", begin, round } = history((line) => {

@@ -53,7 +53,7 @@ function enqueuing(item: string) {
   return { guard, actions: enqueueActions(({ enqueue }) => enqueue(actions as never)) };
 }
 
-/** A chart without regions or context, in which no step is like another. */
+/** Builds a machine without regions or context, in which all steps are distinct. */
 function plainChart(size: number) {
   const name = (number: number) => `s${number % size}`;
   const state = (i: number) => [name(i), { on: { a: name(i + 1), b: name(2 * i), c: name(0) } }];
@@ -85,7 +85,7 @@ function measure(count: () => number): { states: number; rate: number } {
   return runs.sort((one, other) => other.rate - one.rate)[0]!;
 }
 
-/** XState's `transition` and nothing else, on states that were found beforehand. */
+/** The baseline: only XState's `transition`, on states that were computed beforehand. */
 function bareSteps(machine: AnyStateMachine): () => number {
   const actor = createActor(machine);
   const { _actorScope } = actor as unknown as { _actorScope: never };

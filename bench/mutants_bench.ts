@@ -1,9 +1,9 @@
 /**
- * All generated mutants of the model in the shared search, beside `verify` for each mutant in each
- * scope that reaches it, up to the first that kills it. That would take a day, so it is estimated
- * from every nth mutant. The outcomes of the shared search are kept for `mutants --record`.
+ * Measures the shared search of all generated mutants against running `verify` for each mutant, in
+ * each scope that reaches it, until it is killed. The second would take a day, so it is estimated
+ * from every Nth mutant. The outcomes of the shared search are kept for `mutants --record`.
  *
- *     deno run -A --v8-flags=--max-old-space-size=8192 bench/mutants_bench.ts [N]
+ * deno run -A --v8-flags=--max-old-space-size=8192 bench/mutants_bench.ts [N]
  *
  * @module
  */
@@ -13,7 +13,7 @@ import { instrument, modelFiles } from "../conformance/mutation/instrument.ts";
 import { currentJournal, outcomesOf, runnerIn } from "../conformance/mutation/journal.ts";
 import { formatCount, realIo } from "../conformance/cli/terminal.ts";
 
-/** What `run` gives, and its processor time in seconds. */
+/** Returns the result of `run` and its CPU time in seconds. */
 async function measure<T>(run: () => T | Promise<T>): Promise<[T, number]> {
   const start = process.cpuUsage();
   const result = await run();

@@ -1,7 +1,7 @@
 /**
- * The whole proof beside the search of all storage scopes, each as a process, start-up included.
+ * Compares the time of the whole proof with the search of all storage scopes, including start-up.
  *
- *     deno run -A bench/proof_bench.ts
+ * deno run -A bench/proof_bench.ts
  *
  * @module
  */

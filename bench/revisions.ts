@@ -10,7 +10,7 @@ import { pathToFileURL } from "node:url";
 /** The folder of this revision. */
 export const HERE: string = resolve(import.meta.dirname!, "..");
 
-/** What one process took, start-up included. */
+/** The time and memory that one process used, including start-up. */
 export interface Usage {
   readonly seconds: number;
   /** The peak resident set size. */

@@ -22,7 +22,10 @@ const TWENTY_RECORDS: Plan = {
   rates: { crash: 50, az: 50, failover: 50 },
 };
 
-/** The same system in the other revision, where it has 7,945 moves. The script walks it for `SECONDS` and prints its rate. */
+/**
+ * A script that walks the same system in the other revision, where it has 7,945 moves, for
+ * `SECONDS` and prints the rate.
+ */
 const OTHER_REVISION = `
   import { simulate } from "./checker/mod.ts";
   import { storageSystem } from "./model/mod.ts";

@@ -1,8 +1,8 @@
 /**
- * How long one waits for a first verdict: from the start of a process to its end, beside a process
- * that does nothing. Everything is in Deno's cache by then.
+ * Measures the time to a first verdict, from process start to exit, against an empty process.
+ * Deno's cache is filled beforehand.
  *
- *     deno run --no-prompt --allow-read --allow-run bench/start_bench.ts
+ * deno run --no-prompt --allow-read --allow-run bench/start_bench.ts
  */
 const ROUNDS = 15;
 
@@ -15,7 +15,7 @@ const programs: Readonly<Record<string, readonly string[]>> = {
   "check a trace": ["--allow-read", cli, "check", "traces/conforming/first_commit.trace"],
 };
 
-/** Runs a program to its end. Unit: milliseconds. */
+/** Runs a program and returns its duration in milliseconds. */
 async function waited(args: readonly string[]): Promise<number> {
   const command = new Deno.Command(Deno.execPath(), { args: ["run", "--no-prompt", ...args], cwd });
   const start = performance.now();
@@ -25,7 +25,7 @@ async function waited(args: readonly string[]): Promise<number> {
   return took;
 }
 
-// Deno reports downloads: a run with such output must not be timed.
+// Download the dependencies first, so that no timed run includes a download.
 await new Deno.Command(Deno.execPath(), { args: ["cache", cli], cwd }).output();
 
 const times = Object.entries(programs).map(([name, args]) => ({

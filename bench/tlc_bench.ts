@@ -12,7 +12,7 @@ import { explore } from "../checker/mod.ts";
 const CONFIGURATION = "CONSTANT Managers = {m1, m2, m3, m4, m5, m6, m7, m8} INIT Init NEXT Next";
 const COUNTS = "18507778 states generated, 1745408 distinct states found";
 
-/** Explores with TLC on all cores, and gives what it prints. */
+/** Runs TLC on all cores and returns its output. */
 function runTlc(classPath: string): string {
   const folder = Deno.makeTempDirSync();
   try {

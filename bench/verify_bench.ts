@@ -1,9 +1,9 @@
 /**
- * States per second of the scope `small`, with every invariant and witness asked of every step, beside
- * the bare exploration of the same states in the same run. With FOLDER, `verify` is also timed as a
- * process, beside that of the revision that is checked out there.
+ * Measures states per second in the scope `small` with every invariant and witness checked, against
+ * a bare exploration of the same states. With FOLDER, also compares `verify` as a process with the
+ * revision that is checked out there.
  *
- *     deno run -A bench/verify_bench.ts [SCOPE] [FOLDER]
+ * deno run -A bench/verify_bench.ts [SCOPE] [FOLDER]
  *
  * @module
  */

@@ -1,6 +1,6 @@
 /**
- * The command line: picks the command, and turns whatever goes wrong into one clear message and an
- * exit code.
+ * The command-line entry point. Dispatches to a command, and turns any error into one message and
+ * an exit code.
  *
  * @module
  */
@@ -69,7 +69,7 @@ export const commands: readonly Command[] = [
   },
   {
     name: "mutants",
-    summary: "Breaks the model, one rule at a time, and shows which invariant catches it.",
+    summary: "Injects bugs into the model, one at a time, and shows which invariant catches each.",
     usage: "[NAME...|PATH...] [options]",
     example: "mutants",
     load: () => import("./commands/mutants.ts"),
@@ -77,7 +77,7 @@ export const commands: readonly Command[] = [
   {
     name: "merge",
     summary:
-      "Makes one report of what check, drive, verify, simulate or mutants wrote with --shard, or says which " +
+      "Combines the --shard results of check, drive, verify, simulate or mutants into one report, or lists which " +
       "shards are missing.",
     usage: "[DIR|FILE...] [options]",
     example: "merge shards",
@@ -87,7 +87,7 @@ export const commands: readonly Command[] = [
     name: "coverage",
     summary:
       "Shows in which scopes each rule of the model makes a difference, and which features no " +
-      "scope has together; with `full`, which mechanisms meet in the simulated cluster.",
+      "scope has together; with `full`, which mechanisms overlap in the simulated cluster.",
     usage: "[SCOPE...|full] [options]",
     example: "coverage",
     load: () => import("./commands/coverage.ts"),
@@ -95,7 +95,7 @@ export const commands: readonly Command[] = [
   {
     name: "claims",
     summary:
-      "Puts what has been said about this storage on trial: each verdict is computed from its evidence.",
+      "Tests published claims about this storage design, and computes each verdict from evidence.",
     usage: "[ID...|WORD...] [options]",
     example: "claims 1-7",
     load: () => import("./commands/claims.ts"),
@@ -103,7 +103,7 @@ export const commands: readonly Command[] = [
   {
     name: "compare",
     summary:
-      "Takes one workload through Aurora, classic PostgreSQL and MySQL, DSQL and designs with several writers, and counts what it costs.",
+      "Runs one workload on models of Aurora, classic PostgreSQL and MySQL, DSQL and designs with several writers, and compares the costs.",
     usage: "[options]",
     example: "compare",
     load: () => import("./commands/compare.ts"),
@@ -129,7 +129,7 @@ export const commands: readonly Command[] = [
       "Turns logs of any system (JSON, CSV, Parquet, text) into a trace, through a mapping in " +
       "SQL.",
     usage: "MAPPING.sql LOG|DIR... [options]",
-    example: `import --suggest ${shipped("docs/examples/zookeeper/client.csv")}`,
+    example: `import --columns ${shipped("docs/examples/zookeeper/client.csv")}`,
     load: () => import("./commands/import.ts"),
   },
   {
@@ -142,7 +142,7 @@ export const commands: readonly Command[] = [
   },
 ];
 
-/** Runs one command line and gives its exit code. Never throws. */
+/** Runs one command line and returns its exit code. Never throws. */
 export async function run(args: readonly string[], io: Io): Promise<number> {
   const debug = ownArguments(args).includes("--debug");
   try {
@@ -157,13 +157,13 @@ export async function run(args: readonly string[], io: Io): Promise<number> {
       io.err(`error: ${printable(error.message)}\n`);
       return EXIT.unreadable;
     }
-    // Matched by name: loading the checker would take longer than most commands.
+    // Match the error by name, because importing the checker would slow down every command.
     if (error instanceof Error && error.name === "ModelError") return reportModelError(error, io);
     return reportBug(error, debug, io);
   }
 }
 
-/** What follows `--` is never an option of ours. */
+/** Returns the arguments before `--`. Later arguments are never options of Redoubt. */
 function ownArguments(args: readonly string[]): readonly string[] {
   return args.slice(0, [...args, "--"].indexOf("--"));
 }
@@ -204,7 +204,7 @@ function reportUsageError(error: UsageError, name: string | undefined, io: Io): 
   return EXIT.unreadable;
 }
 
-/** An error in the model is the user's to fix: the message says where. */
+/** Reports an error in the model as bad input, and not as a bug in Redoubt. */
 function reportModelError({ message }: Error, io: Io): number {
   io.err(`error: this model cannot be explored: ${message}\n`);
   return EXIT.unreadable;

@@ -21,7 +21,7 @@ for (const name of transcripts) {
     const shown = [];
     for (const command of commands) shown.push(await replay(command));
     await assertFileIsCurrent(file, shown.join("\n"), "conformance/cli_test.ts");
-    // Commands that are there to be copied, and errors that name a file, may be longer.
+    // Commands to be copied, and errors that name a file, may exceed 80 columns.
     const wide = shown.filter((block) => !/^\$ .* --(?:json|tap)/.test(block))
       .flatMap((block) => block.split("\n"))
       .filter((line) => line.length > 80 && !/^(?:\$|2>|Next )/.test(line));
@@ -29,7 +29,7 @@ for (const name of transcripts) {
   });
 }
 
-/** Runs `$ deno task NAME ARGUMENT... [< FILE]` and gives it with all that it prints. */
+/** Runs `$ deno task NAME ARGUMENT... [< FILE]` and returns the command line with its output. */
 async function replay(line: string): Promise<string> {
   const [command = "", input] = line.replace("$ deno task ", "").split(" < ");
   const stdin = input === undefined ? "" : await Deno.readTextFile(input);
@@ -61,14 +61,14 @@ describe("an exception", () => {
   });
 });
 
-/** What `deno info` says of a module and all that it needs. */
+/** The output of `deno info`: a module and its transitive dependencies. */
 interface ModuleGraph {
   readonly roots: readonly string[];
   readonly modules: readonly {
     readonly specifier: string;
     readonly dependencies?: readonly {
       readonly isDynamic?: boolean;
-      /** Absent for types, which are not loaded. */
+      /** Absent for type-only imports, which are not loaded at run time. */
       readonly code?: { readonly specifier?: string };
     }[];
   }[];
@@ -78,7 +78,7 @@ describe("the command line as a process", () => {
   const root = new URL("../", import.meta.url);
   const broken = "conformance/testdata/acked_at_three.trace";
   const deno = (args: string[], cwd = root) => {
-    // Where a task runs these tests, it has said from where it was called.
+    // Remove INIT_CWD, which `deno task` sets when it runs these tests.
     const { INIT_CWD: _, ...env } = Deno.env.toObject();
     const options = { args, cwd, env: { ...env, NO_COLOR: "1" }, clearEnv: true } as const;
     return new Deno.Command(Deno.execPath(), { ...options, stdout: "piped", stderr: "piped" });

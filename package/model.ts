@@ -8,25 +8,25 @@ import { invariantsAsked, mutantNamed, scopesNamed } from "../conformance/comman
 import * as spec from "../spec/verification.ts";
 import type { TraceEvent } from "../traces/mod.ts";
 
-/** Bounds within which the model is explored to the end. */
+/** Bounds within which the model can be explored exhaustively. */
 export interface Scope {
-  /** Such as `tiny`. */
+  /** The name of the scope, such as `tiny`. */
   readonly name: string;
-  /** What can happen in it. */
+  /** What can happen in the scope. */
   readonly summary: string;
-  /** True if exploring it takes minutes or hours. */
+  /** True if exploring the scope takes minutes or hours. */
   readonly isLarge: boolean;
 }
 
 /** The model with one rule broken. */
 export interface Mutant {
-  /** Such as `ack-at-three`. */
+  /** The name of the mutant, such as `ack-at-three`. */
   readonly name: string;
   /** The bug, in one sentence. */
   readonly summary: string;
-  /** The smallest scope that shows it. */
+  /** The smallest scope in which the mutant is caught. */
   readonly scope: string;
-  /** The code of the invariant that catches it. */
+  /** The code of the invariant that catches the mutant. */
   readonly caughtBy: string;
 }
 
@@ -42,7 +42,7 @@ export const mutants: readonly Mutant[] = spec.mutants
 export interface ScopeOptions {
   /** The name of a mutant to explore instead of the correct machines. */
   readonly mutant?: string;
-  /** Only these invariants, by code or id. */
+  /** The codes or names of the invariants to check. Default: all. */
   readonly only?: readonly string[];
   /** Stops after this many states. */
   readonly maxStates?: number;
@@ -50,11 +50,11 @@ export interface ScopeOptions {
 
 /** What {@link verifyScope} found. */
 export interface ScopeReport {
-  /** Unjudged: the search did not end, or nothing put the invariants to the test. */
-  readonly verdict: "holds" | "violated" | "unjudged";
+  /** `unknown` means that the search was incomplete, or that no invariant was triggered. */
+  readonly verdict: "holds" | "violated" | "unknown";
   /** Distinct states, with symmetry reduction. */
   readonly states: number;
-  /** A shortest run that violates an invariant: the code of that, the moves, and their trace. */
+  /** A shortest run that violates an invariant: the invariant's code, the moves and the trace. */
   readonly violation?: {
     readonly invariant: string;
     readonly path: readonly string[];
@@ -62,7 +62,7 @@ export interface ScopeReport {
   };
 }
 
-/** Explores a scope to its end or to the first violation. Throws for a name that does not exist. */
+/** Explores a scope completely, or up to the first violation. Throws for an unknown name. */
 export function verifyScope(scope: string, options: ScopeOptions = {}): ScopeReport {
   const { exploration: { states, complete, checks, violation }, counterexample } = spec.verify(
     scope,
@@ -72,8 +72,8 @@ export function verifyScope(scope: string, options: ScopeOptions = {}): ScopeRep
       ...options.maxStates !== undefined && { maxStates: options.maxStates },
     },
   );
-  const isJudged = complete && Object.values(checks).some((count) => count > 0);
-  if (!violation) return { verdict: isJudged ? "holds" : "unjudged", states };
+  const isConclusive = complete && Object.values(checks).some((count) => count > 0);
+  if (!violation) return { verdict: isConclusive ? "holds" : "unknown", states };
   const { property: invariant, path } = violation;
   return { verdict: "violated", states, violation: { invariant, path, trace: counterexample! } };
 }
@@ -85,6 +85,6 @@ export function systemOf(scope: string, mutant?: string): System {
 
 function mutantFor(scope: string, name: string | undefined) {
   const mutant = name === undefined ? undefined : mutantNamed(name);
-  scopesNamed([scope], mutant); // refuses an unknown scope, and one of other machines
+  scopesNamed([scope], mutant); // rejects an unknown scope, or one without the mutant's machine
   return mutant;
 }

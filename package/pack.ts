@@ -1,6 +1,7 @@
 /**
- * `deno task pack [FOLDER]`: makes the package for npm. `deno pack` gives the types and the pages.
- * Its JavaScript keeps `using` and imports of text, which Node.js 22 lacks, so esbuild makes that.
+ * `deno task pack [FOLDER]`: builds the npm package. `deno pack` produces the types and documentation.
+ * esbuild produces the JavaScript, because `deno pack` keeps `using` and text imports, which Node.js 22
+ * does not support.
  *
  * @module
  */
@@ -40,16 +41,19 @@ const npmManifest = {
     "esbuild",
     "fast-check",
     "jiti",
+    "junit-report-builder",
+    "leven",
     "ohm-js",
     "pg",
+    "wrap-ansi",
     "xstate",
   ),
-  // Any version, so that a project with a DuckDB or a Z3 of its own can still install the package.
+  // Accept any version, so that a project that already uses DuckDB or Z3 can install the package.
   peerDependencies: { "@duckdb/node-api": "*", "z3-solver": "*" },
   peerDependenciesMeta: { "@duckdb/node-api": { optional: true }, "z3-solver": { optional: true } },
 };
 
-/** Writes the entry points and their shared parts into one folder, with the grammars inside. */
+/** Bundles the entry points and their shared chunks into `outdir`, with the grammars inlined. */
 async function bundle(outdir: string): Promise<void> {
   await build({
     entryPoints: [
@@ -63,7 +67,7 @@ async function bundle(outdir: string): Promise<void> {
     platform: "node",
     target: "node22",
     packages: "external",
-    // Names stay, and lines stay short: Node.js prints the line of an error that nobody catches.
+    // Keep identifiers and short lines, because Node.js prints the source line of an uncaught error.
     minifyWhitespace: true,
     lineLimit: 100,
     define: { "import.meta.main": "false" },
@@ -71,7 +75,7 @@ async function bundle(outdir: string): Promise<void> {
   await stop();
 }
 
-/** A page with the commands as they are typed in a project that has the package. */
+/** Rewrites the `deno task` commands in a Markdown page as `npx redoubt` commands. */
 function forProjects(page: string): string {
   const names = commands.map(({ name }) => name).join("|");
   return page.replace(
@@ -90,13 +94,13 @@ const filesLike = (pattern: string) =>
 
 run(Deno.execPath(), ["pack", "--allow-dirty", "--output", archive]);
 run("tar", ["-xzf", archive], temporary.path);
-// The types of events are inferred from these tables, where `deno pack` gives up and writes `any`.
+// `deno pack` emits `any` for the event types, which are inferred from tables, so tsc emits them.
 run("npx", [
   ...["--yes", "--package", "typescript@5.9.3", "tsc", "--noCheck"],
   ...["traces/vocabulary.ts", "traces/neighbour_events.ts"],
   ...["--declaration", "--emitDeclarationOnly", "--outDir", join(folder, "traces")],
 ]);
-// These are bundled. `deno pack` copies as they are the sources that no export imports.
+// Remove the files that the bundles replace, including sources that `deno pack` copied unchanged.
 for (const pattern of ["**/*.js", "spec/**/*.json", "conformance/explorer"]) {
   for (const file of filesLike(pattern)) rmSync(file, { recursive: true });
 }
@@ -104,7 +108,7 @@ for (const file of filesLike("**/*.md")) {
   writeFileSync(file, forProjects(readFileSync(file, "utf8")));
 }
 await bundle(join(folder, "dist"));
-// The engine repeats itself over distances that the gzip of npm does not see.
+// Brotli compresses the explorer better than npm's gzip, whose window misses distant repeats.
 const explorer = brotliCompressSync(JSON.stringify(await bundledParts()));
 writeFileSync(join(folder, "dist/explorer.json.br"), explorer);
 writeFileSync(join(folder, "package.json"), `${JSON.stringify(npmManifest, null, 2)}\n`);

@@ -9,7 +9,7 @@ import { run } from "../conformance/cli.ts";
 import { EXIT } from "../conformance/cli/command.ts";
 import { realIo } from "../conformance/cli/terminal.ts";
 
-// npm only warns of an older Node.js, which would fail in the middle of a command.
+// npm only warns about an old Node.js version, so reject it here before a command fails midway.
 if (parseInt(process.versions.node) < 22) {
   console.error(`error: redoubt needs Node.js 22 or later; this is ${process.versions.node}`);
   process.exit(EXIT.unreadable);

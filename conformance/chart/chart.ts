@@ -1,59 +1,65 @@
 /**
- * A state chart as plain data: what is drawn, before anyone decides how.
+ * A state chart as plain data, independent of any output format.
  *
  * @module
  */
 import type { AnyStateMachine, AnyTransitionDefinition, StateNode } from "xstate";
 import { actionsOf, guardText } from "./rule_text.ts";
 
-/** One transition, in words. */
+/** A transition, with its guard and actions as text. */
 export interface ChartTransition {
-  /** Id of the state that declares it. */
+  /** Id of the state that declares the transition. */
   readonly source: string;
   /**
    * The trigger: an event, `always`, `after(100)`, `done`, `load.error`, or `*` for any other
    * event; empty for the default transition of a history state.
    */
   readonly event: string;
-  /** What sends the event, if XState does: a delay, a final state inside, or an invoked actor. */
+  /**
+   * The source of an event that XState generates: a delay, a final child state, or an invoked
+   * actor.
+   */
   readonly cause?: "delay" | "final" | "actor";
   /** The length of the delay in milliseconds, unless a function computes it. */
   readonly delay?: number;
-  /** Ids of the states it leads to; none when it stays where it is. */
+  /** Ids of the target states; empty for a targetless transition. */
   readonly targets: readonly string[];
   /** The condition, such as `isNew and not isFull`. */
   readonly guard?: string;
   /** The actions, in the order in which they run. */
   readonly actions: readonly string[];
-  /** Taken as soon as its guard holds, without an event. */
+  /** True for an eventless transition, which is taken as soon as its guard holds. */
   readonly always: boolean;
-  /** Neither leaves nor enters a state: no entry or exit action runs. */
+  /** True if the transition neither exits nor enters a state, so no entry or exit action runs. */
   readonly internal: boolean;
-  /** Leaves its state and enters it again, even on the way to a state inside. */
+  /**
+   * True if the transition exits and re-enters its source state, even when the target is a
+   * descendant.
+   */
   readonly reenter?: true;
-  /** Forbidden: the event is accepted and changes nothing. */
+  /** True for a forbidden transition: the event is accepted and changes nothing. */
   readonly ignored: boolean;
-  /** What its author says about it. */
+  /** The transition's `description` in XState. */
   readonly description?: string;
 }
 
-/** One state and all that is inside it. */
+/** A state and its descendants. */
 export interface ChartState {
-  /** Its id in XState, with a number if another state of the chart has the same. */
+  /** The state's id in XState, with a number appended if another state has the same id. */
   readonly id: string;
-  /** Its name among its siblings. */
+  /** The state's key in its parent's `states`. */
   readonly key: string;
-  /** Its `type` in XState. */
+  /** The state's `type` in XState. */
   readonly kind: "atomic" | "compound" | "parallel" | "final" | "history";
   /** Ids of the states entered first; only for a compound state. */
   readonly initial?: readonly string[];
-  /** The actions that run on the way to `initial`. */
+  /** The actions of the initial transition. */
   readonly initialActions?: readonly string[];
   /** Shallow or deep, for a history state. */
   readonly history?: "shallow" | "deep";
-  /** What its author says about it. */
+  /** The state's `description` in XState. */
   readonly description?: string;
-  /** Whatever its author attached to it. */
+  /** The state's `meta` in XState. */
   readonly meta?: unknown;
   /** The actions that run when the state is entered. */
   readonly entry: readonly string[];
@@ -61,31 +67,35 @@ export interface ChartState {
   readonly exit: readonly string[];
   /** The actors that run while the state is active; `src` where it differs from the name. */
   readonly invokes: readonly { readonly name: string; readonly src?: string }[];
-  /** The transitions that it declares, those of one event in the order in which they are tried. */
+  /**
+   * The transitions that the state declares. Transitions for the same event are in priority order.
+   */
   readonly transitions: readonly ChartTransition[];
-  /** The states directly inside it. */
+  /** The child states. */
   readonly states: readonly ChartState[];
 }
 
-/** A whole machine. */
+/** The state chart of a machine. */
 export interface Chart {
-  /** Its title. */
+  /** The title of the chart. */
   readonly name: string;
-  /** The machine as a state that holds all others. */
+  /** The root state, which contains all other states. */
   readonly root: ChartState;
 }
 
-/** The state and all inside it, outermost first, in document order. */
+/** Lists a state and its descendants in document order, parents first. */
 export function statesWithin(state: ChartState): ChartState[] {
   return [state, ...state.states.flatMap(statesWithin)];
 }
 
-/** Is the state with this id somewhere inside the other one? */
+/** Is the state with this id a descendant of `outer`? */
 export function isInside(outer: ChartState, id: string): boolean {
   return statesWithin(outer).some((inner) => inner !== outer && inner.id === id);
 }
 
-/** Is it shown inside its state's box, rather than as an arrow? True for all that stay there. */
+/**
+ * Is the transition targetless or a self-loop? Such transitions are drawn inside the state's box.
+ */
 function isSelfTransition(transition: ChartTransition): boolean {
   return transition.targets.every((target) => target === transition.source);
 }
@@ -96,13 +106,11 @@ export function chartToJson(chart: Chart): string {
   return JSON.stringify(chart, exact, 2);
 }
 
-// Any XState v5 machine as a chart: one walk over its state nodes.
-
 /**
- * The chart of an XState v5 machine, which is only read: nothing of it runs.
+ * Builds the chart of an XState v5 machine without running the machine.
  *
- * @param name The title; the machine's id unless given.
- * @throws {Error} if an initial state, or the target of a history state, does not exist.
+ * @param name The title. Default: the machine's id.
+ * @throws {Error} If an initial state, or the target of a history state, does not exist.
  */
 export function chartOf(
   machine: { readonly id: string; readonly config: object },
@@ -114,7 +122,9 @@ export function chartOf(
   };
 }
 
-/** One chart of several machines side by side. Those that look alike are drawn once. */
+/**
+ * Builds one chart of several machines side by side. Machines with identical charts are drawn once.
+ */
 export function chartOfAll(
   name: string,
   machines: readonly (readonly [name: string, machine: AnyStateMachine])[],
@@ -134,7 +144,7 @@ function appearance(chart: Chart): string {
 
 type IdOf = (node: StateNode) => string;
 
-// XState lets two states have one id.
+// Assigns a unique id to each state, because XState allows duplicate ids.
 function uniqueIds(prefix = ""): IdOf {
   const [ids, taken] = [new Map<StateNode, string>(), new Set<string>()];
   return (node) => {
@@ -182,7 +192,7 @@ function initialStates(
   };
 }
 
-/** Named as the checker names them: by `id`, else by `src`, else by the state. */
+/** Lists a state's invoked actors, named as in the checker: by `id`, else `src`, else the state. */
 function invokedActors(node: StateNode): ChartState["invokes"] {
   const taken = new Set<string>();
   return [node.config.invoke ?? []].flat().map(({ id, src: logic }, n, all) => {
@@ -240,26 +250,26 @@ function targetNode(node: StateNode, target: string): StateNode {
   throw new Error(`the target "${target}" of the history state #${node.id} does not exist`);
 }
 
-// The words of a transition and of a state's box, shared by every way of drawing.
+// The text of transitions and state boxes, shared by all output formats.
 
 /** The event and its condition: `store [isNew]`. */
 export function triggerText({ event, guard }: ChartTransition): string {
   return guard === undefined ? event : `${event} [${guard}]`;
 }
 
-/** One line inside a state's box: what it answers to, and what it then does. */
+/** One row in a state's box: a trigger and its actions. */
 export interface BoxRow {
   /** An event, `entry`, `exit`, `invoke` or `ignores`. */
   readonly event: string;
-  /** The condition. */
+  /** The guard of the transition. */
   readonly guard?: string;
-  /** What it does; after `ignores`, the events. */
+  /** The actions or, in an `ignores` row, the ignored events. */
   readonly actions: readonly string[];
-  /** `again` leaves the state and enters it once more; `quiet` changes nothing. */
+  /** `again` exits and re-enters the state; `quiet` changes nothing. */
   readonly manner: "plain" | "again" | "quiet";
 }
 
-/** The lines of a state's box in reading order: entry, exit, invoke, what stays, ignored. */
+/** The rows of a state's box, in order: entry, exit, invoke, self-transitions, ignored events. */
 export function boxRows(state: ChartState): BoxRow[] {
   const own = state.kind === "history" ? [] : state.transitions;
   const inside = own.filter((transition) => isSelfTransition(transition) && !transition.ignored);
@@ -282,27 +292,27 @@ function actionRow(event: string, actions: readonly string[]): BoxRow[] {
   return actions.length > 0 ? [{ event, actions, manner: "plain" }] : [];
 }
 
-/** The transitions that lead elsewhere: the arrows of a chart. */
+/** The transitions that lead to other states, which are drawn as arrows. */
 export function outgoingArrows(state: ChartState): ChartTransition[] {
   return state.transitions.filter((transition) => !isSelfTransition(transition));
 }
 
-/** Does an arrow of the state lead to a state inside it, from wherever inside it one is? */
+/** Does the state have a transition to one of its own descendants? */
 export function leadsInside(state: ChartState): boolean {
   return outgoingArrows(state).some(({ targets }) => targets.some((to) => isInside(state, to)));
 }
 
-// Names for the formats that take only letters, digits and underscores.
-
-/** Identifiers that differ from each other. */
+/** Unique identifiers for formats that allow only letters, digits and underscores. */
 export interface Identifiers {
-  /** That of the state with this id: its path below the machine, with underscores. */
+  /** Returns the identifier of a state: its path below the root, joined with underscores. */
   of(id: string): string;
-  /** A new one that resembles the text. */
+  /** Returns an unused identifier derived from `text`. */
   fresh(text: string): string;
 }
 
-/** Identifiers for a chart. One that is taken, or that `reserved` matches, gets a number. */
+/**
+ * Creates the identifiers of a chart. Duplicates and matches of `reserved` get a numeric suffix.
+ */
 export function identifiers({ root }: Chart, reserved?: RegExp): Identifiers {
   const taken = new Set<string>();
   const fresh = (text: string) => {

@@ -1,8 +1,8 @@
 /**
- * A chart in DOT, the language of Graphviz.
+ * Renders a chart in DOT, the language of Graphviz.
  *
- * A state that holds others is a cluster. Graphviz joins only nodes, so an arrow runs to the dot at
- * which the cluster starts, and is cut off at the cluster's border.
+ * A state with children becomes a cluster. Graphviz connects only nodes, so an arrow to a cluster
+ * points at the cluster's start dot and is clipped at the cluster's border.
  *
  * @module
  */
@@ -92,7 +92,7 @@ function arrowsText(
   const isAround = (state: ChartState) => state === source || isInside(state, source.id);
   const edgeTo = (from: string, to: ChartState, attributes: readonly string[]) =>
     edge(from, names.of(to.id), [...attributes, ...isAround(to) ? [] : border("lhead", to)]);
-  // A parallel state has no dot to end at.
+  // A parallel state has no start dot, so an arrow from inside it ends at its regions.
   const ends = (to: ChartState): ChartState[] =>
     to.kind === "parallel" && to.states.length > 0 && isAround(to) ? to.states.flatMap(ends) : [to];
   const arrow = (transition: ChartTransition) => {
@@ -116,7 +116,7 @@ function arrowsText(
   const actions = initialActions ? [label(breakLines(actionSpans(initialActions), 190))] : [];
   const regions = source.kind === "parallel" ? source.states : [];
   return [
-    // These keep the regions level, just below the arrows that enter their state.
+    // Invisible edges keep the regions level, just below the arrows that enter their parent.
     ...regions.map(({ id }) => edge(name, names.of(id), ["style=invis"])),
     ...initial.map((id) => edgeTo(name, states.get(id)!, actions)),
     ...outgoingArrows(source).flatMap(arrow),
@@ -126,7 +126,7 @@ function arrowsText(
 function label(lines: readonly TextLine[]): string {
   const texts = lines.map(({ spans, indent }) =>
     (indent > 0 ? "    " : "") + runsOf(spans).map(({ role, text }) => {
-      // Graphviz reads \N as the name of the node, even here.
+      // Escape backslashes: Graphviz expands \N to the node's name even in HTML labels.
       const words = ` ${xmlEscaped(text.replace(/\s/g, " ")).replaceAll("\\", "\\\\")}`;
       const colour = LIGHT[role === "note" ? "quiet" : role];
       return `<font color="${colour}">${isBold(role) ? `<b>${words}</b>` : words}</font>`;

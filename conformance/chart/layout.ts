@@ -1,5 +1,5 @@
 /**
- * A chart laid out: numbers only, so that a page, an image and a test can share them.
+ * Computes the layout of a chart as plain coordinates, shared by the explorer, images and tests.
  *
  * @module
  */
@@ -25,9 +25,9 @@ import {
 
 /** A rectangle. Unit: pixels, from the top left corner of the picture. */
 export interface Area {
-  /** Of its left edge. */
+  /** The position of the left edge. */
   readonly x: number;
-  /** Of its upper edge; it grows downwards. */
+  /** The position of the top edge. The y axis points down. */
   readonly y: number;
   readonly width: number;
   readonly height: number;
@@ -35,19 +35,19 @@ export interface Area {
 
 /** A state with its position. */
 export interface Box extends Area {
-  /** What it shows. */
+  /** The state that the box represents. */
   readonly state: ChartState;
-  /** What is written at its top. */
+  /** The text at the top of the box. */
   readonly lines: readonly TextLine[];
-  /** How many states are around it. */
+  /** The number of ancestors of the state. */
   readonly depth: number;
-  /** One of the states of a parallel state. */
+  /** True if the state is a region of a parallel state. */
   readonly region: boolean;
 }
 
 /**
- * A dot where a compound state starts, a box for any state inside another, or a bar where one arrow
- * becomes several.
+ * A pseudo-state: the start dot of a compound state, an "any state" box, or a bar where an arrow
+ * forks.
  */
 export interface Mark extends Area {
   readonly kind: "start" | "any" | "split";
@@ -61,35 +61,33 @@ export interface Point {
 
 /** An arrow: a polyline and its label. */
 export interface Wire {
-  /** From its start to its tip; two in a row differ in one coordinate. */
+  /** The points from tail to tip. Each segment is horizontal or vertical. */
   readonly points: readonly Point[];
-  /** False for the part before a split. */
+  /** Whether to draw an arrowhead. False for a wire that ends at a fork. */
   readonly head: boolean;
-  /** What it stands for; none on the way out of a dot or a split. */
+  /** The transitions that the arrow represents; empty if it leaves a start dot or a fork. */
   readonly transitions: readonly ChartTransition[];
-  /** Where its text stands. */
+  /** The label and its position. */
   readonly label?: Area & { readonly lines: readonly TextLine[] };
 }
 
-/** A whole chart, placed. Outer boxes stand before those inside them. */
+/** A chart with its layout. Parent boxes are listed before their children. */
 export interface Picture extends Area {
   /** The machine's id. */
   readonly name: string;
-  /** The machine itself is the first one. */
+  /** The boxes of all states, starting with the root. */
   readonly boxes: readonly Box[];
-  /** Dots, bars, and boxes for any state. */
+  /** Start dots, fork bars and "any state" boxes. */
   readonly marks: readonly Mark[];
   readonly wires: readonly Wire[];
 }
 
-// Where each part of a chart goes: ELK's layered layout, read back as a {@link Picture}.
-
-/** As wide as a README shows a picture. Unit: pixels. */
+/** The width at which GitHub shows an image in a README. Unit: pixels. */
 const README_WIDTH = 880;
 
 /**
- * The chart placed, with arrows mostly down or mostly to the right: whichever can be shown larger
- * on a page 880 pixels wide, and then whichever is shorter.
+ * Lays out a chart top-down and left-to-right, and returns the layout that can be shown larger on a
+ * page 880 pixels wide. On a tie, returns the shorter layout.
  */
 export async function layoutChart(chart: Chart): Promise<Picture> {
   const down = await layoutInDirection(chart, "DOWN");
@@ -104,7 +102,7 @@ async function layoutInDirection(chart: Chart, direction: Direction): Promise<Pi
   for (;;) {
     const graph = elkGraph(chart, direction, spread);
     const picture = pictureOf(chart, graph, await runElk(graph.elk));
-    // ELK gives nested states the room that their insides need, and knows nothing of their text.
+    // ELK sizes a parent state by its children only, so its own text may need more width.
     const narrow = picture.boxes.filter((box) => missingWidth(box) > 0);
     if (narrow.length === 0) return picture;
     const more = narrow.map((box) =>
@@ -115,7 +113,7 @@ async function layoutInDirection(chart: Chart, direction: Direction): Promise<Pi
 }
 
 async function runElk(graph: ElkNode): Promise<ElkNode> {
-  // Imported late: ELK is large, and most commands draw nothing.
+  // Load ELK on demand: it is large, and most commands draw nothing.
   const { default: elkjs } = await import("elkjs/lib/elk.bundled.js");
   return await new elkjs.default().layout(graph);
 }
@@ -139,7 +137,7 @@ function areaOf({ x = 0, y = 0, width = 0, height = 0 }: Partial<Area>): Area {
   return { x: round(x), y: round(y), width: round(width), height: round(height) };
 }
 
-// Half pixels keep lines sharp and bytes few.
+// Rounds to half pixels, which keeps lines sharp and files small.
 function round(value: number): number {
   return Math.round(value * 2) / 2;
 }
@@ -190,43 +188,43 @@ function pointsOf({ startPoint, bendPoints = [], endPoint }: ElkEdgeSection): Po
   );
 }
 
-// Rounding may have parted two points of one straight line.
+// Snaps a coordinate to the previous point's, so that rounding does not skew a straight line.
 function aligned(value: number, before = Number.NaN): number {
   return Math.abs(value - before) < 1 ? before : value;
 }
 
-// A chart as the graph that ELK lays out.
+// Conversion of a chart to ELK's input graph.
 
-/** What an edge of the graph stands for. */
+/** The transitions and label that an ELK edge represents. */
 interface EdgeMeaning {
-  /** The arrows that it shows at once. */
+  /** The transitions that are drawn as this edge. */
   readonly transitions: readonly ChartTransition[];
-  /** Their text. */
+  /** The label of the edge. */
   readonly lines: readonly TextLine[];
-  /** Does it end in an arrow head? */
+  /** Whether the edge ends in an arrowhead. */
   readonly head: boolean;
 }
 
-/** The graph, and what its parts stand for. */
+/** An ELK graph, with the text of its nodes and edges. */
 interface ElkChart {
-  /** What ELK is given; the graph itself is the machine. */
+  /** The input for ELK. The root node is the machine. */
   readonly elk: ElkNode;
   /** The text of each state, by the state's id. */
   readonly texts: ReadonlyMap<string, readonly TextLine[]>;
-  /** By the edge's id. */
+  /** The transitions and label of each edge, by the edge's id. */
   readonly meanings: ReadonlyMap<string, EdgeMeaning>;
 }
 
-/** How much wider a state must become for its own text, by its id. Unit: pixels. */
+/** The extra width that each state needs for its own text, by state id. Unit: pixels. */
 type ExtraWidths = ReadonlyMap<string, number>;
 
-/** The way in which arrows mostly run. */
+/** The main direction of the arrows. */
 type Direction = "DOWN" | "RIGHT";
 
 /** Room between a box's border and its text. Unit: pixels. */
 export const MARGIN = 10;
 const START_DOT = 12;
-/** The box that stands for any state inside another. */
+/** The size of the box that represents any child of a state. Unit: pixels. */
 const ANY_STATE_BOX = { width: 68, height: 24 };
 const SPLIT_BAR = { width: 44, height: 6 };
 const HISTORY_SIZE = 28;
@@ -242,7 +240,7 @@ function elkGraph(chart: Chart, direction: Direction, spread: ExtraWidths): ElkC
   return { elk, texts, meanings: graph.meanings };
 }
 
-// Every state that holds others is a graph of its own for ELK, and inherits no options.
+// The ELK options for one parent state. Nested graphs do not inherit options in ELK.
 function layoutOptions(direction: Direction): Record<string, string> {
   return {
     "elk.algorithm": "layered",
@@ -309,7 +307,7 @@ class GraphBuilder {
   }
 
   arrows(state: ChartState): void {
-    // Arrows between the same two states are drawn as one, with the text of all.
+    // Draw transitions between the same two states as one arrow with a combined label.
     for (
       const transitions of Map.groupBy(outgoingArrows(state), (arrow) => `${arrow.targets}`)
         .values()
@@ -323,7 +321,8 @@ class GraphBuilder {
     }
   }
 
-  // An arrow to a state around its own source ends at the dots where that state starts.
+  // Returns the nodes where an arrow ends. An arrow to an ancestor ends at the ancestor's start
+  // dots.
   ends(target: string, source: ChartState): string[] {
     const state = this.states.find(({ id }) => id === target)!;
     return state === source || isInside(state, source.id) ? startDots(state) : [target];

@@ -1,8 +1,8 @@
 /**
- * A chart as Mermaid text: the `stateDiagram-v2` that GitHub draws in a README.
+ * Renders a chart as a Mermaid `stateDiagram-v2`, which GitHub draws in a README.
  *
- * Mermaid cannot draw an arrow between a state and one inside it, nor write into the box of a state
- * that holds others. A box named "all of" it stands in for the outer state there.
+ * Mermaid cannot draw an arrow between a state and its descendant, or put text in the box of a
+ * parent state. An extra box, named "all of" the parent, represents the parent in those cases.
  *
  * @module
  */
@@ -25,7 +25,7 @@ import {
 export function toMermaid(chart: Chart): string {
   const names = mermaidNames(chart);
   const arrows = statesWithin(chart.root).flatMap(outgoingArrows);
-  // Mermaid knows regions only inside a state.
+  // Mermaid supports regions only inside a state, so a parallel root needs its own box.
   const states = (chart.root.kind === "compound" ? insideOf : stateText)(chart.root, names);
   return [
     "---",
@@ -57,8 +57,8 @@ function insideOf(state: ChartState, names: MermaidNames): string[] {
   return parts.flatMap((part, n) => n > 0 ? ["--", ...part] : part);
 }
 
-// Mermaid 11 parses dashes between regions with nested states, and then throws while it lays them
-// out. And all that stands between dashes is a region to it, which a history state is not.
+// Must the `--` separators between this state's regions be omitted? Mermaid 11 throws when it lays
+// out separated regions with nested states, and would draw a history state as a region.
 function lacksDashes({ kind, states }: ChartState): boolean {
   return kind === "parallel" &&
     states.some((child) =>
@@ -142,7 +142,7 @@ function arrowText(arrow: ChartTransition, chart: Chart, names: MermaidNames): s
   ];
 }
 
-// An arrow to a state around its own source ends at what that state enters first.
+// Returns the states where an arrow ends. An arrow to an ancestor ends at its initial states.
 function entryPoints(target: ChartState, source: ChartState): readonly string[] {
   if (target !== source && !isInside(target, source.id)) return [target.id];
   const first = target.states.filter(({ id, kind }) =>
@@ -151,23 +151,23 @@ function entryPoints(target: ChartState, source: ChartState): readonly string[] 
   return first.length === 0 ? [target.id] : first.flatMap((state) => entryPoints(state, source));
 }
 
-// Names and text as Mermaid can read them.
+// Escaping of names and text for Mermaid.
 
-/** The names that the states of one chart go by in Mermaid text. */
+/** The Mermaid identifiers of the states of one chart. */
 interface MermaidNames extends Identifiers {
-  /** The name of the box that stands for all of a state. */
+  /** Returns the identifier of a state's "all of" box. */
   allOf(id: string): string;
 }
 
 const RESERVED = new RegExp(
   `^(${
     [
-      // Its grammar takes these in any case, and "direction" even at the end of a name.
+      // Mermaid's keywords are case-insensitive, and "direction" matches even as a suffix.
       "accDescr|accTitle|as|class|classDef|click|default|end|fork|hide|href|join|left|note|of",
       "right|scale|state|stateDiagram|style|.*direction",
-      // Its own names for the diagram, and for the two [*] of each state.
+      // Mermaid's internal names for the diagram and for the two [*] nodes of each state.
       "root|.*_start|.*_end",
-      // Its layout keeps states in plain objects.
+      // Mermaid's layout stores states in plain objects, so inherited property names collide.
       "__proto__",
       ...Object.getOwnPropertyNames(Object.prototype),
     ].join("|")
@@ -194,7 +194,7 @@ function yamlText(text: string): string {
   );
 }
 
-/** Text on one line, with all that Mermaid, Markdown or HTML would read as its own escaped. */
+/** Joins text into one line and escapes the special characters of Mermaid, Markdown and HTML. */
 function mermaidEscaped(text: string): string {
   const named: Record<string, string> = { "<": "lt", ">": "gt", "&": "amp", '"': "quot" };
   return (text.replace(/[\s\p{Cc}]+/gu, " ").trim() || " ").replace(

@@ -1,24 +1,24 @@
 /**
- * Guards and actions of an XState machine in words: a rule shows its name, and an inline function
- * without one shows its code, if that is a single expression.
+ * Describes XState guards and actions as text. A named function is shown by its name, and an
+ * anonymous function by its code if that is a single expression.
  *
  * @module
  */
 
 const INLINE = "(inline)";
 
-/** What a guard asks, such as `isNew and not (isFull or isOld)`. */
+/** Describes a guard, for example as `isNew and not (isFull or isOld)`. */
 export function guardText(guard: unknown): string {
   return condition(guard).text;
 }
 
 interface Condition {
   readonly text: string;
-  /** Made of parts: in brackets inside another condition. */
+  /** True for a compound condition, which needs parentheses when nested. */
   readonly joined: boolean;
 }
 
-// XState tells and/or/not/stateIn apart only by the name of their check.
+// Describes a guard. XState's and/or/not/stateIn differ only in the name of their `check` function.
 function condition(guard: unknown): Condition {
   const { check, guards = [], stateValue } = Object(guard) as CombinedGuard;
   const part = (inner: unknown) => {
@@ -42,12 +42,12 @@ interface CombinedGuard {
   readonly stateValue?: unknown;
 }
 
-/** The actions in words, without those that XState adds for an `after`. */
+/** Describes actions, omitting the timer actions that XState adds for an `after`. */
 export function actionsOf(actions: readonly unknown[]): string[] {
   return actions.filter((action) => !isDelayTimer(action)).map(actionText);
 }
 
-/** What an action is called, with its fixed parameters, such as `send(to: writer)`. */
+/** Describes an action by its name and constant parameters, such as `send(to: writer)`. */
 export function actionText(action: unknown): string {
   if (typeof action !== "function") return ruleText(action);
   const { type, event, to, delay, assignment, src, actorRef, sendId } = action as BuiltInAction;
@@ -76,7 +76,7 @@ export function actionText(action: unknown): string {
   }
 }
 
-/** The event, if these are the words of an action that raises a fixed one at once. */
+/** Extracts the event from the description of an immediate `raise` of a constant event. */
 export function raisedEvent(action: string): string | undefined {
   return /^raise ([^()]+)$/.exec(action)?.[1];
 }
@@ -92,7 +92,7 @@ interface BuiltInAction {
   readonly sendId?: unknown;
 }
 
-/** Is this one of the two actions by which XState starts and stops the clock of an `after`? */
+/** Is this an action that XState adds to start or cancel the timer of an `after`? */
 function isDelayTimer(action: unknown): boolean {
   const { type, id, sendId } = Object(action);
   const timer = type === "xstate.raise" ? id : type === "xstate.cancel" ? sendId : undefined;
@@ -107,12 +107,12 @@ function ruleText(rule: unknown): string {
   return `${type}(${fieldsText(params)})`;
 }
 
-/** Characters of code beyond which it is cut off. */
+/** Inline code longer than this is truncated. Unit: characters. */
 const CODE_LIMIT = 80;
 
 function inlineText(rule: unknown): string {
   if (typeof rule !== "function") return INLINE;
-  // JavaScript names a function after the property that it is written in.
+  // JavaScript names an anonymous function after its property, so ignore those names.
   if (!["", "guard", "actions", "entry", "exit"].includes(rule.name)) return rule.name;
   const code = `${rule}`.replace(/^\s*\/\/.*/gm, "").replace(/\s+/g, " ");
   const body = /^(?:\w+ ?=>|[\w ]*\([^()]*\) ?(?:=>)?) ?(.*)$/.exec(code)?.[1] ?? "";
@@ -132,7 +132,7 @@ function fieldsText(fields: object, depth = 0): string {
 function valueText(value: unknown, depth = 0): string {
   if (typeof value === "function") return INLINE;
   if (typeof value !== "object" || value === null) return String(value);
-  // A parameter may hold itself.
+  // Limit the depth, because a parameter may be cyclic.
   if (depth > 3) return "…";
   if (Array.isArray(value)) return `[${value.map((one) => valueText(one, depth + 1)).join(", ")}]`;
   return `{${fieldsText(value, depth + 1)}}`;

@@ -1,8 +1,8 @@
 /**
- * A chart as an SCXML 1.0 document, which an interpreter can run.
+ * Renders a chart as an executable SCXML 1.0 document.
  *
- * The code of a machine cannot travel: a guard is an entry of the table `guards`, an action is a
- * `<log>`, and a delay that a function computes is an event from outside.
+ * JavaScript functions cannot be exported. A guard becomes an entry of the table `guards`, an
+ * action becomes a `<log>`, and a computed delay becomes an external event.
  *
  * @module
  */
@@ -41,7 +41,7 @@ class ScxmlWriter {
     this.#transitions = statesWithin(chart.root).flatMap(({ transitions }) => transitions);
   }
 
-  // The machine is a state of its own, because <scxml> has neither transitions nor actions.
+  // Renders the document. The root gets its own state, as <scxml> has no transitions or actions.
   document(): string[] {
     const name = this.#names.of(this.#root.id);
     const guards = new Set(this.#transitions.flatMap(({ guard }) => guard ?? []));
@@ -68,7 +68,7 @@ class ScxmlWriter {
       return element("final", { id }, this.#entryAndExit(state));
     }
     const target = this.#targets(initial ?? []);
-    // A <final> has no transitions, and is no region: a state around it has, and is.
+    // A <final> cannot have transitions or be a region, so it needs a wrapper state for those.
     const finals = states.filter((child) => child.kind === "final" && kind !== "parallel");
     return element(
       kind === "parallel" ? kind : "state",
@@ -118,7 +118,7 @@ class ScxmlWriter {
     ];
   }
 
-  /** @param holder The state in whose element it stands. */
+  /** @param holder The state whose element contains the transition. */
   #transition(transition: ChartTransition, source: ChartState, holder: ChartState): string[] {
     const { always, guard, internal, reenter, actions } = transition;
     const event = !always && this.#event(transition);
@@ -175,12 +175,15 @@ function canEnd({ kind, states }: ChartState): boolean {
   return kind === "final" || states.some((child) => child.kind === "final");
 }
 
-/** XState tries the exact event first, then the longest wildcard; SCXML goes by the document. */
+/**
+ * The sort key of a transition. XState tries the exact event and then the longest wildcard, whereas
+ * SCXML uses document order.
+ */
 function generality({ event }: ChartTransition): number {
   return event.endsWith("*") ? 1 / event.length : 0;
 }
 
-/** The name of an event, with what SCXML forbids in it spelled as XML tools do: `a_x20_b`. */
+/** Escapes the characters that SCXML forbids in an event name, as XML tools do: `a_x20_b`. */
 function eventToken(event: string): string {
   const [, name, wildcard] = /^(.*?)(^\*|\.\*|)$/s.exec(event)!;
   const forbidden = /^[^a-zA-Z_]|[^\w.-]|\.(?!\w)/gu;
@@ -194,7 +197,7 @@ function content(actions: readonly string[]): string[] {
   });
 }
 
-/** A string of ECMAScript. */
+/** Quotes text as an ECMAScript string literal. */
 function quoted(text: string): string {
   return `'${JSON.stringify(text).slice(1, -1).replaceAll("'", "\\'")}'`;
 }

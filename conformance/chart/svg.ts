@@ -1,5 +1,5 @@
 /**
- * A chart as a self-contained SVG image: no script, no font, no file beside it.
+ * Renders a chart as a self-contained SVG image, without scripts, fonts or external files.
  *
  * @module
  */
@@ -15,12 +15,12 @@ import {
 } from "./layout.ts";
 import { runsOf, type TextLine, type TextSpan } from "./text_layout.ts";
 
-/** The chart as SVG text, laid out: the same bytes for the same chart on every run. */
+/** Lays out a chart and renders it as SVG. The output is deterministic. */
 export async function toSvg(chart: Chart): Promise<string> {
   return pictureToSvg(await layoutChart(chart));
 }
 
-/** A picture as SVG text. Each state is a group with its id, so that a page can light it up. */
+/** Renders a layout as SVG. Each state is a group with its id, so that a page can highlight it. */
 function pictureToSvg(picture: Picture): string {
   const { name, width, height, boxes, marks, wires } = picture;
   const title = xmlEscaped(`${name}: state chart`);
@@ -54,7 +54,7 @@ function holdsOthers({ state }: Box): boolean {
   return state.states.length > 0;
 }
 
-// Arrows to states inside run behind the text of the state around them.
+// Draws a parent state's text on top of the arrows that lead to its children.
 function headerOver({ state, lines, x, y }: Box): string {
   const text = leftAligned(lines, x + MARGIN, y + MARGIN / 2);
   return `<g class="over" data-from="${xmlEscaped(state.id)}">${text}</g>`;
@@ -65,7 +65,7 @@ function frame({ state, x, y, width, height, region, depth }: Box): string[] {
   const border = (inset: number, radius: number) =>
     `<rect class="${look}" x="${x + inset}" y="${y + inset}" width="${width - 2 * inset}" ` +
     `height="${height - 2 * inset}" rx="${radius}"/>`;
-  // The outermost border stays whole at the edge of the picture.
+  // Inset the root's border so that the edge of the image does not clip it.
   if (depth === 0) return [border(0.5, 8)];
   return state.kind === "final" ? [border(0, 8), border(3, 5)] : [border(0, 8)];
 }
@@ -111,12 +111,12 @@ function labelShape({ label, transitions }: Wire): string {
 
 // Lines of text as SVG.
 
-/** Lines that start at `left`, the first one with its top at `top`. Unit: pixels. */
+/** Renders left-aligned lines, starting at (`left`, `top`). Unit: pixels. */
 function leftAligned(lines: readonly TextLine[], left: number, top: number): string {
   return textLines(lines, top, (line) => `x="${left + line.indent}"`);
 }
 
-/** Lines around `middle`, the first one with its top at `top`. Unit: pixels. */
+/** Renders lines centred on `middle`, starting at `top`. Unit: pixels. */
 function centred(lines: readonly TextLine[], middle: number, top: number): string {
   return textLines(lines, top, () => `text-anchor="middle" x="${middle}"`);
 }
@@ -141,7 +141,7 @@ function textSpans(spans: readonly TextSpan[]): string {
     );
 }
 
-/** Text for XML, inside an element or an attribute; what XML cannot hold is shown as `�`. */
+/** Escapes text for an XML element or attribute. Characters that XML forbids become `�`. */
 export function xmlEscaped(text: string): string {
   const names: Record<string, string> = { "<": "lt", ">": "gt", "&": "amp", '"': "quot" };
   // deno-lint-ignore no-control-regex
@@ -160,7 +160,7 @@ function wireShapes({ points, head, transitions }: Wire): string {
   return `<g${transitionData(transitions)}><path class="wire" d="${pathData(points)}"/>${end}</g>`;
 }
 
-/** By these attributes a page finds the arrow of a step. */
+/** Returns the data attributes that the explorer uses to find a transition's arrow. */
 function transitionData(transitions: Wire["transitions"]): string {
   const [first] = transitions;
   if (first === undefined) return "";
@@ -180,7 +180,7 @@ function pathData(points: readonly Point[]): string {
   return parts.join("");
 }
 
-// Where the round part of a corner begins: never past the middle of the straight part.
+// Returns the point where a rounded corner begins, at most halfway along the segment.
 function cornerStart(corner: Point, other: Point): Point {
   const [dx, dy] = [other.x - corner.x, other.y - corner.y];
   const length = Math.abs(dx) + Math.abs(dy);
@@ -240,8 +240,8 @@ const DARK: Palette = {
 };
 
 /**
- * The style sheet of a chart. Every rule starts with `.chart`, so that it stays inside when the
- * picture becomes part of a page; colours are written out, as some viewers know no variables.
+ * The style sheet of a chart. Every rule is scoped to `.chart`, so that an inlined image does not
+ * affect the page. Colours are literals, because some viewers do not support CSS variables.
  */
 export const CHART_STYLE: string = [
   ".chart{font-family:'Helvetica Neue',Helvetica,Arial,'Liberation Sans',sans-serif;font-size:12px}",

@@ -1,29 +1,29 @@
 /**
- * Text of a chart set in lines: what each word is, and how much room it takes.
+ * Breaks the text of a chart into lines, and measures the lines.
  *
  * @module
  */
 import type { BoxRow, ChartState, ChartTransition } from "./chart.ts";
 
-/** What a word is; each role has a colour and a weight of its own. */
+/** The role of a piece of text, which determines its colour and font weight. */
 export type TextRole = "name" | "event" | "guard" | "action" | "note" | "quiet";
 
 /** Words of one role. */
 export interface TextSpan {
   readonly role: TextRole;
-  /** Without spaces at the ends. */
+  /** The text, without leading or trailing spaces. */
   readonly text: string;
 }
 
 /** One line of text. Unit of all sizes: pixels. */
 export interface TextLine {
-  /** What it says, with a space between two spans. */
+  /** The spans of the line, which are drawn with a space between them. */
   readonly spans: readonly TextSpan[];
-  /** How far it starts from the left edge of its block. */
+  /** The offset from the left edge of the text block. */
   readonly indent: number;
-  /** Up to the end of its last word, `indent` included. */
+  /** The width of the line, including `indent`. */
   readonly width: number;
-  /** Room for it, the space between lines included. */
+  /** The height of the line, including line spacing. */
   readonly height: number;
 }
 
@@ -41,7 +41,7 @@ const ROW_LIMIT = 330;
 const LABEL_LIMIT = 180;
 const INDENT = 14;
 
-/** What stands in a state's box: its name, what its author says about it, and its rows. */
+/** Lays out the text of a state's box: its name, its description and its rows. */
 export function boxLines(state: ChartState, rows: readonly BoxRow[]): TextLine[] {
   const note = wordSpans("note", state.description ?? "");
   return [
@@ -51,7 +51,7 @@ export function boxLines(state: ChartState, rows: readonly BoxRow[]): TextLine[]
   ];
 }
 
-/** What stands beside an arrow: for each transition its event, its guard and its actions. */
+/** Lays out the label of an arrow: the event, guard and actions of each transition. */
 export function arrowLines(transitions: readonly ChartTransition[]): TextLine[] {
   return transitions.flatMap(({ event, guard, actions }) => [
     ...breakLines([{ role: "event", text: event }], LABEL_LIMIT),
@@ -60,7 +60,7 @@ export function arrowLines(transitions: readonly ChartTransition[]): TextLine[] 
   ]);
 }
 
-/** The room that lines take together. */
+/** Measures the bounding box of a block of lines. */
 export function textSize(lines: readonly TextLine[]): { width: number; height: number } {
   return {
     width: Math.ceil(Math.max(0, ...lines.map(({ width }) => width))),
@@ -68,7 +68,7 @@ export function textSize(lines: readonly TextLine[]): { width: number; height: n
   };
 }
 
-/** The spans, with neighbours of one role joined. */
+/** Merges adjacent spans that have the same role. */
 export function runsOf(spans: readonly TextSpan[]): TextSpan[] {
   const runs: { role: TextRole; text: string }[] = [];
   for (const { role, text } of spans) {
@@ -98,11 +98,11 @@ export function actionSpans(actions: readonly string[]): TextSpan[] {
 }
 
 function wordSpans(role: TextRole, text: string): TextSpan[] {
-  // The slash before the actions never stands alone.
+  // Split into words, but keep the leading slash with the first action.
   return text.split(/(?<!^\/)\s+/).filter(Boolean).map((text) => ({ role, text }));
 }
 
-/** Sets spans in as few lines as the limit allows; only a span that fits no line is broken. */
+/** Wraps spans to the width `limit`. A span is split only if it is wider than a whole line. */
 export function breakLines(spans: readonly TextSpan[], limit: number, indent = 0): TextLine[] {
   const lines: TextLine[] = [];
   const parts = spans.flatMap((span) =>
@@ -124,10 +124,10 @@ function textLine(spans: readonly TextSpan[], indent: number): TextLine {
   return { spans, indent, width, height: spans[0]!.role === "name" ? 24 : 16 };
 }
 
-// How wide a text is, without a screen. Charts ask for Helvetica or a font with its widths; where
-// there is none, Linux shows DejaVu Sans. Each character gets room for the wider of the two.
+// Text measurement without a browser. Charts use Helvetica or a font with the same metrics, and
+// Linux falls back to DejaVu Sans. Each character is given the larger of the two widths.
 
-// Thousandths of the font size, rounded up, and the printable ASCII characters that are that wide.
+// Printable ASCII characters by width. Unit: thousandths of the font size, rounded up.
 const REGULAR_WIDTHS: readonly (readonly [number, string])[] = [
   [280, "'ijl"],
   [320, " ,.I"],
@@ -171,7 +171,7 @@ const BOLD_WIDTHS: readonly (readonly [number, string])[] = [
   [1080, "m"],
   [1120, "W"],
 ];
-/** For all that is not ASCII. */
+/** The width of any non-ASCII character. Unit: thousandths of the font size. */
 const WIDE_CHARACTER = 1000;
 
 const regular = widthByCharacter(REGULAR_WIDTHS);

@@ -1,5 +1,5 @@
 /**
- * Checks a client history, and reports on it as on a trace.
+ * Checks a client history, and reports the result in the same format as for a trace.
  *
  * @module
  */
@@ -22,13 +22,13 @@ import {
 } from "./report.ts";
 import type { InvariantSelection } from "./selection.ts";
 
-/** The longest string of V8 has 512 million characters. Unit: bytes. */
+/** The size limit of a history, set by V8's maximum string length of 512 million. Unit: bytes. */
 const MAX_BYTES = 500_000_000;
 
 /**
- * Checks a history in JSON or EDN, gzipped or not. If it cannot be read, the report says where.
+ * Checks a history in JSON or EDN, optionally gzipped. Parse errors are returned in the report.
  *
- * @throws {UsageError} If the options choose invariants: those are for traces.
+ * @throws {UsageError} If the options select invariants, which apply only to traces.
  */
 export async function checkHistoryBytes(
   bytes: ReadableStream<Uint8Array>,
@@ -67,7 +67,7 @@ async function textOf(bytes: ReadableStream<Uint8Array>): Promise<string> {
   return text;
 }
 
-/** Checks a history that is complete. */
+/** Checks a parsed history and builds its report. */
 export function historyReport(history: History, file: string): FileReport {
   const verdicts = checkHistory(history);
   const anomalies = verdicts.flatMap(({ anomaly }) => anomaly ?? []);
@@ -99,7 +99,7 @@ function ruleReport(
   };
 }
 
-/** An anomaly as a violation. Its excerpt has the operations involved, not neighbouring lines. */
+/** Converts an anomaly to a violation. The excerpt lists the operations involved. */
 export function violationOf(
   { name, why, operations, given, so }: Omit<Anomaly, "rule">,
   rank: number,

@@ -40,7 +40,10 @@ export interface CheckOptions extends InvariantSelection {
   readonly file?: string;
   /** If true, unknown invariants do not fail the check. */
   readonly allowUnknown?: boolean;
-  /** How many of the latest records are kept; questions about older ones are unknown. Default: 100,000. */
+  /**
+   * How many recent records the monitor keeps. Checks of pruned records are unknown. Default:
+   * 100,000.
+   */
   readonly retain?: number;
 }
 
@@ -69,13 +72,23 @@ export interface CheckOptions extends InvariantSelection {
  * invariants throws.
  */
 export async function checkTrace(source: TraceSource, options: CheckOptions = {}): Promise<Report> {
+  if (!isTraceSource(source)) {
+    const found = source?.["constructor"]?.["name"] ?? source;
+    throw new TypeError(`Expected a trace as a string, a ReadableStream or events, not ${found}`);
+  }
   const file = source instanceof ReadableStream
     ? await checkBytes(source, options)
     : await checkBatches(traceBatches(source, options.file ?? "trace"), options);
   return reportOf([file], options.allowUnknown);
 }
 
-/** Checks the bytes of a file: a trace, or a client history. `onProgress` as for `checkBatches`. */
+function isTraceSource(source: unknown): source is TraceSource {
+  const object = Object(source);
+  return !ArrayBuffer.isView(source) &&
+    (Symbol.iterator in object || Symbol.asyncIterator in object);
+}
+
+/** Checks a file that contains a trace or a client history. See `checkBatches` for `onProgress`. */
 export async function checkBytes(
   source: ReadableStream<Uint8Array>,
   options: CheckOptions,
@@ -95,8 +108,10 @@ async function* traceBatches(
   else {
     let line = 0;
     for await (const event of source) {
-      if (typeof event === "string") {
-        throw new TypeError("Expected one trace or its events, not a list of names or of lines");
+      if (typeof event?.kind !== "string") {
+        throw new TypeError(
+          "Expected one trace or its events, not a list of names, lines or bytes",
+        );
       }
       yield [locateEvent(event, ++line)];
     }
@@ -143,7 +158,7 @@ export async function checkBatches(
   }
 }
 
-/** The monitor of one trace, and what the report needs besides its verdicts. */
+/** Runs the monitor on one trace, and collects the excerpts and counts for the report. */
 class TraceCheck {
   events = 0;
   readonly #file: string;
@@ -218,7 +233,7 @@ class TraceCheck {
   }
 }
 
-/** The report on a trace that cannot be read. Rethrows an error that is not about the trace. */
+/** Builds the report for an unreadable trace. Rethrows errors that the trace did not cause. */
 function unreadableReport(file: string, error: unknown): FileReport {
   const report = {
     file,

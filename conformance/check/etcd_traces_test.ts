@@ -1,4 +1,4 @@
-/** The recorded traces of etcd, as they are and with faults planted. */
+/** Checks the recorded traces of etcd, both unchanged and with injected faults. */
 import { assert, assertEquals } from "@std/assert";
 import { type EventKind, type EventOf, parse, type TraceEvent } from "../../traces/mod.ts";
 import { checkTrace } from "./check_trace.ts";
@@ -22,7 +22,7 @@ async function firstViolation(
   return violation && events[violation.line - 1];
 }
 
-/** Checks a recording of a cluster of that size, as it is and with faults planted. */
+/** Checks one recording of an etcd cluster, both unchanged and with injected faults. */
 async function checkEtcdRecording(
   t: Deno.TestContext,
   events: readonly TraceEvent[],

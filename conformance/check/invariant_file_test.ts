@@ -8,7 +8,7 @@ import { inTempFolder, runCli } from "../testing/commands.ts";
 const EXAMPLE = "docs/examples/own_invariants.ts";
 const GOOD = "traces/conforming/first_commit.trace";
 
-/** A commit that is acknowledged at time 500. */
+/** Builds a trace with a commit that is acknowledged at time 500. */
 const trace = (clock: string, kinds: string, ...lines: string[]) =>
   `trace version=2 clock=${clock}
 declares kinds=write,commit-acked${kinds}

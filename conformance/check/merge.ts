@@ -19,7 +19,10 @@ import { hasHexLsns } from "./check_trace.ts";
 import { type Batches, commonHeader, type Survey, surveyOf } from "./merged_header.ts";
 import type { FileReport } from "./report.ts";
 
-/** One trace from the logs of several nodes. `warn` is told what not all of them record. */
+/**
+ * Merges the logs of several nodes into one trace. Calls `warn` about events that only some logs
+ * record.
+ */
 export function mergedTrace(
   sources: readonly InputTrace[],
   warn: (note: string) => void,
@@ -45,7 +48,7 @@ export function mergedTrace(
   };
 }
 
-/** Adds to a report the places in the logs that its line numbers stand for. */
+/** Adds the source file and line to each line number in a report on merged logs. */
 function withOrigins({ error, ...report }: FileReport, logs: readonly NodeLog[]): FileReport {
   const originOf = (line: number) => logs.flatMap((log) => log.placeOf(line) ?? [])[0];
   const placed = <T extends { readonly line: number }>(at: T): T => {
@@ -64,16 +67,18 @@ function withOrigins({ error, ...report }: FileReport, logs: readonly NodeLog[])
   return { ...report, invariants, ...message && { error: { ...error, message } } };
 }
 
-/** The numbers in `line 5` and in `lines 5 and 7`. */
+/** Matches the line numbers in a message, as in `line 5` or `lines 5 and 7`. */
 const LINE_IN_REASON = /(?<=\blines? |\blines \d+ and )(\d+)/g;
 
-/** Reads a log as often as it is called. One from a pipe is kept in memory for that. */
+/** Returns a function that reads a log from the start. Piped input is buffered in memory. */
 async function rereadable({ name, size, open }: InputTrace): Promise<() => Promise<Batches>> {
   const kept = size ? undefined : await new Response(await open()).blob();
   return async () => readTrace(kept?.stream() ?? await open(), { file: name });
 }
 
-/** As `ReadableStream.from`, which Chromium lacks: the explorer merges logs, too. */
+/**
+ * Replaces `ReadableStream.from`, which Chromium lacks. The explorer merges logs in the browser.
+ */
 function streamOf(pieces: AsyncGenerator<string>): ReadableStream<string> {
   return new ReadableStream({
     async pull(controller) {
@@ -85,7 +90,7 @@ function streamOf(pieces: AsyncGenerator<string>): ReadableStream<string> {
   }, { highWaterMark: 0 });
 }
 
-/** The path of the folder that holds all these files, perhaps in folders of their own. */
+/** Returns the deepest folder that contains all the given files. */
 function sharedFolder([first = "", ...others]: readonly string[]): string {
   let folder = first.slice(0, first.lastIndexOf("/") + 1);
   while (!others.every((name) => name.startsWith(folder))) {
@@ -96,7 +101,7 @@ function sharedFolder([first = "", ...others]: readonly string[]): string {
 
 const LINES_AT_ONCE = 1000;
 
-/** The text of the trace, in pieces. */
+/** Yields the text of the merged trace in chunks. */
 async function* mergedText(
   logs: readonly NodeLog[],
   header: readonly TraceEvent[],
@@ -114,13 +119,13 @@ async function* mergedText(
   }
 }
 
-/** The lines behind a header of `count` lines. */
+/** Yields the events of all logs in time order. `count` is the number of header lines. */
 async function* linesInOrder(logs: readonly NodeLog[], count: number): AsyncGenerator<string> {
   for (let log = earliest(logs); log !== undefined; log = earliest(logs)) {
     yield log.line(++count);
     await log.next();
   }
-  // Messages may be in flight until the last node has ended.
+  // Emit `end` only if every log has one. Otherwise messages may still be in flight.
   if (logs.some(({ end }) => end === undefined)) return;
   logs.at(-1)!.place(count + 1, logs.at(-1)!.end!);
   yield "end";
@@ -139,12 +144,12 @@ function earliest(logs: readonly NodeLog[]): NodeLog | undefined {
 class NodeLog {
   /** The next line; undefined at the end. */
   head: Located | undefined;
-  /** The line that says that nothing is missing at its end, if it has one. */
+  /** The line number of the log's `end` event, if it has one. */
   end: number | undefined;
-  /** The latest time so far. */
+  /** The highest timestamp read so far. */
   time = -1n;
   readonly file: string;
-  /** The numbers of its lines so far: in the merged trace, and in its file. */
+  /** Parallel arrays that map line numbers in the merged trace to line numbers in this log. */
   readonly #merged: number[] = [];
   readonly #own: number[] = [];
   readonly #shownAs: string;
@@ -160,7 +165,7 @@ class NodeLog {
     this.#batches = batches;
   }
 
-  /** Goes on to the next line. */
+  /** Advances `head` to the next line. */
   async next(): Promise<void> {
     while (this.#at === this.#batch.length) {
       const { value, done } = await this.#batches.next();
@@ -176,7 +181,7 @@ class NodeLog {
     if (event.t !== undefined && event.t > this.time) this.time = event.t;
   }
 
-  /** The next line with its node, and with its place for the reader; `number` is its place in the merged trace. */
+  /** Formats `head` as line `number` of the merged trace, with its node and its source location. */
   line(number: number): string {
     const { event, line, text } = this.head!;
     this.place(number, line);
@@ -191,7 +196,7 @@ class NodeLog {
     this.#own.push(own);
   }
 
-  /** Where a line of the merged trace stands, if it is one of this log. */
+  /** Returns the `file:line` of a line of the merged trace, if the line came from this log. */
   placeOf(number: number): string | undefined {
     const line = this.#own[this.#merged.indexOf(number)];
     return line === undefined ? undefined : `${printable(this.file)}:${line}`;
@@ -202,14 +207,14 @@ class NodeLog {
   }
 }
 
-/** The merged header: its first lines, then the groups, instances and limits that any log describes. */
+/** Builds the merged header: `header`, then the groups, instances and limits from all logs. */
 async function headerLines(
   logs: readonly NodeLog[],
   header: readonly TraceEvent[],
 ): Promise<string[]> {
   const described = new Descriptions(header.length);
   for (const log of logs) await log.next();
-  // By time, so that a description comes before the one that changes it.
+  // Read in time order, so that a description precedes any later change to it.
   for (const open = [...logs]; open.length > 0;) {
     const log = open.sort((one, other) => Number(one.time - other.time))[0]!;
     const kind = log.head?.event.kind;
@@ -228,14 +233,14 @@ class Descriptions {
     this.#linesBefore = linesBefore;
   }
 
-  /** Each of them once. */
+  /** The distinct description lines. */
   get lines(): string[] {
     return Array.from(this.#known.values(), ({ line }) => line);
   }
 
   /**
-   * Takes the next line of a log, unless that is an event or changes what was described. Throws a
-   * {@link TraceError} if two logs disagree, and no time says which description is the later one.
+   * Records the next line of a log, unless the line is an event or changes an earlier description.
+   * Throws a {@link TraceError} if two logs disagree and timestamps do not order them.
    */
   take(log: NodeLog): boolean {
     if (log.head === undefined || !HEADER_KINDS.has(log.head.event.kind)) return false;
@@ -260,34 +265,34 @@ class Descriptions {
   }
 }
 
-// Tells from their beginnings whether several traces are runs of their own, or the logs of the nodes of
-// one run: checked alone, such a log lacks what the other nodes did.
+// Detection of whether several traces are separate runs or the per-node logs of one run. Per-node
+// logs must be merged, because each lacks the events of the other nodes.
 
-/** What the beginning of a trace shows. */
+/** A summary of the first events of a trace. */
 interface Beginning {
-  /** Does it say `clock=wall`? */
+  /** Whether the header has `clock=wall`. */
   readonly isWall: boolean;
-  /** Does it say `terms`? */
+  /** Whether the header has `terms`. */
   readonly hasTerms: boolean;
-  /** The nodes that recorded it. */
+  /** The nodes that recorded the events. */
   readonly nodes: Set<string>;
-  /** Does each event say `by`? */
+  /** Whether every event has a `by` field. */
   readonly namesNodes: boolean;
-  /** The members of the groups that it describes. */
+  /** The members of the groups in the header. */
   readonly members: Set<string>;
-  /** The copies of which it shows what they hold. */
+  /** The segments whose contents the trace records. */
   readonly copies: Set<string>;
   /** Keys of facts that only one log of a run can record: a stored record, a write, an answer. */
   readonly shows: Set<string>;
-  /** Keys of the facts that it refers to. */
+  /** Keys of the facts that the trace refers to. */
   readonly mentions: Set<string>;
 }
 
 /**
- * Are these the logs of one run?
+ * Are these traces the per-node logs of one run?
  *
- * @throws {UsageError} if they are not, and yet those of one folder are, many are of a single copy,
- * or each is of other nodes of one cluster.
+ * @throws {UsageError} If they cannot be merged but look like partial logs: the logs in one folder
+ * form a run, many logs cover a single segment, or each covers different nodes of one cluster.
  */
 export async function areLogsOfOneRun(traces: readonly InputTrace[]): Promise<boolean> {
   const all: Beginning[] = [];
@@ -308,8 +313,8 @@ export async function areLogsOfOneRun(traces: readonly InputTrace[]): Promise<bo
 }
 
 /**
- * No two logs record the same fact, and they refer to each other's or use the clocks of different
- * nodes.
+ * Do the logs form one run? No fact may be recorded twice, and the logs must refer to each other's
+ * facts or use the wall clocks of different nodes.
  */
 function fitTogether(all: readonly Beginning[]): boolean {
   // Two leaders may each write a record with one LSN.
@@ -317,7 +322,7 @@ function fitTogether(all: readonly Beginning[]): boolean {
     [...shows].filter((key) => !hasTerms || !key.startsWith("record "))
   );
   if (all.length < 2 || !areDistinct(facts)) return false;
-  // Lines without `by` do not tell one writer from the next.
+  // Ignore the default name "writer", which does not identify a node.
   const nodes = all.flatMap(({ nodes }) => [...nodes]).filter((node) => node !== "writer");
   if (all.every(({ isWall }) => isWall) && nodes.length > 0 && areDistinct(nodes)) return true;
   const logs = all.filter(({ shows }) => shows.size > 0);
@@ -327,7 +332,7 @@ function fitTogether(all: readonly Beginning[]): boolean {
     logs.every((one) => logs.some((other) => refers(one, other) || refers(other, one)));
 }
 
-/** Each log is recorded by other nodes, and those that describe groups have a member in common. */
+/** Were the logs recorded by different nodes, with a member common to all their groups? */
 function areOfOneCluster(all: readonly Beginning[]): boolean {
   const logs = all.filter(({ nodes }) => nodes.size > 0);
   const [first, ...others] = logs.map(({ members }) => members).filter(({ size }) => size > 0);
@@ -336,7 +341,7 @@ function areOfOneCluster(all: readonly Beginning[]): boolean {
     others.every((members) => !members.isDisjointFrom(first!));
 }
 
-/** The logs show what different members of one group hold, so that none shows a run by itself. */
+/** Does each log record different members of one group, so that no log is a complete run? */
 function areOfOneGroup(all: readonly Beginning[]): boolean {
   const logs = all.filter(({ copies }) => copies.size > 0);
   const copies = logs.flatMap(({ copies }) => [...copies]);
@@ -346,7 +351,10 @@ function areOfOneGroup(all: readonly Beginning[]): boolean {
 
 const areDistinct = (names: readonly string[]) => new Set(names).size === names.length;
 
-/** Empty for a pipe, which can be read only once, and for an unreadable trace. */
+/**
+ * Reads the first events of a trace. Returns none for an unreadable trace, or for a pipe, which can
+ * be read only once.
+ */
 async function firstEvents({ name, size, open }: InputTrace): Promise<TraceEvent[]> {
   if (!size) return [];
   try {

@@ -9,7 +9,7 @@ const header = (
   ...kinds: string[]
 ) => ["trace version=2 clock=wall error=20", `declares kinds=${kinds}`];
 
-/** The merged lines of these logs, by the names of their nodes. */
+/** Merges logs, given by node name, and returns the merged lines. */
 async function merged(logs: Readonly<Record<string, readonly string[]>>): Promise<string[]> {
   const sources = Object.entries(logs).map(([node, lines]) => ({
     name: `logs/${node}.trace`,

@@ -1,6 +1,6 @@
 /**
- * The header of merged logs. The header of one log is a promise about that log alone, so the merged
- * header promises only what all of them do.
+ * Builds the header of merged logs. Each log's header describes only that log, so the merged header
+ * declares only what all logs declare.
  *
  * @module
  */
@@ -14,10 +14,12 @@ import {
 import { UsageError } from "../cli/command.ts";
 import { printable } from "../cli/terminal.ts";
 
-/** The lines of a log, as they are read. */
+/** The lines of a log, in batches. */
 export type Batches = AsyncGenerator<readonly Located[]>;
 
-/** The kinds that a segment records about itself, so that only its own log can be complete. */
+/**
+ * The event kinds that a segment records about itself. Only the segment's log can have them all.
+ */
 const OWN_KINDS: readonly EventKind[] = [
   ...["receive", "store", "gossip", "baseline", "scl", "truncate", "discard"] as const,
   ...["coalesce", "stage", "collect", "scrub", "volume-epoch", "membership-epoch"] as const,
@@ -25,18 +27,20 @@ const OWN_KINDS: readonly EventKind[] = [
 
 /** What the merge needs to know about a whole log in advance. */
 export interface Survey {
-  /** Its name in reports. */
+  /** The name of the log in reports. */
   readonly shownAs: string;
-  /** The node of its lines without `by`, which is named like the file. */
+  /** The node for lines without `by`, derived from the file name. */
   readonly node: string;
   header?: EventOf<"trace">;
   declares?: EventOf<"declares">;
   hasEvents: boolean;
   /** The first event that has no time. */
   untimed?: Located;
-  /** The members and learners of its groups. */
+  /** The members and learners of the groups in the log. */
   readonly members: Set<string>;
-  /** Whose log it is: by its name, by who recorded its lines, and by the segments that it reports on. */
+  /**
+   * The nodes that the log belongs to, from its file name, its `by` fields and its segment events.
+   */
   readonly owners: Set<string>;
 }
 
@@ -106,8 +110,8 @@ function clockError(logs: readonly Survey[]): bigint {
 }
 
 /**
- * A segment that declares none of its own kinds is listed in `except`. A kind that only some of the
- * other segments declare is polled: its lines are true, but some may be missing.
+ * Combines the `declares` lines of the logs. A segment that declares none of its own kinds is
+ * listed in `except`. A kind that only some of the other segments declare is marked as polled.
  */
 function commonDeclaration(logs: readonly Survey[]) {
   const listed = (field: "kinds" | "polled" | "except", some = logs) =>

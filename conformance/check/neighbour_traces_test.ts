@@ -6,13 +6,15 @@ import { neighbourKindsTable, print, type TraceEvent } from "../../traces/mod.ts
 import { checkTrace } from "./check_trace.ts";
 import { assertFileIsCurrent } from "../testing/commands.ts";
 
-/** `traces/neighbours/` has two runs of each neighbour: one of the model, and one of a mutant. */
+/** `traces/neighbours/` has two runs of each related design: a correct run, and a mutant's run. */
 
 const throughTheChain = `ebs1.gets.the.write mirror1.gets.the.write mirror1.is.done ebs1.is.done
   standby.gets.the.write ebs2.gets.the.write mirror2.gets.the.write mirror2.is.done ebs2.is.done
   standby.is.done host.is.done `;
 
-/** By the name of its files: a mutant, and a path of the model that keeps the same invariant. */
+/**
+ * For each trace name: a mutant, and a path of the correct model that satisfies the same invariant.
+ */
 const RUNS: Readonly<Record<string, readonly [mutant: string, path: string]>> = {
   postgres: [
     "no-full-page-writes",
@@ -73,7 +75,7 @@ const RUNS: Readonly<Record<string, readonly [mutant: string, path: string]>> = 
   ],
 };
 
-/** Compares a file with these events, and gives the verdicts of all invariants on it. */
+/** Asserts that a trace file contains these events, and returns the verdicts of all invariants. */
 async function checked(name: string, about: string, events: readonly TraceEvent[]) {
   const text = [`# ${about}`, ...events.map((event) => print(event)), ""].join("\n");
   const file = new URL(`../../traces/neighbours/${name}.trace`, import.meta.url);

@@ -1,4 +1,4 @@
-/** The recorded traces of PostgreSQL, with faults planted. */
+/** Checks the recorded traces of PostgreSQL with injected faults. */
 import { assert, assertEquals } from "@std/assert";
 import { type EventOf, parse, type TraceEvent } from "../../traces/mod.ts";
 import { checkTrace } from "./check_trace.ts";

@@ -11,7 +11,7 @@ const LINES_BEFORE = 2;
 /** With wall clocks the monitor checks a short trace at its end, and a long one some lines late. */
 const [SHORT_TRACE, WALL_CLOCK_LAG] = [20_000, 2000];
 
-/** The lines that were read last. */
+/** A bounded buffer of the most recently read lines. */
 export class RecentLines {
   readonly #kept: number;
   #limit: number;
@@ -22,7 +22,7 @@ export class RecentLines {
     this.#limit = clock === "wall" ? SHORT_TRACE : 16 * this.#kept;
   }
 
-  /** Takes the next line. */
+  /** Appends a line, and drops the oldest lines when the buffer is full. */
   add(line: Located): void {
     if (this.#lines.push(line) < this.#limit) return;
     this.#lines = this.#lines.slice(-this.#kept);

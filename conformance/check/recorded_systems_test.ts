@@ -3,12 +3,15 @@ import { describe, it } from "@std/testing/bdd";
 import { checkTrace } from "./check_trace.ts";
 import { inTempFolder, runCli } from "../testing/commands.ts";
 
-/** The table of `docs/recorded_systems.md`: a run is a trace, or a folder of logs below its mapping. */
+/**
+ * Tests the table in `docs/recorded_systems.md`. A run is a trace, or a folder of logs with a
+ * mapping.
+ */
 
 const ROOT = new URL("../../", import.meta.url);
 const PAGE = new URL("docs/recorded_systems.md", ROOT);
 
-/** All other folders beside these hold recordings. */
+/** The folders of hand-written traces. Their sibling folders contain recordings. */
 const WRITTEN_BY_HAND = [
   ...["traces/conforming/", "traces/violating/", "traces/neighbours/", "traces/testing/"],
   ...["traces/cases/", "traces/satisfying/", "docs/examples/machines/"],
@@ -36,7 +39,7 @@ Deno.test("every recorded run has one row in docs/recorded_systems.md", () => {
   assertEquals(rows.map(({ run }) => run).sort(), runs.sort());
 });
 
-/** What is in a folder of the repository; folders end with a slash. */
+/** Lists a folder of the repository. Names of subfolders end with a slash. */
 function list(folder: string): string[] {
   return Array.from(
     Deno.readDirSync(new URL(folder, ROOT)),
@@ -66,14 +69,16 @@ async function verdictOf(trace: string): Promise<string> {
   return isDurable ? verdict : `${verdict}, without durability`;
 }
 
-/** Logs of real servers in `docs/examples/`, as they were recorded and with faults planted. */
+/** Logs of real servers, which are checked both unchanged and with injected faults. */
 
 const EXAMPLES = new URL("../../docs/examples/", import.meta.url);
 
-/** What is changed in a file before it is imported. */
+/** A replacement to apply to a log before it is imported. */
 type Edit = readonly [file: RegExp, pattern: RegExp, by: string];
 
-/** A line for each violated or unknown invariant, on logs that lie in a folder with their mapping. */
+/**
+ * Imports and checks the logs in a folder. Returns a line for each violated or unknown invariant.
+ */
 async function check(folder: string, logs: readonly string[], edits: readonly Edit[] = []) {
   let trace = "";
   await inTempFolder(async (temp) => {

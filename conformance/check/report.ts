@@ -29,9 +29,9 @@ export interface TraceLine {
 
 /** The first violation of an invariant in a trace. */
 export interface ReportedViolation extends TraceLine {
-  /** Its place among the violations of the trace, from 0. Causes come before their effects. */
+  /** The order of this violation in the trace, from 0. Causes come before their effects. */
   readonly rank: number;
-  /** In merged logs: the file and line that it comes from, such as `logs/a.trace:7`. */
+  /** For merged logs, the source file and line of the violation, such as `logs/a.trace:7`. */
   readonly origin?: string;
   /** The preceding lines. */
   readonly before: readonly TraceLine[];
@@ -41,7 +41,7 @@ export interface ReportedViolation extends TraceLine {
   readonly why: string;
   /** The facts that the argument uses. */
   readonly given: readonly string[];
-  /** What follows from those facts. */
+  /** The conclusions drawn from the facts in `given`. */
   readonly so: readonly string[];
   /** The field of the event to blame. */
   readonly field?: string;
@@ -51,7 +51,7 @@ export interface ReportedViolation extends TraceLine {
 export interface UndecidedLine {
   /** The line number, from 1. */
   readonly line: number;
-  /** In merged logs: the file and line that it comes from. */
+  /** For merged logs, the source file and line of the undecided event. */
   readonly origin?: string;
   /** What the trace would have to record. */
   readonly reason: string;
@@ -61,31 +61,34 @@ export interface UndecidedLine {
 export interface InvariantReport {
   /** The name of the invariant. */
   readonly id: string;
-  /** Its short name, such as `D1a`. */
+  /** The short code of the invariant, such as `D1a`. */
   readonly code: string;
   /** The invariant in one sentence. */
   readonly statement: string;
   /** Where the statement comes from. */
   readonly source: string;
-  /** Present if the user named or supplied the invariant. Undeclared events then make it unknown. */
+  /**
+   * Present if the user named or supplied the invariant, which makes it unknown if its events are
+   * undeclared.
+   */
   readonly required?: true;
   /** The verdict. */
   readonly verdict: Verdict;
-  /** How many lines passed it. */
+  /** The number of lines that satisfied the invariant. */
   readonly checks: number;
-  /** How many lines violated it. */
+  /** The number of lines that violated the invariant. */
   readonly violations: number;
   /** How many lines could not be decided. */
   readonly unknowns: number;
   /** The first violation. */
   readonly violation?: ReportedViolation;
-  /** Present if it is unknown, or not applicable although it was triggered. */
+  /** The first undecided line, if the invariant is unknown, or triggered but not applicable. */
   readonly undecided?: UndecidedLine;
 }
 
 /** Why a trace cannot be read. */
 export interface FileError {
-  /** The whole message, with an excerpt if it is about a line. */
+  /** The full error message, with an excerpt if the error concerns a line. */
   readonly message: string;
   /** The line number, from 1. */
   readonly line?: number;
@@ -105,7 +108,7 @@ export interface UnpromisedCommits {
 export interface FileReport {
   /** The name that the user gave, or `standard input`. */
   readonly file: string;
-  /** The worst verdict of its invariants; `unknown` if none was triggered. */
+  /** The worst verdict of the trace's invariants; `unknown` if none was triggered. */
   readonly verdict: Outcome;
   /** Did a line after the header trigger an invariant? */
   readonly triggered: boolean;
@@ -113,7 +116,7 @@ export interface FileReport {
   readonly isHistory?: true;
   /** How many events were checked. */
   readonly events: number;
-  /** Present if there are such commits. */
+  /** Counts of the commits without a durability promise; absent if there are none. */
   readonly unpromised?: UnpromisedCommits;
   /** The `system` of the header. */
   readonly system?: string;
@@ -127,17 +130,17 @@ export interface FileReport {
 
 /** Sums over all traces and invariants. */
 export interface Totals {
-  /** Traces. */
+  /** The number of traces. */
   readonly files: number;
   /** Events that were checked. */
   readonly events: number;
   /** Checks that passed. */
   readonly checks: number;
-  /** Verdicts `holds`. */
+  /** The number of `holds` verdicts. */
   readonly holds: number;
-  /** Verdicts `violated`. */
+  /** The number of `violated` verdicts. */
   readonly violated: number;
-  /** Verdicts `unknown`. */
+  /** The number of `unknown` verdicts. */
   readonly unknown: number;
   /** Traces that cannot be read. */
   readonly unreadable: number;
@@ -147,13 +150,13 @@ export interface Totals {
 export interface Report {
   /** The version of this format. */
   readonly version: 3;
-  /** The worst verdict of the traces. It determines the exit code. */
+  /** The worst verdict of the traces, which determines the exit code. */
   readonly verdict: Outcome;
   /** If true, unknown invariants do not count towards `verdict`. */
   readonly allowUnknown: boolean;
   /** The result for each trace. */
   readonly files: readonly FileReport[];
-  /** The sums. */
+  /** Totals over all traces and invariants. */
   readonly totals: Totals;
 }
 

@@ -17,11 +17,16 @@ import { suggestion, UsageError } from "../cli/command.ts";
 
 /** Selects invariants by name or by code, in upper or lower case. `D1` means D1a, D1b and so on. */
 export interface InvariantSelection {
-  /** Checks only these. Where their events are not declared, they are unknown. */
+  /**
+   * The only invariants to check. They are reported as unknown if their events are not declared.
+   */
   readonly only?: readonly string[];
-  /** Leaves these out. */
+  /** The invariants to skip. */
   readonly except?: readonly string[];
-  /** Your own invariants, checked in addition. Where their events are not declared, they are unknown. */
+  /**
+   * Additional invariants of your own. They are reported as unknown if their events are not
+   * declared.
+   */
   readonly invariants?: readonly Invariant[];
 }
 
@@ -109,6 +114,9 @@ export function namedIn<T extends { readonly id: string; readonly code: string }
   names: readonly string[],
   { what = "invariant", hint = "; check --list shows them" } = {},
 ): T[] {
+  if (!Array.isArray(names) || names.some((name) => typeof name !== "string")) {
+    throw new UsageError(`expected an array of ${what} names, not ${JSON.stringify(names)}`);
+  }
   return names.flatMap((name) => {
     const found = all.filter(({ id, code }) =>
       [id, code, code.replace(/(?<=\d)[a-z]$/, "")]

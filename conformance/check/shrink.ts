@@ -14,20 +14,20 @@ import { HEADER_KINDS, type Located, TraceError, TraceValidator } from "../../tr
 
 /** A shrunk trace. */
 export interface Shrunk {
-  /** The lines that are left, with their original numbers. */
+  /** The remaining lines, with their original numbers. */
   readonly lines: readonly Located[];
   readonly found: FirstViolation;
   /** False if the work limit was reached, so that more lines may be removable. */
   readonly isMinimal: boolean;
 }
 
-/** The work limit, in lines that the monitor takes: about half a minute. */
+/** The work limit of shrinking, in lines fed to the monitor: about half a minute. */
 const MAX_WORK = 5_000_000;
 
 /**
- * Removes every line after the header that the first violation does not need; `undefined` if there
- * is no violation. The same line stays the first to be blamed, with the same argument. Otherwise the
- * removal of a `store` line, for example, would create a violation that the original does not have.
+ * Removes every line after the header that the first violation does not need. Returns `undefined`
+ * if there is no violation. The same line must remain the first violation, with the same
+ * explanation; otherwise removing a `store` line, for example, could create a new violation.
  */
 export function shrink(
   lines: readonly Located[],
@@ -40,7 +40,7 @@ export function shrink(
   if (found === undefined) return undefined;
   const blamed = lines.find(({ line }) => line === found.line)!;
   const bodyStart = lines.findIndex(({ event }) => !HEADER_KINDS.has(event.kind));
-  // The start state is removable: without it, a trace may start in the middle.
+  // `initial` lines are removable, because a trace without them may start mid-run.
   const isFixed = (located: Located, i: number) =>
     located === blamed || (bodyStart < 0 || i < bodyStart) && located.event.kind !== "initial";
   const fixed = lines.filter(isFixed);
@@ -60,8 +60,8 @@ export function shrink(
 }
 
 /**
- * The numbers of the lines that violate an invariant before `target` recurs. `undefined` if it does
- * not recur, or if the lines are not a valid trace.
+ * Returns the numbers of the lines that violate an invariant before `target` is reproduced. Returns
+ * `undefined` if `target` is not reproduced, or if the lines are not a valid trace.
  */
 function violationsBefore(
   target: FirstViolation,
@@ -96,7 +96,7 @@ function violationsBefore(
   return recurs ? earlier : undefined;
 }
 
-/** Equal for violations that give the same reason with the same names and numbers. */
+/** Returns a key that is equal for violations with the same explanation. */
 function argumentOf({ reason, why, given }: Violation): string {
   return [reason, why, ...given].join("\n");
 }
@@ -105,8 +105,8 @@ function argumentOf({ reason, why, given }: Violation): string {
 export type StillFails<T> = (items: readonly T[]) => readonly T[] | undefined;
 
 /**
- * Reduces failing items until no single one can be left out, or until `keepGoing` is false.
- * Source: Zeller and Hildebrandt, "Simplifying and Isolating Failure-Inducing Input", 2002.
+ * Reduces failing items until no single item can be removed, or until `keepGoing` is false. Source:
+ * Zeller and Hildebrandt, "Simplifying and Isolating Failure-Inducing Input", 2002.
  */
 export function minimize<T>(
   items: readonly T[],
@@ -126,7 +126,9 @@ export function minimize<T>(
   return kept;
 }
 
-/** A removal that keeps causing further removals is given up, because each round tests all items. */
+/**
+ * The limit on cascading removals. Each round retests all items, so long cascades are abandoned.
+ */
 const MAX_ROUNDS = 4;
 
 function untilStable<T>(items: readonly T[], fails: StillFails<T>): readonly T[] | undefined {

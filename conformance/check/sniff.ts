@@ -1,5 +1,5 @@
 /**
- * Tells a client history from a trace by its beginning, whatever the name of its file.
+ * Distinguishes a client history from a trace by its first bytes, regardless of the file name.
  *
  * @module
  */
@@ -7,18 +7,18 @@ import { inflated } from "../../traces/mod.ts";
 import { UsageError } from "../cli/command.ts";
 import type { InputTrace } from "../runtime/files.ts";
 
-/** The first event of a history stands within so many bytes. */
+/** The number of bytes to inspect for the first event of a history. */
 const HEAD_BYTES = 4096;
 
 const TRACE = /^(\s|#.*\n)*(trace |\{[^\n]*"kind"\s*:\s*"trace")/;
 const HISTORY = /[{,\s](:type\s+:invoke|:process\s|"process"\s*:)/;
 
-/** Is a text that begins so a client history? */
+/** Is this text the beginning of a client history? */
 export function beginsHistory(head: string): boolean {
   return !TRACE.test(head) && HISTORY.test(head);
 }
 
-/** Looks at the first bytes of a file, and gives all of them again. */
+/** Detects whether a stream is a client history, and returns a stream with all its bytes. */
 export async function sniffed(
   source: ReadableStream<Uint8Array>,
 ): Promise<{ readonly bytes: ReadableStream<Uint8Array>; readonly isHistory: boolean }> {
@@ -32,17 +32,17 @@ export async function sniffed(
       head += new TextDecoder().decode(value.subarray(0, HEAD_BYTES));
     }
   } catch {
-    // The reader of the other copy meets the same error, and says where.
+    // Ignore the error: the reader of the other branch gets it too, and reports its location.
   }
-  // One copy of a stream counts as cancelled only once both are, so this must not be awaited.
+  // Do not await: cancelling one branch of a tee resolves only when both are cancelled.
   chunks.return(undefined).catch(() => {});
   return { bytes, isHistory: beginsHistory(head) };
 }
 
 /**
- * The bytes of a file that must be a trace.
+ * Opens a file that must be a trace.
  *
- * @throws {UsageError} If it is a client history. The message says that `user` takes no such file.
+ * @throws {UsageError} If the file is a client history. `user` names the feature that rejects it.
  */
 export async function traceBytes(
   { name, open }: InputTrace,

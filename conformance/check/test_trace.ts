@@ -1,5 +1,5 @@
 /**
- * A recorded trace in a test of any runner: as one assertion, or as a step for each invariant.
+ * Checks a trace from any test runner, as one assertion or as one step per invariant.
  *
  * @module
  */
@@ -12,26 +12,29 @@ import { countOf, printable } from "../cli/terminal.ts";
 import { type CheckOptions, checkTrace, type TraceSource } from "./check_trace.ts";
 import { areLogsOfOneRun, mergedTrace } from "./merge.ts";
 import { type FileReport, reportOf, violatedIn } from "./report.ts";
+import { selectInvariants } from "./selection.ts";
 
 /** How a trace is tested. */
 export type ConformsOptions = Omit<CheckOptions, "file">;
 
 /** One step of a test. */
 export interface InvariantStep {
-  /** The name and code of the invariant, and its number of checks or the reason why it is skipped. */
+  /**
+   * The invariant's name and code, followed by its number of checks or the reason for skipping it.
+   */
   readonly name: string;
   /** Throws if the invariant is violated, or unknown without `allowUnknown`. */
   readonly fn: () => void;
 }
 
 /**
- * Asserts that a trace passes: `await conforms("run.trace")`. It fails exactly if `check` would exit
- * with a nonzero code. It warns of triggered invariants whose events the trace does not declare.
+ * Asserts that a trace passes: `await conforms("run.trace")`. Fails exactly when `check` would exit
+ * with a nonzero code. Warns about triggered invariants whose events the trace does not declare.
  *
- * @param source A file, a folder with the logs of the nodes of one run, or the trace itself; a
- * string of more than one line is its text.
- * @throws {Error} That explains each violation, causes first, and each unknown invariant; also if the
- * trace cannot be read or triggers nothing.
+ * @param source A file, a folder with the per-node logs of one run, or the trace itself. A string
+ * of more than one line is read as the text of the trace.
+ * @throws {Error} With an explanation of each violation, causes first, and of each unknown
+ * invariant. Also throws if the trace cannot be read or triggers nothing.
  */
 export async function conforms(
   source: TraceSource | URL,
@@ -79,6 +82,7 @@ async function checked(source: TraceSource | URL, options: ConformsOptions) {
   if (unknown !== undefined) {
     throw new TypeError(`There is no option "${unknown}"; the options are ${OPTIONS.join(", ")}`);
   }
+  selectInvariants(options); // rejects an invalid selection before any file is opened
   const trace = source instanceof URL ? fileURLToPath(source) : source;
   const file = typeof trace === "string" && !trace.includes("\n")
     ? await checkPath(trace, options)

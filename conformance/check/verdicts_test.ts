@@ -4,9 +4,9 @@ import { checkTrace } from "./check_trace.ts";
 import cases from "../testdata/verdicts.txt" with { type: "text" };
 
 /**
- * Short traces of what real systems do, each checked against all invariants. The first comment says
- * what happens. The second gives verdicts, and no other invariant may be violated or unknown.
- * `# says:` is a part of the report.
+ * Checks short traces of real systems' behaviour against all invariants. In each case, the first
+ * comment is the title and the second lists the expected verdicts; no other invariant may be
+ * violated or unknown. A `# says:` comment gives text that the report must contain.
  */
 
 describe("the verdicts where", () => {

@@ -1,5 +1,5 @@
 /**
- * What every command shares: how its options are described and read, its help, and its exit codes.
+ * Code shared by all commands: option parsing, help and exit codes.
  *
  * @module
  */
@@ -10,32 +10,34 @@ import { type Io, type Style, wrap } from "./terminal.ts";
 
 /** One command in the list of commands. */
 export interface Command {
-  /** As it is typed after `redoubt` or `deno task`. */
+  /** The name that is typed after `redoubt` or `deno task`. */
   readonly name: string;
-  /** What it does, in one sentence. */
+  /** What the command does, in one sentence. */
   readonly summary: string;
-  /** What follows its name. */
+  /** The synopsis of the command's arguments. */
   readonly usage: string;
-  /** Its name, and arguments that work. */
+  /** A working example: the command's name and arguments. */
   readonly example: string;
-  /** Loads the command itself, so that no command waits for what only another one needs. */
+  /** Imports the command's module on demand, which keeps start-up fast. */
   readonly load: () => Promise<CommandModule>;
 }
 
 /** What the module of a command exports. */
 export interface CommandModule {
   readonly options: Options;
-  /** What it can be given by name, for its help. */
+  /** The names that the command accepts as arguments, listed in its help. */
   readonly names?: NamedArguments;
-  /** Runs it and gives the exit code. Throws a {@link UsageError} for wrong arguments. */
+  /**
+   * Runs the command and returns the exit code. Throws a {@link UsageError} for invalid arguments.
+   */
   readonly run: (args: string[], io: Io) => Promise<ExitCode | number>;
 }
 
 /** Names that a command takes. */
 export interface NamedArguments {
-  /** What they are names of, such as `Scopes`. */
+  /** The heading of the list, such as `Scopes`. */
   readonly title: string;
-  /** Each name, and what it stands for. */
+  /** Each name with its description. */
   readonly rows: readonly (readonly [string, string])[];
   /** Where to find the names that `rows` leaves out. */
   readonly more?: string;
@@ -44,7 +46,7 @@ export interface NamedArguments {
 /** The help of one command. */
 export async function commandHelp(command: Command, style: Style): Promise<string> {
   const { options, names } = await command.load();
-  const all: Options = { ...options, help: { type: "boolean", summary: "Shows this" } };
+  const all: Options = { ...options, help: { type: "boolean", summary: "Shows this help" } };
   const rows = Object.entries(all).map(([name, { value, summary }]) =>
     [`--${name}${value === undefined ? "" : ` ${value}`}`, summary] as const
   );
@@ -80,7 +82,7 @@ export function overviewHelp(commands: readonly Command[], style: Style): string
   ].join("\n");
 }
 
-/** Two columns, the second one wrapped. */
+/** Formats rows as two aligned columns, and wraps the second column. */
 function alignedRows(rows: readonly (readonly [string, string])[]): string[] {
   const width = Math.max(...rows.map(([left]) => left.length));
   return rows.flatMap(([left, right]) =>
@@ -110,26 +112,25 @@ const EXIT_CODE_MEANINGS: readonly (readonly [ExitCode, string])[] = [
   [EXIT.fault, "a bug in redoubt"],
 ];
 
-// Arguments are read strictly: an option that does not exist is an error, with the one that was
-// probably meant.
+// Argument parsing is strict: an unknown option is an error that suggests the nearest option.
 
 /** One option of a command. */
 export interface Option {
-  /** `boolean` takes no value; a `list` takes names with commas between, and may be given again. */
+  /** A `boolean` takes no value. A `list` takes comma-separated names and may be repeated. */
   readonly type: "boolean" | "string" | "number" | "list";
   /** What the value is called in the help, such as `CODE,...`. */
   readonly value?: string;
-  /** What it does, in a few words. */
+  /** What the option does, in a few words. */
   readonly summary: string;
   /** True for a `string` that may be given more than once. */
   readonly multiple?: boolean;
-  /** The least number; 1 if absent. */
+  /** The minimum of a `number` option. Default: 1. */
   readonly from?: number;
-  /** The greatest number; any if absent. */
+  /** The maximum of a `number` option. Default: no limit. */
   readonly to?: number;
-  /** True for a number that need not be whole. */
+  /** True if a `number` option accepts fractions. */
   readonly fraction?: boolean;
-  /** The only options that make sense beside this one; all if absent. */
+  /** The only options that may be combined with this option. Default: all. */
   readonly besides?: readonly string[];
 }
 
@@ -141,12 +142,16 @@ export const SHARD_OPTIONS = {
   shard: {
     type: "string",
     value: "I/N",
-    summary: "Does only part I of N, and writes its results to a file; merge gives the verdict",
+    summary: "Runs only part I of N and writes its results to a file, for merge to combine",
   },
-  results: { type: "string", value: "DIR", summary: "Where --shard writes; shards/ if absent" },
+  results: {
+    type: "string",
+    value: "DIR",
+    summary: "The folder for the results of --shard (default: shards)",
+  },
 } as const satisfies Options;
 
-/** Their names, for `besides`. */
+/** The names of the sharding options, for use in `besides`. */
 export const SHARDING: readonly string[] = Object.keys(SHARD_OPTIONS);
 
 type OptionValue<O extends Option> = O["type"] extends "boolean" ? boolean
@@ -161,22 +166,22 @@ export type OptionValues<O extends Options> = { readonly [K in keyof O]?: Option
 /** What was given on the command line. */
 export interface ParsedArguments<O extends Options> {
   readonly values: OptionValues<O>;
-  /** Everything that is no option. */
+  /** The arguments that are not options. */
   readonly positionals: readonly string[];
 }
 
-/** A command was used wrongly. The message says what is wrong and what would do. */
+/** An error in how a command was used. The message says what is wrong and how to fix it. */
 export class UsageError extends Error {
   override readonly name = "UsageError";
 }
 
-/** Is it an error of the operating system, or a missing Deno permission? */
+/** Is this an operating system error, or a missing Deno permission? */
 export function isSystemError(error: unknown): error is Error {
   return error instanceof Error &&
     ("syscall" in error || error.name === "NotCapable" || /\(os error \d+\)/.test(error.message));
 }
 
-/** Why a file cannot be used, without its name and the number of the error. */
+/** Describes a file error, without the file name and the error number. */
 export function reasonOf(error: unknown): string {
   const message = error instanceof Error ? error.message : `${error}`;
   if (!(error instanceof Error && error.name === "NotCapable")) {
@@ -186,10 +191,9 @@ export function reasonOf(error: unknown): string {
 }
 
 /**
- * Reads `args`.
+ * Parses `args`.
  *
- * @throws {UsageError} for an option that is unknown, has a wrong value, or makes no sense beside
- * another one.
+ * @throws {UsageError} If an option is unknown, has an invalid value, or conflicts with another.
  */
 export function readArguments<const O extends Options>(
   args: readonly string[],
@@ -251,27 +255,29 @@ function numberFrom(
   throw new UsageError(`--${name} takes ${kind} ${range}, not ${text || "nothing"}`);
 }
 
-/** `; did you mean X?`, or nothing where no word is near. */
+/** Returns `; did you mean X?` for the nearest of `words`, or an empty string if none is close. */
 export function suggestion(word: string, words: readonly string[], lead = ""): string {
   const near = nearest(word, words);
   return near === undefined ? "" : `; did you mean ${lead}${near}?`;
 }
 
-/** Names that can be chosen, wrapped for the message of an error: `; the scopes are` and a list. */
+/** Formats the valid names for an error message: `; the scopes are` and a wrapped list. */
 export function nameList(what: string, names: readonly string[]): string {
   return `; the ${what}s are\n${
     wrap(names.join(", "), 76).map((line) => `    ${line}`).join("\n")
   }`;
 }
 
-/** There is no such name: the message offers the one that was probably meant, else all of them. */
+/**
+ * Builds the error for an unknown name. The message suggests the nearest name, or lists all names.
+ */
 export function unknownName(what: string, name: string, names: readonly string[]): UsageError {
   return new UsageError(
     `there is no ${what} ${name}${suggestion(name, names) || nameList(what, names)}`,
   );
 }
 
-/** What `--json` prints of searches and walks. */
+/** Formats the results of searches and random walks for `--json`. */
 export function resultsAsJson(results: unknown): string {
   return `${JSON.stringify(results, null, 2)}\n`;
 }

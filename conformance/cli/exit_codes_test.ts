@@ -6,7 +6,7 @@ import { inTempFolder, runCli } from "../testing/commands.ts";
 
 const RAFT = `${import.meta.dirname}/../../docs/examples/raft/`;
 
-/** Adds an entry to a catalogue for one test: all that are shipped are caught or seen. */
+/** Adds a failing entry to a catalogue for one test, because all shipped entries pass. */
 function planted<T>(catalogue: readonly T[], entry: T): Disposable {
   (catalogue as T[]).push(entry);
   return { [Symbol.dispose]: () => void (catalogue as T[]).pop() };
@@ -44,25 +44,29 @@ describe("exit code 2", () => {
 });
 
 describe("exit code 3, with the old file left as it was,", () => {
-  const OLD = 'trace version=1 clock=order system="the model"\n';
-  const assertFails = (write: (out: string) => Promise<number>) =>
+  const assertFails = (old: string, write: (out: string) => Promise<number>) =>
     inTempFolder(async (folder) => {
       const out = `${folder}/x.trace`;
-      await Deno.writeTextFile(out, OLD);
+      await Deno.writeTextFile(out, old);
       assertEquals(await write(out), 3);
-      assertEquals(await Deno.readTextFile(out), OLD);
+      assertEquals(await Deno.readTextFile(out), old);
       assertEquals([...Deno.readDirSync(folder)].length, 1);
     });
 
   if (Deno.build.os !== "linux") return;
   for (
-    const [command, ...rest] of [
-      ["verify", "--replay", "tiny/volume.creates"],
-      ["import", `${RAFT}mapping.sql`, RAFT],
+    const [old, command, ...rest] of [
+      [
+        'trace version=1 clock=order system="the model"\n',
+        "verify",
+        "--replay",
+        "tiny/volume.creates",
+      ],
+      ["# Written by redoubt import\n", "import", `${RAFT}mapping.sql`, RAFT],
     ]
   ) {
     it(`is for ${command} on a file system that takes no more bytes`, () =>
-      assertFails(async (out) => {
+      assertFails(old!, async (out) => {
         const script = `
         import { run } from "${import.meta.resolve("../cli.ts")}";
         import { capturedIo, realIo } from "${import.meta.resolve("./terminal.ts")}";

@@ -1,5 +1,6 @@
 /**
- * How Redoubt is installed, so that advice names commands and pages that the reader has.
+ * Detects how Redoubt is installed, so that messages name commands and paths that work for the
+ * user.
  *
  * @module
  */
@@ -11,13 +12,13 @@ import manifest from "../../deno.json" with { type: "json" };
 /** The version of the package. */
 export const VERSION: string = manifest.version;
 
-/** The top of the clone, or of the package, whose bundled files are in `dist/`. */
+/** The root of the clone or of the package. In the package, this file is bundled into `dist/`. */
 export const ROOT: URL = new URL(
   import.meta.url.endsWith(".js") ? "../" : "../../",
   import.meta.url,
 );
 
-/** A page or an example of Redoubt, as a path from the current folder; an address if it is remote. */
+/** Returns the relative path of a file shipped with Redoubt, or its URL if Redoubt is remote. */
 export function shipped(path: string): string {
   const url = new URL(path, ROOT);
   return url.protocol === "file:" ? relative(".", fileURLToPath(url)) || "." : url.href;
@@ -28,7 +29,7 @@ export function redoubt(args: string): string {
   return `${program(!args.startsWith("-"))} ${args}`;
 }
 
-/** @param isTask False for an option without a command, which `deno task` would take for its own. */
+/** @param isTask False if the arguments start with an option, which `deno task` would consume. */
 function program(isTask: boolean): string {
   if (!process.versions.deno) return "npx redoubt";
   if (import.meta.url.endsWith(".js")) return `deno run -A npm:${manifest.name}`;

@@ -1,8 +1,8 @@
 /**
- * One command on many machines. The command hands its jobs to `io.distribute`. In a shard, that runs
- * every n-th job, writes the results and ends the command. `merge` runs the same command line again,
- * and there it gives the results of all shards: so the report is made by the same code as on one
- * machine.
+ * Runs one command on many machines. The command passes its jobs to `io.distribute`. In a shard,
+ * `distribute` runs every n-th job, writes the results and ends the command. `merge` runs the same
+ * command line again, and `distribute` then returns the results of all shards. The report is
+ * therefore built by the same code as on one machine.
  *
  * @module
  */
@@ -24,7 +24,7 @@ import { shellQuoted } from "../reports/explain.ts";
 import { hashOf, programRevision } from "../runtime/revision.ts";
 import { countOf, type Io, type Jobs, printable } from "./terminal.ts";
 
-/** Which part of the jobs: `shard` counts from 1 to `of`. */
+/** Identifies one shard of a run. `shard` counts from 1 to `of`. */
 interface Part {
   readonly shard: number;
   readonly of: number;
@@ -32,13 +32,13 @@ interface Part {
 
 /** A result file, without its checksum. */
 interface Shard extends Part {
-  /** The revision of the program that wrote it. */
+  /** The revision of the program that wrote the result file. */
   readonly redoubt: string;
   /** The command and its arguments, without `--shard` and `--results`. */
   readonly command: readonly string[];
   /** A hash of the names of the jobs of all shards. */
   readonly jobs: string;
-  /** Its own jobs, each with a hash of the file that it read. */
+  /** The results of this shard's jobs, each with a hash of the job's input file. */
   readonly results: readonly { job: string; input: string | undefined; result: unknown }[];
 }
 
@@ -47,10 +47,12 @@ type ShardFile = Shard & { readonly path: string };
 const DEFAULT_FOLDER = "shards";
 const MAX_SHARDS = 100_000;
 
-/** Ends a command before its report. */
+/** Thrown once a shard's results are written, to end the command before it prints a report. */
 class ShardWritten extends Error {}
 
-/** Runs the part of a command that `--shard` names. Exit code 0 says only that its file is written. */
+/**
+ * Runs the jobs that `--shard` selects. Exit code 0 means only that the result file was written.
+ */
 export async function runShard(command: Command, line: string[], io: Io): Promise<number> {
   const { options, run } = await command.load();
   const { values } = readArguments(line, options as typeof SHARD_OPTIONS);
@@ -93,7 +95,7 @@ function parsePart(text: string | undefined): Part {
   throw new UsageError(`--shard takes I/N with ${expected}, not ${text || "nothing"}`);
 }
 
-/** Round robin, since neighbours in a list tend to take equally long. */
+/** Selects a shard's jobs round-robin, because adjacent jobs tend to take equally long. */
 function jobsOf<Job>({ shard, of }: Part, all: readonly Job[]): Job[] {
   return all.filter((_, i) => i % of === shard - 1);
 }
@@ -113,7 +115,7 @@ const MERGE_OPTIONS = {
   json: { type: "boolean", summary: "Reports as if the shards had been given --json" },
 } as const satisfies Options;
 
-/** `merge`, for the shards of any of these commands. */
+/** Creates the `merge` command, which accepts the shards of any of `commands`. */
 export function mergeCommand(commands: readonly Command[]): CommandModule {
   const run = async (line: string[], io: Io) => {
     const { values, positionals } = readArguments(line, MERGE_OPTIONS);
@@ -129,7 +131,7 @@ export function mergeCommand(commands: readonly Command[]): CommandModule {
     };
     return await command.run(args, { ...io, distribute }).catch((error) => {
       if (hasJobs || !(error instanceof UsageError)) throw error;
-      // The error is about an argument that the user of `merge` did not type.
+      // Show the original command line, because the error concerns its arguments.
       throw new UsageError(
         `${error.message}\n  merge uses the files and options of: ${commandLine(shards[0]!)}`,
       );
@@ -138,7 +140,9 @@ export function mergeCommand(commands: readonly Command[]): CommandModule {
   return { options: MERGE_OPTIONS, run };
 }
 
-/** The shards in these files and folders, in order: at least one, all of one run, and none twice. */
+/**
+ * Reads and sorts result files. Requires at least one shard, all from one run, without duplicates.
+ */
 async function readShards(paths: readonly string[]): Promise<ShardFile[]> {
   const shards: ShardFile[] = [];
   for (const path of paths) {
@@ -149,7 +153,7 @@ async function readShards(paths: readonly string[]): Promise<ShardFile[]> {
   const [first] = shards.sort((a, b) => a.shard - b.shard);
   if (first === undefined) {
     throw new UsageError(
-      `no result of a shard, such as check-1-of-4.json, is in ${paths.join(", ")}`,
+      `no shard result, such as check-1-of-4.json, is in ${paths.join(", ")}`,
     );
   }
   const revision = await programRevision();
@@ -157,7 +161,7 @@ async function readShards(paths: readonly string[]): Promise<ShardFile[]> {
     if (one.of !== first.of || JSON.stringify(one.command) !== JSON.stringify(first.command)) {
       const rows = [first, one].map((shard) => `\n    ${shard.path}: ${commandLine(shard)}`);
       throw new UsageError(
-        `these shards are of different runs; give each run a folder${rows.join("")}`,
+        `these shards belong to different runs; give each run a folder${rows.join("")}`,
       );
     }
     if (one.redoubt !== revision) {
@@ -169,7 +173,7 @@ async function readShards(paths: readonly string[]): Promise<ShardFile[]> {
     const before = shards[i - 1];
     if (before?.shard === one.shard) {
       throw new UsageError(
-        `shard ${one.shard}/${one.of} is there twice: ${before.path} and ${one.path}`,
+        `shard ${one.shard}/${one.of} is given twice: ${before.path} and ${one.path}`,
       );
     }
   }
@@ -180,7 +184,7 @@ async function readShard(path: string): Promise<ShardFile> {
   const text = await readable(path, readFile(path, "utf8"));
   if (!'{"redoubt":'.startsWith(text.slice(0, 40).replace(/\s/g, "").slice(0, 11))) {
     throw new UsageError(
-      `${path} is no result of a shard; expected a file that --shard wrote\n` +
+      `${path} is not a shard result; expected a file that --shard wrote\n` +
         `  the logs of several nodes are merged by ${redoubt("check --merge")}`,
     );
   }
@@ -188,12 +192,15 @@ async function readShard(path: string): Promise<ShardFile> {
     const { checksum, ...shard } = JSON.parse(text);
     if (checksum === await jsonHash(shard)) return { ...shard, path };
   } catch {
-    // No JSON: the same advice as for a wrong checksum.
+    // Invalid JSON is reported in the same way as a wrong checksum.
   }
   throw new UsageError(`${path} is cut off or damaged; delete it, and run its shard again`);
 }
 
-/** The result of every job. Throws a {@link UsageError} if one is missing, or of another input. */
+/**
+ * Returns the result of every job. Throws a {@link UsageError} if a result is missing or its input
+ * has changed.
+ */
 async function mergedResults<Job, Result>(
   jobs: Jobs<Job, Result>,
   shards: readonly ShardFile[],
@@ -204,14 +211,14 @@ async function mergedResults<Job, Result>(
     if (shard.jobs !== hash) {
       throw outdated(
         shard,
-        `is of another list than the ${
+        `was run on a different list than the ${
           countOf(names.length, "job")
         } here: files were added, removed or renamed`,
       );
     }
     for (const [i, job] of jobsOf(shard, jobs.all).entries()) {
       if (shard.results[i]!.input === await inputHash(jobs, job)) continue;
-      throw outdated(shard, `is of another version of ${jobs.name(job)}`);
+      throw outdated(shard, `was run on a different version of ${jobs.name(job)}`);
     }
   }
   const { of } = shards[0]!;
@@ -223,7 +230,7 @@ function missingText(shards: readonly ShardFile[], names: readonly string[]): st
   const first = shards[0]!;
   const present = new Set(shards.map(({ shard }) => shard));
   const missing = Array.from({ length: first.of }, (_, i) => i + 1).filter((i) => !present.has(i));
-  // As `sbatch --array` takes them: 2,5-8.
+  // Format the missing shards as `sbatch --array` expects: 2,5-8.
   const ranges = missing.map((shard, i) =>
     missing[i - 1] !== shard - 1 ? `,${shard}` : missing[i + 1] === shard + 1 ? "" : `-${shard}`
   ).join("").slice(1);
@@ -239,7 +246,7 @@ function outdated(shard: ShardFile, why: string): UsageError {
   return new UsageError(`${shard.path} ${why}\n  run it again: ${commandLine(shard)}`);
 }
 
-/** What writes this shard into the folder where it lies. */
+/** Returns the command line that writes this shard's result file again. */
 function commandLine({ command: [name, ...args], shard, of, path }: ShardFile): string {
   const folder = dirname(path) === DEFAULT_FOLDER ? [] : ["--results", dirname(path)];
   return redoubt(

@@ -1,43 +1,46 @@
 /**
- * Where a command writes and reads: the terminal, or a record of what it would have written.
+ * The input and output of a command: the real terminal, or a capture for tests.
  *
  * @module
  */
 import { writeSync } from "node:fs";
 import process from "node:process";
+import { clearLine, cursorTo } from "node:readline";
 import { isatty } from "node:tty";
+import { styleText } from "node:util";
+import wrapAnsi from "wrap-ansi";
 
-/** The world as a command sees it. */
+/** The standard streams and terminal properties that a command uses. */
 export interface Io {
-  /** Writes to standard output, as it stands: no newline is added. */
+  /** Writes to standard output, without adding a newline. */
   readonly out: (text: string) => void;
-  /** Writes to standard error, as it stands. */
+  /** Writes to standard error, without adding a newline. */
   readonly err: (text: string) => void;
-  /** Writes the file that is named `-`; `out` does if absent. */
+  /** Writes the contents of the output file `-`. Default: `out`. */
   readonly file?: (text: string) => void;
   /** Standard input. */
   readonly stdin: () => ReadableStream<Uint8Array>;
   /** May standard output be coloured? False for a file, a pipe and under `NO_COLOR`. */
   readonly color: boolean;
-  /** Is standard error a terminal, so that a line on it may be overwritten? */
+  /** Whether standard error is a terminal, where a progress line can be overwritten. */
   readonly terminal: boolean;
-  /** Width of the terminal; 80 where there is none. Unit: characters. */
+  /** The width of the terminal, or 80 without a terminal. Unit: characters. */
   readonly columns: number;
   /**
-   * Absent on one machine. Under `merge` it gives the result of each job; under `--shard` it runs
-   * some jobs and ends the command. So a command calls it once, before it prints anything.
+   * Present only in sharded runs. Under `merge`, returns the result of each job. Under `--shard`,
+   * runs some jobs and ends the command. A command must call it once, before printing anything.
    */
   readonly distribute?: <Job, Result>(jobs: Jobs<Job, Result>) => Promise<Result[]>;
 }
 
 /** The work of a command, in parts that different machines can do. */
 export interface Jobs<Job, Result> {
-  /** In the same order on every machine. */
+  /** All jobs, in the same order on every machine. */
   readonly all: readonly Job[];
   readonly name: (job: Job) => string;
   /** The path of the file that a job reads. */
   readonly file?: (job: Job) => string;
-  /** A result for each of these jobs: plain JSON, and the same whichever jobs run beside it. */
+  /** Runs some jobs. Each result must be plain JSON and independent of the other jobs. */
   readonly run: (some: readonly Job[]) => readonly Result[] | Promise<readonly Result[]>;
 }
 
@@ -69,7 +72,7 @@ export interface CapturedOutput {
   readonly err: string;
 }
 
-/** An {@link Io} that keeps what is written, for tests: plain text, 80 columns unless told. */
+/** Creates an {@link Io} that captures output, for tests. Default: no colour, 80 columns. */
 export function capturedIo(
   { stdin = "", ...rest }: Partial<Omit<Io, "stdin" | "out" | "err">> & { stdin?: string } = {},
 ): { io: Io; written: CapturedOutput } {
@@ -86,7 +89,7 @@ export function capturedIo(
   return { io, written };
 }
 
-/** Writes all of it: a pipe may take less than all at once. A reader that has left misses the rest. */
+/** Writes the whole text, retrying after partial writes. Stops silently if the pipe is closed. */
 function writeAll(descriptor: number, text: string): void {
   let bytes = new TextEncoder().encode(text);
   while (bytes.length > 0) {
@@ -96,7 +99,7 @@ function writeAll(descriptor: number, text: string): void {
       const { code, message } = error as NodeJS.ErrnoException;
       if (code === "EPIPE") return; // `check ... | head` must still exit with the verdict
       if (code !== "EAGAIN") throw new OutputError(message);
-      // The pipe is full and does not block: its reader gets a millisecond.
+      // The non-blocking pipe is full. Wait a millisecond for its reader.
       Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1);
     }
   }
@@ -107,7 +110,7 @@ export class OutputError extends Error {
   override readonly name = "OutputError";
 }
 
-/** Control characters as one visible character each: a file cannot drive the terminal. */
+/** Replaces control characters with visible ones, so that input cannot send terminal escapes. */
 export function printable(text: string): string {
   return text.replace(/[\p{Cc}\p{Zl}\p{Zp}\p{Bidi_Control}]/gu, (c) => {
     if (c === "\t") return " ";
@@ -115,7 +118,7 @@ export function printable(text: string): string {
   });
 }
 
-/** The same for a text of several lines. */
+/** Applies {@link printable} to each line of a text. */
 export function printableLines(text: string): string {
   return text.split("\n").map(printable).join("\n");
 }
@@ -124,34 +127,35 @@ function terminalWidth(): number {
   return isatty(STDOUT) && process.stdout.columns || isatty(STDERR) && process.stderr.columns || 80;
 }
 
-// How words look: colour where it is wanted, numbers that can be read.
+// Colours and number formatting.
 
-/** Colours by what they mean. Each takes a text and gives it back, coloured or not. */
+/** Text styles by meaning. Each function returns its argument, coloured if colour is enabled. */
 export interface Style {
-  /** Something is wrong. */
+  /** For violations and errors. */
   readonly bad: (text: string) => string;
-  /** Something holds. */
+  /** For invariants that hold. */
   readonly good: (text: string) => string;
-  /** Something is not known. */
+  /** For unknown results. */
   readonly unsure: (text: string) => string;
-  /** What the eye should find first. */
+  /** For emphasis. */
   readonly strong: (text: string) => string;
-  /** What the eye may skip. */
+  /** For secondary details. */
   readonly faint: (text: string) => string;
 }
 
-/** What a text is drawn on. */
+/** The style and width in which a report is formatted. */
 export interface Page {
   /** Coloured or plain. */
   readonly style: Style;
-  /** Unit: characters. */
+  /** The maximum line width. Unit: characters. */
   readonly width: number;
 }
 
-const ansi = (on: number, off: number) => (text: string) => `\x1b[${on}m${text}\x1b[${off}m`;
+const styled = (format: Parameters<typeof styleText>[0]) => (text: string) =>
+  styleText(format, text, { validateStream: false });
 const unchanged = (text: string) => text;
 
-/** Text as it is. */
+/** The style without colours. */
 export const PLAIN: Style = {
   bad: unchanged,
   good: unchanged,
@@ -160,13 +164,13 @@ export const PLAIN: Style = {
   faint: unchanged,
 };
 
-/** Text in the colours of the terminal. */
+/** The style with terminal colours. */
 export const COLORED: Style = {
-  bad: (text) => ansi(1, 22)(ansi(31, 39)(text)),
-  good: ansi(32, 39),
-  unsure: ansi(33, 39),
-  strong: ansi(1, 22),
-  faint: ansi(2, 22),
+  bad: styled(["bold", "red"]),
+  good: styled("green"),
+  unsure: styled("yellow"),
+  strong: styled("bold"),
+  faint: styled("dim"),
 };
 
 /** The page of a terminal, at most 100 characters wide: longer lines are hard to read. */
@@ -174,7 +178,7 @@ export function pageFor({ color, columns }: Io): Page {
   return { style: styleFor(color), width: Math.max(40, Math.min(columns, 100)) };
 }
 
-/** The style for an output that takes colours or does not. */
+/** Returns the coloured or the plain style. */
 export function styleFor(color: boolean): Style {
   return color ? COLORED : PLAIN;
 }
@@ -189,21 +193,14 @@ export function countOf(count: number, one: string, many = `${one}s`): string {
   return `${formatCount(count)} ${count === 1 ? one : many}`;
 }
 
-/** Words of a sentence on lines of at most `width` characters. */
+/** Wraps text into lines of at most `width` characters. */
 export function wrap(text: string, width: number): string[] {
-  const lines: string[] = [];
-  for (const word of text.split(" ")) {
-    const last = lines.at(-1);
-    if (last !== undefined && last.length + 1 + word.length <= width) {
-      lines[lines.length - 1] = `${last} ${word}`;
-    } else lines.push(word);
-  }
-  return lines;
+  return wrapAnsi(text, width).split("\n");
 }
 
 /**
- * A text behind its label, in a column of its own. Of several statements, each begins a line, and
- * what does not fit stands further in.
+ * Formats text in a column next to a label. Each of several statements starts a new line and wraps
+ * with a hanging indent.
  */
 export function labelled(
   label: string,
@@ -219,32 +216,33 @@ export function labelled(
   );
 }
 
-// One line on standard error that says how far something is, overwritten as it goes.
-
-/** A line that is drawn now and then. */
+/** A progress line on standard error that is overwritten in place. */
 export interface StatusLine {
-  /** Draws what it is given, unless it was drawn just now. */
+  /** Redraws the line, unless it was redrawn very recently. */
   readonly show: (text: () => string) => void;
-  /** Clears it. */
+  /** Clears the line. */
   readonly done: () => void;
 }
 
 /** How often the line is drawn. Unit: milliseconds. */
 const REDRAW_MS = 200;
 
-/** A line; silent where standard error is no terminal. */
+/** Creates a progress line, which prints nothing unless standard error is a terminal. */
 export function statusLine(io: Io, now: () => number = () => performance.now()): StatusLine {
   if (!io.terminal) return { show: () => {}, done: () => {} };
   let drawn = now();
-  let width = 0;
+  const stream = { write: io.err } as NodeJS.WritableStream;
+  const clear = () => {
+    cursorTo(stream, 0);
+    clearLine(stream, 0);
+  };
   return {
     show(text) {
       if (now() - drawn < REDRAW_MS) return;
       drawn = now();
-      const shown = printable(text()).slice(0, io.columns - 1);
-      io.err(`\r${shown.padEnd(width)}`);
-      width = shown.length;
+      clear();
+      io.err(printable(text()).slice(0, io.columns - 1));
     },
-    done: () => void (width > 0 && io.err(`\r${" ".repeat(width)}\r`)),
+    done: clear,
   };
 }

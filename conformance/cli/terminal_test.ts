@@ -33,7 +33,7 @@ describe("readArguments", () => {
     assertEquals(error.message, "there is no option --colour");
   });
 
-  it("refuses an option without its value, and a value without need", () => {
+  it("rejects an option without its value, and a value without need", () => {
     assertThrows(() => readArguments(["--only"], OPTIONS), UsageError, "--only");
     assertThrows(() => readArguments(["--json=yes"], OPTIONS), UsageError, "--json");
   });
@@ -43,7 +43,7 @@ describe("readArguments", () => {
     assertEquals(values.only, ["C1", "C2", "L1"]);
   });
 
-  it("reads numbers, and refuses what is none or out of bounds", () => {
+  it("reads numbers, and rejects what is none or out of bounds", () => {
     const { values } = readArguments(["--seconds", "2.5", "--steps", "0"], OPTIONS);
     assertEquals(values, { seconds: 2.5, steps: 0 });
     const refused = (...args: string[]) =>
@@ -53,7 +53,7 @@ describe("readArguments", () => {
     assertEquals(refused("--steps", ""), "--steps takes a whole number from 0 up, not nothing");
   });
 
-  it("refuses an option that would be ignored beside another", () => {
+  it("rejects an option that would be ignored beside another", () => {
     const message = "--list and --json cannot be given together";
     assertThrows(() => readArguments(["--list", "--json"], OPTIONS), UsageError, message);
     assertEquals(readArguments(["--list", "--only", "C1"], OPTIONS).values.list, true);
@@ -81,7 +81,7 @@ Deno.test("findTraces takes a file of any name, and each only once", async () =>
   assertEquals(await names(readme, readme), [readme]);
 });
 
-Deno.test("findTraces refuses a path that does not exist and a folder without traces", async () => {
+Deno.test("findTraces rejects a path that does not exist and a folder without traces", async () => {
   await assertRejects(() => names("no/such.trace"), UsageError, "there is no file no/such.trace");
   await assertRejects(() => names(`${root}/.ci/std-assert`), UsageError, "holds no trace");
 });
@@ -131,7 +131,7 @@ describe("the line of a search", () => {
   const progress = { states: 5000, frontier: 1000, transitions: 9000, depth: 3, bytes: 1_234_567 };
 
   it("says how much time is left where the growth of the levels slows down", () => {
-    // Growth 8, 4, 2, so next 1, 1/2, 1/4...: 2,000 more, then 1,000, 250, 31, 2.
+    // Levels grew by 8, 4 and 2, so the next are estimated at 2,000, 1,000, 250, 31 and 2 states.
     const levels = [250, 1000, 2000];
     assertEquals(
       searchProgressText("small", { ...progress, levels: [31, 250, 1000, 2000] }, 2),
@@ -175,6 +175,6 @@ describe("a line", () => {
     at(300, "too early");
     at(450, "two");
     done();
-    assertEquals(written.err, `\rone, and \rtwo      \r   \r`);
+    assertEquals(written.err.split("\x1b[1G\x1b[2K"), ["", "one, and ", "two", ""]);
   });
 });

@@ -66,10 +66,14 @@ export const options = {
     value: "FILE",
     summary: "Writes to this file; .mmd, .svg, .dot, .scxml and .json select the format",
   },
-  machine: { type: "string", value: "NAME", summary: "Of a FILE: only this export or actor" },
+  machine: {
+    type: "string",
+    value: "NAME",
+    summary: "With a FILE: uses only this export or actor",
+  },
 } as const satisfies Options;
 
-/** Every machine of the model. A chart is the same whatever the volume, the workload or the budget. */
+/** Every machine of the model. The charts do not depend on the volume, workload or fault budget. */
 export const modelMachines: Readonly<Record<string, AnyStateMachine>> = {
   volume,
   segment,
@@ -97,7 +101,7 @@ export const modelMachines: Readonly<Record<string, AnyStateMachine>> = {
   ),
 };
 
-/** What the help lists. */
+/** The machines that the help lists. */
 export const names: NamedArguments = {
   title: "Machines",
   rows: Object.values(modelMachines)
@@ -105,7 +109,7 @@ export const names: NamedArguments = {
 };
 
 /**
- * Draws one chart and gives the exit code. Throws a {@link UsageError} for an unknown machine or
+ * Draws one chart and returns the exit code. Throws a {@link UsageError} for an unknown machine or
  * format, and for a file that cannot be imported or written.
  */
 export async function run(
@@ -169,7 +173,7 @@ function machinesOf({ name, machine }: ExportedMachine): NamedMachine[] {
   ][];
 }
 
-/** The machines, and then all that they can invoke or spawn. */
+/** Returns the machines, followed by every machine that they can invoke or spawn. */
 function withChildren(machines: readonly NamedMachine[]): NamedMachine[] {
   const all = [...machines];
   for (const [name, parent] of all) {
@@ -183,7 +187,7 @@ function withChildren(machines: readonly NamedMachine[]): NamedMachine[] {
   return all;
 }
 
-/** The export with this name, else the actor. */
+/** Finds the export with this name or, failing that, the actor with this name. */
 async function machinesNamed(
   only: string,
   path: string,
@@ -208,7 +212,7 @@ const FORMAT_BY_ENDING: Readonly<Record<string, Format>> = {
   ".json": "json",
 };
 
-/** What `--format` says, or the end of the file's name. */
+/** Returns the format given by `--format`, or else by the extension of the output file. */
 function requestedFormat(format: string | undefined, out: string | undefined): Format {
   const known = FORMATS.find((one) => one === format);
   if (known) return known;
@@ -220,6 +224,6 @@ function requestedFormat(format: string | undefined, out: string | undefined): F
   if (ending) return ending;
   const endings = Object.keys(FORMAT_BY_ENDING).join(", ");
   throw new UsageError(
-    `${out} does not tell its format: end it in one of ${endings}, or say --format`,
+    `${out} has no known extension: use one of ${endings}, or pass --format`,
   );
 }

@@ -63,13 +63,13 @@ describe("chart", () => {
     assertEquals(await Deno.readTextFile(file), await output("copier", "--format", "svg"));
     await Deno.remove(folder, { recursive: true });
   });
-  it("refuses a file that does not tell its format", async () => {
+  it("rejects a file that does not tell its format", async () => {
     assertEquals(
       await refusal("copier", "--out", "copier.png"),
-      "copier.png does not tell its format: end it in one of .svg, .mmd, .mermaid, .dot, .gv, .scxml, .json, " +
-        "or say --format",
+      "copier.png has no known extension: use one of .svg, .mmd, .mermaid, .dot, .gv, .scxml, .json, " +
+        "or pass --format",
     );
-    assert((await refusal("copier", "--out", "a.svg/copier")).startsWith("a.svg/copier does not"));
+    assert((await refusal("copier", "--out", "a.svg/copier")).startsWith("a.svg/copier has no"));
     const folder = await Deno.makeTempDir();
     assertEquals(await output("copier", "--format", "svg", "--out", `${folder}/copier.txt`), "");
     assert((await Deno.readTextFile(`${folder}/copier.txt`)).startsWith("<svg "));

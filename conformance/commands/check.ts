@@ -55,7 +55,7 @@ export const options = {
     value: "NAME,...",
     summary: "Checks only these invariants, by name or code; D1 means D1a, D1b and so on",
   },
-  except: { type: "list", value: "NAME,...", summary: "Leaves these invariants out" },
+  except: { type: "list", value: "NAME,...", summary: "Skips these invariants" },
   invariants: {
     type: "string",
     multiple: true,
@@ -232,10 +232,11 @@ async function writeTestCases(
   { tap, junit, quiet }: CheckValues,
   io: Io,
 ): Promise<void> {
-  const { testCasesOf, toJunit, toTap } = await import("../reports/test_cases.ts");
+  const { testCasesOf, toTap } = await import("../reports/test_cases.ts");
   const cases = testCasesOf(report);
   if (tap) io.out(toTap(cases));
   if (junit === undefined) return;
+  const { toJunit } = await import("../reports/junit.ts");
   await writeOutput(junit, "JUnit report", toJunit(cases), io);
   if (!quiet) reportWritten([junit], io);
 }

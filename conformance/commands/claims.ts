@@ -1,10 +1,10 @@
 /**
- * `claims`: lists the claims with their verdicts, or argues those that are named.
+ * `claims`: lists the claims with their verdicts, or shows the evidence for the named claims.
  *
  * @module
  */
 import { decodeTrail, replay } from "../../checker/mod.ts";
-import type { ClaimVerdict, Finding, Judgement } from "../../spec/trial.ts";
+import type { ClaimResult, ClaimVerdict, Finding } from "../../spec/trial.ts";
 import { allClaims, basisOf, EVIDENCE, headingOf, isChoice, trial } from "../../spec/trial.ts";
 import { systemOfScope } from "../../spec/verification.ts";
 import { print } from "../../traces/mod.ts";
@@ -27,8 +27,8 @@ export const options = {
 } as const satisfies Options;
 
 /**
- * Holds the trial. A claim that is false is no violation: the exit code is 0. Throws a
- * {@link UsageError} for a claim that there is not.
+ * Evaluates the claims. A refuted claim is not a violation, so the exit code is 0. Throws a
+ * {@link UsageError} for an unknown claim.
  */
 export async function run(args: string[], terminal: Io): Promise<number> {
   const { values: { json, ledger }, positionals: ids } = readArguments(args, options);
@@ -40,15 +40,15 @@ export async function run(args: string[], terminal: Io): Promise<number> {
     await tryOutput(ledger, "ledger of claims");
   }
   const status = statusLine(io);
-  const judgements = trial(claims, (doing) => status.show(() => doing));
+  const results = trial(claims, (doing) => status.show(() => doing));
   status.done();
   const page = pageFor(io);
-  const blocks = areIds ? judgements.map((one) => argued(one, page)) : listed(judgements, page);
+  const blocks = areIds ? results.map((one) => argued(one, page)) : listed(results, page);
   io.out(
-    json ? resultsAsJson(judgements) : `${blocks.map((lines) => lines.join("\n")).join("\n\n")}\n`,
+    json ? resultsAsJson(results) : `${blocks.map((lines) => lines.join("\n")).join("\n\n")}\n`,
   );
   if (ledger !== undefined) {
-    await writeOutput(ledger, "ledger of claims", resultsAsJson(judgements), io);
+    await writeOutput(ledger, "ledger of claims", resultsAsJson(results), io);
     reportWritten([ledger], io);
   }
   return EXIT.holds;
@@ -64,7 +64,7 @@ function claimsNamed(ids: readonly string[]) {
   });
 }
 
-/** The claims that have all of these words, in what they say or in a reading. */
+/** Finds the claims whose text or readings contain all of these words. */
 function claimsAbout(words: readonly string[]) {
   const found = allClaims.filter(({ says, readings }) => {
     const text = [says, ...readings.map((reading) => reading.says)].join(" ").toLowerCase();
@@ -82,10 +82,10 @@ const LOOKS: Readonly<Record<ClaimVerdict, keyof Page["style"]>> = {
   "open": "faint",
 };
 
-const isSourced = (one: Judgement) => basisOf(one) === "by source alone";
+const isSourced = (one: ClaimResult) => basisOf(one) === "by source alone";
 
 /** How many claims, or design choices, have each verdict. */
-function sumOf(noun: string, same: readonly Judgement[]): string {
+function sumOf(noun: string, same: readonly ClaimResult[]): string {
   const groups = Object.groupBy(same, ({ verdict }) => verdict);
   const counts = (Object.keys(LOOKS) as ClaimVerdict[]).filter((word) => word in groups)
     .map((word) => `${groups[word]!.length} ${word}`);
@@ -93,28 +93,28 @@ function sumOf(noun: string, same: readonly Judgement[]): string {
   return `${countOf(same.length, noun)}: ${counts.join(", ")}; ${sourced} by source alone.`;
 }
 
-/** A block for each document, one for the design choices, and the sum. */
-function listed(judgements: readonly Judgement[], { style, width }: Page): string[][] {
-  const row = (one: Judgement) => {
+/** Formats the list of claims: a block per document, a block of design choices, and the totals. */
+function listed(results: readonly ClaimResult[], { style, width }: Page): string[][] {
+  const row = (one: ClaimResult) => {
     const head = `  ${one.id.padEnd(6)}${style[LOOKS[one.verdict]](one.verdict.padEnd(13))}`;
     return wrap(`${one.says}${isSourced(one) ? " (by source alone)" : ""}`, width - 21)
       .map((line, at) => (at === 0 ? head : " ".repeat(21)) + line);
   };
-  const blocks = [...Map.groupBy(judgements, headingOf)]
+  const blocks = [...Map.groupBy(results, headingOf)]
     .map(([title, same]) => [style.strong(title), ...same.flatMap(row)]);
-  const sums = [...Map.groupBy(judgements, ({ id }) => isChoice(id) ? "design choice" : "claim")]
+  const sums = [...Map.groupBy(results, ({ id }) => isChoice(id) ? "design choice" : "claim")]
     .flatMap(([noun, same]) => wrap(sumOf(noun, same), width));
-  const next = judgements.find(({ verdict }) => verdict === "false") ?? judgements[0]!;
+  const next = results.find(({ verdict }) => verdict === "false") ?? results[0]!;
   return [...blocks, [...sums, `${style.strong("Next")}  ${redoubt("claims")} ${next.id}`]];
 }
 
-/** A claim as an argument: each reading with its evidence, then what is true instead. */
-function argued(judgement: Judgement, page: Page): string[] {
-  const { id, says, source, verdict, findings, instead } = judgement;
+/** Formats one claim: each reading with its evidence, then the corrected statement. */
+function argued(result: ClaimResult, page: Page): string[] {
+  const { id, says, source, verdict, findings, instead } = result;
   const { style, width } = page;
   const labels = isChoice(id) ? ["Taken", "Other"] : [];
   return [
-    `${style[LOOKS[verdict]](verdict.toUpperCase())}  ${style.strong(id)}  ${basisOf(judgement)}`,
+    `${style[LOOKS[verdict]](verdict.toUpperCase())}  ${style.strong(id)}  ${basisOf(result)}`,
     ...wrap(says, width - 2).map((line) => `  ${line}`),
     ...wrap(`Source: ${source}`, width - 2).map((line) => `  ${style.faint(line)}`),
     ...findings.flatMap((one, nth) => ["", ...findingLines(labels[nth] ?? "Reading", one, page)]),
@@ -138,12 +138,12 @@ function findingLines(label: string, finding: Finding, page: Page): string[] {
       ...labelled("Given", argument.given, page),
       ...labelled("Then", argument.so, page),
     ],
-    // Commands are never broken into lines: they are there to be copied.
+    // Do not wrap commands, so that they can be copied.
     ...trail ? [`  ${page.style.strong("Again")}     ${redoubt("verify")} --replay ${trail}`] : [],
   ];
 }
 
-/** The bounds and the steps of a path and, where no argument follows, what its last step shows. */
+/** Formats the bounds and steps of a path and, if `showsEnd`, the events of its last step. */
 function pathLines(trail: string, showsEnd: boolean, page: Page): string[] {
   const { system: scope, path } = decodeTrail(trail);
   const system = systemOfScope(scope);

@@ -1,5 +1,5 @@
 /**
- * `compare`: one workload through all designs, as tables.
+ * `compare`: runs one workload on every design and prints the results as tables.
  *
  * @module
  */
@@ -11,9 +11,9 @@ import { redoubt } from "../cli/installation.ts";
 import { type Io, labelled, type Page, pageFor, statusLine, wrap } from "../cli/terminal.ts";
 
 export const options = {
-  all: { type: "boolean", summary: "Also says what each column counts, and who waits for whom" },
-  postgres: { type: "boolean", summary: "Measures a live PostgreSQL beside its model instead" },
-  out: { type: "string", value: "FILE", summary: "Also draws the figures there, as SVG" },
+  all: { type: "boolean", summary: "Also explains each column, and what each design waits for" },
+  postgres: { type: "boolean", summary: "Compares a live PostgreSQL with its model instead" },
+  out: { type: "string", value: "FILE", summary: "Also writes the figures as an SVG chart" },
   json: { type: "boolean", summary: "Prints one JSON document" },
 } as const satisfies Options;
 
@@ -69,7 +69,7 @@ function hanging(text: string, { width }: Page): string[] {
   return wrap(text, width - 4).map((line, row) => `${row === 0 ? "  " : "    "}${line}`);
 }
 
-/** Titles take as many lines as they need. */
+/** Formats a table, wrapping the column titles over several lines. */
 function tableLines(columns: Column[], rows: string[][], { style, width }: Page): string[] {
   const room = Math.max(9, Math.min(13, Math.floor((width - 17) / columns.length)));
   const heads = columns.map(({ title }) =>

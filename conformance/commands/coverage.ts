@@ -29,16 +29,19 @@ import { searchProgress } from "./search.ts";
 export { scopeNames as names } from "./scopes.ts";
 
 export const options = {
-  all: { type: "boolean", summary: "Lists the scopes of every rule, feature and pair, one a line" },
+  all: {
+    type: "boolean",
+    summary: "Lists the scopes of every rule, feature and pair, one per line",
+  },
   ledger: {
     type: "string",
     value: "FILE",
-    summary: "Searches the scopes again, and records what it saw",
+    summary: "Searches the scopes again, and records their coverage",
   },
   json: { type: "boolean", summary: "Prints one JSON document" },
 } as const satisfies Options;
 
-/** Reports what is recorded of some scopes, and searches those of which nothing is. */
+/** Reports the recorded coverage of some scopes, and searches the scopes that have no record. */
 export async function run(args: string[], terminal: Io): Promise<ExitCode> {
   const { values: { all, json, ledger }, positionals } = readArguments(args, options);
   const io = reportingBeside([ledger], terminal);
@@ -71,7 +74,7 @@ export async function run(args: string[], terminal: Io): Promise<ExitCode> {
   return EXIT.holds;
 }
 
-/** Runs the simulated cluster, and shows which mechanisms were at work together. */
+/** Runs the simulated cluster, and shows which mechanisms were active at the same time. */
 async function reportFull(json: boolean | undefined, io: Io): Promise<ExitCode> {
   const { describeDraw, overlapsInFullSystem } = await import("../../spec/simulation/mod.ts");
   const overlaps = overlapsInFullSystem();
@@ -93,7 +96,7 @@ async function reportFull(json: boolean | undefined, io: Io): Promise<ExitCode> 
       ...labelled("Bounds", describeDraw({ plan }), page),
       ...labelled(
         "Pairs",
-        `${met.length} of ${pairs.length} are at work on one volume at once`,
+        `${met.length} of ${pairs.length} are active on one volume at once`,
         page,
       ),
       "",
@@ -108,7 +111,7 @@ async function reportFull(json: boolean | undefined, io: Io): Promise<ExitCode> 
   return violated ? EXIT.violated : EXIT.holds;
 }
 
-/** Undefined if a violation ends the search early. */
+/** Measures the coverage of a scope. Returns undefined if a violation ends the search early. */
 function measure(scope: string, place: string, io: Io): ScopeCoverage | undefined {
   const { show, done } = searchProgress(io, `${place} ${scope}`);
   const { coverage, exploration: { violation } } = verifyWithCoverage(scope, { onProgress: show });
@@ -147,7 +150,7 @@ function summaryLines(report: CoverageReport, page: Page): string[] {
   ];
 }
 
-/** A triangle, with a letter for each feature. */
+/** Formats the feature pairs as a triangular table, with a letter for each feature. */
 function pairTable({ features, pairs }: CoverageReport, { style }: Page): string[] {
   const names = Object.keys(features);
   const letters = names.map((_, at) => (at + 10).toString(36));

@@ -4,7 +4,7 @@ import type { CoverageReport } from "../../spec/verification.ts";
 import { inTempFolder, runCli } from "../testing/commands.ts";
 
 describe("coverage", () => {
-  it("counts a guard where it refuses, and an action where it changes something", async () => {
+  it("counts a guard where it rejects, and an action where it changes something", async () => {
     const { out } = await runCli("coverage", "mtr", "outage", "recovery-queues", "--all");
     assertMatch(out, /^writer\.isWithinLal: mtr$/m);
     // A crash runs this action in `outage`, too, but the queue is always empty there.

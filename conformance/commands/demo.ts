@@ -21,7 +21,7 @@ const SCOPE = "two-groups";
 const MUTANT = "own-record-only";
 const SCENARIOS = "az-down,disks-wiped,power-loss,old-writer-returns,source-backtracks";
 
-/** Shows what the tool does. Exit code 0 if the model and the shipped traces keep every invariant. */
+/** Runs the demo. Exits with 0 if the model and the shipped traces satisfy every invariant. */
 export async function run(args: string[], io: Io): Promise<number> {
   const { positionals } = readArguments(args, options);
   if (positionals.length > 0) throw new UsageError(`demo takes no ${positionals[0]}`);
@@ -49,7 +49,7 @@ export async function run(args: string[], io: Io): Promise<number> {
   return green ? checked || driven : EXIT.violated;
 }
 
-/** The counterexample to a mutant, checked as any other trace. True if it is violated. */
+/** Checks a mutant's counterexample as a trace. Returns true if the check finds the violation. */
 async function showMutant(io: Io, page: Page): Promise<boolean> {
   const mutant = mutantNamed(MUTANT);
   const only = [mutant.caughtBy];

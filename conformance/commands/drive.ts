@@ -43,7 +43,7 @@ import {
 import { redoubt, shipped } from "../cli/installation.ts";
 import { untilInterrupted } from "../runtime/interrupts.ts";
 import { shellQuoted } from "../reports/explain.ts";
-import { toJunit } from "../reports/test_cases.ts";
+import { toJunit } from "../reports/junit.ts";
 import { type Io, labelled, pageFor, statusLine, wrap } from "../cli/terminal.ts";
 
 export const options = {
@@ -57,28 +57,28 @@ export const options = {
     value: "N",
     fraction: true,
     from: 0,
-    summary: `How long the random scenarios run together (default: ${DEFAULT_SECONDS})`,
+    summary: `Total duration of the random scenarios (default: ${DEFAULT_SECONDS})`,
   },
-  seed: { type: "number", value: "N", from: 0, summary: "Decides all that is random (default: 1)" },
-  mutant: { type: "string", value: "NAME", summary: "For model: plants this bug" },
+  seed: { type: "number", value: "N", from: 0, summary: "The random seed (default: 1)" },
+  mutant: { type: "string", value: "NAME", summary: "For the model: injects this bug" },
   misconfig: {
     type: "string",
     value: "NAME",
     summary: "For a real store: uses this unsafe setting",
   },
   "values-only": { type: "boolean", summary: "Ignores the protocol events of the adapter" },
-  expect: { type: "string", value: "FILE", summary: "Lists scenarios that may fail, one a line" },
+  expect: { type: "string", value: "FILE", summary: "Lists scenarios that may fail, one per line" },
   replay: {
     type: "string",
     value: "DIR",
-    summary: "Runs the schedule of a kept run again",
+    summary: "Replays the schedule of a saved run",
     besides: ["mutant", "misconfig", "values-only", "out", "keep", "json", "junit", "html"],
   },
-  out: { type: "string", value: "DIR", summary: "Where runs are kept (default: counterexamples)" },
-  keep: { type: "boolean", summary: "Also keeps runs that pass, each with its history for Jepsen" },
+  out: { type: "string", value: "DIR", summary: "Where runs are saved (default: counterexamples)" },
+  keep: { type: "boolean", summary: "Also saves runs that pass, each with its history for Jepsen" },
   json: { type: "boolean", summary: "Prints the report as JSON" },
   junit: { type: "string", value: "FILE", summary: "Also writes the report as JUnit XML" },
-  html: { type: "string", value: "FILE", summary: "Also writes the kept runs as timelines" },
+  html: { type: "string", value: "FILE", summary: "Also writes the saved runs as timelines" },
   list: { type: "boolean", summary: "Lists the scenarios", besides: ["only", "json"] },
   ...SHARD_OPTIONS,
 } as const satisfies Options;
@@ -91,7 +91,7 @@ export const names: NamedArguments = {
 
 type Values = OptionValues<typeof options>;
 
-/** An adapter, and the arguments that choose it again. */
+/** An adapter, and the command-line arguments that select it for a replay. */
 interface Chosen {
   readonly open: () => Promise<Target>;
   readonly args: readonly string[];
@@ -172,7 +172,7 @@ async function chosenAdapter(
   }
   if (!Object.hasOwn(ADAPTERS, name)) {
     const { message } = unknownName("adapter", name, Object.keys(ADAPTERS));
-    throw new UsageError(`${message}\n  a program of your own stands after --`);
+    throw new UsageError(`${message}\n  to drive your own program, put it after --`);
   }
   const { MISCONFIGURATIONS, open } = await ADAPTERS[name]!.load();
   if (setting === undefined) return { open: async () => await open({}), args: [...flags, name] };
@@ -184,7 +184,7 @@ async function chosenAdapter(
   return { open: async () => await open({ misconfig: setting }), args };
 }
 
-/** A kept run as a scenario. A schedule that the user has written may test any mechanism. */
+/** Converts a saved run to a scenario. A user-written schedule may test any mechanism. */
 function replayed({ scenario, steps }: Plan & { readonly scenario?: string }): Scenario {
   const own = { name: "replay", summary: "", mechanisms: MECHANISMS, steps };
   return SCENARIOS.find(({ name }) => name === scenario) ?? own;
@@ -203,7 +203,7 @@ async function expectedFailures(path: string | undefined): Promise<string[]> {
 
 interface Driving {
   readonly values: Values;
-  /** The time of each random scenario. */
+  /** The duration of each random scenario. */
   readonly seconds: number;
   readonly plan: Plan | undefined;
   readonly replayOf: (folder: string) => string;
@@ -271,7 +271,7 @@ async function printReport(
   reportWritten([junit], io);
 }
 
-/** Writes a page with the runs that are kept, the failed ones first. */
+/** Writes an HTML page with the timelines of the saved runs, failed runs first. */
 async function writeTimelines(path: string, results: readonly ScenarioResult[], io: Io) {
   const { failed = [], others = [] } = Object.groupBy(
     results,
@@ -279,5 +279,5 @@ async function writeTimelines(path: string, results: readonly ScenarioResult[], 
   );
   const folders = [...failed, ...others].flatMap(({ folder }) => folder ?? []);
   if (folders.length > 0) await writePage(path, await recordings(folders, io), io);
-  else io.err(`No run is kept, so ${path} is not written. --keep keeps those that pass.\n`);
+  else io.err(`No run was saved, so ${path} is not written. --keep also saves passing runs.\n`);
 }

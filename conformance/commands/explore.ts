@@ -30,9 +30,9 @@ import { specifiedMachines } from "./verify_machines.ts";
 
 /** The options of `explore`. */
 export const options = {
-  out: { type: "string", value: "FILE", summary: "Writes the page there, and opens nothing" },
-  machine: { type: "string", value: "NAME", summary: "Of a FILE: only this export" },
-  input: { type: "string", value: "JSON", summary: "Of a FILE: the input of its machines" },
+  out: { type: "string", value: "FILE", summary: "Writes the page to FILE instead of opening it" },
+  machine: { type: "string", value: "NAME", summary: "With a FILE: uses only this export" },
+  input: { type: "string", value: "JSON", summary: "With a FILE: the input of its machines" },
 } as const satisfies Options;
 
 /** Writes the page. Throws a {@link UsageError} for wrong arguments. */
@@ -69,7 +69,7 @@ async function contentFor(
       : { start: await addressNamed(name) };
   }
   const machines = await specifiedMachines(name, values);
-  // A machine that cannot start, or a misspelled state, is an error here and not only in the browser.
+  // Start the machine now, so that a bad input or misspelled state fails before the browser opens.
   const [{ name: system, machine, specification = {} }] = machines as [typeof machines[0]];
   if (machines.length === 1) new MachineWalker(machine, specification, system).walk([]);
   const { bundledMachines } = await import("../explorer/bundle.ts");
@@ -81,12 +81,15 @@ async function contentFor(
   };
 }
 
-/** Of a view, a scope or a claim. A claim opens at its first counterexample, or else witness. */
+/**
+ * Returns the explorer address of a view, scope or claim. A claim opens at its first counterexample
+ * or witness.
+ */
 async function addressNamed(name: string): Promise<string> {
   if (name === "compare" || name === "claims") return name;
   if (!/^\w-\d+$/.test(name)) return `${scopesNamed([name], undefined)[0]}/`;
-  const { recordedJudgements } = await import("../../spec/trial.ts");
-  const claim = recordedJudgements.find(({ id }) => id === name.toLowerCase());
+  const { recordedClaims } = await import("../../spec/trial.ts");
+  const claim = recordedClaims.find(({ id }) => id === name.toLowerCase());
   if (!claim) throw new UsageError(`there is no claim ${name}; ${redoubt("claims")} lists them`);
   const nth = ["counterexample", "witness"]
     .map((kind) => claim.findings.findIndex(({ evidence }) => evidence === kind))
@@ -96,7 +99,7 @@ async function addressNamed(name: string): Promise<string> {
 
 const OPENERS: Readonly<Record<string, string>> = { darwin: "open", win32: "explorer" };
 
-/** Failing is no error: the address is printed. */
+/** Tries to open a browser. Failure is ignored, because the address is also printed. */
 function openInBrowser(address: string): Promise<unknown> {
   const program = process.env.BROWSER || (OPENERS[process.platform] ?? "xdg-open");
   const child = spawn(program, [address], { detached: true, stdio: "ignore" });

@@ -36,35 +36,37 @@ export const options = {
   all: {
     type: "boolean",
     summary:
-      "Runs all mutants that are generated from model/, and goes on where it stopped; a PATH chooses some",
+      "Runs all mutants generated from model/, resuming an interrupted run; a PATH selects some",
     besides: ["list", "record", "json", "shard", "results"],
   },
   sample: { type: "number", value: "N", summary: "Runs N generated mutants, drawn at random" },
-  seed: { type: "number", value: "N", from: 0, summary: "Draws the same sample again" },
+  seed: { type: "number", value: "N", from: 0, summary: "The random seed of --sample" },
   changed: {
     type: "boolean",
-    summary: "Runs those of files that changed since they were recorded",
+    summary: "Runs the mutants of files that changed since the last --record",
   },
   record: { type: "boolean", summary: "Records the outcomes of generated mutants" },
   json: { type: "boolean", summary: "Prints one JSON document" },
   ...SHARD_OPTIONS,
 } as const satisfies Options;
 
-/** What the help lists. */
+/** The mutants that the help lists. */
 export const names: NamedArguments = {
   title: "Mutants",
   rows: allMutants.map(({ name, summary }) => [name, summary]),
 };
 
-/** A mutant, and what came of looking for it with the one invariant that must catch it. */
+/** The result of searching a mutant with the invariant that must catch it. */
 interface MutantSearch {
   readonly mutant: Mutant;
   readonly states: number;
-  /** A shortest path to the violation, or a lasso; undefined: there is none. */
+  /** A shortest path to the violation, or a lasso. Undefined if the mutant survived. */
   readonly path: readonly string[] | undefined;
 }
 
-/** Explores every mutant, or those that are named, in its scope with the invariant that must catch it. */
+/**
+ * Searches the named mutants, or all, each in its scope and with the invariant that must catch it.
+ */
 export async function run(args: string[], terminal: Io): Promise<ExitCode> {
   const { values, positionals } = readArguments(args, options);
   const { ledger, all, sample, seed, changed, record } = values;
@@ -114,7 +116,7 @@ export async function run(args: string[], terminal: Io): Promise<ExitCode> {
   return EXIT.holds;
 }
 
-/** The path is computed, so that bundlers leave the folder out of the package. */
+/** Imports the generated-mutants command by a computed path, so that bundlers leave it out. */
 function loadGenerated() {
   const url = new URL("conformance/mutation/command.ts", ROOT);
   if (process.versions.deno && url.protocol === "file:" && existsSync(url)) {
@@ -143,7 +145,7 @@ function searchSafety(mutant: Mutant, onProgress: (progress: Progress) => void):
   return { states, path: violation?.path };
 }
 
-/** The counterexample to liveness: the stem, and one turn of the cycle. */
+/** Searches a liveness mutant. The counterexample is the stem and one iteration of the cycle. */
 function searchLiveness(mutant: Mutant): MutantFinding {
   const asked = livenessRequirements.filter(({ code }) => code === mutant.caughtBy);
   const { states, verdicts } =
@@ -153,7 +155,7 @@ function searchLiveness(mutant: Mutant): MutantFinding {
   return { states, path: lasso && [...lasso.stem, ...lasso.cycle] };
 }
 
-/** The columns: their headings, and how wide the widest of all mutants makes them. */
+/** The columns of the mutant table: a heading, and a function that returns a mutant's cell. */
 const COLUMNS = [
   ["Mutant", ({ name }: Mutant) => name],
   ["Rule replaced", ({ rule }: Mutant) => rule],
@@ -161,7 +163,7 @@ const COLUMNS = [
   ["By", ({ caughtBy }: Mutant) => caughtBy],
 ] as const;
 
-/** A row without its last column, each cell as wide as its column. */
+/** Formats the padded cells of a table row, except for the last column. */
 function cells(cell: (column: typeof COLUMNS[number]) => string): string {
   return COLUMNS.map((column) => {
     const [title, of] = column;

@@ -38,7 +38,7 @@ type Checks = Readonly<Record<string, number>>;
 /** What a search, or some walks, found in one scope. */
 interface Found {
   readonly checks: Checks;
-  /** False if the search stopped before its end. */
+  /** False if the search stopped early. */
   readonly complete: boolean;
   readonly violation?: Counterexample;
 }
@@ -51,7 +51,7 @@ interface RuleValues {
 
 type Search = (system: System, properties: Properties) => Found;
 
-/** Checks every step of some storage scopes, or of all. */
+/** Checks the proof's rules on every step of the named storage scopes, or of all. */
 export function verifyRules(
   names: readonly string[],
   values: RuleValues & { readonly "max-states"?: number },
@@ -69,7 +69,7 @@ export function verifyRules(
   });
 }
 
-/** Checks the steps of random walks through some storage scopes, or through all. */
+/** Checks the proof's rules on random walks through the named storage scopes, or through all. */
 export function simulateRules(
   names: readonly string[],
   values: RuleValues,
@@ -120,7 +120,7 @@ function conclusion(runs: readonly (ScopeVariant & Found)[]): string {
   } checked step obeys the rules of the proof.`;
 }
 
-/** The checks of several runs together. */
+/** Adds up the check counts of several runs. */
 export function sumOfChecks(runs: readonly { readonly checks: Checks }[]): Checks {
   const sums: Record<string, number> = {};
   for (const [name, count] of runs.flatMap(({ checks }) => Object.entries(checks))) {
@@ -158,10 +158,10 @@ function scopeLines(run: ScopeVariant & Found, page: Page): string[] {
   ];
 }
 
-/** Is this the name of something that `--rules` checks? */
+/** Is this the name of a rule that `--rules` checks? */
 export const isRule = (name: string): boolean => CHECKED.some((rule) => rule.name === name);
 
-/** A broken rule, what it says, and the step that breaks it. */
+/** Formats a violated rule: its statement, and the step that violates it. */
 export function brokenRuleLines(
   { property, why }: Pick<Counterexample, "property" | "why">,
   page: Page,
@@ -173,7 +173,7 @@ export function brokenRuleLines(
   ];
 }
 
-/** What was checked where no rule is broken. With `all`, how often each rule was triggered. */
+/** Formats the summary when no rule is violated. With `all`, lists how often each was triggered. */
 export function obeyedLines(checks: Checks, noun: string, all: boolean, page: Page): string[] {
   const idle = RULES.filter(({ name }) => !checks[name]).map(({ name }) => name);
   const triggered = `${RULES.length - idle.length} of ${RULES.length} applied to some step`;

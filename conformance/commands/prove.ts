@@ -56,14 +56,14 @@ export const options = {
 
 const DROPPABLE: readonly Statement[] = [QUORUMS_MEET, ...RULES];
 
-/** What the help lists. */
+/** The rules that the help lists. */
 export const names: NamedArguments = {
   title: `The quorum axiom, and the ${RULES.length} rules`,
   rows: DROPPABLE.map(({ name, says }) => [name, says]),
   more: `${shipped("docs/proof.md")} explains the proof.`,
 };
 
-/** Proves the theorems, and gives the exit code. */
+/** Proves the theorems and returns the exit code. */
 export async function run(args: string[], io: Io): Promise<ExitCode> {
   const { values: { without, out, seconds = 60, json = false }, positionals } = readArguments(
     args,
@@ -92,7 +92,7 @@ async function writeObligations(folder: string, io: Io): Promise<void> {
   );
 }
 
-// The proof.
+// The result of a proof obligation for each answer of the solver.
 
 const RESULT_OF = { unsat: "proved", unknown: "unknown", sat: "failed" } as const;
 
@@ -124,7 +124,7 @@ async function prove(solver: Solver, json: boolean, io: Io): Promise<ExitCode> {
   return { proved: EXIT.holds, failed: EXIT.violated, unknown: EXIT.unknown }[verdict];
 }
 
-/** One theorem that rests on a failed lemma is as unproved as the lemma, so none is listed then. */
+/** Converts the proof to JSON. If any lemma fails, no theorem is listed as proved. */
 function proofToJson(verdict: Result["result"], obligations: readonly Result[], solver: string) {
   const plain = ({ name, says, source, formula }: Partial<Statement>) => ({
     ...{ name, says, source },
@@ -170,7 +170,7 @@ function conclusion(results: readonly Result[], solver: string, { style, width }
   const open = results.filter(({ result }) => result !== "proved");
   const all = countOf(results.length, "obligation");
   const advice = open.some(({ result }) => result === "failed")
-    ? "A failed one does not follow from what it uses."
+    ? "A failed obligation does not follow from its premises."
     : "The solver gave up; try more --seconds.";
   const lines = open.length === 0
     ? wrap(`${solver} proved all ${all} in ${seconds} s.`, width).map(style.good)

@@ -1,6 +1,6 @@
 /**
- * One path through the model: played step by step for `verify --replay`, or, where it is a
- * counterexample, written to files and checked as any other trace.
+ * Replays a path of the model for `verify --replay`. Also writes counterexamples to files and
+ * checks their traces.
  *
  * @module
  */
@@ -29,13 +29,13 @@ import { titleOf } from "../reports/explain.ts";
 import { countOf, type Io, type Page, pageFor, wrap } from "../cli/terminal.ts";
 import { scopeTitle, type ScopeVariant, variantName } from "./scopes.ts";
 
-/** A path, and what is asked of it. */
+/** A path to replay, and the invariants to check on it. */
 export interface ReplayRequest extends ScopeVariant {
   readonly path: readonly string[];
   readonly invariants: readonly Invariant[];
 }
 
-/** What `--replay` names: a whole trail, or a path alone. */
+/** Parses the value of `--replay`: a full trail, or only a path. */
 export function parseTrail(replayText: string): Partial<Trail> & Pick<Trail, "path"> {
   try {
     return /[/#]/.test(replayText) ? decodeTrail(replayText) : { path: decodePath(replayText) };
@@ -45,15 +45,15 @@ export function parseTrail(replayText: string): Partial<Trail> & Pick<Trail, "pa
   }
 }
 
-/** A path that was played. */
+/** The result of replaying a path. */
 export interface PlayedPath {
-  /** What its steps show and violate. */
+  /** The events and violations of each step. */
   readonly verdict: PathVerdict;
-  /** The same for a file, with the invariant that is violated first. */
+  /** The path in exportable form, with the first violated invariant. */
   readonly shown: ExportedPath;
 }
 
-/** Plays one path. Throws a {@link UsageError} where a step cannot happen. */
+/** Replays a path. Throws a {@link UsageError} if a step is not enabled. */
 export function playPath(request: ReplayRequest): PlayedPath {
   const { scope, mutant, path, invariants } = request;
   const system = systemOfScope(scope, mutant);
@@ -71,7 +71,7 @@ export function playPath(request: ReplayRequest): PlayedPath {
   return { verdict, shown };
 }
 
-/** Plays one path, prints it, and gives the exit code. */
+/** Replays a path, prints it, and returns the exit code. */
 export async function replayPath(
   request: ReplayRequest & {
     readonly out?: readonly string[];
@@ -93,7 +93,7 @@ export async function replayPath(
   return shown.ending ? EXIT.violated : EXIT.holds;
 }
 
-/** Moves that are offered where one cannot happen. */
+/** The maximum number of enabled moves to suggest when a step is not enabled. */
 const MAX_MOVES_OFFERED = 8;
 
 function impossibleStepError(impossible: ImpossibleStep, possible: readonly string[]): UsageError {
@@ -129,7 +129,7 @@ function replayText(request: ReplayRequest, verdict: PathVerdict, page: Page): s
   ].join("\n");
 }
 
-/** A step beside what it shows, and below that what it violates. */
+/** Formats a step with its events, followed by the invariants that it violates. */
 function stepText(
   { name, events, broken }: PathStep,
   at: number,
@@ -173,7 +173,7 @@ function replayToJson(
   };
 }
 
-// A counterexample of the model: written to files, and checked as any other trace.
+// Writing counterexamples to files, and checking their traces.
 
 /** A counterexample that was written and checked. */
 export interface CheckedCounterexample {
@@ -181,15 +181,17 @@ export interface CheckedCounterexample {
   readonly violation: Counterexample;
   /** The files that were written, the trace first. */
   readonly files: readonly string[];
-  /** The result of checking the trace; absent if the violation does not show in it. */
+  /** The result of checking the trace; absent if the violation is not visible in the trace. */
   readonly report?: FileReport;
 }
 
 /** Where counterexamples are written. */
 export interface CounterexampleOptions {
-  /** The files that are asked for. A trace is written in any case, somewhere. */
+  /** The requested output files. A trace is always written, even if none is requested. */
   readonly out?: readonly string[];
-  /** True: there is one for each invariant, and their names have its code in them. */
+  /**
+   * If true, writes one counterexample per invariant, with the invariant's code in the file name.
+   */
   readonly all?: boolean;
 }
 
@@ -199,8 +201,8 @@ interface SearchResult extends ScopeVariant {
 }
 
 /**
- * Writes every counterexample of a search and checks its trace by the same invariant.
- * Warns where only the states show the violation, as when a changed rule loses data without an event.
+ * Writes every counterexample of a search and checks its trace with the same invariant. Warns if
+ * the violation is visible only in the states, as when a mutant loses data without an event.
  */
 export async function writeCounterexamples(
   search: SearchResult,
@@ -241,7 +243,7 @@ async function writeCounterexample(
   if (report.verdict === "violated") return { violation, files, report: report.files[0]! };
   io.err(
     `warning: the states of the model violate ${code}: ${violation.why}\n` +
-      `  ${file} does not show that: some step changes more than its events tell.\n`,
+      `  ${file} does not show that: some step changes more than its events record.\n`,
   );
   return { violation, files };
 }

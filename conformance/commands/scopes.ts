@@ -1,5 +1,5 @@
 /**
- * Scopes, mutants and invariants of the model by the names that a command line gives them.
+ * Looks up scopes, mutants and invariants by the names given on the command line.
  *
  * @module
  */
@@ -12,7 +12,7 @@ import { selectInvariants } from "../check/selection.ts";
 import { titleOf } from "../reports/explain.ts";
 import { type Page, wrap } from "../cli/terminal.ts";
 
-/** All mutants: those that break an invariant of single steps, then those that break liveness. */
+/** All mutants: first the safety mutants, then the liveness mutants. */
 export const allMutants: readonly Mutant[] = [...mutants, ...livenessMutants];
 
 /** A few scopes to start with, for a help text. */
@@ -32,7 +32,7 @@ export const scopeNames: NamedArguments = {
   more: `All scopes are listed in ${shipped("docs/reference/scopes.md")}.`,
 };
 
-/** The mutant of that name. Throws a {@link UsageError} for any other. */
+/** Looks up a mutant. Throws a {@link UsageError} if the name is unknown. */
 export function mutantNamed(name: string): Mutant {
   const found = allMutants.find((mutant) => mutant.name === name);
   if (found) return found;
@@ -54,7 +54,7 @@ export function titleOfCode(code: string): string {
   return titleOf(allInvariants.find((one) => one.code === code) ?? { id: code, code });
 }
 
-/** The scopes that are named; else the one of a mutant, or all but the large ones. */
+/** Returns the named scopes. Default: the mutant's scope, or all scopes except the large ones. */
 export function scopesNamed(
   names: readonly string[],
   mutant: Mutant | undefined,
@@ -73,13 +73,13 @@ export function scopesNamed(
   return mutant ? [mutant.scope] : smallScopes;
 }
 
-/** A scope, and what was changed in it. */
+/** A scope, optionally with a mutant applied. */
 export interface ScopeVariant {
   readonly scope: string;
   readonly mutant?: Mutant | undefined;
 }
 
-/** The scope or the mutant, and what it is about. */
+/** Formats the name and summary of a scope or mutant. */
 export function scopeTitle({ scope, mutant }: ScopeVariant, { style, width }: Page): string[] {
   const name = variantName({ scope, mutant });
   const [first = "", ...more] = wrap(
@@ -89,12 +89,12 @@ export function scopeTitle({ scope, mutant }: ScopeVariant, { style, width }: Pa
   return [style.strong(name) + first.slice(name.length), ...more.map((line) => `  ${line}`)];
 }
 
-/** `tiny`, or `tiny, mutant vdl-is-vcl`. */
+/** Returns a name such as `tiny` or `tiny, mutant vdl-is-vcl`. */
 export function variantName({ scope, mutant }: ScopeVariant): string {
   return mutant ? `${scope}, mutant ${mutant.name}` : scope;
 }
 
-/** The command that plays a path again. */
+/** Returns the command line that replays a path. */
 export function replayCommand({ scope, mutant }: ScopeVariant, path: readonly string[]): string {
   const variant = mutant ? { variant: mutant.name } : {};
   return `${redoubt("verify")} --replay ${encodeTrail({ system: scope, ...variant, path })}`;

@@ -34,7 +34,7 @@ import {
 import type { CheckedCounterexample } from "./replay.ts";
 import { replayCommand, scopeTitle, titleOfCode } from "./scopes.ts";
 
-/** One scope explored, and how long it took. Unit: seconds. */
+/** The result of searching one scope, and the duration in seconds. */
 export interface TimedVerification extends Verification {
   readonly seconds: number;
 }
@@ -69,9 +69,10 @@ export function searchProgress(
 }
 
 /**
- * How far a search is, and how much of it is left, where the sizes of its levels let one guess.
+ * Describes the progress of a search, with an estimate of the time left if the level sizes allow
+ * one.
  *
- * @param seconds How long it has been going on.
+ * @param seconds The elapsed time.
  */
 export function searchProgressText(
   scope: string,
@@ -87,14 +88,14 @@ export function searchProgressText(
     `${Math.ceil(bytes / 1e6)} MB${left}`;
 }
 
-/** A time in the unit that fits. */
+/** Formats a duration in a suitable unit. */
 function roughDuration(seconds: number): string {
   if (seconds < 100) return `${Math.max(1, Math.round(seconds))} s`;
   if (seconds < 6000) return `${Math.round(seconds / 60)} min`;
   return `${Math.round(seconds / 3600)} h`;
 }
 
-/** Was every state reached, everything seen that was promised, and nothing violated? */
+/** Did the search complete, reach every witness, trigger an invariant and find no violation? */
 export function isClean(run: TimedVerification): boolean {
   const { exploration: { complete, violation }, mutant, missing } = run;
   return complete && !violation && !mutant && missing.length === 0 && hasChecks(run);
@@ -105,7 +106,7 @@ export function hasChecks({ exploration }: Pick<Verification, "exploration">): b
   return Object.values(exploration.checks).some((count) => count > 0);
 }
 
-/** A scope of several, in which all is well. */
+/** Formats the one-line summary of a scope that passed. */
 export function cleanScopeRow({ scope, exploration }: TimedVerification, { style }: Page): string {
   const [states, steps] = [exploration.states, exploration.transitions].map(formatCount) as [
     string,
@@ -116,10 +117,10 @@ export function cleanScopeRow({ scope, exploration }: TimedVerification, { style
 }
 
 /**
- * What was found in one scope. With `all` also what of each chart was exercised, and
- * each invariant and witness.
+ * Formats the result for one scope. With `all`, adds chart coverage and every invariant and
+ * witness.
  *
- * @param counterexamples Those that were written to files.
+ * @param counterexamples The counterexamples that were written to files.
  */
 export function verificationText(
   run: TimedVerification,
@@ -180,7 +181,7 @@ function searchSpeed({ exploration, seconds }: TimedVerification): string {
     `${countOf(computedTransitions, "distinct step")} computed by XState`;
 }
 
-/** Up to this many invariants are listed one by one. More are counted. */
+/** The maximum number of invariants to list individually. Beyond it, only counts are shown. */
 const MAX_LISTED = 10;
 
 /** Are the invariants of a search counted rather than listed? */
@@ -209,7 +210,7 @@ function witnessRows(
   return rows.length > 0 ? ["", ...rows] : [];
 }
 
-/** Each invariant that is violated, with the commands that show how. */
+/** Formats each violated invariant, with the commands that reproduce the violation. */
 function violationLines(
   run: TimedVerification,
   counterexamples: readonly CheckedCounterexample[],
@@ -255,7 +256,7 @@ function conclusion(run: TimedVerification, page: Page): string[] {
       "",
     ];
   }
-  if (missing.length > 0) return say("What this scope is made to show was not seen.", "bad");
+  if (missing.length > 0) return say("A required witness of this scope was not reached.", "bad");
   if (!complete) return say("Stopped early: not every state was reached.", "unsure");
   const reached = "very state within these bounds was reached";
   if (mutant) {
@@ -275,7 +276,7 @@ function conclusion(run: TimedVerification, page: Page): string[] {
     : say(`E${reached}, but nothing there triggers ${asked.join(", ")}.`, "unsure");
 }
 
-/** The same as plain data. */
+/** Converts the result for one scope to the `--json` format. */
 export function verificationToJson(run: TimedVerification, { speed = false }): unknown {
   const { scope, mutant, size, exploration, missing, seconds } = run;
   const { timesTaken: _, violations, ...counts } = exploration;
@@ -293,7 +294,7 @@ export function verificationToJson(run: TimedVerification, { speed = false }): u
   };
 }
 
-// What of the charts was exercised: in one scope, and in several together.
+// Chart coverage, for one scope and for several scopes combined.
 
 /** One row for each machine, such as `segment 1/2 states, 10/11 transitions; never crashed, crash`. */
 export function chartRows(charts: readonly ChartCoverage[], page: Page): string[] {
@@ -308,8 +309,8 @@ export function chartRows(charts: readonly ChartCoverage[], page: Page): string[
 }
 
 /**
- * What several scopes exercised together, and what none of them did, with the reason where there is
- * one. Nothing where one scope was explored, or one was not explored to the end.
+ * Formats the combined chart coverage of several scopes, and what no scope covered, with any known
+ * reason. Returns an empty string for a single scope or an incomplete search.
  */
 export function combinedChartsText(runs: readonly Verification[], style: Style): string {
   const isWhole = runs.every(({ exploration, mutant }) => exploration.complete && !mutant);

@@ -55,20 +55,19 @@ import {
 import { chartRows, checkRows, isSummedUp } from "./search.ts";
 
 export const options = {
-  seed: { type: "number", value: "N", from: 0, summary: "Same seed, same walks; default 1" },
+  seed: { type: "number", value: "N", from: 0, summary: "The random seed; default 1" },
   steps: { type: "number", value: "N", summary: "Ends after N steps; default 100,000" },
   seconds: { type: "number", value: "N", summary: "Ends after N seconds in each scope" },
   depth: { type: "number", value: "N", summary: "Ends a walk after N steps; default 200" },
   mutant: {
     type: "string",
     value: "NAME",
-    summary: "Walks through a mutant: one rule is replaced",
+    summary: "Simulates a mutant: the model with one rule replaced",
   },
   only: { type: "list", value: "NAME,...", summary: "Checks only these invariants" },
   rules: {
     type: "boolean",
-    summary:
-      "Checks every step against the rules that `prove` rests on, in place of the invariants",
+    summary: "Checks every step against the rules that `prove` assumes, instead of the invariants",
     besides: ["seed", "steps", "seconds", "depth", "mutant", "all", "swarm", "runs", "out", "json"],
   },
   all: { type: "boolean", summary: "Lists every invariant and chart" },
@@ -77,7 +76,7 @@ export const options = {
     value: "FILE",
     multiple: true,
     summary:
-      "Where a counterexample is written: .trace, .jsonl or .mmd; of `full` or a swarm, .json",
+      "Where a counterexample is written: .trace, .jsonl or .mmd; for `full` or a swarm, .json",
   },
   size: {
     type: "boolean",
@@ -86,27 +85,26 @@ export const options = {
   swarm: {
     type: "boolean",
     summary:
-      "Runs the simulated cluster many times, each seed with other bounds, features and faults",
+      "Runs the simulated cluster many times, each seed with different bounds, features and faults",
     besides: [..."seed runs seconds mutant only rules all out json".split(" "), ...SHARDING],
   },
   runs: { type: "number", value: "N", to: 1e7, summary: "Ends a swarm after N seeds; default 600" },
   replay: {
     type: "string",
     value: "FILE",
-    summary: "Plays again what a failed run of `full` or of a swarm has written",
+    summary: "Replays the saved file of a failed run of `full` or of a swarm",
     besides: ["json"],
   },
   ...SHARD_OPTIONS,
   json: { type: "boolean", summary: "Prints one JSON document" },
 } as const satisfies Options;
 
-/** What the help lists. */
+/** The scopes that the help lists. */
 export const names = scopeNames;
 
-/** The options that were given. */
 type SimulateValues = OptionValues<typeof options>;
 
-/** Walks through the scopes that `args` name, or all, and gives the exit code. */
+/** Runs random walks through the named scopes, or all, and returns the exit code. */
 export async function run(args: string[], terminal: Io): Promise<ExitCode> {
   const { values, positionals } = readArguments(args, options);
   if (values.swarm || values.replay !== undefined || positionals.includes("full")) {
@@ -138,7 +136,7 @@ export async function run(args: string[], terminal: Io): Promise<ExitCode> {
   return simulateExitCode(runs);
 }
 
-/** How long the walks through one scope go on, from now. */
+/** Returns the limits for the walks through one scope. The time limit starts now. */
 function limitsOf(values: SimulateValues): SimulateOptions {
   const { seed, depth, seconds, steps = seconds === undefined ? undefined : Infinity } = values;
   const start = performance.now();
@@ -150,7 +148,7 @@ function limitsOf(values: SimulateValues): SimulateOptions {
   };
 }
 
-/** The simulated cluster is loaded only when it is asked for. */
+/** Runs the simulated cluster, whose code is loaded on demand. */
 async function runCluster(
   scopes: readonly string[],
   values: SimulateValues,
@@ -170,7 +168,10 @@ async function runCluster(
   return await simulateFull(values, io);
 }
 
-/** Violated: 1. A mutant that was not caught: 2. Walks on which nothing was checked are a wrong use. */
+/**
+ * Returns 1 for a violation and 2 for a surviving mutant. Walks that trigger nothing are a usage
+ * error.
+ */
 function simulateExitCode(runs: readonly TimedWalks[]): ExitCode {
   if (runs.some(({ simulation }) => simulation.violation)) return EXIT.violated;
   if (runs.some(({ mutant }) => mutant !== undefined)) return EXIT.unknown;
@@ -220,15 +221,15 @@ function progressText(
 
 // Reports of random walks, as text and as JSON.
 
-/** Walks through one scope, and how long they took. Unit: seconds. */
+/** The result of the walks through one scope, and their duration in seconds. */
 interface TimedWalks extends SimulationResult {
   readonly seconds: number;
 }
 
-/** Moves that are named where they were never taken. */
+/** The maximum number of never-taken moves to list. */
 const MAX_MOVES_NAMED = 6;
 
-/** What was found in one scope. With `all` also what of each chart was exercised, and each invariant. */
+/** Formats the result for one scope. With `all`, adds chart coverage and every invariant. */
 function simulationText(run: TimedWalks, page: Page, { all }: TextOptions): string {
   const { size, simulation } = run;
   const row = (label: string, text: string) => labelled(label, text, page);
@@ -300,7 +301,7 @@ function conclusion(run: TimedWalks, { style, width }: Page, isShort: boolean): 
   ];
 }
 
-/** The same as plain data. */
+/** Converts the result of the walks to the `--json` format. */
 function simulationToJson(run: TimedWalks): unknown {
   const { scope, mutant, size, simulation, seconds } = run;
   const { violation, timesTaken: _, ...found } = simulation;
@@ -317,7 +318,7 @@ function simulationToJson(run: TimedWalks): unknown {
   };
 }
 
-// `simulate --size`: a guess at how many states a search would find, before it is begun.
+// `simulate --size`: estimates how many states an exhaustive search would find.
 
 function printSizeEstimates(
   scopes: readonly string[],
@@ -340,8 +341,8 @@ function sizeEstimateText({ seen, exact, byRepeatVisits, byLevels }: SizeEstimat
     ? `, ${formatCount(byRepeatVisits)} estimated from below`
     : "";
   const guess = byLevels === undefined
-    ? "the growth does not slow down yet, so that no more can be said"
-    // Two digits: a guess has no more.
+    ? "the growth has not slowed yet, so no estimate is possible"
+    // Round the estimate to two significant digits.
     : `about ${formatCount(Number(byLevels.toPrecision(2)))}, give or take a factor of ten`;
   return `more than ${formatCount(seen - 1)} states${below}; ${guess}`;
 }

@@ -41,7 +41,7 @@ import { checkRows } from "./search.ts";
 
 const [DEFAULT_STEPS, DEFAULT_RUNS] = [100_000, 600];
 
-/** A failure prints its path up to this many steps. */
+/** The maximum number of steps to print for a failing run. */
 const MAX_STEPS_SHOWN = 40;
 
 /** The options of `simulate` that apply to the simulated cluster. */
@@ -59,9 +59,9 @@ interface ClusterValues {
   readonly json?: boolean;
 }
 
-/** What some runs found. */
+/** The results of one or more simulated runs. */
 interface Findings {
-  /** `full` or `swarm`. */
+  /** The kind of simulation: `full` or `swarm`. */
   readonly name: string;
   /** Rows for the report: each a label and a text. */
   readonly rows: readonly (readonly [string, string])[];
@@ -148,7 +148,7 @@ function runsText(first: number, seeds: number, outcomes: readonly Outcome[]): s
     (skipped > 0 ? `; ${formatCount(skipped)} skipped, which lack the machines to check` : "");
 }
 
-/** Many short runs, up to the first that fails. */
+/** Simulates many short runs, and stops at the first failure. */
 export async function simulateSwarm(values: ClusterValues, io: Io): Promise<ExitCode> {
   const {
     seed: first = 1,
@@ -170,7 +170,7 @@ export async function simulateSwarm(values: ClusterValues, io: Io): Promise<Exit
     results.push(run(first + results.length));
   }
   const nth = results.findIndex((outcome) => outcome?.failure);
-  // Shards go on after a failure. The report ends there, as it does on one machine.
+  // Shards continue after a failure, so drop later runs to match the report on one machine.
   const tried = nth < 0 ? results : results.slice(0, nth + 1);
   const outcomes = tried.filter((outcome) => outcome !== null);
   const rows = [["Runs", runsText(first, tried.length, outcomes)]] as const;
@@ -287,7 +287,7 @@ async function save(
   return file;
 }
 
-/** Takes the steps of a saved run again, writes its trace beside it, and checks that. */
+/** Replays a saved run, writes its trace next to the saved file, and checks the trace. */
 export async function replayRun(file: string, { json }: ClusterValues, io: Io): Promise<ExitCode> {
   const { saved, lines, failure } = replayed(file, await readable(file, readFile(file, "utf8")));
   const traceFile = `${file.replace(/\.json$/, "")}.trace`;

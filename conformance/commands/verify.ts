@@ -7,14 +7,13 @@ import { encodeTrail } from "../../checker/mod.ts";
 import { invariantsFor, type Mutant } from "../../spec/mod.ts";
 import {
   largeScopes,
+  mutants,
   type RecordedRun,
   recordedRuns,
-  recordedSmallRuns,
   scopes,
   systemOfScope,
   type Verification,
   type VerifyOptions,
-  withoutZeros,
 } from "../../spec/verification.ts";
 import {
   EXIT,
@@ -65,7 +64,7 @@ export const options = {
   all: {
     type: "boolean",
     summary:
-      "Lists every invariant, witness and chart, and goes on after a violation: a shortest " +
+      "Lists every invariant, witness and chart, and continues after a violation to find a shortest " +
       "counterexample of every invariant that is violated",
   },
   "no-symmetry": {
@@ -74,20 +73,19 @@ export const options = {
   },
   liveness: {
     type: "boolean",
-    summary: "Checks what must eventually happen, under the fairness that it lists; a violation " +
+    summary: "Checks liveness under the listed fairness assumptions; a counterexample " +
       "is a path into a cycle",
     besides: ["json", "max-states", "mutant", "no-symmetry", "only", "speed", ...SHARDING],
   },
   rules: {
     type: "boolean",
-    summary:
-      "Checks every step against the rules that `prove` rests on, in place of the invariants",
+    summary: "Checks every step against the rules that `prove` assumes, instead of the invariants",
     besides: ["all", "json", "max-states", "mutant"],
   },
   replay: {
     type: "string",
     value: "PATH",
-    summary: "Plays one path instead, step by step: SCOPE/MOVE,... or SCOPE/MUTANT/MOVE,...",
+    summary: "Replays one path instead, step by step: SCOPE/MOVE,... or SCOPE/MUTANT/MOVE,...",
     besides: ["input", "json", "machine", "mutant", "only", "out"],
   },
   out: {
@@ -95,7 +93,7 @@ export const options = {
     value: "FILE",
     multiple: true,
     summary: "Where a counterexample is written: .trace, .jsonl, or .mmd for a sequence diagram; " +
-      "may be given again",
+      "may be repeated",
   },
   html: {
     type: "string",
@@ -104,36 +102,35 @@ export const options = {
   },
   large: {
     type: "boolean",
-    summary: "Explores the scopes that take minutes or hours, and that are left out unless named",
+    summary: "Explores the large scopes, which take minutes or hours and are skipped by default",
   },
   ledger: {
     type: "string",
     value: "FILE",
-    summary: "Records the sizes of what was explored, and keeps what is known of other scopes",
+    summary: "Records the sizes of the explored scopes, and keeps the entries of other scopes",
     besides: ["all", "json", "large", "out", "speed", ...SHARDING],
   },
   speed: {
     type: "boolean",
     summary: "Adds how long each search took, which differs from run to run",
   },
-  machine: { type: "string", value: "NAME", summary: "Of a FILE: only this export" },
-  input: { type: "string", value: "JSON", summary: "Of a FILE: the input of its machines" },
+  machine: { type: "string", value: "NAME", summary: "With a FILE: uses only this export" },
+  input: { type: "string", value: "JSON", summary: "With a FILE: the input of its machines" },
   log: {
     type: "string",
     value: "FILE|-",
-    summary: "Of a FILE: replays these events (JSON Lines) on its machine instead",
+    summary: "With a FILE: replays these events (JSON Lines) on its machine instead",
     besides: ["all", "input", "json", "machine"],
   },
   strict: {
     type: "boolean",
-    summary:
-      "Of a FILE: a dead end, an unhandled error and an unused part of a chart are violations",
+    summary: "With a FILE: a dead end and an unused part of a chart are violations",
   },
   json: { type: "boolean", summary: "Prints one JSON document" },
   ...SHARD_OPTIONS,
 } as const satisfies Options;
 
-/** What the help lists. */
+/** The scopes that the help lists. */
 export const names = scopeNames;
 
 type VerifyValues = OptionValues<typeof options>;
@@ -141,7 +138,7 @@ type VerifyValues = OptionValues<typeof options>;
 const FOR_FILES = ["machine", "input", "log", "strict"];
 const FOR_BOTH = ["all", "json", "max-states", "replay"];
 
-/** Explores the scopes or the files that `args` name, or all scopes, and gives the exit code. */
+/** Explores the named scopes or files, or all scopes, and returns the exit code. */
 export async function run(args: string[], io: Io): Promise<ExitCode> {
   const { values, positionals } = readArguments(args, options);
   const areFiles = positionals.some(isFileName);
@@ -215,7 +212,7 @@ async function verifyScopes(
   return code;
 }
 
-/** A mutant has functions and a trace has BigInts, so neither goes into the result of a shard. */
+/** Distributes scopes over shards. Results omit mutants and traces, which JSON cannot represent. */
 async function distributeScopes(names: readonly string[], search: VerifyOptions, io: Io) {
   const { mutant } = search;
   const runs = await io.distribute?.({
@@ -239,7 +236,7 @@ async function writeLedger(
   reportWritten([file], io);
 }
 
-/** The page opens at the first counterexample, or else at the start of the first scope. */
+/** Writes the explorer page, which opens at the first counterexample or else at the first scope. */
 async function writeExplorer(
   file: string,
   runs: readonly TimedVerification[],
@@ -255,7 +252,7 @@ async function writeExplorer(
   await (await import("../explorer/write.ts")).writePage(file, { start }, io);
 }
 
-/** What several scopes show together, and the command that tells more. */
+/** Prints the summary of several scopes, and the command that shows more detail. */
 function printSummary(
   runs: readonly TimedVerification[],
   args: readonly string[],
@@ -281,8 +278,8 @@ function allLargeScopes(positionals: readonly string[], mutant: Mutant | undefin
 }
 
 /**
- * Violated: 1. Not explored to the end, a promised situation never seen, or a mutant that no
- * invariant caught: 2.
+ * Returns 1 for a violation, and 2 for an incomplete search, a missing witness or a surviving
+ * mutant.
  */
 function verifyExitCode(runs: readonly Verification[]): ExitCode {
   if (runs.some(({ exploration }) => exploration.violation)) return EXIT.violated;
@@ -291,20 +288,22 @@ function verifyExitCode(runs: readonly Verification[]): ExitCode {
   return runs.every(isConclusive) ? EXIT.holds : EXIT.unknown;
 }
 
-/** A search in which no invariant was triggered proves nothing. */
+/** Rejects a complete search that triggered no invariant, because it proves nothing. */
 function requireChecks(runs: readonly TimedVerification[]): void {
   if (runs.some((run) => run.mutant || !run.exploration.complete || hasChecks(run))) return;
   const codes = Object.keys(runs[0]!.exploration.checks);
-  const others = recordedSmallRuns
-    .filter(({ checks }) => codes.some((code) => (checks[code] ?? 0) > 0))
-    .map(({ scope }) => scope);
+  const others = [
+    ...new Set(mutants.flatMap(({ caughtBy, scope }) => codes.includes(caughtBy) ? scope : [])),
+  ];
   throw new UsageError(
     `nothing in ${runs.map(({ scope }) => scope).join(", ")} triggers ${codes.join(", ")}` +
       (others.length > 0 ? `; these scopes do: ${others.join(", ")}` : ""),
   );
 }
 
-/** Plays the path that `--replay` names, in the scope and with the mutant that it or the rest names. */
+/**
+ * Replays the path of `--replay`. The scope and mutant come from the trail or the other arguments.
+ */
 function replayArgument(
   text: string,
   values: VerifyValues,
@@ -323,14 +322,14 @@ function replayArgument(
   return replayPath({ ...values, scope: known!, mutant, path, invariants }, io);
 }
 
-/** One name, however often it is given. */
+/** Returns the single name that was given, possibly repeatedly. Throws if the names differ. */
 function onlyName(what: string, given: string | undefined, others: readonly string[]) {
   const [name, other] = new Set([...given === undefined ? [] : [given], ...others]);
   if (other === undefined) return name;
   throw new UsageError(`--replay leads through one ${what}, not through ${name} and ${other}`);
 }
 
-/** The named scopes, which must be storage scopes; an empty list means the default ones. */
+/** Returns the scopes for `--liveness`, which must be storage scopes. Empty means the defaults. */
 function livenessScopes(names: readonly string[], mutant: Mutant | undefined): readonly string[] {
   if (names.length === 0 && mutant === undefined) return [];
   const named = scopesNamed(names, mutant);
@@ -341,7 +340,7 @@ function livenessScopes(names: readonly string[], mutant: Mutant | undefined): r
 
 // The ledger: the size of every scope that was explored to the end, and the revision of the model.
 
-/** What the ledger has of some searches. */
+/** Converts search results to ledger entries. */
 async function recordsOf(runs: readonly TimedVerification[]): Promise<RecordedRun[]> {
   const revision = await (await import("../runtime/revision.ts")).modelRevision();
   return runs.map(({ scope, size, exploration, seconds }): RecordedRun => {
@@ -356,7 +355,6 @@ async function recordsOf(runs: readonly TimedVerification[]): Promise<RecordedRu
         depth,
         symmetry,
       },
-      checks: withoutZeros(exploration.checks),
       seconds: Number(seconds.toFixed(1)),
       revision,
     };

@@ -1,5 +1,5 @@
 /**
- * `verify --liveness`: what must eventually happen, in every fair behaviour of a scope.
+ * `verify --liveness`: checks the liveness requirements on every fair behaviour of a scope.
  *
  * @module
  */
@@ -29,7 +29,7 @@ import {
 import { replayCommand, scopeTitle } from "./scopes.ts";
 
 export interface LivenessSearch {
-  /** Scopes. None: those that the requirements are made for, or the mutant. */
+  /** The scopes to search. If empty, the default scopes of the requirements or of the mutant. */
   readonly scopes: readonly string[];
   readonly mutant?: Mutant | undefined;
   readonly limit?: number | undefined;
@@ -39,14 +39,14 @@ export interface LivenessSearch {
   readonly json?: boolean | undefined;
 }
 
-/** Checks what must eventually happen, and gives the exit code. */
+/** Checks the liveness requirements and returns the exit code. */
 export async function runLiveness(search: LivenessSearch, io: Io): Promise<ExitCode> {
   const { mutant, json = false } = search;
   const requirements = livenessInvariantsNamed(search.only);
   const promised = [...new Set(requirements.flatMap(({ scopes }) => scopes))];
   const named = search.scopes.length > 0 ? search.scopes : mutant ? [mutant.scope] : promised;
   const check = (scope: string) => checkScope(scope, search.only && requirements, search, io);
-  // A merged requirement has lost its functions; reports read only its texts.
+  // Merged requirements lose their functions in JSON, but reports need only their text.
   const merged = await io.distribute?.({
     all: named,
     name: (scope) => scope,
@@ -62,7 +62,7 @@ export async function runLiveness(search: LivenessSearch, io: Io): Promise<ExitC
   return livenessExitCode(runs);
 }
 
-/** A requirement is violated: 1. A search was cut short, or a mutant violated nothing: 2. */
+/** Returns 1 for a violated requirement, and 2 for an incomplete search or a surviving mutant. */
 function livenessExitCode(runs: readonly TimedLiveness[]): ExitCode {
   const findings = runs.flatMap((run) => run.findings.map((finding) => ({ ...finding, run })));
   if (findings.some((finding) => livenessVerdict(finding) === "violated")) return EXIT.violated;
@@ -70,7 +70,7 @@ function livenessExitCode(runs: readonly TimedLiveness[]): ExitCode {
   return isConclusive ? EXIT.holds : EXIT.unknown;
 }
 
-/** A search in which no goal was ever pending proves nothing. */
+/** Rejects a search in which no goal was ever pending, because it proves nothing. */
 function requireChecks(
   runs: readonly TimedLiveness[],
   requirements: readonly LivenessRequirement[],
@@ -120,7 +120,7 @@ function livenessInvariantsNamed(
 
 // Reports of liveness checks, as text and as JSON. Every verdict lists its assumptions.
 
-/** One scope checked, and with `--speed` how long it took. Unit: seconds. */
+/** The liveness result for one scope and, with `--speed`, the duration in seconds. */
 interface TimedLiveness extends LivenessVerification {
   readonly seconds?: number;
 }
@@ -137,7 +137,9 @@ function hasChecks({ liveness }: LivenessFinding): boolean {
   return checksOf(liveness.verdicts) > 0;
 }
 
-/** One scope: bounds, sizes, every requirement with its assumptions, a lasso for each that is violated. */
+/**
+ * Formats one scope: bounds, sizes, each requirement with its assumptions, and any counterexamples.
+ */
 function livenessText(run: TimedLiveness, page: Page): string {
   const { size, findings, seconds } = run;
   const sizes = findings.slice(0, 1).map(({ liveness: { states, transitions } }) =>
@@ -192,7 +194,7 @@ function lassoLines(
     ...labelled(
       "Cycle",
       cycle.length === 0
-        ? "none: all stays as it is, for ever"
+        ? "none: the state never changes again"
         : `${countOf(cycle.length, "step")}, again and again: ${cycle.join(" ")}`,
       page,
     ),
@@ -201,7 +203,7 @@ function lassoLines(
   ];
 }
 
-/** Why the cycle is fair, reason by reason. */
+/** Lists the reasons why a lasso's cycle satisfies each fairness assumption. */
 function fairnessReasons(fair: Lasso["fair"]): string[] {
   return (["taken", "not always enabled", "never enabled"] as const).flatMap((because) => {
     const names = fair.filter((each) => each.because === because).map((each) => each.assumption);
@@ -232,7 +234,7 @@ function checksOf(verdicts: readonly LivenessVerdict[]): number {
   return verdicts.reduce((sum, { pendingStates }) => sum + pendingStates, 0);
 }
 
-/** The same as plain data. */
+/** Converts the liveness result for one scope to the `--json` format. */
 function livenessToJson(run: TimedLiveness): unknown {
   const { scope, mutant, size, findings, seconds } = run;
   return {

@@ -8,26 +8,26 @@ import { FIRST_VOLUME, type HistoryEvent, type Step } from "../../spec/history/m
 import type { Connection } from "./connection.ts";
 import type { ListOperation, Reply, Requests } from "./protocol.ts";
 
-/** So many keys are in use at once, and each is given up after so many appends. */
+/** The number of keys in use at once, and the number of appends after which a key is retired. */
 const [ACTIVE_KEYS, APPENDS_PER_KEY] = [4, 24];
 
 /** The shares of reads among operations, and of replica reads among transactions. */
 const [READ_SHARE, REPLICA_SHARE] = [0.4, 0.2];
 
-/** However slow the store is, no more transactions are open for each client that it asks for. */
+/** The maximum number of open transactions per client, however slow the store is. */
 const MAX_OPEN = 12;
 
-/** After a transaction that is not `ok`, a client rests for this part of its timeout. */
+/** The fraction of the timeout that a client waits after a transaction that is not `ok`. */
 const REST = 0.1;
 
-/** A client. It begins a transaction when the last one has ended, or has taken too long. */
+/** A client, which begins a transaction when its previous one has ended or timed out. */
 interface Client {
   readonly volume: string;
-  /** The former writer that it is connected to. */
+  /** The former writer that the client is still connected to. */
   readonly node?: string;
-  /** When it begins the next transaction. Unit: milliseconds. */
+  /** When the client begins its next transaction. Unit: milliseconds. */
   due: number;
-  /** Its transaction that is open. */
+  /** The client's open transaction. */
   open?: Transaction | undefined;
 }
 
@@ -35,7 +35,7 @@ interface Client {
 export interface Transaction {
   readonly request: Requests["transact"];
   readonly process: number;
-  /** The line of its invocation in the history. */
+  /** The line of the transaction's invocation in the history. */
   readonly line: number;
 }
 
@@ -45,7 +45,7 @@ export class Clients {
   readonly history: HistoryEvent[] = [];
   /** How many transactions with an append each volume has acknowledged. */
   readonly commits = new Map<string, number>();
-  /** How many clients of each volume are at work. */
+  /** The number of active clients per volume. */
   active: number;
   /** How many more transactions may begin. */
   allowance = Infinity;
@@ -58,7 +58,9 @@ export class Clients {
   readonly #clients = new Map<string, Client[]>();
   readonly #open = new Set<Transaction>();
   readonly #keys = Array.from({ length: ACTIVE_KEYS }, (_, key) => ({ key, appends: 0 }));
-  /** The processes that have no transaction open. As in Jepsen, one that is unsure is not reused. */
+  /**
+   * The process ids without an open transaction. As in Jepsen, an unknown outcome retires the id.
+   */
   readonly #idle: number[] = [];
   #counts = { keys: ACTIVE_KEYS, values: 0, processes: 0 };
   #formerWriter: Client | undefined;
@@ -76,19 +78,22 @@ export class Clients {
     return [...this.#clients.keys()];
   }
 
-  /** Adds an event to the history, and gives its line. */
+  /** Adds an event to the history and returns its line number. */
   record(event: HistoryEvent): number {
     const time = Math.round((this.#connection.now - this.#began) * 1e3) * 1e3;
     return this.history.push(Object.assign(event, { time }));
   }
 
-  /** Clients begin to use a volume. */
+  /** Starts the workload on a volume. */
   connect(volume: string): void {
     const { clients: length } = this.#connection.store;
     this.#clients.set(volume, Array.from({ length }, () => ({ volume, due: -Infinity })));
   }
 
-  /** A volume gets no more appends, so its pages stay shared. It is still read at the end. */
+  /**
+   * Stops appending to a volume, so that its pages stay shared. The volume is still read at the
+   * end.
+   */
   leaveIdle(volume: string): void {
     this.#clients.set(volume, []);
   }
@@ -98,22 +103,22 @@ export class Clients {
     return this.volumes.filter((volume) => this.#clients.get(volume)!.length > 0);
   }
 
-  /** Clients begin no more transactions on a volume. */
+  /** Stops starting transactions on a volume. */
   disconnect(volume: string): void {
     this.#clients.delete(volume);
   }
 
-  /** One more client stays connected to a writer that may be replaced. */
+  /** Adds a client that stays connected to `node`, even after that writer is replaced. */
   stayWith(node: string): void {
     this.#formerWriter = { volume: FIRST_VOLUME, node, due: -Infinity };
   }
 
-  /** Is a transaction open on this volume, or without one on any? */
+  /** Is a transaction open on `volume`, or on any volume if none is given? */
   isBusy(volume?: string): boolean {
     return this.#open.values().some(({ request }) => (volume ?? request.volume) === request.volume);
   }
 
-  /** Each client that is due begins a transaction. */
+  /** Starts a transaction for each client that is due. */
   work(): void {
     const { now } = this.#connection;
     for (const clients of this.#clients.values()) {

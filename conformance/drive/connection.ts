@@ -25,7 +25,7 @@ const DEFAULTS = {
   recoverySeconds: 20,
 };
 
-/** A capability that is of no use without another one. */
+/** For each dependent capability, the capability that it requires. */
 const NEEDS: Readonly<Record<string, string>> = {
   crash: "restart",
   wipe: "restart",
@@ -39,28 +39,28 @@ const ajv = new Ajv({ schemas: [schema], strict: false });
 const isHello = ajv.getSchema(`${schema.$id}#/definitions/hello`)!;
 const isReply = ajv.getSchema(`${schema.$id}#/definitions/reply`)!;
 
-/** One `wait` takes at most this part of the timeout of a client. */
+/** One `wait` lasts at most a client's timeout divided by this number. */
 const TICKS_PER_TIMEOUT = 50;
 
-/** So much of a line, and so many lines of standard error, are shown in an error. */
+/** How many characters of a line, and how many lines of standard error, an error message shows. */
 const [LINE_SHOWN, STDERR_SHOWN] = [300, 12];
 
-/** Standard error is another pipe, so its last lines may arrive after the line that is at fault. */
+/** How long to wait for standard error, which is a separate pipe and may lag behind a bad reply. */
 const STDERR_LAG_MS = 50;
 
 interface Pending {
   readonly request: Request;
-  /** Unit: milliseconds, on the clock of the connection. */
+  /** When the request was sent, on the connection's clock. Unit: milliseconds. */
   readonly sent: number;
   readonly onReply: (reply: Reply) => void;
 }
 
-/** An adapter that has said hello. */
+/** A connection to an adapter that has answered `hello`. */
 export class Connection implements AsyncDisposable {
   store = { ...DEFAULTS, capabilities: [] } as unknown as Store;
   readonly #transport: Transport;
   readonly #signal: AbortSignal | undefined;
-  /** In the order of their ids. */
+  /** The unanswered requests, in the order of their ids. */
   readonly #pending = new Map<unknown, Pending>();
   #inbox: (() => void)[] = [];
   #ids = 0;
@@ -120,7 +120,7 @@ export class Connection implements AsyncDisposable {
     return this.can("tick") ? this.#ticks * this.#tickMs : performance.now();
   }
 
-  /** What the adapter has lately written to its standard error. */
+  /** The adapter's recent output on standard error. */
   get stderr(): string {
     return this.#transport.stderr();
   }
@@ -161,7 +161,7 @@ export class Connection implements AsyncDisposable {
       await this.call("tick", { ms: this.#tickMs });
       this.#ticks++;
     } else {
-      // An object that answers at once must not starve its own timers.
+      // Yield regularly, so that an adapter object that replies at once does not starve its timers.
       if (this.#ids % 64 === 0 || this.#pending.size === 0) await yieldToEvents();
       await this.#receive();
     }
@@ -193,7 +193,9 @@ export class Connection implements AsyncDisposable {
     throw this.error(this.#fault!);
   }
 
-  /** An error that completes the sentence "The adapter ...", with the end of its standard error. */
+  /**
+   * Builds an error from a message that completes "The adapter ...", plus recent standard error.
+   */
   error(message: string): AdapterError {
     const tail = this.stderr.trimEnd().split("\n").slice(-STDERR_SHOWN).filter(Boolean);
     const lines = tail.map((line) => `\n    ${line.slice(0, LINE_SHOWN)}`).join("");
@@ -225,7 +227,7 @@ function schemaError({ errors }: ValidateFunction): string {
   return `${instancePath.slice(1) || "it"} ${message}${detail ? `: ${detail}` : ""}`;
 }
 
-/** What is wrong with a reply, if anything is. */
+/** Describes what is invalid in a reply, or returns undefined. */
 function mistakeIn(reply: unknown, request: Request): string | undefined {
   const validate = request.op === "hello" ? isHello : isReply;
   const mistake = !validate(reply)

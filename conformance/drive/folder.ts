@@ -36,9 +36,9 @@ export async function keepRun(
 }
 
 /**
- * The plan of the run in a folder, or in a file like its `run.json`.
+ * Reads the plan of a saved run from its folder or its `run.json`.
  *
- * @throws {UsageError} If there is none, or it is malformed.
+ * @throws {UsageError} If the plan is missing or malformed.
  */
 export async function readPlan(place: string): Promise<Plan & { readonly scenario?: string }> {
   const path = place.endsWith(".json") ? place : join(place, PLAN_FILE);

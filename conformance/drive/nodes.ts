@@ -5,13 +5,13 @@
  */
 import type { StorageNode, Tolerance } from "./protocol.ts";
 
-/** The tolerances, from the least. */
+/** The tolerances, from weakest to strongest. */
 export const TOLERANCES: readonly Tolerance[] = ["none", "node", "az", "az+1"];
 
 /** The form of a set in a schedule, apart from `writer`. See {@link Layout.select}. */
 export const NODE_SET = /^(all-but-)?(?:all|node([1-9]\d*)|az([1-9]\d*)(\+1)?)$/;
 
-/** The storage nodes of a store, numbered from the first writer on. */
+/** The storage nodes of a store, numbered starting with the first writer. */
 export class Layout {
   /** The nodes of each availability zone (AZ). */
   readonly #zones: readonly (readonly string[])[];
@@ -25,8 +25,8 @@ export class Layout {
   }
 
   /**
-   * The nodes of `all`, `node3`, `az2`, `az2+1` (with the first node of the next AZ), or of one of
-   * these behind `all-but-`. Numbers wrap around.
+   * Resolves a node set: `all`, `node3`, `az2`, `az2+1` (an AZ plus the first node of the next AZ),
+   * or any of these prefixed with `all-but-`. Numbers wrap around.
    */
   select(set: string): readonly string[] {
     const [, isInverted, node, az, plusOne] = NODE_SET.exec(set)!;

@@ -34,10 +34,13 @@ export interface Miss {
 
 type Action = Exclude<keyof Requests, "reset" | "transact" | "writer" | "tick" | "events">;
 
-/** A fast store would fill the history while the operator waits. So many may begin in a timeout. */
+/**
+ * The maximum number of transactions per timeout period, so that a fast store's history stays
+ * small.
+ */
 const TRANSACTIONS_PER_TIMEOUT = 100;
 
-/** The operator asks again after this part of a timeout. */
+/** The fraction of a timeout after which the operator retries a request. */
 const RETRY = 0.2;
 
 const missed = (reason: string): Miss => ({ isUnsupported: false, reason });
@@ -57,13 +60,13 @@ export class Operator {
   readonly #connection: Connection;
   /** The nodes that are out of service. */
   readonly #faulty = new Map<string, NodeFault>();
-  /** The nodes that are certainly dead, each with the line since which it is. */
+  /** The nodes that are certainly dead, each with the history line at which it died. */
   readonly #dead = new Map<string, number>();
   /** The volume of each mark. */
   readonly #marks = new Map<string, string>();
   readonly #volumesMade = new Set([FIRST_VOLUME]);
   #layout: Layout;
-  /** The start of the timeout whose transactions are being counted. */
+  /** The start of the period in which transactions are being counted. */
   #counted = -Infinity;
 
   constructor(connection: Connection, seed: number) {
@@ -72,14 +75,14 @@ export class Operator {
     this.clients = new Clients(connection, seed, (commit) => this.#checkQuorum(commit));
   }
 
-  /** Numbers the nodes from the writer on, and connects the clients. */
+  /** Numbers the nodes starting with the writer, and connects the clients. */
   async begin(): Promise<void> {
     const writer = await this.#retry(this.#recovery, () => this.#writer());
     this.#layout = new Layout(this.#connection.store.nodes, writer);
     this.clients.connect(FIRST_VOLUME);
   }
 
-  /** Takes a step, and says why not if it did not happen. */
+  /** Takes a step of the schedule. Returns the reason if the step did not happen. */
   async take(step: string): Promise<Miss | undefined> {
     const [verb, word = "", ...words] = withLosableSets(step, this.#connection.store).split(" ");
     if (verb === "clients") return void (this.clients.active = Number(word));
@@ -114,7 +117,7 @@ export class Operator {
     await this.#work(Infinity, () => !this.clients.isBusy());
   }
 
-  // Time. Unit: milliseconds.
+  // The timeout of a client. Unit: milliseconds.
 
   get #timeout(): number {
     return this.#connection.store.timeoutSeconds * 1000;
@@ -124,7 +127,7 @@ export class Operator {
     return this.#connection.store.recoverySeconds * 1000;
   }
 
-  /** Lets the clients work for some time, or until something is done. True if it is. */
+  /** Runs the workload for `duration`, or until `isDone`. Returns whether `isDone` became true. */
   async #work(duration: number, isDone = () => false): Promise<boolean> {
     const connection = this.#connection;
     const deadline = connection.now + duration;
@@ -152,14 +155,17 @@ export class Operator {
     }
   }
 
-  /** How long an action may be refused. Under faults that it does not tolerate, a store may refuse. */
+  /**
+   * How long to retry a rejected action. A store may reject actions under faults beyond its
+   * tolerance.
+   */
   get #patience(): number {
     return this.#isTolerated ? this.#recovery : this.#timeout;
   }
 
   get #isTolerated(): boolean {
     const { down } = this.#connection.store.tolerates;
-    // The writer need not be a storage node, and its fault is a fault all the same.
+    // Count a faulty writer too, even if it is not a storage node.
     if (down === "none") return this.#faulty.size === 0;
     return this.#layout.isWithin(this.#faulty.keys(), down);
   }
@@ -211,7 +217,7 @@ export class Operator {
 
   // Faults.
 
-  /** The writer; false while there is none, and undefined if the adapter cannot tell. */
+  /** Returns the writer's node: false while there is none, undefined if the adapter cannot tell. */
   async #writer(): Promise<string | false | undefined> {
     if (!this.#connection.can("writer")) return undefined;
     const { outcome, node } = await this.#ask("writer", { volume: FIRST_VOLUME });
@@ -228,7 +234,10 @@ export class Operator {
     return writer === undefined ? [] : [writer];
   }
 
-  /** A node has one fault at a time, but a crashed node may be wiped. */
+  /**
+   * Injects a fault into a set of nodes. A node has one fault at a time, but a crashed node may be
+   * wiped.
+   */
   async #harm(fault: NodeFault, set: string): Promise<Miss | undefined> {
     const faulty = this.#faulty;
     const named = await this.#select(set);
@@ -251,7 +260,10 @@ export class Operator {
     return replies.map(missOf).find(Boolean);
   }
 
-  /** A node may be unable to return until the others have, or until there is a new writer. */
+  /**
+   * Heals nodes. A node may be unable to return until the others have, or until there is a new
+   * writer.
+   */
   async #heal(nodes: readonly string[]): Promise<Miss | undefined> {
     const faulty = this.#faulty;
     const left = () => nodes.filter((node) => faulty.has(node));
@@ -277,7 +289,10 @@ export class Operator {
     return await this.#act("failover", { volume: FIRST_VOLUME });
   }
 
-  /** An adapter without `failover` has a store that does this by itself. */
+  /**
+   * Requests a failover from a faulty writer. Without `failover`, the store must fail over by
+   * itself.
+   */
   async #replaceFaultyWriter(): Promise<void> {
     if (!this.#connection.can("failover") || !this.clients.volumes.includes(FIRST_VOLUME)) return;
     const writer = await this.#writer();
@@ -317,7 +332,7 @@ export class Operator {
     clients.active = active;
   }
 
-  /** Reads every key of a volume. False if no read succeeds for that long. */
+  /** Reads every key of a volume. Returns false if no read succeeds within `patience`. */
   async #readAll(volume: string, patience: number): Promise<boolean> {
     const waiting = this.clients.readsOfAll(volume);
     let [left, open, due] = [waiting.length, 0, -Infinity];
@@ -411,14 +426,17 @@ export class Operator {
     return missOf(reply);
   }
 
-  /** Reads what is about to be given up, and waits for every transaction on it. */
+  /** Reads a volume whose state is about to be discarded, and waits for its open transactions. */
   async #quiesce(volume: string): Promise<void> {
     this.clients.disconnect(volume);
     await this.#readAll(volume, this.#timeout);
     await this.#work(Infinity, () => !this.clients.isBusy(volume));
   }
 
-  /** After an unknown outcome nobody knows what the volume holds, so it is not used again. */
+  /**
+   * Backtracks a volume. After an unknown outcome its contents are unknown, so it is not used
+   * again.
+   */
   async #backtrack(volume: string, mark: string): Promise<Miss | undefined> {
     if (this.#marks.get(mark) !== volume) return missed(`${volume} has no mark ${mark}`);
     await this.#quiesce(volume);

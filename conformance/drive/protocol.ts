@@ -10,9 +10,9 @@ export type Tolerance = "none" | "node" | "az" | "az+1";
 
 /** A machine that holds data. */
 export interface StorageNode {
-  /** Its name in requests. */
+  /** The node's name in requests. */
   readonly name: string;
-  /** Its availability zone. */
+  /** The node's availability zone. */
   readonly az: string;
 }
 
@@ -24,11 +24,14 @@ export interface Hello {
   readonly nodes: readonly StorageNode[];
   /** The optional requests that the adapter answers. Default for an object: its methods. */
   readonly capabilities?: readonly string[];
-  /** Commits go on while `down` nodes are out of service. No commit is lost with `wiped` disks. */
+  /**
+   * The store's claims: it commits with `down` nodes out of service, and loses no commit with
+   * `wiped` disks.
+   */
   readonly tolerates: { readonly down: Tolerance; readonly wiped: Tolerance };
   /** True if `transact` accepts `replica`. */
   readonly replicas?: boolean;
-  /** The most operations in one transaction. Default: 4. */
+  /** The maximum number of operations in one transaction. Default: 4. */
   readonly transactionSize?: number;
   /** How many transactions run at once. Default: 4. */
   readonly clients?: number;
@@ -66,7 +69,7 @@ export interface Requests {
   };
   /** Asks which node is the writer. The reply has `node`, which need not be a storage node. */
   readonly writer: { readonly volume: string };
-  /** Kills a node without warning. Its disk stays. */
+  /** Kills a node without warning. Its disk is kept. */
   readonly crash: { readonly node: string };
   /** Kills a node, and destroys its disk. */
   readonly wipe: { readonly node: string };
@@ -97,9 +100,11 @@ export interface Requests {
 /** The answer to a request. */
 export interface Reply {
   /**
-   * - `ok`: it took effect.
-   * - `failed`: it did not take effect, and never will. `drive` may ask again.
-   * - `unknown`: it may take effect, now or later.
+   * The outcome of the request.
+   *
+   * - `ok`: the request took effect.
+   * - `failed`: the request did not take effect, and never will. `drive` may retry.
+   * - `unknown`: the request may take effect, now or later.
    * - `unsupported`: the store cannot do this, so the scenario is skipped.
    */
   readonly outcome: "ok" | "failed" | "unknown" | "unsupported";
@@ -107,7 +112,7 @@ export interface Reply {
   readonly error?: string;
   /** For `transact`: the list that each read returned, in order. An absent key has an empty list. */
   readonly reads?: readonly (readonly number[])[];
-  /** For `writer`. */
+  /** For `writer`: the node that is the writer. */
   readonly node?: string;
   /** For `events`: the lines of a trace, from its header on. */
   readonly events?: readonly string[];
@@ -122,7 +127,7 @@ export type Handler<Name extends keyof Requests> = (
 export type Adapter =
   & {
     hello(): Hello | Promise<Hello>;
-    /** Stops the store. It is called last, also after an error or an interrupt. */
+    /** Stops the store. Always called last, even after an error or an interrupt. */
     close?(): void | Promise<void>;
   }
   & { readonly [Name in "reset" | "transact"]: Handler<Name> }

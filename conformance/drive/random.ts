@@ -11,7 +11,9 @@ import { type Schedule, whyUnsupported } from "./schedule.ts";
 
 const [QUORUM, ORDER, FAILOVER, BACKTRACK, CLONES] = MECHANISMS;
 
-/** The scenarios that draw their schedules. Each adds the steps of a mechanism to those before it. */
+/**
+ * The scenarios with random schedules. Each adds one mechanism's steps to the previous scenario's.
+ */
 export const RANDOM: readonly Scenario[] = ([
   ["random-node-faults", QUORUM, "Nodes crash, freeze, are cut off and are wiped at random."],
   ["random-failovers", FAILOVER, "Writers are replaced among random faults."],
@@ -19,7 +21,7 @@ export const RANDOM: readonly Scenario[] = ([
   ["random-clones", CLONES, "Volumes are cloned and deleted as well."],
 ] as const).map(([name, mechanism, summary]) => ({ name, mechanisms: [mechanism], summary }));
 
-/** Short runs of steps. `#` stands for a number, `V` for a volume, `M` for a mark, `NEW` for a name. */
+/** Templates of step sequences. `#` is a number, `V` a volume, `M` a mark, and `NEW` a new name. */
 const PHRASES: Readonly<Record<Mechanism, readonly string[]>> = {
   [ORDER]: [],
   [QUORUM]: [
@@ -41,13 +43,13 @@ const PHRASES: Readonly<Record<Mechanism, readonly string[]>> = {
   [CLONES]: ["clone V NEW", "clone V NEW M", "delete V", "clone V NEW; commit #; delete V"],
 };
 
-/** What stands between two phrases. */
+/** The steps that may separate two phrases of a schedule. */
 const PAUSES = [
   ...["commit #", "commit #", "wait #", "wait #0", "heal all", "heal all; commit #"],
   ...["heal node#", "heal az#", "clients 0", "clients #"],
 ];
 
-/** A schedule has at most so many phrases, and a run so many volumes at once. */
+/** The maximum number of phrases in a schedule, and of simultaneous volumes in a run. */
 const [MAX_PHRASES, MAX_VOLUMES] = [12, 3];
 
 function usable(phrases: readonly string[], store: Store): string[] {
@@ -94,7 +96,10 @@ class Names {
   readonly #marks = new Map<string, string[]>([["v1", []]]);
   readonly #counts = { v: 1, m: 0 };
 
-  /** The steps of a phrase that make sense. The digits of `dice` make the choices. */
+  /**
+   * Fills in the placeholders of a phrase, omitting impossible steps. `dice` determines the
+   * choices.
+   */
   fill(phrase: string, dice: number): string[] {
     const pick = <T>(items: readonly T[]) => {
       const item = items[dice % items.length];

@@ -12,7 +12,7 @@ import { type Mechanism, MECHANISMS } from "./scenarios.ts";
 import type { Shrunk } from "./shrink.ts";
 import type { Failure, ScenarioResult } from "./suite.ts";
 
-/** `expected` is a failure that the user has listed. */
+/** The verdict on a scenario. `expected` is a failure that the user listed with `--expect`. */
 export type DriveVerdict = ScenarioResult["verdict"] | "expected";
 
 /** A scenario in a report. */
@@ -23,13 +23,13 @@ export interface DriveReport {
   readonly version: 1;
   /** The name of the store. */
   readonly store: string;
-  /** The worst verdict. It is `unknown` if every scenario is skipped. */
+  /** The worst verdict, or `unknown` if every scenario is skipped. */
   readonly verdict: DriveVerdict;
   readonly mechanisms: readonly { readonly name: Mechanism; readonly verdict: DriveVerdict }[];
   readonly scenarios: readonly ReportedScenario[];
 }
 
-/** From the worst. */
+/** The word and style of each verdict, worst first. */
 const VERDICTS: Readonly<Record<DriveVerdict, readonly [word: string, look: keyof Style]>> = {
   failed: ["FAILED", "bad"],
   unknown: ["unknown", "unsure"],
@@ -48,7 +48,7 @@ function testing(mechanism: Mechanism, scenarios: readonly ReportedScenario[]): 
   return scenarios.filter(({ mechanisms }) => mechanisms.includes(mechanism));
 }
 
-/** A result, with a failure that is listed as expected called so. */
+/** Changes a failed result to `expected` if the user listed its scenario. */
 export function withExpectation(
   result: ScenarioResult,
   expected: readonly string[],
@@ -91,7 +91,9 @@ function shrunkText({ steps }: Failure, { from, isMinimal, repeats, recurrences 
     `Run again, it failed ${recurrences} of ${countOf(repeats, "time")}.`;
 }
 
-/** A failure in full: the harm, the broken rule of the protocol, the schedule and the replay. */
+/**
+ * Formats a failure: the anomaly, the violated protocol rule, the schedule and the replay command.
+ */
 export function failureLines(
   { failure, folder }: Pick<ScenarioResult, "failure" | "folder">,
   page: Page,

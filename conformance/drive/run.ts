@@ -11,7 +11,7 @@ import { CLAIMED_RULES, type Miss, Operator } from "./operator.ts";
 import { type Mechanism, MECHANISMS } from "./scenarios.ts";
 import { NODE_FAULTS, type Schedule, whyUnsupported } from "./schedule.ts";
 
-/** All that decides a run in virtual time. */
+/** The inputs that fully determine a run in virtual time. */
 export interface Plan {
   readonly seed: number;
   readonly steps: Schedule;
@@ -27,7 +27,7 @@ export class Run {
   readonly misses: (Miss & { readonly step: string })[] = [];
   /** How many transactions with an append were acknowledged. */
   commits = 0;
-  /** The mechanisms that were at work. A failover counts only if the writer has changed. */
+  /** The mechanisms that the run exercised. A failover counts only if the writer changed. */
   exercised: readonly Mechanism[] = [];
   /** The verdicts on what the clients saw. */
   values: FileReport | undefined;
@@ -37,7 +37,7 @@ export class Run {
   /** @param logs A folder for the logs of the store. */
   constructor(readonly plan: Plan, readonly logs: string) {}
 
-  /** The rules that the run violates: those of values first, then those of the protocol. */
+  /** The violated rules: first those of the client history, then those of the protocol. */
   get violated(): InvariantReport[] {
     return [this.values, this.protocol?.report].flatMap((one) => one ? violatedIn(one) : []);
   }

@@ -1,7 +1,7 @@
 /**
- * The named scenarios of the suite. Many are written after a mutant of the model, with only what a
- * client and an operator do. Every run ends by healing all nodes and reading all keys, so no
- * scenario says so.
+ * The named scenarios of the suite. Many reproduce a mutant of the model using only client and
+ * operator actions. Every run ends by healing all nodes and reading all keys, so schedules omit
+ * those steps.
  *
  * @module
  */
@@ -26,14 +26,14 @@ export type Mechanism = typeof MECHANISMS[number];
 /** A test of a store. */
 export interface Scenario {
   readonly name: string;
-  /** What it shows, in one sentence. */
+  /** What the scenario tests, in one sentence. */
   readonly summary: string;
   readonly mechanisms: readonly Mechanism[];
-  /** The schedule. A random scenario has none, and draws one for each run. */
+  /** The fixed schedule. A random scenario has none, and draws a schedule for each run. */
   readonly steps?: Schedule;
   /** What the store must claim about nodes that are down, for the scenario to apply. */
   readonly down?: Tolerance;
-  /** How many seeds it runs with on a store with virtual time. Default: one. */
+  /** The number of seeds to run on a store with virtual time. Default: 1. */
   readonly seeds?: number;
   /** The rule that the run must trigger, besides `commit-is-never-lost`. */
   readonly triggers?: RuleName;
@@ -51,7 +51,9 @@ function scenario(
   return { name, summary, mechanisms, steps: steps.split(/;\s*/), ...more };
 }
 
-/** The seeds of a scenario that hunts a rare race, and of one that needs only a little luck. */
+/**
+ * The number of seeds for a scenario that needs a rare race, and for one that needs a common race.
+ */
 const [RACE, FEW] = [32, 6];
 
 const times = (count: number, steps: string) => Array(count).fill(steps).join("; ");

@@ -34,7 +34,7 @@ export function isStep(step: unknown): step is string {
   return typeof step === "string" && STEP.test(step);
 }
 
-/** Replaces `losable2` by the second of the largest sets whose disks a store claims it can lose. */
+/** Expands a name such as `losable2` to the second maximal set of disks that the store can lose. */
 export function withLosableSets(step: string, { tolerates: { wiped } }: Store): string {
   return step.replace(
     /losable(\d)/,

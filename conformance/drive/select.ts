@@ -12,12 +12,13 @@ const hyphenated = (mechanism: string) => mechanism.replace(" ", "-");
 const GROUPS = ["named", "random", ...MECHANISMS.map(hyphenated)];
 
 /**
- * The scenarios that some words name: a scenario, a mechanism such as `quorum-writes`, `named` or
- * `random`. Without words, all.
+ * Selects scenarios by name, by a mechanism such as `quorum-writes`, or by `named` or `random`.
+ * Default: all.
  *
- * @throws {UsageError} For a word that names nothing.
+ * @throws {UsageError} If a word matches nothing.
  */
 export function selectScenarios(words: readonly string[] = GROUPS): Scenario[] {
+  if (typeof words === "string") throw new TypeError(`expected an array of names, not "${words}"`);
   const names = [...GROUPS, ...SCENARIOS.map(({ name }) => name)];
   const wrong = words.find((word) => !names.includes(word));
   if (wrong !== undefined) throw unknownName("scenario", wrong, names);
@@ -31,7 +32,7 @@ export function selectScenarios(words: readonly string[] = GROUPS): Scenario[] {
   );
 }
 
-/** How long each random one of some scenarios runs, if they have so many seconds together. */
+/** Divides a time budget among the random scenarios. Unit: seconds. */
 export function secondsOfEach(scenarios: readonly Scenario[], seconds: number): number {
   return seconds / Math.max(1, scenarios.filter(({ steps }) => !steps).length);
 }

@@ -6,27 +6,29 @@
  */
 import type { Plan } from "./run.ts";
 
-/** What became of a failing schedule. */
+/** The result of shrinking a failing schedule. */
 export interface Shrunk {
-  /** How many steps it had. */
+  /** The number of steps before shrinking. */
   readonly from: number;
-  /** True if the failure did not come back without any one of the steps that are left. */
+  /** True if removing any one remaining step made the failure disappear. */
   readonly isMinimal: boolean;
   /** How often the shrunk schedule was run again. */
   readonly repeats: number;
-  /** How often the failure came back then. */
+  /** How many of the repeated runs failed again. */
   readonly recurrences: number;
 }
 
-/** Without a step, every later message is timed otherwise. So other seeds are tried as well. */
+/** The number of seeds to try per shorter schedule. Removing a step changes all later timing. */
 const SEEDS_IN_VIRTUAL_TIME = 12;
 
 /** How often a failure on real servers is repeated, if there is time. */
 const REPEATS = 3;
 
 /**
- * @param fails Runs a plan, and says whether it fails as the first one did. `isKept` is true if the
- * plan is then the shortest so far.
+ * Shrinks a failing plan.
+ *
+ * @param fails Runs a plan, and returns whether it fails like the original. `isKept` is true if a
+ * failing plan becomes the shortest so far.
  * @param limits Real servers get `seconds`, half of them for shrinking. Virtual time has no limit.
  */
 export async function shrunk(

@@ -19,23 +19,26 @@ import { type Shrunk, shrunk } from "./shrink.ts";
 /** Every scenario, in the order in which they run. */
 export const SCENARIOS: readonly Scenario[] = [...NAMED, ...RANDOM];
 
-/** How long the random scenarios run together, unless told otherwise. Unit: seconds. */
+/** The default total duration of the random scenarios. Unit: seconds. */
 export const DEFAULT_SECONDS = 30;
 
-/** A named and a random scenario whose verdict is unknown are tried so often, with other seeds. */
+/** How many seeds a named and a random scenario try while the verdict is unknown. */
 const [ATTEMPTS, RANDOM_ATTEMPTS] = [3, 12];
 
 /** How scenarios are run. */
 export interface SuiteOptions {
-  /** Decides the workload and the random schedules. */
+  /** The seed of the workload and of the random schedules. */
   readonly seed: number;
   /** How long each random scenario draws new schedules. Unit: seconds. */
   readonly seconds: number;
-  /** How long a failure on real servers is shrunk and repeated; absent: no failure is. Unit: seconds. */
+  /**
+   * The time for shrinking and repeating a failure on real servers, in seconds. Absent: no
+   * shrinking.
+   */
   readonly shrinkSeconds?: number | undefined;
   /** True to leave the protocol events of an adapter unchecked. */
   readonly valuesOnly?: boolean | undefined;
-  /** Where runs are kept; absent: nowhere. */
+  /** The folder in which runs are saved. If absent, no run is saved. */
   readonly out?: string | undefined;
   /** True to keep the last run of every scenario, and not only failures. */
   readonly keep?: boolean | undefined;
@@ -49,7 +52,9 @@ export interface SuiteOptions {
 
 /** The run that failed a scenario. */
 export interface Failure extends Plan {
-  /** The names of the violated rules: those of values first, then those of the protocol. */
+  /**
+   * The names of the violated rules: first those of the client history, then those of the protocol.
+   */
   readonly rules: readonly string[];
   /** The verdicts on the history. */
   readonly values: FileReport;
@@ -59,25 +64,25 @@ export interface Failure extends Plan {
   readonly shrunk?: Shrunk;
 }
 
-/** The result of a scenario. It is plain JSON. */
+/** The result of a scenario, as plain JSON. */
 export interface ScenarioResult {
   /** The name of the scenario. */
   readonly name: string;
   /** The name of the store. */
   readonly store: string;
-  /** Its mechanisms. If it has passed, only those that a run has exercised. */
+  /** The scenario's mechanisms. For a passed scenario, only those that a run exercised. */
   readonly mechanisms: readonly Mechanism[];
   /** `unknown` if nothing committed, or a fault did not happen. */
   readonly verdict: "passed" | "failed" | "unknown" | "skipped";
-  /** Why it is unknown or skipped. */
+  /** Why the scenario is unknown or skipped. */
   readonly reason?: string;
-  /** How many runs count. */
+  /** The number of runs that count towards the verdict. */
   readonly runs: number;
-  /** How many commits those runs have acknowledged. */
+  /** The number of commits acknowledged in the counted runs. */
   readonly commits: number;
-  /** Present if it failed. */
+  /** The failing run, if the scenario failed. */
   readonly failure?: Failure;
-  /** Where its run is kept. */
+  /** The folder in which the scenario's run is saved. */
   readonly folder?: string;
 }
 
@@ -155,7 +160,7 @@ export class Suite implements AsyncDisposable {
     return { ...result, ...best!, ...folder && { folder } };
   }
 
-  /** The plans of a scenario. More follow while its verdict so far is unknown. */
+  /** Yields the plans of a scenario, and further plans while its verdict is unknown. */
   *#plans(scenario: Scenario, verdict: () => RunVerdict["verdict"] | undefined): Iterable<Plan> {
     const { seed: first, seconds } = this.#options;
     const { steps } = scenario;
@@ -188,7 +193,7 @@ export class Suite implements AsyncDisposable {
     }
   }
 
-  /** Keeps a failed run. A shorter run that breaks the same rule takes its place. */
+  /** Saves a failed run, and replaces it with any shorter run that violates the same rule. */
   async #fail(scenario: Scenario, first: Run, label: string) {
     const { shrinkSeconds } = this.#options;
     const keep = (run: Run) => this.#keep(scenario, run, `${label}-${first.plan.seed}`);
@@ -229,7 +234,7 @@ export class Suite implements AsyncDisposable {
   }
 }
 
-/** A named scenario needs all its steps, and a random one must exercise its mechanism. */
+/** Decides a run's verdict. A named scenario needs all its steps; a random one, its mechanism. */
 function verdictOf({ steps, mechanisms: [own], triggers }: Scenario, run: Run): RunVerdict {
   if (run.violated.length > 0) return { verdict: "failed" };
   const miss = run.misses.find(({ isUnsupported }) => isUnsupported) ?? run.misses[0];

@@ -14,7 +14,7 @@ export interface DriveOptions {
   readonly only?: readonly string[];
   /** How long the random scenarios run together. Unit: seconds. Default: 30. */
   readonly seconds?: number;
-  /** Decides the workload and the random schedules. Default: 1. */
+  /** The seed of the workload and of the random schedules. Default: 1. */
   readonly seed?: number;
   /** The scenarios that may fail. */
   readonly expectedFailures?: readonly string[];
@@ -28,7 +28,9 @@ export interface ScenarioStep {
   readonly name: string;
   /** True if the adapter lacks what the scenario needs. */
   readonly ignore: boolean;
-  /** Starts the adapter, runs the scenario, and stops it. Throws if it fails or is unknown. */
+  /**
+   * Starts the adapter, runs the scenario and stops the adapter. Throws unless the scenario passes.
+   */
   readonly fn: () => Promise<void>;
 }
 

@@ -17,15 +17,17 @@ export type Request = Readonly<Record<string, unknown>> & {
   readonly op: string;
 };
 
-/** Hears what an adapter does. */
+/** Receives the replies and failures of an adapter. */
 export interface Listener {
-  /** A reply that is not validated yet, and for a program its line. */
+  /** Called with an unvalidated reply and, for a program, its raw line. */
   onReply(id: unknown, reply: unknown, line?: string): void;
-  /** The adapter cannot go on. The message completes the sentence "The adapter ...". */
+  /**
+   * Called when the adapter cannot continue. The message completes the sentence "The adapter ...".
+   */
   onFault(message: string, line?: string): void;
 }
 
-/** The way to one adapter. */
+/** The channel to one adapter. */
 export interface Transport {
   send(request: Request): void;
   /** The end of what the adapter has written to its standard error. */
@@ -55,13 +57,13 @@ export function objectTransport(adapter: Adapter, listener: Listener): Transport
   return { send, stderr: () => "", close: async () => await adapter.close?.() };
 }
 
-/** Unit: characters. */
+/** The longest accepted reply line, and how much standard error is kept. Unit: characters. */
 const [MAX_LINE, STDERR_KEPT] = [64 * 2 ** 20, 2 ** 20];
 
 /** How long a program gets to stop its servers: at the end of its input, and after SIGTERM. */
 const [END_MS, TERMINATE_MS] = [5000, 2000];
 
-/** Starts a program in a process group of its own, so that a Ctrl-C reaches it only through us. */
+/** Starts a program in its own process group, so that Ctrl-C reaches it only through `drive`. */
 export function programTransport(command: readonly string[], listener: Listener): Transport {
   const marker = randomUUID();
   const env = { ...process.env, REDOUBT_RUN: marker };
@@ -71,7 +73,7 @@ export function programTransport(command: readonly string[], listener: Listener)
     child.on("error", (error) => resolve(`cannot be started: ${command[0]}: ${startError(error)}`));
     child.on("exit", (code, signal) => resolve(`ended with ${signal ?? `exit code ${code}`}`));
   });
-  // Its last output may arrive after its exit, and its servers may keep the pipes open.
+  // Wait briefly after the exit: output may still arrive, and servers may keep the pipes open.
   const isReported = exited.then(async (how) => listener.onFault(await sleep(50, how)));
   child.stdin?.on("error", () => {}); // The exit is reported.
   child.stderr?.setEncoding("utf8").on("data", (text) => {

@@ -1,23 +1,27 @@
 /**
- * Addresses within the page: `small/volume.creates` as `verify --replay` takes it;
- * `story=quorum&7` and `story=quorum&weakened&2` for the steps of a story, which has such a path
- * behind the `&` once the reader has left them; `live/12,crash%20a1,30` for the live cluster, where a
- * number stands for so many ticks; `trace=NAME&EVENT`; `compare`; `claims`, `claim=1-7`, and
- * `claim=1-7&1&PATH` for a walk that began at the evidence of its first reading.
+ * The URL fragments of the explorer:
+ *
+ * - `small/volume.creates`: a path, in the form that `verify --replay` takes.
+ * - `story=quorum&7`, `story=quorum&weakened&2`: a step of a story. A path replaces the number once
+ *   the user leaves the story's steps.
+ * - `live/12,crash%20a1,30`: the live cluster. A number means that many ticks.
+ * - `trace=NAME&EVENT`: an event of a trace.
+ * - `compare`, `claims`, `claim=1-7`: the comparison, the claims, and one claim.
+ * - `claim=1-7&1&PATH`: a walk that began at the evidence for the claim's first reading.
  *
  * @module
  */
 import { decodeTrail, encodeTrail, type Trail } from "../../checker/mod.ts";
-import type { Judgement } from "../../spec/trial.ts";
+import type { ClaimResult } from "../../spec/trial.ts";
 import { stepAt, stories, type Story, storyPath, tellingOf } from "./stories.ts";
 
-/** The systems that are no scopes: the simulated cluster of the stories, and the one that runs live. */
+/** The names of the two systems that are not scopes: the stories' cluster and the live cluster. */
 export const [CLUSTER, LIVE] = ["cluster", "live"];
 
-/** The move in which the live cluster goes on by itself. */
+/** The move that advances the live cluster by one time step. */
 export const TICK = "tick";
 
-/** More ticks would take a minute to replay. */
+/** The maximum number of ticks in an address. More would take a minute to replay. */
 export const MAX_TICKS = 20_000;
 
 function withTicksCounted(trail: Trail): Trail {
@@ -46,13 +50,13 @@ export interface WalkPlace {
 }
 
 export interface TracePlace {
-  /** Its name; empty for the first. */
+  /** The name of the trace; empty for the first trace. */
   readonly trace: string;
   /** The number of an event, from 1. Default: the first violation. */
   readonly at?: number;
 }
 
-/** The list of claims is opened at the one with an id, unless that is empty. */
+/** A location in the explorer. An empty `claim` means the top of the list of claims. */
 export type Place = WalkPlace | TracePlace | { readonly claim: string } | {
   readonly compare: true;
 };
@@ -80,11 +84,11 @@ export function storyPlace(story: Story, step: number, isWeakened = false): Walk
 }
 
 /** The end of the counterexample or the witness of a reading, which must have one. */
-export function evidencePlace({ id, findings }: Judgement, nth: number): WalkPlace {
+export function evidencePlace({ id, findings }: ClaimResult, nth: number): WalkPlace {
   return { trail: decodeTrail(findings[nth]!.trail!), evidenceOf: { claim: id, nth } };
 }
 
-/** @throws {URIError} for an address that names no place. */
+/** Parses an address. Throws a `URIError` if the address is invalid. */
 export function placeOf(address: string): Place {
   if (address === "compare") return { compare: true };
   if (address === "claims") return { claim: "" };
@@ -107,6 +111,6 @@ export function placeOf(address: string): Place {
   if (step) return storyPlace(story, Number(step), !!weakened);
   if (!rest!.includes("/")) throw new URIError(`the story ${story.id} has no step ${rest}`);
   const trail = decodeTrail(rest!);
-  // An address may be older than the story: its path still leads somewhere.
+  // Keep the path even if the story has changed since the address was saved.
   return trail.system === CLUSTER ? { story, trail } : { trail };
 }

@@ -19,23 +19,25 @@ const ENTRIES: Parts = {
   layout: "engine/layout_worker.ts",
 };
 
-/** What the page imports. Deno downloads a package when it is first imported. */
+/** The packages that the page imports. Importing a package makes Deno download it. */
 const PAGE_PACKAGES: Readonly<Record<string, () => Promise<unknown>>> = {
   "d3-scale": () => import("d3-scale"),
   "d3-selection": () => import("d3-selection"),
   "d3-zoom": () => import("d3-zoom"),
+  leven: () => import("leven"),
   "ohm-js": () => import("ohm-js"),
   preact: () => import("preact"),
+  "wrap-ansi": () => import("wrap-ansi"),
 };
 
 /**
- * Finds packages in `node_modules`, else where the runtime has them. The modules of Node.js are
- * empty: what reads files is never called in a page.
+ * An esbuild plugin that resolves packages in `node_modules`, else through the runtime. Node.js
+ * built-ins become empty modules, because the page never reads files.
  */
 const packages: Plugin = {
   name: "packages",
   setup(builder) {
-    // ELK is half of the page: it is put in as it is installed, and not packed a second time.
+    // Do not bundle ELK, which is half of the page. Its installed bundle is embedded as is.
     builder.onResolve({ filter: /^elkjs\// }, ({ path }) => ({ path, namespace: "global" }));
     builder.onLoad(
       { filter: /./, namespace: "global" },
@@ -64,8 +66,8 @@ const packages: Plugin = {
 };
 
 /**
- * No module of ours does anything by being imported. Told so, esbuild leaves out those that are only
- * passed on by a `mod.ts`.
+ * An esbuild plugin that marks our modules as free of side effects, so that unused re-exports of a
+ * `mod.ts` are dropped.
  */
 const unusedModules: Plugin = {
   name: "unused modules",
@@ -78,11 +80,11 @@ const unusedModules: Plugin = {
 };
 
 /**
- * A script that sets `ownMachines` to the machines of a user's file. The environment is left out:
- * a page is passed on.
+ * Bundles a user's file into a script that sets `ownMachines`. Environment variables are left out,
+ * because the page may be shared.
  *
- * @param input JSON.
- * @throws {UsageError} for a file that cannot be bundled.
+ * @param input The machines' input, as JSON.
+ * @throws {UsageError} If the file cannot be bundled.
  */
 export async function bundledMachines(
   path: string,
@@ -112,7 +114,7 @@ export async function bundledMachines(
   }
 }
 
-/** The parts of the page. */
+/** Bundles the scripts and the style sheet of the page. */
 export async function bundledParts(): Promise<Parts> {
   const parts = Object.entries(ENTRIES).map(async ([name, entry]) => [
     name,
@@ -131,7 +133,7 @@ export async function bundledParts(): Promise<Parts> {
   }
 }
 
-/** esbuild labels modules with their paths, which are nothing for a page that is passed on. */
+/** Runs esbuild and removes its module path labels, which a shared page should not reveal. */
 async function bundled(options: BuildOptions): Promise<string> {
   const { outputFiles, metafile } = await build({
     ...{ bundle: true, write: false, metafile: true, logLevel: "silent", plugins: [packages] },

@@ -1,6 +1,6 @@
 /**
- * What the explorer shows at one moment, as plain data. The engine makes it in a worker, and the
- * page only draws it. LSNs are texts, as the trace writes them.
+ * The plain data that the explorer shows. The engine computes the data in a worker, and the page
+ * only draws it. LSNs are strings, formatted as in the trace.
  *
  * @module
  */
@@ -9,7 +9,7 @@ import type { Column, Figures } from "../../spec/trial.ts";
 import type { Outcome, Verdict } from "../check/report.ts";
 import type { Beat, Stage } from "./stage.ts";
 
-/** What a page is opened with. */
+/** The initial data that is embedded in a page. */
 export interface Opening {
   /** The address, without `#`, of what is shown first. */
   readonly start?: string;
@@ -17,7 +17,7 @@ export interface Opening {
   readonly traces: readonly { readonly name: string; readonly files: readonly TextFile[] }[];
   /** The command line that replays a path, without the path. */
   readonly replay: string;
-  /** True for the page of a user's machines: it shows nothing of the storage. */
+  /** True if the page shows a user's machines instead of the storage model. */
   readonly isOwn?: boolean;
 }
 
@@ -28,11 +28,11 @@ export interface TextFile {
 
 /** One state on a path through a system. */
 export interface Frame {
-  /** Of a cluster: its picture before the latest moves, and then how those change it. */
+  /** For a cluster: the picture before the latest moves, followed by the pictures after each. */
   readonly beats?: readonly Beat[] | undefined;
-  /** Of a cluster: a commit that is lost, and the number of the move in which it was acknowledged. */
+  /** For a cluster: a lost commit, and the number of the move that acknowledged it. */
   readonly loss?: { readonly label: string; readonly committedAt: number } | undefined;
-  /** The steps so far, in words, where a terminal can replay them. */
+  /** Descriptions of the steps so far, for systems that the command line can replay. */
   readonly steps: readonly string[];
   /** What the last step changed, a phrase each. */
   readonly changes: readonly string[];
@@ -46,27 +46,27 @@ export interface Frame {
 /** Something that can happen next. */
 export interface Choice {
   readonly move: string;
-  /** Who does it, and what: `a1`, `stores LSN 1`. */
+  /** The actor and the action of the move, such as `a1` and `stores LSN 1`. */
   readonly who: string;
   readonly what: string;
   readonly isFault?: boolean;
-  /** The node, the zone or the volume on which the stage has a button for it. */
+  /** The node, zone or volume on the stage that has the button for this choice. */
   readonly on?: string;
-  /** The events that actors take by it: a click on one of those in a chart chooses it. */
+  /** The events that the move delivers. Clicking such an event in a chart selects the move. */
   readonly events: readonly (readonly [actor: string, event: string])[];
 }
 
-/** One machine, and what is lit on its chart. */
+/** The state of one actor, for highlighting its chart. */
 export interface ActorFrame {
   readonly name: string;
-  /** By which the engine knows its chart. */
+  /** The key under which the engine provides the actor's chart. */
   readonly chart: string;
-  /** The ids of its active states, and of those before the last step. */
+  /** The ids of the actor's active states. `before` has the ids before the last step. */
   readonly active: readonly string[];
   readonly before: readonly string[];
-  /** The events that it took in the last step. */
+  /** The events that the actor received in the last step. */
   readonly events: readonly string[];
-  /** Where known: which it took of the transitions without a target that a state has for an event. */
+  /** Which of a state's targetless transitions the actor took for an event, if known. */
   readonly taken?: readonly {
     readonly state: string;
     readonly event: string;
@@ -76,25 +76,25 @@ export interface ActorFrame {
   readonly context: Readonly<Record<string, string>>;
 }
 
-/** A guard that keeps something from happening. */
+/** A guard that currently blocks a transition. */
 export interface RefusingGuard {
   readonly guard: string;
-  /** What it asks for, and the source of that rule. */
+  /** The condition that the guard requires, and the source of that rule. */
   readonly rule?: string | undefined;
-  /** What would happen but for it, in words. */
+  /** Descriptions of the moves that the guard blocks. */
   readonly moves: readonly string[];
 }
 
-/** One invariant. */
+/** The status of one invariant, as the page shows it. */
 export interface Lamp {
-  /** Its name. A property of a user's machine has only a code. */
+  /** The name of the invariant. A property of a user's machine has only a code. */
   readonly id?: string;
   readonly code: string;
   readonly statement: string;
   readonly source?: string;
   readonly verdict: Verdict;
   readonly checks: number;
-  /** Why it could not be decided, and what to record. */
+  /** Why the invariant could not be decided, and what to record. */
   readonly note?: string | undefined;
   readonly violation?: {
     /** The number of the step or of the event, from 1. */
@@ -107,12 +107,12 @@ export interface Lamp {
   };
 }
 
-/** A whole trace, checked. The log of a user's machine has neither lanes nor pictures. */
+/** A checked trace. For the log of a user's machine, there are no lanes or pictures. */
 export interface TraceOverview {
   readonly system: string | undefined;
   /** The verdict that decides the exit code of the command line. */
   readonly verdict: Outcome;
-  /** What the reader must know to trust the verdict, such as a log that is missing. */
+  /** Caveats about the verdict, such as a missing log. */
   readonly warnings: readonly string[];
   /** The number of the event to show where nothing is violated: the first commit, or the last event. */
   readonly start: number;
@@ -129,13 +129,15 @@ export interface TraceOverview {
 }
 
 export interface TraceRow {
-  /** The number of its line or, in merged logs, `file:line`. */
+  /** The event's line number or, in merged logs, `file:line`. */
   readonly place: string;
   readonly text: string;
-  /** -1 for a line of the header, which happens nowhere. */
+  /** The index of the event's lane; -1 for a header line. */
   readonly lane: number;
   readonly txn: string | undefined;
-  /** The index of the event in which the message was sent that arrives here; else -1. */
+  /**
+   * The index of the event that sent the message which this event receives; -1 if there is none.
+   */
   readonly cause: number;
   readonly isFault: boolean;
 }
@@ -145,7 +147,10 @@ export interface HistoryOverview {
   readonly operations: number;
   /** The verdict on each rule. */
   readonly lamps: readonly Lamp[];
-  /** The violated rules, the likely cause first; or one view of its first faults if there is none. */
+  /**
+   * One view per violated rule, likely cause first. Without violations, one view of the first
+   * faults.
+   */
   readonly views: readonly HistoryView[];
 }
 
@@ -173,27 +178,27 @@ export interface HistoryBar {
 
 /** The comparison of the designs, ready to be shown. */
 export interface ComparisonSheet {
-  /** What the figures say, a sentence each. */
+  /** The conclusions from the figures, one sentence each. */
   readonly conclusions: readonly string[];
-  /** As SVG, for three widths of a window. */
+  /** The bar charts as SVG, for three window widths. */
   readonly charts: Readonly<Record<"wide" | "medium" | "narrow", string>>;
   readonly columns: readonly Omit<Column, "of">[];
-  /** Each with a cell for each column. */
+  /** The figures of each design, with a formatted cell for each column. */
   readonly designs: readonly (Figures & { readonly cells: readonly string[] })[];
-  /** A table, its head first. */
+  /** The table of published figures, starting with its header row. */
   readonly published: readonly (readonly string[])[];
 }
 
-/** How far a search is, and what it has found once it stands still. */
+/** The progress of a search, and its findings once it has stopped. */
 export interface SearchStatus {
   readonly states: number;
   readonly transitions: number;
-  /** The number of states at each distance from the first. */
+  /** The number of states at each distance from the initial state. */
   readonly levels: readonly number[];
   readonly isOver: boolean;
 }
 
-/** A state worth looking at. */
+/** A notable state that a search found, such as a violation. */
 export interface Finding {
   readonly text: string;
   readonly isViolation: boolean;

@@ -1,5 +1,5 @@
 /**
- * The explorer as one HTML file, which loads nothing.
+ * Builds the explorer as one self-contained HTML file.
  *
  * @module
  */
@@ -10,7 +10,7 @@ import type { Opening } from "./frame.ts";
 /** The bundled sources of the page. */
 export type Parts = Readonly<Record<"page" | "style" | "engine" | "layout", string>>;
 
-/** The text of the file. Its policy admits its own script and style, and nothing else. */
+/** Returns the HTML file. Its content security policy allows only its own script and style. */
 export function explorerHtml({ page, style, engine, layout }: Parts, opening: Opening): string {
   const css = CHART_STYLE + style;
   const policy = `default-src 'none'; script-src ${hashOf(page)}; style-src ${hashOf(css)}; ` +
@@ -39,7 +39,7 @@ function hashOf(text: string): string {
   return `'sha256-${createHash("sha256").update(text).digest("base64")}'`;
 }
 
-/** No text inside can end the element, or begin a comment. */
+/** Embeds JSON in a script element, escaping `<` so that the data cannot close the element. */
 function dataElement(id: string, value: unknown): string {
   return `<script type="application/json" id="${id}">${
     JSON.stringify(value).replaceAll("<", "\\u003c")

@@ -1,18 +1,18 @@
 /**
- * The methods of an object in a worker, called from the page.
+ * Remote procedure calls from the page to an object in a worker.
  *
  * @module
  */
 /// <reference lib="dom" />
 
-/** The same methods, each answering later. */
+/** The methods of `T`, each returning a promise. */
 export type Remote<T> = {
   [Name in keyof T]: T[Name] extends (...args: infer Args) => infer Result
     ? (...args: Args) => Promise<Awaited<Result>>
     : never;
 };
 
-/** In the worker: answers the calls, one after the other. */
+/** Serves the page's calls to `target` in a worker, one at a time. */
 export function serve(target: object): void {
   let turn = Promise.resolve();
   addEventListener("message", ({ data: [method, args] }) => {
@@ -27,8 +27,8 @@ export function serve(target: object): void {
 }
 
 /**
- * In the page: the worker whose source is the text of an element. It starts on the first call, and
- * ends with the signal: what was asked is then never answered.
+ * Creates a proxy for the worker whose source is in the given element. The worker starts on the
+ * first call and ends when `signal` aborts; pending calls then never resolve.
  */
 export function remote<T>(element: string, signal?: AbortSignal): Remote<T> {
   const waiting: PromiseWithResolvers<unknown>[] = [];
@@ -42,7 +42,7 @@ export function remote<T>(element: string, signal?: AbortSignal): Remote<T> {
       if (error === undefined) resolve(result);
       else reject(new Error(error));
     };
-    // A user's file may throw as it loads, and then nothing would ever answer.
+    // A user's file may throw while loading, which would otherwise leave calls pending forever.
     worker.onerror = (event) => {
       event.preventDefault();
       worker.terminate();

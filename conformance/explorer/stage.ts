@@ -13,7 +13,7 @@ export interface Stage {
   readonly commits: readonly Commit[];
   readonly instances: readonly Instance[];
   readonly disks: readonly Disk[];
-  /** The latest records, parents first. They form a tree. */
+  /** The latest records, as a tree with parents before children. */
   readonly log: readonly LogEntry[];
   /** The messages that are sent and have not arrived. */
   readonly waiting: readonly Message[];
@@ -23,17 +23,17 @@ export interface Stage {
 
 /** A record, wherever it is drawn. */
 export interface Tile {
-  /** Its transaction, or else its LSN. */
+  /** The record's transaction, or else its LSN. */
   readonly label: string;
   /** Records of one transaction have the same number, and so the same colour. */
   readonly hue: number;
 }
 
 export interface Commit extends Tile {
-  /** The volume that it was sent to; empty where there is only one. */
+  /** The volume that the commit was sent to; empty if there is only one volume. */
   readonly volume: string;
   readonly state: "waits" | "committed" | "failed" | "no answer" | "lost" | "undone";
-  /** While it waits: the acknowledgements that its writer has, and those that a quorum needs. */
+  /** For a waiting commit: the acknowledgements received, and the number needed for a quorum. */
   readonly acks?: readonly [have: number, needed: number] | undefined;
 }
 
@@ -42,14 +42,14 @@ export interface Instance {
   readonly id: string;
   readonly name: string;
   readonly role: "writer" | "recovery" | "replica" | "stopped";
-  /** What else is to be said of it, such as its epoch. */
+  /** Additional text about the instance, such as its epoch. */
   readonly note: string;
 }
 
 /** A storage node, with its segment of each volume. */
 export interface Disk {
   readonly id: string;
-  /** Its availability zone; empty where none is known. */
+  /** The disk's availability zone; empty if unknown. */
   readonly zone: string;
   readonly group: string;
   readonly state: "up" | "down" | "destroyed";
@@ -57,18 +57,20 @@ export interface Disk {
   readonly strips: readonly { readonly volume: string; readonly cells: readonly Cell[] }[];
 }
 
-/** What a segment has of one record. A hole lies below a stored record; a stale one is annulled. */
+/**
+ * The state of one record on a segment. A hole is a gap below a stored record; stale is annulled.
+ */
 export interface Cell extends Tile {
   readonly state: "stored" | "missing" | "hole" | "stale";
-  /** True up to the segment's complete LSN (SCL), as the segment itself reckons it. */
+  /** True if the record is at or below the segment complete LSN (SCL) that the segment computed. */
   readonly isComplete: boolean;
-  /** True where a clone points at the record of its source, and has no copy of its own. */
+  /** True if a clone shares the record with its source instead of storing it. */
   readonly isShared?: boolean;
 }
 
 export interface LogEntry extends Tile {
   readonly lsn: string;
-  /** The index of the record before it; -1 if that is not shown. */
+  /** The index of the previous record; -1 if that record is not shown. */
   readonly parent: number;
   readonly state: "pending" | "durable" | "annulled" | "undone" | "lost";
   /** The volumes whose logs end here, where there are several. */
@@ -76,23 +78,23 @@ export interface LogEntry extends Tile {
 }
 
 export interface Message {
-  /** The same from its sending to its arrival. */
+  /** Identifies the message from sending to arrival. */
   readonly id: string;
-  /** The ids of its sender and of its receiver. */
+  /** The id of the sending node. `to` is the id of the receiving node. */
   readonly from: string;
   readonly to: string;
   readonly label: string;
-  /** The colour of the record that it carries. */
+  /** The colour of the record that the message carries. */
   readonly hue?: number | undefined;
-  /** True for housekeeping, which is drawn without its label. */
+  /** True for a housekeeping message, which is drawn without its label. */
   readonly isRoutine?: boolean;
-  /** Absent if its receiver takes it, or if it still waits. */
+  /** Absent if the message was delivered or is still in flight. */
   readonly fate?: "refused" | "lost" | undefined;
   /** The move by which a waiting message arrives. */
   readonly move?: string;
 }
 
-/** Some messages travel at the same time, and then the picture changes. */
+/** One phase of an animation: messages that travel together, and the resulting picture. */
 export interface Beat {
   readonly messages: readonly Message[];
   readonly stage: Stage;
@@ -101,7 +103,7 @@ export interface Beat {
 /** A cluster of which nothing is known yet. */
 export const EMPTY_STAGE: Stage = { commits: [], instances: [], disks: [], log: [], waiting: [] };
 
-/** How many of each are drawn: the latest. */
+/** How many of the most recent commits, cells and records are drawn. */
 export const SHOWN = { commits: 4, cells: 4, records: 10 };
 
 /** The cells of one segment, given for each record whether it is held and whether it is in the log. */

@@ -1,18 +1,18 @@
 /**
- * Stories: short runs of the simulated cluster on six segments, with a sentence for each step, and a
- * question to try out. `engine/cluster_subject.ts` explains the moves.
+ * Stories: short scripted runs of the simulated cluster on six segments, with a caption for each
+ * step and a rule to weaken. `engine/cluster_subject.ts` explains the moves.
  *
  * @module
  */
 
-/** The moves of a step, with semicolons between them, and what is seen after them. */
+/** A step of a story: its moves, separated by semicolons, and its caption. */
 type Step = readonly [moves: string, sentence: string];
 
 export interface Story {
-  /** Its name in an address. */
+  /** The story's name in an address. */
   readonly id: string;
   readonly title: string;
-  /** The moves of the first step are not shown: the story begins after them. */
+  /** The steps of the story. The moves of the first step are setup and are not animated. */
   readonly steps: readonly Step[];
   /** The run with one rule weakened. */
   readonly weakening?: {
@@ -20,16 +20,18 @@ export interface Story {
     /** The words on the button. */
     readonly label: string;
     readonly mutant: string;
-    /** The code of the invariant that breaks. */
+    /** The code of the invariant that the weakened run violates. */
     readonly violates: string;
-    /** How many steps of the story come before its own. */
+    /** The number of the story's steps that precede the weakened steps. */
     readonly after: number;
-    /** They go on beyond the violation, until the damage shows. */
+    /**
+     * The steps of the weakened run. They continue past the violation until the damage is visible.
+     */
     readonly steps: readonly Step[];
   };
 }
 
-/** The path after so many steps of a story. */
+/** Returns the path of the first `count` steps of a story. */
 export function storyPath({ steps }: Pick<Story, "steps">, count: number = steps.length): string[] {
   return steps.slice(0, count).flatMap(([moves]) => moves.split(/;\s*/).filter(Boolean));
 }
@@ -39,7 +41,7 @@ export function stepAt(story: Pick<Story, "steps">, path: readonly string[]): nu
   return story.steps.findIndex((_, i) => `${storyPath(story, i + 1)}` === `${path}`) + 1;
 }
 
-/** The steps that a story tells of the correct model, or of a mutant, from the first state. */
+/** Returns all steps of a story from the initial state, for the correct model or for a mutant. */
 export function tellingOf(story: Story, variant?: string): Pick<Story, "steps"> {
   if (variant === undefined) return story;
   if (variant !== story.weakening?.mutant) return { steps: [] };
@@ -50,14 +52,14 @@ export function tellingOf(story: Story, variant?: string): Pick<Story, "steps"> 
 
 const commit = (writer: string, volume = "v1") => `commit ${volume} ${writer} p1.0`;
 
-/** Requests reach some disks, and their answers come back. */
+/** Moves that deliver an instance's requests to some disks, and deliver the replies. */
 const ask = (instance: string, disks = "*") => `${instance}>${disks}; ${disks}>${instance}`;
 
-/** The same, and the requests to all other disks are lost. */
+/** Like `ask`, but drops the requests to all other disks. */
 const askOnly = (instance: string, disks: string) =>
   `${instance}>${disks} & lose ${instance}>*; ${disks}>${instance}`;
 
-/** One move for each of some disks, all at once. `#` stands for the disk. */
+/** Applies a move to each of some disks at once. `#` is replaced by the disk's name. */
 const onEach = (disks: string, move: string) =>
   disks.split(",").map((disk) => move.replace("#", disk)).join(" & ");
 
@@ -147,7 +149,7 @@ export const stories: readonly Story[] = [
       after: 0,
       steps: [
         ["", "Six disks again, but b1 stands in AZ A."],
-        // The faults of the simulation go by the correct placement, so b1 fails by a move of its own.
+        // The simulation's AZ faults assume the correct placement, so crash b1 separately.
         ["crash A & crash b1", "AZ A loses power, and takes half of the disks with it."],
         [`${commit("w1")}; ${ask("w1")}`, "T1 still waits for a fourth disk. Writes outlive an AZ only if it has at most two."],
       ],
@@ -233,7 +235,7 @@ export const stories: readonly Story[] = [
       [`${commit("w1")}; ${ask("w1")}`, "The writer w1 has stopped answering. Nobody can tell whether it is dead or slow."],
       [`fail-over v1; ${askOnly("w2", "b1,b2,c1,c2")}`, "So w2 starts in epoch 2. Four disks note that number: they are fenced."],
       [askOnly("w2", "b1,b2,c1,c2"), "Only then does w2 ask what they have."],
-      [`${commit("w1")}; w1>*`, "w1 wakes up and sends T2, marked epoch 1. The fenced disks refuse it."],
+      [`${commit("w1")}; w1>*`, "w1 wakes up and sends T2, marked epoch 1. The fenced disks reject it."],
       ["*>w1", "Two disks accept, but two are no quorum, so T2 still waits."],
       [`${askOnly("w2", "b1,b2,c1,c2")}; ${ask("w2")}`,
         "w2 opens the volume. It has two writers now, and only one of them can commit."],

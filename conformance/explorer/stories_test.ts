@@ -6,7 +6,7 @@ import { LIVE_WEAKENINGS, stories, tellingOf } from "./stories.ts";
 
 const engine = new Engine();
 
-/** The frame after so many steps of a story or of its weakened run. Default: at its end. */
+/** Returns the frame at a step of a story or of its weakened run. Default: the last step. */
 function frameOf(id: string, { isWeakened = false, step = Infinity } = {}): Frame {
   return engine.frame(storyPlace(stories.find((one) => one.id === id)!, step, isWeakened).trail);
 }

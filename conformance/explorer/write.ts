@@ -24,7 +24,7 @@ import { historyOverview } from "./engine/history_overview.ts";
 import type { Opening, TextFile } from "./frame.ts";
 import { explorerHtml, type Parts } from "./html.ts";
 
-/** What a page has besides the model and the examples. */
+/** The content of a page in addition to the model and the examples. */
 export interface PageContent extends Partial<Opening> {
   /** The bundled file of a user's machines. */
   readonly machines?: string;
@@ -37,7 +37,7 @@ const EXAMPLES = {
   "etcd: a new cluster is forced": "traces/etcd/forced_new_cluster.trace",
 };
 
-/** @throws {UsageError} for a file that cannot be written. */
+/** Writes the explorer. Throws a {@link UsageError} if the file cannot be written. */
 export async function writePage(path: string, content: PageContent, io: Io): Promise<void> {
   const { machines = "", traces = [], ...opening } = content;
   const read = (file: string) => readFile(new URL(file, ROOT), "utf8");
@@ -57,7 +57,7 @@ export async function writePage(path: string, content: PageContent, io: Io): Pro
 
 /** The scripts and the style of a page, with ELK. */
 export async function pageParts(): Promise<Parts> {
-  // The package has no sources, and brings them bundled.
+  // The npm package ships prebuilt bundles instead of the sources.
   const parts: Parts = import.meta.url.endsWith(".js")
     ? JSON.parse(`${brotliDecompressSync(await readFile(new URL("dist/explorer.json.br", ROOT)))}`)
     : await (await import("./bundle.ts")).bundledParts();
@@ -67,18 +67,21 @@ export async function pageParts(): Promise<Parts> {
   return { ...parts, layout: `${elk};${parts.layout}` };
 }
 
-/** What a browser can be trusted to hold. Unit: bytes. */
+/** The maximum size of the traces in a page that a browser can reliably load. Unit: bytes. */
 const MAX_TEXT = 100_000_000;
 
 /** The page of `check`, before the traces are checked. */
 export interface TracePage {
-  /** The same traces, which can now be read again, even standard input. */
+  /** The input traces, buffered so that even standard input can be read again. */
   readonly traces: readonly InputTrace[];
-  /** Writes it, given a report on each trace, or one on all of them merged. */
+  /** Writes the page, given one report per trace or one report for the merged traces. */
   write(reports: readonly FileReport[], io: Io): Promise<void>;
 }
 
-/** @throws {UsageError} for a file that cannot be written, and for traces too long for a page. */
+/**
+ * Prepares the page of `check`. Throws a {@link UsageError} for an unwritable file or oversized
+ * traces.
+ */
 export async function tracePage(path: string, inputs: readonly InputTrace[]): Promise<TracePage> {
   await tryOutput(path, "page of the explorer");
   const traces = await inMemory(inputs);
@@ -94,15 +97,15 @@ export async function tracePage(path: string, inputs: readonly InputTrace[]): Pr
   return { traces, write };
 }
 
-/** What the folder of a run of `drive` has for a page, if the adapter passed events along. */
+/** The files of a `drive` run that a page shows, with titles. The trace needs adapter support. */
 const RUN_FILES = { "history.jsonl": "Clients", "events.trace": "Protocol" };
 
 export const isRun = (path: string): boolean => existsSync(join(path, "history.jsonl"));
 
 /**
- * A page of traces, histories and runs of `drive`, which opens at the first.
+ * Builds the content of a page from traces, histories and runs of `drive`. The first is opened.
  *
- * @throws {UsageError} for what cannot be read, or is too long for a page.
+ * @throws {UsageError} If an input cannot be read or is too large for a page.
  */
 export async function recordings(paths: readonly string[], io: Io): Promise<PageContent> {
   const names = new Map(
@@ -120,7 +123,7 @@ export async function recordings(paths: readonly string[], io: Io): Promise<Page
     name: names.get(name) ?? name,
     files: [{ name, text }],
   }));
-  // A run may fail by its protocol events alone, before any client has come to harm.
+  // A run may fail on its protocol events alone, before any client observes an anomaly.
   const isHarmless = isRun(paths[0]!) &&
     files[1]?.name === join(paths[0]!, "events.trace") &&
     !hasAnomaly(files[0]!);

@@ -1,21 +1,21 @@
 /**
- * Connections to PostgreSQL over its unix socket: the only place that knows the npm client.
+ * Connections to PostgreSQL over its Unix socket. No other module uses the npm client.
  *
  * @module
  */
 import pg from "pg";
 
-/** What a statement gave. */
+/** The result of a statement. */
 export interface QueryResult {
-  /** The rows, each a record of texts. */
+  /** The result rows, with every value as text. */
   readonly rows: readonly Readonly<Record<string, string>>[];
-  /** What the server warned of meanwhile. */
+  /** The warnings that the server sent while the statement ran. */
   readonly warnings: readonly string[];
 }
 
-/** One connection. */
+/** A connection to a PostgreSQL server. */
 export interface Session {
-  /** Runs one statement; `$1` stands for the first of `values`. Rejects with what the server says. */
+  /** Runs one statement, with `values` as `$1`, `$2` and so on. Rejects with the server's error. */
   readonly query: (sql: string, values?: readonly (string | number)[]) => Promise<QueryResult>;
   readonly end: () => Promise<void>;
 }
@@ -23,26 +23,26 @@ export interface Session {
 export interface ConnectOptions {
   /** Folder of the unix socket. */
   readonly socket: string;
-  /** What the server calls the connection. */
+  /** The name by which the server identifies the connection. */
   readonly name: string;
-  /** Its `synchronous_commit`. Default: that of the server. */
+  /** The connection's `synchronous_commit`. Default: the server's setting. */
   readonly commit?: string;
 }
 
-/** The port of every server; it only names a socket in the server's own folder. */
+/** The port of every server. It only forms the name of the socket in the server's own folder. */
 export const PORT = 5432;
 
 /** The user that owns the private cluster. */
 export const USER = "postgres";
 
-/** The unix socket that PostgreSQL means by a folder. */
+/** Returns the path of PostgreSQL's Unix socket in a folder. */
 export function socketFile(folder: string): string {
   return `${folder}/.s.PGSQL.${PORT}`;
 }
 
 const textTypes = { getTypeParser: () => (value: string) => value };
 
-/** Connects. Rejects if the server does not take the connection. */
+/** Opens a connection. Rejects if the server does not accept it. */
 export async function connect({ socket, name, commit }: ConnectOptions): Promise<Session> {
   const client = new pg.Client({
     host: socket,
@@ -52,7 +52,7 @@ export async function connect({ socket, name, commit }: ConnectOptions): Promise
     port: PORT,
     ssl: false,
     application_name: name,
-    // A warning is the only sign that a commit has stopped waiting for its nodes.
+    // A warning is the only sign that a commit has stopped waiting for its standbys.
     options: `-c client_min_messages=warning${commit ? ` -c synchronous_commit=${commit}` : ""}`,
     types: textTypes,
   });

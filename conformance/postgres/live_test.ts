@@ -10,7 +10,8 @@ Deno.test("a live PostgreSQL logs, flushes and replays as its model does", async
   assertEquals([...wal, ...flushes, ...redo].filter(({ agrees }) => !agrees), []);
   const images = wal.filter(({ what }) => what.endsWith("images"));
   assertEquals(images.map(({ server }) => server), [1, 0]);
-  // How many of eight commits share a flush on the server is a matter of timing.
+  // Compare only the model's flushes: how many commits share a flush on the server depends on
+  // timing.
   assertEquals(flushes.map(({ model }) => model), [1, 1 / 8, 1 / 8]);
   assertEquals(redo.map(({ server }) => server), [2, 16, 64]);
   assertEquals(redo.map(({ apart }) => apart?.CHECKPOINT_ONLINE), [1, 1, 1]);
@@ -21,7 +22,7 @@ Deno.test("a measurement that is interrupted ends its server and removes every f
   await using ground = await emptyTempFolder();
   const stop = new AbortController();
   const ended = assertRejects(() => measureServer(stop.signal), Interrupted);
-  // Its folder, and the process that names it.
+  // A running server has both a folder and a process.
   await new Timeouts().until("a server", async () => (await leftovers(ground)).length > 1);
   stop.abort();
   await ended;

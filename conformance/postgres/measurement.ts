@@ -1,6 +1,6 @@
 /**
- * `compare --postgres`: the workload of the comparison on a private PostgreSQL without standbys,
- * beside what the model of classic PostgreSQL gives for it.
+ * `compare --postgres`: runs the comparison's workload on a private PostgreSQL without standbys,
+ * and compares the measurements with the model of classic PostgreSQL.
  *
  * @module
  */
@@ -30,9 +30,9 @@ export interface Line {
   readonly what: string;
   readonly model: number;
   readonly server: number;
-  /** In structure, as the `rule` of its table says. */
+  /** Whether the model and the server agree, by the `rule` of this line's table. */
   readonly agrees: boolean;
-  /** Records that the model does not have, by kind. They are not in `server`. */
+  /** Counts of the WAL records that the model lacks, by kind. They are excluded from `server`. */
   readonly apart?: Readonly<Record<string, number>>;
 }
 
@@ -61,29 +61,31 @@ const TABLES = {
   },
 } as const;
 
-/** Transactions between the checkpoint and the crash. The last changes every page twice or more. */
+/**
+ * Numbers of transactions between checkpoint and crash. The largest changes each page repeatedly.
+ */
 const DISTANCES = [1, CLIENTS, 4 * CLIENTS];
-/** The most that `commit_delay` takes. Unit: microseconds. */
+/** The maximum of PostgreSQL's `commit_delay`. Unit: microseconds. */
 const LONG_DELAY = 100_000;
 
 const SETTINGS = {
   // A scan of the table would prune pages that the transaction does not change.
   enable_seqscan: "off",
 };
-/** The server counts all its flushes in one figure, so only commits may cause any. */
+/** Settings under which only commits flush, because the server has one counter for all flushes. */
 const FOR_FLUSHES = {
   ...SETTINGS,
-  // Above this level the server logs its running transactions by the clock.
+  // At higher levels, the server periodically logs its running transactions.
   wal_level: "minimal",
   max_wal_senders: "0",
   wal_writer_delay: "10s",
-  // A leader waits for `commit_delay` however few transactions are still open.
+  // Make a group-commit leader wait for `commit_delay` regardless of open transactions.
   commit_siblings: "0",
 };
-/** The machine does not crash, so a start need not sync every file of the cluster. */
+/** Settings for crash tests. Only the process crashes, so a restart need not sync every file. */
 const FOR_CRASHES = { ...SETTINGS, fsync: "off" };
 
-/** Prints the measurement, and gives the exit code: that of a violation if a line disagrees. */
+/** Prints the measurement. Returns the exit code of a violation if model and server disagree. */
 export function compareWithServer(json: boolean, io: Io): Promise<number> {
   return untilInterrupted(io, "nothing was measured", async (signal) => {
     const measured = await measureServer(signal);
@@ -93,7 +95,7 @@ export function compareWithServer(json: boolean, io: Io): Promise<number> {
   });
 }
 
-/** Starts a server and measures it. Leaves no process or file, also if it throws. */
+/** Starts a server and measures it. Leaves no process or file behind, even on failure. */
 export async function measureServer(signal?: AbortSignal): Promise<Measurement> {
   const binaries = await findBinaries();
   await using temporary = await temporaryFolder();
@@ -115,7 +117,7 @@ async function measureIn(context: ServerContext): Promise<Measurement> {
   return { version, tables: { wal, flushes, redo } };
 }
 
-/** Flushes are counted before any checkpoint, whose own the server would report at any later time. */
+/** Runs all measurements. Flushes come first, because a checkpoint's flushes are reported late. */
 async function measureNewCluster(context: ServerContext) {
   await using server = await startCluster(context, FOR_FLUSHES);
   const workload = { ...context, ...await createTable(server.admin) };
@@ -126,16 +128,19 @@ async function measureNewCluster(context: ServerContext) {
   return { version: await showSetting(server.admin, "server_version"), workload, flushes };
 }
 
-// The workload on the server.
+// A server's context, with the table that the workload changes.
 
 interface Workload extends ServerContext {
   /** The key of one row on each page. */
   readonly keys: readonly string[];
-  /** The number by which the WAL names the table. */
+  /** The table's relfilenode, which identifies it in the WAL. */
   readonly file: string;
 }
 
-/** Full pages, since an image leaves out free space; but with room for a row's next version. */
+/**
+ * Creates the table. Pages are almost full, because a full-page image omits free space, but leave
+ * room for a row's next version.
+ */
 async function createTable(admin: Session): Promise<Pick<Workload, "keys" | "file">> {
   await admin.query("CREATE TABLE item (id int PRIMARY KEY, n int) WITH (fillfactor = 98)");
   await admin.query("INSERT INTO item SELECT generate_series(1, $1), 0", [300 * CLIENTS]);
@@ -146,7 +151,10 @@ async function createTable(admin: Session): Promise<Pick<Workload, "keys" | "fil
   return { keys: rows.map(({ key }) => key!), file: rows[0]!.file! };
 }
 
-/** As in the model: the pages take turns, and all clients change their rows before they commit. */
+/**
+ * Commits `count` transactions as the model does: pages are used in turn, and all clients update
+ * their rows before any commits.
+ */
 async function commit(workload: Workload, clients: readonly Session[], count: number) {
   for (let done = 0; done < count; done += clients.length) {
     workload.timeouts.check();
@@ -173,8 +181,8 @@ async function countFlushes(workload: Workload, server: Server, count: number, d
     );
     return Number(row!.n);
   };
-  // The WAL writer flushes full pages of WAL, and the count includes that. With the images logged
-  // and the catalogs read beforehand, and from the start of a segment, the interval fills none.
+  // The count includes the WAL writer's flushes of full WAL pages. To avoid those, log the page
+  // images and read the catalogs first, then start a new WAL segment.
   await commit(workload, clients, CLIENTS);
   await total();
   await admin.query("SELECT pg_switch_wal()");
@@ -184,7 +192,7 @@ async function countFlushes(workload: Workload, server: Server, count: number, d
   return await total() - before;
 }
 
-/** An interval, a checkpoint and so many transactions; then the server stops at once. */
+/** Runs one interval, a checkpoint and `distance` more transactions, then crashes the server. */
 async function crashAfter(workload: Workload, distance: number): Promise<void> {
   await using server = await startServer(workload, PRIMARY, FOR_CRASHES);
   await commit(workload, [server.admin], INTERVAL);
@@ -192,7 +200,7 @@ async function crashAfter(workload: Workload, distance: number): Promise<void> {
   await commit(workload, [server.admin], distance);
 }
 
-/** Starts the server again: the records that it says it has redone. */
+/** Restarts the server and returns the WAL records that it reports as replayed. */
 async function readReplayed(context: ServerContext): Promise<WalContents[]> {
   await using server = await startServer(context, PRIMARY, FOR_CRASHES);
   const [{ binaries, timeouts }, { log, wal }] = [context, server];
@@ -203,11 +211,11 @@ async function readReplayed(context: ServerContext): Promise<WalContents[]> {
   return readWalContents(text).filter(({ start }) => start <= last!);
 }
 
-// The model beside it.
+// The model's figures for a crash `distance` transactions after a checkpoint.
 
 const modelAfter = (distance: number) => measure(classicPostgres, 1, distance).whole;
 
-/** Averages over the first change of each page after the checkpoint, and over the second. */
+/** Compares the average WAL of the first and of the second change of a page after a checkpoint. */
 function walLines(records: readonly WalContents[], file: string): Line[] {
   const own = records.filter(({ kind, files }) => kind === "COMMIT" || files.includes(file));
   const ends = [0, ...own.flatMap(({ kind }, at) => kind === "COMMIT" ? [at + 1] : [])];

@@ -12,13 +12,13 @@ import { UsageError } from "../cli/command.ts";
 import { ChildProcess, ProcessError, runToEnd, type Timeouts } from "../runtime/processes.ts";
 import { connect, PORT, type Session, USER } from "./connections.ts";
 
-/** The programs of a PostgreSQL on this machine. */
+/** A PostgreSQL installation on this machine. */
 export interface Binaries {
-  /** Path of a program of it, such as `initdb`. */
+  /** Returns the path of a PostgreSQL program, such as `initdb`. */
   readonly path: (program: string) => string;
-  /** Its major version. */
+  /** The major version of PostgreSQL. */
   readonly major: number;
-  /** Who it runs as: another user than root, if that is who we are. */
+  /** The user and group to run PostgreSQL as. Set only when Redoubt runs as root. */
   readonly identity: { readonly uid?: number; readonly gid?: number };
 }
 
@@ -28,8 +28,8 @@ const ACCOUNT = "postgres";
 const INSTALL = "install it: apt-get install postgresql";
 
 /**
- * The PostgreSQL in `bindir`, or else the newest that Debian's packages put in place, or else the one
- * in the search path. Throws a {@link UsageError} that says what to do where there is none that fits.
+ * Finds PostgreSQL in `bindir`, else the newest Debian package, else on the search path. Throws a
+ * {@link UsageError} with instructions if there is no suitable version.
  */
 export async function findBinaries(bindir?: string): Promise<Binaries> {
   const folder = bindir ?? await newestPackaged();
@@ -59,7 +59,7 @@ async function newestPackaged(): Promise<string | undefined> {
   }
 }
 
-/** PostgreSQL refuses to run as root. */
+/** Returns the ids of the account to run PostgreSQL as, because PostgreSQL does not run as root. */
 async function accountIds(): Promise<{ uid: number; gid: number }> {
   const uid = await outputOf("id", ["-u", ACCOUNT]);
   const gid = await outputOf("id", ["-g", ACCOUNT]);
@@ -80,9 +80,9 @@ async function outputOf(program: string, args: string[]): Promise<string | undef
 
 /** What the servers of one run share. */
 export interface ServerContext {
-  /** The programs that they run. */
+  /** The PostgreSQL installation to use. */
   readonly binaries: Binaries;
-  /** Folder in which each server has one of its name. */
+  /** The parent folder, which has a subfolder for each server. */
   readonly folder: string;
   /** Ends every wait when something fails. */
   readonly timeouts: Timeouts;
@@ -90,19 +90,19 @@ export interface ServerContext {
   readonly onLog?: (text: string) => void;
 }
 
-/** A server that takes connections. When it is disposed of it stops at once, as in a crash. */
+/** A running server. Disposal stops the server immediately, as in a crash. */
 export interface Server extends AsyncDisposable {
-  /** Folder of its unix socket. */
+  /** The folder of the server's Unix socket. */
   readonly socket: string;
-  /** Folder of its WAL. */
+  /** The folder of the server's WAL. */
   readonly wal: string;
-  /** A connection whose own commits wait for no storage node. */
+  /** A connection whose commits do not wait for any standby. */
   readonly admin: Session;
-  /** What it has logged so far. */
+  /** Returns the server's log so far. */
   readonly log: () => string;
-  /** Sends a signal to all its processes. */
+  /** Sends a signal to all processes of the server. */
   readonly signalAll: (signal: "STOP" | "CONT" | "QUIT") => Promise<void>;
-  /** Stops it after a checkpoint, so that its data folder needs no recovery. */
+  /** Shuts the server down cleanly, so that its data folder needs no recovery. */
   readonly shutDown: () => Promise<void>;
 }
 
@@ -116,13 +116,13 @@ const SERVER_SETTINGS: Readonly<Record<string, string>> = {
   checkpoint_timeout: "1h",
   autovacuum: "off",
 };
-/** Small segments are quick to create and to copy. Unit: MiB. */
+/** The size of a WAL segment. Small segments are quick to create and copy. Unit: MiB. */
 const SEGMENT_MIB = 1;
 
 /** The name of the first primary. */
 export const PRIMARY = "primary";
 
-/** Makes the folder of a server, for its socket and its `data`, unless it is there; its path. */
+/** Creates the folder for a server's socket and `data` if it is missing, and returns its path. */
 export function makeServerFolder(
   { binaries, folder }: Pick<ServerContext, "binaries" | "folder">,
   name: string,
@@ -134,7 +134,7 @@ export function makeServerFolder(
   return own;
 }
 
-/** Makes an empty cluster and starts its primary, with `more` than the usual settings. */
+/** Initializes a cluster and starts its primary. `more` has additional settings. */
 export async function startCluster(
   context: ServerContext,
   more: Readonly<Record<string, string>> = {},
@@ -146,7 +146,7 @@ export async function startCluster(
   return await startServer(context, PRIMARY, more);
 }
 
-/** Starts the server whose data lies in the folder `name`, with `more` than the usual settings. */
+/** Starts the server whose data is in the folder `name`. `more` has additional settings. */
 export async function startServer(
   { binaries, folder, timeouts, onLog }: ServerContext,
   name: string,
@@ -193,7 +193,10 @@ async function signalAll(pid: number, signal: string): Promise<void> {
   await runToEnd("sh", ["-c", script]);
 }
 
-/** What a program of PostgreSQL prints. Throws a {@link ProcessError} if it fails, unless as `expected`. */
+/**
+ * Runs a PostgreSQL program and returns its output. Throws a {@link ProcessError} on a failure that
+ * does not match `expected`.
+ */
 export async function runProgram(
   { path, identity }: Binaries,
   program: string,
@@ -201,7 +204,7 @@ export async function runProgram(
   expected?: RegExp,
 ): Promise<string> {
   const { success, stdout, stderr } = await runToEnd(path(program), args, {
-    cwd: "/", // the user of PostgreSQL may not be allowed where we are
+    cwd: "/", // PostgreSQL's user may have no access to the current folder
     env: { ...process.env, LC_ALL: "C" },
     ...identity,
   });
@@ -210,7 +213,9 @@ export async function runProgram(
   throw new ProcessError(`${program} failed: ${complaint}`);
 }
 
-/** What `pg_waldump` prints of the first timeline, from `start` to the last whole record. */
+/**
+ * Returns `pg_waldump`'s output for the first timeline, from `start` to the last complete record.
+ */
 export async function dumpWal(binaries: Binaries, wal: string, start: Lsn): Promise<string> {
   const args = ["--path", wal, "--timeline", "1", "--start", hexOf(start)];
   return await runProgram(binaries, "pg_waldump", args, /error in WAL record|could not find file/);

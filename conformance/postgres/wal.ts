@@ -1,5 +1,5 @@
 /**
- * Reads what `pg_waldump` prints of PostgreSQL's write-ahead log (WAL).
+ * Parses the output of `pg_waldump` for PostgreSQL's write-ahead log (WAL).
  *
  * @module
  */
@@ -16,22 +16,22 @@ const RECORD = new RegExp(
   String.raw`^rmgr: (\S+) +len \(rec/tot\): *\d+/ *(\d+), tx: *(\d+), ` +
     String.raw`lsn: ${LSN}, prev ${LSN}, desc: (\S*)`,
 );
-/** Said when the range starts at a page header. */
+/** The notice that `pg_waldump` prints when the range starts at a page header. */
 const PREAMBLE = /^first record is after /;
 
-/** What a WAL record holds. */
+/** A summary of one WAL record. */
 export interface WalContents {
   readonly start: Lsn;
-  /** Such as `HOT_UPDATE` or `COMMIT`. */
+  /** The record type, such as `HOT_UPDATE` or `COMMIT`. */
   readonly kind: string;
-  /** Its length without padding, and how many full-page images that includes. */
+  /** The length of the record without padding, including any full-page images. */
   readonly bytes: number;
   readonly images: number;
-  /** For each page that it changes, the number of the relation's file. */
+  /** The relfilenode of each page that the record changes. */
   readonly files: readonly string[];
 }
 
-/** What the records in `text` hold. Throws a {@link WalDumpError} for a line that is no record. */
+/** Parses `pg_waldump` output. Throws a {@link WalDumpError} for a line that is not a record. */
 export function readWalContents(text: string): WalContents[] {
   return Array.from(matchRecords(text), ({ 2: length, 4: at, 6: kind, input }) => ({
     start: lsnOf(at!)!,

@@ -19,7 +19,7 @@ import {
 import { labelled, type Page, wrap } from "../cli/terminal.ts";
 import type { Solver } from "./z3.ts";
 
-/** Enough for a write, two recoveries and a second write: many actors may act in one step. */
+/** The longest run to search: enough for a write, two recoveries and a second write. */
 export const MAX_STEPS = 9;
 
 /** A shortest run that breaks the first theorem that needs a rule; `undefined` if none is found. */
@@ -50,12 +50,12 @@ class State {
     return this.#world.isTrue(relation, values, this.#isAfter);
   }
 
-  /** The LSNs of which a relation is true, as its last value. */
+  /** Returns the LSNs that satisfy a relation as its last argument. */
   lsns(relation: string, ...first: Value[]): Value[] {
     return this.#world.domains.Lsn.filter((x) => x !== 0 && this.is(relation, ...first, x));
   }
 
-  /** The epochs of which a relation is true, as its last value. */
+  /** Returns the epochs that satisfy a relation as its last argument. */
   epochs(relation: string, ...first: Value[]): Value[] {
     return this.#world.domains.Epoch.filter((e) => this.is(relation, ...first, e));
   }
@@ -84,7 +84,7 @@ function epochRow(state: State, e: Value): Record<string, string> {
   };
 }
 
-/** What is true of a segment, each as the sentence of the step that makes it so. */
+/** Yields the facts about a segment, each worded as the event that makes it true. */
 function* segmentFacts(state: State, n: Value, epochs: readonly Value[]): Iterable<string> {
   yield `${n} enters epoch ${state.epochs("rejects", n).length + 1}`;
   yield `${n} applies the truncation of epoch ${state.epochs("knowsAtMost", n)[0]}`;

@@ -29,7 +29,7 @@ export class Solver implements Disposable {
   /**
    * Starts Z3.
    *
-   * @param seconds How long it may take for one question.
+   * @param seconds The time limit for each query.
    * @throws {UsageError} If Z3 is not installed, or cannot start.
    */
   static async start(seconds: number): Promise<Solver> {
@@ -46,7 +46,7 @@ export class Solver implements Disposable {
     return new Solver(loaded);
   }
 
-  /** Its name and version. */
+  /** The solver's name and version. */
   get version(): string {
     return this.#z3.get_full_version().replace(/^(Z3 )?/, "Z3 ");
   }
@@ -89,7 +89,7 @@ export class Solver implements Disposable {
     }
   }
 
-  /** Z3 skips a command that it cannot read, and would then answer another question. */
+  /** Throws on a parse error. Z3 would otherwise skip the command and solve a different problem. */
   #assertParsed(context: Context): void {
     const code = this.#z3.get_error_code(context);
     if (code !== 0) throw new SyntaxError(`Z3: ${this.#z3.get_error_msg(context, code)}`);

@@ -1,6 +1,6 @@
 /**
- * `deno task docs`: writes the pages of `docs/reference/` anew, and the charts and diagrams that stand
- * in other pages. Each is made from the data that it describes, so each table exists once.
+ * `deno task docs`: regenerates the pages of `docs/reference/`, and the charts and diagrams in
+ * other pages, from the code that they describe.
  *
  * @module
  */
@@ -23,13 +23,13 @@ import {
 } from "../../spec/verification.ts";
 import {
   basisOf,
+  type ClaimResult,
   compare,
   headingOf,
   isChoice,
-  type Judgement,
   PUBLISHED_HEAD,
   publishedRows,
-  recordedJudgements,
+  recordedClaims,
 } from "../../spec/trial.ts";
 import { kindsTable } from "../../traces/mod.ts";
 import { toMermaid } from "../chart/mermaid.ts";
@@ -73,7 +73,7 @@ const PAGES: Readonly<Record<string, () => string | Promise<string>>> = {
   "comparison.svg": () => comparisonSvg(compare()),
 };
 
-/** Every page that is generated, whole or in part: its path from the root, and its text. */
+/** Returns the text of every fully or partly generated page, by its path in the repository. */
 export async function currentPages(): Promise<ReadonlyMap<string, string>> {
   const pages = new Map<string, string>();
   for (const [name, page] of Object.entries(PAGES)) {
@@ -121,23 +121,17 @@ function invariantsPage(): string {
     "What must be true at every moment, of the model and of any recorded trace. Each has a trace that " +
       "violates it in [traces/violating](../../traces/violating), and mutants of the model that it catches.",
     table(
-      ["Name", "Code", "What must be true", "Source", "Checks in all scopes", "Mutants it catches"],
+      ["Name", "Code", "What must be true", "Source", "Mutants it catches"],
       allInvariants.map(({ code, id, statement, source }) => [
         id,
         code,
         statement,
         source,
-        checksOf(code),
-        mutants.filter(({ caughtBy }) => caughtBy === code).map(({ name }) => name).join(", "),
+        mutants.filter(({ caughtBy }) => caughtBy === code).map(({ name }) => name).join(", ") ||
+        "none: it is for traces only",
       ]),
     ),
   );
-}
-
-/** How many checks an invariant passed in all scopes together. */
-function checksOf(code: string): string {
-  const checks = recordedSmallRuns.reduce((sum, run) => sum + (run.checks[code] ?? 0), 0);
-  return checks === 0 ? "traces only" : formatCount(checks);
 }
 
 function livenessPage(): string {
@@ -165,11 +159,11 @@ function livenessPage(): string {
 }
 
 function scopesPage(): string {
-  const head = ["Scope", "Made for", "Bounds", "States", "Copies told apart", "Steps", "Depth"];
+  const head = ["Scope", "Made for", "Bounds", "States", "Without symmetry", "Steps", "Depth"];
   return page(
     "Scopes",
-    "Systems small enough to explore every reachable state. States that differ only in which of several " +
-      "like copies is which are counted once; the next column counts them all. A test counts again.",
+    "Systems small enough to explore every reachable state. States that differ only by a permutation of " +
+      "equivalent segments are counted once; the next column counts them all. A test checks the counts.",
     table(
       head,
       recordedSmallRuns.map(({ scope, bounds, states, statesWithoutSymmetry, steps, depth }) => [
@@ -179,7 +173,7 @@ function scopesPage(): string {
         ...[states, statesWithoutSymmetry, steps, depth].map(formatCount),
       ]),
     ),
-    "These take minutes each, and are explored where they are named, or all of them with `--large`:",
+    "These scopes take minutes each, and are explored only if named, or with `--large`:",
     table(
       [...head, "Minutes"],
       largeScopes.map((name) => {
@@ -289,19 +283,19 @@ function refutedPage(): string {
 }
 
 function claimsPage(): string {
-  const reading = ({ says, isTrue, found }: Judgement["findings"][number]) =>
+  const reading = ({ says, isTrue, found }: ClaimResult["findings"][number]) =>
     `${says} **${isTrue ?? "open"}**: ${found}.`;
-  const row = (one: Judgement) => [
+  const row = (one: ClaimResult) => [
     one.id,
     isChoice(one.id) ? `${one.says} (${one.source})` : one.says,
     one.verdict,
     basisOf(one),
     [...one.findings.map(reading), ...one.instead ? [`_${one.instead}_`] : []].join("<br>"),
   ];
-  const parts = Map.groupBy(recordedJudgements, headingOf);
+  const parts = Map.groupBy(recordedClaims, headingOf);
   return page(
     "Claims on trial",
-    "What has been said about this storage, and the verdict that `deno task claims` computes. " +
+    "Published claims about this storage design, and the verdicts that `deno task claims` computes. " +
       "[How a claim is tried](../neighbours.md#claims-on-trial) explains the words.",
     ...[...parts].flatMap(([title, same]) => [
       `## ${title}`,
@@ -357,7 +351,7 @@ function table(head: Row, rows: readonly Row[]): string {
 
 const DIAGRAM = /<!-- diagram (\S+) -->(?:(?!<!-- diagram )[^])*?<!-- \/diagram -->/g;
 
-/** The text with each diagram between `<!-- diagram SCOPE/MUTANT/MOVE,... -->` and its end drawn again. */
+/** Redraws each diagram that is marked with `<!-- diagram SCOPE/MUTANT/MOVE,... -->` in a page. */
 export function withCurrentDiagrams(text: string): string {
   return text.replace(DIAGRAM, (_, trail: string) => {
     const { system: scope, variant, path } = decodeTrail(trail);

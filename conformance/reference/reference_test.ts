@@ -10,7 +10,7 @@ Deno.test("generated pages and parts of pages are current (else: deno task docs)
 
 Deno.test("a diagram that is out of date is drawn again", () => {
   const old = "<!-- diagram tiny/volume.creates -->\n\nold\n\n<!-- /diagram -->";
-  assert(withCurrentDiagrams(old).includes("p1 has 3 copies"));
+  assert(withCurrentDiagrams(old).includes("p1 has 3 segments"));
 });
 
 for (const language of ["trace", "jsonl"]) {

@@ -7,10 +7,10 @@ import { type Column, COLUMNS, type Comparison } from "../../spec/trial.ts";
 import { xmlEscaped } from "../chart/svg.ts";
 import { formatCount, wrap } from "../cli/terminal.ts";
 
-/** One small chart: its width, of which the names and the longest bar take so much. Unit: pixels. */
+/** The widths of one bar chart, of its labels and of its longest bar. Unit: pixels. */
 const PANEL = { width: 216, names: 98, bar: 72 };
 const [MARGIN, LINE, ROW] = [16, 14, 17];
-/** Enough for the average letter of a note, in any sans-serif font. Unit: pixels. */
+/** An upper bound on the average letter width of a note in a sans-serif font. Unit: pixels. */
 const LETTER = 5.4;
 
 const TITLE = "One workload in each design";
@@ -31,13 +31,13 @@ const STYLE = [
   }}`,
 ].join("\n");
 
-/** A figure in a table or at a bar; a dash where the model of a design does not have it. */
+/** Formats a figure for a table or a bar. A figure that the design's model lacks becomes a dash. */
 export function figureText(figure: number | undefined): string {
   if (figure === undefined) return "-";
   return Number.isInteger(figure) ? formatCount(figure) : figure.toFixed(2);
 }
 
-/** The columns of each group, and a row of cells for each design that has any of their figures. */
+/** Builds one table per column group, with a row for each design that has a figure in the group. */
 export function tablesOf({ designs }: Comparison) {
   return [...Map.groupBy(COLUMNS, ({ group }) => group)].map(([title, columns]) => {
     const rows = designs.filter((design) => columns.some(({ of }) => of(design) !== undefined))
@@ -46,7 +46,9 @@ export function tablesOf({ designs }: Comparison) {
   });
 }
 
-/** The image, with so many charts side by side. Its description has every figure in words. */
+/**
+ * Renders the comparison with `abreast` charts per row. The SVG's description lists every figure.
+ */
 export function comparisonSvg(comparison: Comparison, abreast = 5): string {
   const inner = abreast * PANEL.width;
   const intro = wrap(`${comparison.workload} ${LEGEND}`, inner / LETTER);
@@ -56,7 +58,7 @@ export function comparisonSvg(comparison: Comparison, abreast = 5): string {
     shapes.push(text("group", 0, y += 30, title), `<path d="M0 ${y + 6.5}h${inner}"/>`);
     for (let first = 0; first < columns.length; first += abreast) {
       const row = columns.slice(first, first + abreast);
-      // Bars begin at one height, however long the notes above them are.
+      // Align the bars of a row below its longest note.
       const top = 34 + LINE * Math.max(...row.map((column) => meaningOf(column).length));
       for (const [nth, column] of row.entries()) {
         const place = `translate(${nth * PANEL.width} ${y})`;

@@ -1,5 +1,5 @@
 /**
- * A violation as an argument: the invariant, the line, what is given, and what follows.
+ * Explains a violation: the invariant, the offending line, the facts, and the conclusion.
  *
  * @module
  */
@@ -46,26 +46,25 @@ export function explain(file: FileReport, invariant: InvariantReport, page: Page
 
 const WALL_CLOCKS = "violated in every order of events that the clock error allows";
 
-/** A path as a shell takes it. */
+/** Quotes a path for the shell. */
 export function shellQuoted(path: string): string {
   if (/^[\w@%+=:,./-]+$/.test(path)) return path;
   if (printable(path) === path) return `'${path.replaceAll("'", "'\\''")}'`;
-  // As escapes, control characters reach the shell and do not drive the terminal.
+  // Escape control characters, so that they reach the shell without affecting the terminal.
   const escaped = (text: string) => Buffer.from(text).toString("hex").replace(/../g, "\\x$&");
   return `$'${path.replace(/[^\w ./-]+/g, escaped)}'`;
 }
 
 // The lines around a finding, and the caret under the word that is wrong.
 
-/** Where a field stands in a line. Unit: characters, from 0. */
+/** The position of a field in a line. Unit: characters, from 0. */
 export interface TextRange {
   readonly start: number;
   readonly length: number;
 }
 
 /**
- * Where `field` and its value stand in a line of either encoding; the whole event if the line has
- * no such field or none is named.
+ * Finds `field` and its value in a text or JSON line. Falls back to the range of the whole event.
  */
 export function fieldRange(text: string, field?: string): TextRange {
   const whole = /\S(?:.*?\S)??(?=\s+#|\s*$)/.exec(text);
@@ -79,23 +78,22 @@ export function fieldRange(text: string, field?: string): TextRange {
   return found === null ? event : { start: found.index, length: found[0].length };
 }
 
-/** A line, its neighbours, and what is said about a part of it. */
+/** A line of a trace with its context, and a note about one of its fields. */
 export interface MarkedLine extends TraceLine {
   readonly before: readonly TraceLine[];
   readonly after: readonly TraceLine[];
   /** The field that is marked; the whole event if absent. */
   readonly field?: string;
-  /** What is said about it. */
+  /** The note that is printed next to the marked field. */
   readonly why: string;
 }
 
-/** So many characters of a line are shown, however narrow the page is. */
+/** The minimum number of characters to show of a line, however narrow the terminal is. */
 const MIN_ROOM = 40;
 
 /**
- * The line of a finding with those around it, the marked part underlined and explained. Lines
- * longer than the page are cut, the marked part kept in sight, and in merged logs the comment that
- * says where each line comes from.
+ * Formats a line with its context, and underlines and annotates the marked field. Long lines are
+ * truncated, but the marked field and the source comment of merged logs stay visible.
  */
 export function excerpt(
   { line, text, before, after, field, why }: MarkedLine,
@@ -108,7 +106,7 @@ export function excerpt(
   const number = (line: number) => `${line}`.padStart(gutter);
   const cut = (text: string, { start, length }: TextRange = { start: 0, length: 0 }) => {
     const [, event = text, origin = ""] = isMerged && /^(.*)( {2}# .*)$/.exec(text) || [];
-    // A line is rather too wide than without its first word.
+    // Prefer exceeding the width to cutting off the line's first word.
     const left = Math.max(MIN_ROOM, room - origin.length, Math.min(room, start + length + 6));
     return { ...cutLine(event, start + Math.min(length, left), left), origin };
   };
@@ -129,7 +127,7 @@ export function excerpt(
   ];
 }
 
-/** The mark with the note behind it, or below it where there is no room. */
+/** Formats the underline with the note after it, or below it if the note does not fit. */
 function markWithNote(mark: string, note: string, start: number, room: number): string[] {
   const marked = " ".repeat(start) + mark;
   const beside = `${marked} ${note}`;
@@ -138,7 +136,7 @@ function markWithNote(mark: string, note: string, start: number, room: number): 
 
 const colored = (note: string, style: Style) => note.replace(/\S.*/, style.bad);
 
-/** At most `room` characters of a line, so that `upto` is among them. */
+/** Truncates a line to `room` characters, keeping position `upto` visible. */
 function cutLine(text: string, upto: number, room: number): { text: string; skipped: number } {
   const plain = printable(text).trimEnd();
   if (plain.length <= room) return { text: plain, skipped: 0 };

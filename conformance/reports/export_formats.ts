@@ -21,21 +21,21 @@ import { print, printJson, printRule, type TraceEvent } from "../../traces/mod.t
 import { tryOutput, writeOutput } from "../runtime/files.ts";
 import type { Io } from "../cli/terminal.ts";
 
-/** A path, and what it shows. */
+/** A path of the model to export. */
 export interface ExportedPath {
-  /** The system it leads through. */
+  /** The system that the path runs in. */
   readonly system: ObservableSystem;
-  /** What a diagram of it is called. */
+  /** The title of the sequence diagram. */
   readonly title: string;
   /** Names of moves, from the first state. */
   readonly path: readonly string[];
-  /** Whether nothing but faults can change anything behind it. */
+  /** Whether the path ends in a state that only faults can change. */
   readonly inTerminalState: boolean;
-  /** What its last step breaks. */
+  /** The violation at the last step, if any. */
   readonly ending?: DiagramEnding;
 }
 
-/** Is a file of this name a sequence diagram, as Mermaid text? */
+/** Does this file name denote a Mermaid sequence diagram? */
 export function isDiagram(file: string): boolean {
   return /\.(mmd|mermaid)$/.test(file);
 }
@@ -47,12 +47,12 @@ export async function tryExports(files: readonly string[] = []): Promise<void> {
   for (const file of files) await tryOutput(file, kindOf(file));
 }
 
-/** Writes a path in the form that the name of the file asks for: a trace, unless it ends otherwise. */
+/** Writes a path in the format that the file extension selects. Default: a trace. */
 export async function exportPath(file: string, shown: ExportedPath, io: Io): Promise<void> {
   await writeOutput(file, kindOf(file), exportText(file, shown), io);
 }
 
-/** A path in the form that the name of a file asks for. */
+/** Formats a path in the format that the file extension selects. */
 export function exportText(file: string, shown: ExportedPath): string {
   if (isDiagram(file)) return toMermaid(pathDiagram(shown));
   const form = /\.jsonl(\.gz)?$/.test(file) ? printJson : print;
@@ -75,21 +75,21 @@ function pathDiagram(
   return sequenceDiagram(title, [...moments, ...end], ending);
 }
 
-// What was seen of a storage system as a sequence diagram: the client, the writer, the copies by
-// AZ, and what passes between them.
+// Sequence diagrams of storage events, with lanes for the client, the writer and the segments by
+// AZ.
 
-/** Events that belong together. */
+/** The events of one step of a path, or of one line of a trace. */
 export interface EventGroup {
   /** Number of the step, or of the line. */
   readonly at: number;
-  /** In the order in which they became true. */
+  /** The events, in the order in which they occurred. */
   readonly events: readonly TraceEvent[];
 }
 
 /**
- * The diagram of a path or of a short trace.
+ * Builds the sequence diagram of a path or a short trace.
  *
- * @param ending What the last moment breaks, if it breaks something.
+ * @param ending The violation at the last step, if any.
  */
 export function sequenceDiagram(
   title: string,
@@ -154,7 +154,10 @@ class DiagramWriter {
     return rows;
   }
 
-  /** What an event adds to the row before it, or undefined where it is a row of its own. */
+  /**
+   * Returns the text that an event appends to the previous row, or undefined if it needs its own
+   * row.
+   */
   #addition(last: DiagramRow, event: TraceEvent): string | undefined {
     const at = "over" in last ? last.over[0] : last.to;
     if (event.kind === "scl" && at === event.seg) return ` (SCL ${event.lsn})`;
@@ -170,7 +173,7 @@ class DiagramWriter {
     return `${kind.toUpperCase()} ${lsn}${pg ? this.#ofGroup(pg) : ""}`;
   }
 
-  /** The group is named only if there are several. */
+  /** Names the protection group, but only if there are several groups. */
   #ofGroup(pg: string): string {
     return this.#groups.size > 1 ? ` of ${pg}` : "";
   }
@@ -185,7 +188,7 @@ class DiagramWriter {
         return [];
       case "group": {
         const [write, read] = [event.write, event.read].map((rule) => printRule(rule, String));
-        const copies = `${event.pg} has ${event.members.length} copies`;
+        const copies = `${event.pg} has ${event.members.length} segments`;
         return [noteOver(WRITER, `${copies}: write ${write}, read ${read}`)];
       }
       case "commit-requested":
@@ -195,7 +198,7 @@ class DiagramWriter {
       case "commit-failed":
         return [replyArrow(WRITER, CLIENT, `${event.txn} failed`)];
       case "commit-unknown":
-        return [noteOver(CLIENT, `cannot know what became of ${event.txn}`)];
+        return [noteOver(CLIENT, `outcome of ${event.txn} unknown`)];
       case "write": {
         const commits = event.commit ? [`commits ${event.txn}`] : [];
         const says = [...commits, ...event.cpl ? ["CPL"] : []].join(", ");
@@ -230,7 +233,7 @@ class DiagramWriter {
     }
   }
 
-  /** One arrow for each record and segment, however many events show it. */
+  /** Draws the arrival of a record at a segment: one arrow, however many events record it. */
   #arrival(
     { kind, seg, lsn }: Extract<TraceEvent, { kind: "ship" | "receive" | "store" }>,
   ): DiagramRow {
@@ -246,7 +249,7 @@ class DiagramWriter {
     return { over: [first, last], text: `AZ ${az} ${what}` };
   }
 
-  /** Any other event becomes a note over the node that it names. */
+  /** Draws an event without a special form as a note over the node that it names. */
   #plain(event: TraceEvent): Note {
     const { seg, node } = event as { seg?: string; node?: string };
     const place = [seg, node].find((name) => name !== undefined && this.#azs.has(name));

@@ -4,7 +4,7 @@ import { toMermaid } from "../../checker/mod.ts";
 import { parse, parseLine, type TraceEvent } from "../../traces/mod.ts";
 import { type EventGroup, sequenceDiagram } from "./export_formats.ts";
 
-/** Rows of Mermaid text, for moments of lines: `""` stands between two moments. */
+/** Returns the Mermaid rows for some trace lines. An empty string separates two steps. */
 function rows(...lines: string[]): string[] {
   return whole(...lines).filter((line) => !/^(participant|box|end)/.test(line));
 }
@@ -72,7 +72,7 @@ describe("the diagram of a storage", () => {
         "end",
       ),
       [
-        "Note over writer: 1 p1 has 6 copies: write 4/all,<br/>read 3/all, LAL 10",
+        "Note over writer: 1 p1 has 6 segments:<br/>write 4/all, read 3/all, LAL 10",
         "client->>writer: 2 commit T1",
         "Note over writer: writes LSN 1 (commits T1, CPL)",
         "writer->>a1: 3 store LSN 1 (SCL 1)",

@@ -1,5 +1,5 @@
 /**
- * A report as test cases, one for each invariant in each trace, and those as JUnit XML and TAP.
+ * A report as test cases, one for each invariant in each trace, and those as TAP.
  * A case fails exactly if it makes the exit code nonzero.
  *
  * @module
@@ -15,7 +15,7 @@ export interface TestCase {
   readonly file: string;
   /** The name and code of the invariant, or what is expected of the trace. */
   readonly name: string;
-  /** `error` is a failure of the whole trace. */
+  /** The result of the case. `error` means that the whole trace failed. */
   readonly outcome: "passed" | "failed" | "skipped" | "error";
   /** How many lines passed the invariant. */
   readonly checks: number;
@@ -73,73 +73,9 @@ function invariantCase(
   return { ...base, outcome: allowUnknown ? "skipped" : "failed", message, text };
 }
 
-// A report as JUnit XML, as continuous integration reads it.
-
-/** One suite for each trace, one test case for each invariant; `assertions` are checks. */
-export function toJunit(files: readonly (readonly TestCase[])[]): string {
-  return [
-    '<?xml version="1.0" encoding="UTF-8"?>',
-    `<testsuites name="redoubt" ${junitCounts(files.flat())}>`,
-    ...files.filter((cases) => cases.length > 0).flatMap(junitSuite),
-    "</testsuites>",
-    "",
-  ].join("\n");
-}
-
-function junitSuite(cases: readonly TestCase[]): string[] {
-  const name = xmlAttribute("name", cases[0]!.file);
-  return [
-    `  <testsuite ${name} ${junitCounts(cases)}>`,
-    ...cases.flatMap(junitCase),
-    "  </testsuite>",
-  ];
-}
-
-function junitCase(testCase: TestCase): string[] {
-  const { file, name, checks } = testCase;
-  const named = `${xmlAttribute("classname", file)} ${xmlAttribute("name", name)}`;
-  const open = `    <testcase ${named} assertions="${checks}"`;
-  const inner = junitOutcome(testCase);
-  return inner === undefined ? [`${open}/>`] : [`${open}>`, `      ${inner}`, "    </testcase>"];
-}
-
-function junitOutcome({ outcome, type, message, text }: TestCase): string | undefined {
-  if (outcome === "passed") return undefined;
-  const why = xmlAttribute("message", message);
-  if (outcome === "skipped") return `<skipped ${why}/>`;
-  const kind = outcome === "failed" ? "failure" : "error";
-  return `<${kind} ${why} type="${type}">${xmlEscaped(text.join("\n"))}</${kind}>`;
-}
-
-function junitCounts(cases: readonly TestCase[]): string {
-  const of = (wanted: TestCase["outcome"]) =>
-    cases.filter(({ outcome }) => outcome === wanted).length;
-  return `tests="${cases.length}" failures="${of("failed")}" errors="${of("error")}" ` +
-    `skipped="${of("skipped")}"`;
-}
-
-function xmlAttribute(name: string, value: string): string {
-  return `${name}="${xmlEscaped(value).replaceAll("\n", "&#10;").replaceAll("\t", "&#9;")}"`;
-}
-
-const ENTITIES: Readonly<Record<string, string>> = {
-  "&": "&amp;",
-  "<": "&lt;",
-  ">": "&gt;",
-  '"': "&quot;",
-  "'": "&apos;",
-};
-
-/** Characters that XML 1.0 cannot hold become U+FFFD. */
-function xmlEscaped(text: string): string {
-  return text.toWellFormed()
-    .replace(/[&<>"']/g, (sign) => ENTITIES[sign]!)
-    .replace(/[^\t\n\u{20}-\u{D7FF}\u{E000}-\u{FFFD}\u{10000}-\u{10FFFF}]/gu, "\ufffd");
-}
-
 // A report in the Test Anything Protocol, version 13.
 
-/** One line for each invariant in each trace; below what is not ok, what is wrong and the argument. */
+/** Formats test cases as TAP. Each failing case is followed by its message and explanation. */
 export function toTap(files: readonly (readonly TestCase[])[]): string {
   const cases = files.flat();
   return [
@@ -175,7 +111,7 @@ function yamlQuoted(text: string): string {
   return JSON.stringify(printable(text.toWellFormed()));
 }
 
-/** A description ends at a `#`, and at the end of the line. */
+/** Escapes a TAP description, which would otherwise end at a `#` or a newline. */
 function tapDescription(text: string): string {
   return printable(text.toWellFormed()).replaceAll("\\", "\\\\").replaceAll("#", "\\#");
 }

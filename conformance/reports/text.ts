@@ -1,5 +1,5 @@
 /**
- * A report for the terminal: the first violation as an argument, and a summary that fits a screen.
+ * Formats a report for the terminal: the explanation of the first violation, and a short summary.
  *
  * @module
  */
@@ -72,7 +72,7 @@ export function placeOf({ line, origin }: { line: number; origin?: string }): st
   return origin ?? `line ${line}`;
 }
 
-/** One trace of several: its verdict, and what is unknown in it. */
+/** Formats the summary row of one trace among several: its verdict and its unknown invariants. */
 export function fileRow(file: FileReport, page: Page): string {
   const heading = `${page.style.strong(printable(file.file))}  ${countOf(file.events, "event")}`;
   const unknown = unknownLines(file, page);
@@ -101,7 +101,9 @@ export function runText({ files, totals }: Report, page: Page, options: TextOpti
   );
 }
 
-/** The verdicts as counts. Required invariants are also listed one by one, and with `all` every one. */
+/**
+ * Formats the verdict counts. Also lists the required invariants, or every invariant with `all`.
+ */
 export function verdictLines(
   rows: readonly InvariantRow[],
   page: Page,
@@ -154,10 +156,10 @@ export function notCheckedText(rows: readonly InvariantRow[]): string | undefine
   const reasons = rows.filter(({ verdict }) => verdict === "not-applicable")
     .flatMap(({ undecided }) => undecided?.reason ?? []);
   if (reasons.length === 0) return undefined;
-  // Of alternatives, as in "record `store`, `scl` or `ack`", the first is named.
+  // If a reason lists alternatives, as in "record `store`, `scl` or `ack`", use the first.
   const kindOf = (reason: string) =>
     /^record (?:a )?`([\w-]+)`(?:$|, | or | line)/.exec(reason)?.[1];
-  // The vocabulary lists the write path first, so that durability is never cut off.
+  // KINDS lists the write path first, so the kinds needed for durability are never cut off.
   const kinds = KINDS.filter((kind) => reasons.some((reason) => kindOf(reason) === kind))
     .slice(0, MAX_KINDS);
   const isWhole = reasons.every((reason) => kinds.some((kind) => kindOf(reason) === kind));

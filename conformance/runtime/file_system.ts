@@ -1,5 +1,5 @@
 /**
- * Reading files in parts, and folders that remove themselves.
+ * Partial file reads and self-removing temporary folders.
  *
  * @module
  */
@@ -10,7 +10,7 @@ import { join } from "node:path";
 
 const CHUNK_BYTES = 65_536;
 
-/** The bytes of a file or a pipe. It is closed at their end, or when the stream is cancelled. */
+/** Opens a file or pipe as a stream. The file is closed when the stream ends or is cancelled. */
 export async function openStream(path: string | URL): Promise<ReadableStream<Uint8Array>> {
   const file = await open(path);
   return new ReadableStream({
@@ -28,7 +28,7 @@ export async function openStream(path: string | URL): Promise<ReadableStream<Uin
   }, { highWaterMark: 0 });
 }
 
-/** Bytes from `offset` on: fewer where the file ends earlier, none where it is missing. */
+/** Reads up to `length` bytes from `offset`. Returns no bytes if the file is missing. */
 export function readPart(path: string, offset: number, length = CHUNK_BYTES): Uint8Array {
   let file: number | undefined;
   try {
@@ -43,7 +43,7 @@ export function readPart(path: string, offset: number, length = CHUNK_BYTES): Ui
   }
 }
 
-/** A new folder, removed with all that it holds when it is disposed. */
+/** Creates a temporary folder that is removed, with its contents, on disposal. */
 export async function temporaryFolder(): Promise<{ readonly path: string } & AsyncDisposable> {
   const path = await mkdtemp(join(tmpdir(), "redoubt-"));
   return { path, [Symbol.asyncDispose]: () => rm(path, { recursive: true }) };

@@ -12,20 +12,20 @@ import { type Io, printable } from "../cli/terminal.ts";
 
 /** A trace that can be read once. */
 export interface InputTrace {
-  /** As the user named it, or {@link STDIN}. */
+  /** The path that the user gave, or {@link STDIN}. */
   readonly name: string;
   /** Size of the file. Unit: bytes, as stored. */
   readonly size?: number;
-  /** Its bytes. */
+  /** Opens the trace as a stream of bytes. */
   readonly open: () => Promise<ReadableStream<Uint8Array>>;
   /** For a merged trace: maps the lines in its report back to the source files. */
   readonly placed?: (report: FileReport) => FileReport;
 }
 
-/** What standard input is called. */
+/** The name of standard input in reports. */
 export const STDIN = "standard input";
 
-/** What the logs of several nodes are called that are checked as one trace. */
+/** The name of a merged trace in reports. */
 export const MERGED = "merged logs";
 
 /** How a command line names standard input. */
@@ -35,8 +35,8 @@ const TRACE_FILE_NAME = /\.(trace|jsonl)(\.gz)?$/;
 const LOG_FILE_NAME = /^(?!\.|.*\.(sql|md|trace(\.gz)?)$)/;
 
 /**
- * The traces that `paths` name, folders walked in sorted order. Throws a {@link UsageError} for a
- * path that does not exist or holds no trace.
+ * Finds the traces in files and folders, in sorted order. Throws a {@link UsageError} for a path
+ * that does not exist or contains no trace.
  */
 export async function findTraces(paths: readonly string[], io: Io): Promise<InputTrace[]> {
   const found = new Map<string, InputTrace>();
@@ -47,12 +47,14 @@ export async function findTraces(paths: readonly string[], io: Io): Promise<Inpu
     for (const source of sources) found.set(source.name, source);
   }
   for (const name of await tracesPassedOver(paths, found)) {
-    io.err(`note: ${printable(name)} is left out: name it, or let its name end in .trace\n`);
+    io.err(
+      `note: ${printable(name)} is skipped: name it explicitly, or give it the extension .trace\n`,
+    );
   }
   return [...found.values()];
 }
 
-/** The files of the named folders that begin as a trace does, but have another name. */
+/** Finds files in the named folders that look like traces but were skipped for their extension. */
 async function tracesPassedOver(
   paths: readonly string[],
   found: ReadonlyMap<string, InputTrace>,
@@ -60,7 +62,7 @@ async function tracesPassedOver(
   const passed: string[] = [];
   for (const folder of paths.filter((path) => !found.has(path) && !STDIN_NAMES.includes(path))) {
     for (const name of await filesIn(folder, /^[^.]/)) {
-      // A pipe must not be opened, and a file that cannot be read was not asked for.
+      // Never open a pipe, and ignore unreadable files, because the user did not name them.
       const isFile = !found.has(name) && (await stat(name).catch(() => undefined))?.isFile();
       if (isFile && BEGINNINGS.trace.test(await beginningOf(name).catch(() => ""))) {
         passed.push(name);
@@ -87,7 +89,7 @@ export async function tracesAt(path: string): Promise<InputTrace[]> {
   }));
 }
 
-/** The logs that `paths` name: of a folder, every file but hidden ones, mappings, traces and Markdown. */
+/** Finds the logs in `paths`. In folders, skips hidden files, mappings, traces and Markdown. */
 export async function findLogs(paths: readonly string[]): Promise<string[]> {
   const found: string[] = [];
   for (const path of paths) {
@@ -100,7 +102,7 @@ export async function findLogs(paths: readonly string[]): Promise<string[]> {
   return [...new Set(found)];
 }
 
-/** The files with such a name in a folder and below it, in sorted order. */
+/** Lists the files below a folder whose names match `wanted`, in sorted order. */
 export async function filesIn(folder: string, wanted: RegExp): Promise<string[]> {
   const found: string[] = [];
   const entries = await readdir(folder, { withFileTypes: true });
@@ -128,7 +130,7 @@ export async function readable<T>(path: string, reading: Promise<T>): Promise<T>
   }
 }
 
-/** Names the files that a command wrote: on standard error, since its output may be read by a program. */
+/** Lists the written files on standard error, which keeps standard output machine-readable. */
 export function reportWritten(files: readonly string[], io: Io): void {
   const named = files.filter((file) => !isStandardOutput(file));
   if (named.length > 0) io.err(`Wrote ${printable(named.join(", "))}\n`);
@@ -137,9 +139,10 @@ export function reportWritten(files: readonly string[], io: Io): void {
 // The files that a command writes. Each is written to a temporary file and renamed when complete,
 // and never replaces a file of another kind.
 
-/** How each kind of file begins, as only a command of ours writes it. */
+/** Patterns that recognize each kind of output file by its beginning. */
 const BEGINNINGS = {
   trace: /^(\s|#[^\n]*\n)*(trace version=|\{"kind":"trace","version":)/,
+  "imported trace": /^# Written by redoubt import/,
   "trace of the model": /^(\s|#[^\n]*\n)*(trace |\{"kind":"trace",).*system\W+the model/,
   diagram: /^---\ntitle: "scope .*\n---\nsequenceDiagram\n/,
   "state chart":
@@ -159,20 +162,20 @@ const BEGINNINGS = {
 /** What a command can write. */
 export type OutputKind = keyof typeof BEGINNINGS;
 
-/** Do these words name standard output? */
+/** Does this path denote standard output? */
 export function isStandardOutput(path: string | undefined): boolean {
   return path === "-" || path === "/dev/stdout" || path === "/dev/fd/1";
 }
 
-/**
- * Where a command reports that writes these files: on standard error if one of them is standard
- * output, so that a program can read that.
- */
+/** Redirects a command's report to standard error if one of its output files is standard output. */
 export function reportingBeside(files: readonly (string | undefined)[], io: Io): Io {
   return files.some(isStandardOutput) ? { file: io.out, ...io, out: io.err, color: false } : io;
 }
 
-/** Throws, before the work begins, the {@link UsageError} that {@link writeOutput} would end it with. */
+/**
+ * Checks in advance that {@link writeOutput} can write to `path`, and throws a {@link UsageError}
+ * if not.
+ */
 export async function tryOutput(path: string, kind: OutputKind): Promise<void> {
   if (isStandardOutput(path)) return;
   await writable(path, async () => {
@@ -180,7 +183,7 @@ export async function tryOutput(path: string, kind: OutputKind): Promise<void> {
   });
 }
 
-/** @throws {UsageError} If the folder cannot be made, or takes no new entries. */
+/** @throws {UsageError} If the folder cannot be created or is not writable. */
 export async function tryFolder(path: string): Promise<void> {
   await writable(path, async () => {
     await mkdir(path, { recursive: true });
@@ -191,7 +194,7 @@ export async function tryFolder(path: string): Promise<void> {
 /**
  * Writes a file, compressed if its name ends in `.gz`.
  *
- * @throws {UsageError} if it cannot be written, or is there and of another kind.
+ * @throws {UsageError} If the file cannot be written, or would replace a file of another kind.
  */
 export async function writeOutput(
   path: string,
@@ -213,13 +216,15 @@ export async function writeOutput(
   });
 }
 
-/** A new file that is removed again unless it was moved. */
+/** A temporary file that is removed on disposal unless it was moved into place. */
 interface Replacement extends AsyncDisposable {
   readonly path: string;
   readonly moveIntoPlace: () => Promise<void>;
 }
 
-/** An empty file beside the old one; none for a pipe or a device, which is written to as it is. */
+/**
+ * Creates an empty temporary file next to `name`. Pipes and devices need none and get undefined.
+ */
 async function replacementOf(name: string, kind: OutputKind): Promise<Replacement | undefined> {
   const old = await stat(name).catch((error) => {
     if (error.code !== "ENOENT") throw error;
@@ -230,7 +235,9 @@ async function replacementOf(name: string, kind: OutputKind): Promise<Replacemen
   if ((mode & 0o222) === 0) throw new Error("it is read-only");
   if (old && old.size > 0 && !BEGINNINGS[kind].test(await beginningOf(name))) {
     throw new UsageError(
-      `${printable(name)} is there, and is no ${kind}: it stays as it is; ` +
+      `${
+        printable(name)
+      } is not replaced, because it is another kind of file (expected: ${kind}); ` +
         "name another file, or move it away",
     );
   }
@@ -241,12 +248,12 @@ async function replacementOf(name: string, kind: OutputKind): Promise<Replacemen
   return {
     path,
     async moveIntoPlace() {
-      await file.sync(); // some file systems tell only now that they are full
+      await file.sync(); // some file systems report a full disk only on sync
       await rename(path, target);
     },
     async [Symbol.asyncDispose]() {
       await file.close();
-      await rm(path).catch(() => {}); // it was moved
+      await rm(path).catch(() => {}); // the file may have been moved into place
     },
   };
 }
@@ -260,7 +267,7 @@ async function behindLinks(path: string): Promise<string> {
   return await behindLinks(next.startsWith("/") ? next : folderOf(path) + next);
 }
 
-/** The first kilobytes of a file, unpacked if its name ends in `.gz`. */
+/** Reads the first kilobytes of a file, decompressed if its name ends in `.gz`. */
 export async function beginningOf(path: string): Promise<string> {
   await using file = await open(path);
   const bytes = new Uint8Array(16_384);
@@ -274,7 +281,7 @@ export async function beginningOf(path: string): Promise<string> {
   }
 }
 
-/** Throws a {@link UsageError} that says in plain words why a writing failed. */
+/** Runs a write, and converts its failure to a {@link UsageError} with a readable reason. */
 async function writable(path: string, writing: () => Promise<void>): Promise<void> {
   if (path === "") throw new UsageError("the name of a file to write is empty");
   try {
@@ -285,7 +292,7 @@ async function writable(path: string, writing: () => Promise<void>): Promise<voi
   }
 }
 
-/** Writes a file chunk by chunk, and throws if one does not fit: a full disk may take part of it. */
+/** Writes a file in chunks. Throws on a partial write, which a full disk can cause. */
 export async function writeChunks(path: string, chunks: AsyncIterable<Uint8Array>): Promise<void> {
   await using file = await open(path, "w");
   for await (const chunk of chunks) {

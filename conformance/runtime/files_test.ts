@@ -70,7 +70,7 @@ Deno.test("a file of another kind is never written over", () =>
     const path = `${folder}/mine`;
     for (const [kind, mine] of others) {
       await Deno.writeTextFile(path, mine);
-      const why = `${path} is there, and is no ${kind}: it stays as it is`;
+      const why = `${path} is not replaced, because it is another kind of file (expected: ${kind})`;
       await assertRejects(() => write(path, "new", kind), UsageError, why);
       assertEquals(await Deno.readTextFile(path), mine);
     }
@@ -116,7 +116,7 @@ Deno.test("a path that cannot be written is refused before the work begins", () 
 const BROKEN = "docs/examples/first_broken.trace";
 const MUTANT = ["tiny", "--mutant", "own-record-only", "--only", "C1"];
 
-/** Command lines that lack the name of a file, and such a name. */
+/** Command lines that end in an output option, each with a file name for the option. */
 const WRITERS: readonly (readonly [args: readonly string[], name: string])[] = [
   [["check", BROKEN, "--junit"], "x.xml"],
   [["verify", "--replay", "tiny/volume.creates", "--out"], "x.trace"],
@@ -144,7 +144,10 @@ Deno.test("every command tries its file first, replaces its own, makes its folde
         "ledger of mutants",
       ]] as const
     ) {
-      await write(`${folder}/${name}`, await Deno.readTextFile(`spec/${name}.json`));
+      await write(
+        `${folder}/${name}`,
+        await Deno.readTextFile(`spec/${name === "caught" ? "catalogue" : "search"}/${name}.json`),
+      );
       await tryOutput(`${folder}/${name}`, kind);
     }
     assertEquals((await runCli("verify", "tiny", "--out", "deno.json")).code, 3);
@@ -168,7 +171,7 @@ Deno.test("a trace that a folder has under another name is not left out without 
     await Deno.writeTextFile(`${folder}/notes.txt`, "trace the bug");
     const { err } = await runCli("check", folder);
     assertEquals(err.match(/^note: .*/gm), [
-      `note: ${folder}/b.trace.1 is left out: name it, or let its name end in .trace`,
+      `note: ${folder}/b.trace.1 is skipped: name it explicitly, or give it the extension .trace`,
     ]);
   }));
 
@@ -180,5 +183,5 @@ Deno.test("the model writes over its own traces, in each format, and over no rec
       assertMatch((await verify(name)).err, /^Wrote /m);
     }
     await write(`${folder}/mine.trace`);
-    assertMatch((await verify("mine.trace")).err, /is no trace of the model: it stays as it is/);
+    assertMatch((await verify("mine.trace")).err, /is not replaced.*expected: trace of the model/);
   }));

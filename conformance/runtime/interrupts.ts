@@ -14,8 +14,8 @@ const INTERRUPTED_EXIT_CODE = 130;
 const ENDING_SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
 
 /**
- * Runs work on live servers and returns its exit code. SIGINT, SIGTERM and SIGHUP abort its signal,
- * so that it can clean up; `loss` then tells the user what is missing.
+ * Runs work on live servers and returns its exit code. SIGINT, SIGTERM and SIGHUP abort the work's
+ * signal so that it can clean up. `loss` tells the user what the interruption left undone.
  */
 export async function untilInterrupted(
   io: Io,

@@ -15,26 +15,29 @@ import { promisify } from "node:util";
 
 export interface ChildProcessOptions extends Pick<ExecFileOptions, "uid" | "gid"> {
   readonly args: readonly string[];
-  /** What messages call it. */
+  /** The name of the process in messages. */
   readonly name: string;
-  /** Notified if it exits unexpectedly. */
+  /** Notified if the process exits unexpectedly. */
   readonly timeouts: Timeouts;
-  /** Finds in its standard error why it ended. Default, or if undefined: the last that it wrote. */
+  /** Extracts the cause of an exit from standard error. Default: the end of standard error. */
   readonly causeIn?: (stderr: string) => string | undefined;
-  /** Receives its standard error as it is written. */
+  /** Receives the process's standard error as it is written. */
   readonly onStderr?: ((text: string) => void) | undefined;
 }
 
-/** Unit: characters. A long stack trace may follow the cause. */
+/**
+ * How many characters of standard error to keep and to show. A long stack trace may follow the
+ * cause.
+ */
 const [STDERR_KEPT, STDERR_SHOWN] = [200_000, 2000];
 const RESIGNAL_MS = 500;
 const GENTLE_ATTEMPTS = 20;
 
-/** A running process: its standard input is open, its standard error is kept. */
+/** A child process with an open standard input and a captured standard error. */
 export class ChildProcess {
   readonly #name: string;
   readonly #process: ChildProcessByStdio<Writable, null, Readable>;
-  /** Resolves when it has ended. */
+  /** Resolves when the process has exited. */
   readonly ended: Promise<void>;
   #asked = false;
   #isGone = false;
@@ -47,7 +50,7 @@ export class ChildProcess {
     this.#name = name;
     this.#process = spawn(program, args, { ...options, stdio: ["pipe", "ignore", "pipe"] });
     this.#process.on("error", ({ message }) => this.#words += message);
-    this.#process.stdin.on("error", () => {}); // it has ended, and that is reported
+    this.#process.stdin.on("error", () => {}); // the exit is reported separately
     this.#process.stderr.setEncoding("utf8").on("data", (text) => {
       this.#words = (this.#words + text).slice(-STDERR_KEPT);
       onStderr?.(text);
@@ -59,17 +62,17 @@ export class ChildProcess {
     return this.#process.pid!;
   }
 
-  /** The end of what it has written to its standard error. */
+  /** The most recent output on the process's standard error. */
   get stderr(): string {
     return this.#words;
   }
 
-  /** Sends a line to its standard input. */
+  /** Writes a line to the process's standard input. */
   async tell(line: string): Promise<void> {
     await new Promise((written) => this.#process.stdin.write(`${line}\n`, written));
   }
 
-  /** Sends a signal, unless it has ended. */
+  /** Sends a signal, unless the process has exited. */
   signal(signal: NodeJS.Signals): void {
     const { pid, exitCode, signalCode } = this.#process;
     if (pid === undefined || exitCode !== null || signalCode !== null) return;
@@ -101,7 +104,7 @@ export class ChildProcess {
     this.#process.stdin.destroy();
     if (this.#asked) return;
     const cause = causeIn?.(this.#words) ?? this.#words.slice(-STDERR_SHOWN).trim();
-    // A terminal sends Ctrl-C to the whole group of processes.
+    // A terminal sends Ctrl-C to the whole process group, so treat these signals as an interrupt.
     timeouts.fail(
       signal === "SIGINT" || signal === "SIGTERM"
         ? new Interrupted(`${this.#name} was interrupted`)
@@ -110,7 +113,7 @@ export class ChildProcess {
   }
 }
 
-/** Runs a program and gives what it printed. One that cannot be started has no success. */
+/** Runs a program and returns its output. A program that cannot be started counts as failed. */
 export async function runToEnd(
   program: string,
   args: readonly string[],
@@ -126,8 +129,6 @@ export async function runToEnd(
   }
 }
 
-// Has a signal to stop taken effect?
-
 /** Is every thread of the process stopped? */
 export async function isStopped(pid: number): Promise<boolean> {
   // Deno lets no program with limited permissions read /proc itself.
@@ -135,13 +136,15 @@ export async function isStopped(pid: number): Promise<boolean> {
   return allStopped(stdout);
 }
 
-/** Do these lines of `/proc/PID/task/TID/stat` name at least one thread, and only stopped ones? */
+/**
+ * Do these lines of `/proc/PID/task/TID/stat` list at least one thread, and only stopped threads?
+ */
 export function allStopped(stats: string): boolean {
   const lines = stats.split("\n").filter((line) => line !== "");
   return lines.length > 0 && lines.every((line) => threadState(line) === "T");
 }
 
-/** The state follows the name of the program in parentheses, which may hold parentheses itself. */
+/** Extracts a thread's state, which follows the last `)` because program names may contain one. */
 function threadState(line: string): string | undefined {
   return line.slice(line.lastIndexOf(")") + 1).trim()[0];
 }
@@ -161,30 +164,30 @@ export class ProcessError extends Error {
 const POLL_MS = 5;
 const FAILURE_REPORT_MS = 200;
 
-/** Waits on behalf of some child processes. */
+/** Waits that are aborted by a timeout, an interrupt or the failure of a child process. */
 export class Timeouts {
   readonly #signal: AbortSignal | undefined;
   #failure: Error | undefined;
 
-  /** Gives up as soon as `signal` is aborted. */
+  /** All waits fail as soon as `signal` is aborted. */
   constructor(signal?: AbortSignal) {
     this.#signal = signal;
   }
 
-  /** Something went wrong elsewhere: every wait ends with this error. The first one counts. */
+  /** Makes every wait fail with this error. Only the first reported error is kept. */
   fail(error: Error): void {
     this.#failure ??= error;
   }
 
-  /** Throws an {@link Interrupted} or what went wrong elsewhere, if anything did. */
+  /** Throws {@link Interrupted} after an abort, or the error that was passed to {@link fail}. */
   check(): void {
     if (this.#signal?.aborted) throw new Interrupted("interrupted");
     if (this.#failure !== undefined) throw this.#failure;
   }
 
   /**
-   * Throws the root cause of an error: as {@link check} does, or else the error itself. An exit or
-   * an interrupt may be noticed a moment after its consequences.
+   * Throws the root cause of `error`: an interrupt or a process failure if there was one, else
+   * `error` itself. Waits briefly first, because a failure may be noticed after its consequences.
    */
   async explain(error: unknown): Promise<never> {
     await sleep(FAILURE_REPORT_MS);
@@ -207,14 +210,14 @@ export class Timeouts {
     }
   }
 
-  /** Waits for that long. */
+  /** Waits for `seconds`, unless interrupted. */
   async pass(seconds: number): Promise<void> {
     const end = performance.now() + seconds * 1000;
     await this.until("time to pass", () => performance.now() >= end, seconds + 60);
   }
 }
 
-/** Unit: milliseconds. */
+/** Waits for `ms` milliseconds. */
 export function sleep(ms: number): Promise<void> {
   return new Promise((resolve) => setTimeout(resolve, ms));
 }

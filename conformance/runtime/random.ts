@@ -4,10 +4,10 @@
  * @module
  */
 
-/** A source of whole numbers from 0 to below a bound. */
+/** Returns a random integer from 0 up to, but excluding, `below`. */
 export type RandomBelow = (below: number) => number;
 
-/** Starts a sequence of choices. The same seed makes the same choices. Source: mulberry32. */
+/** Creates a deterministic random number generator. Source: mulberry32. */
 export function seededRandom(seed: number): RandomBelow {
   let state = seed >>> 0;
   return (below) => {

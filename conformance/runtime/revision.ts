@@ -8,7 +8,7 @@ import { readdirSync, readFileSync, statSync } from "node:fs";
 import { reasonOf, UsageError } from "../cli/command.ts";
 import { ROOT, VERSION } from "../cli/installation.ts";
 
-/** The first twelve digits of the SHA-256 of some texts or bytes, one after the other. */
+/** Returns the first twelve hex digits of the SHA-256 of the concatenated parts. */
 export async function hashOf(
   parts: readonly string[] | AsyncIterable<Uint8Array>,
 ): Promise<string> {
@@ -17,7 +17,7 @@ export async function hashOf(
   return hash.digest("hex").slice(0, 12);
 }
 
-/** What decides how states move, how they are counted, and what is asked of them. */
+/** The sources that determine the model's transitions, state counts and invariants. */
 const MODEL_SOURCES = ["deno.json", "deno.lock", "checker", "model", "traces", "spec"];
 
 /** A hash of the sources that decide what a search finds. Throws a {@link UsageError} outside a clone. */
@@ -27,7 +27,7 @@ export function modelRevision(): Promise<string> {
 
 let codeHash: Promise<string> | undefined;
 
-/** The version of Redoubt, with a hash of its code where that lies in files, which can be edited. */
+/** Returns Redoubt's version, plus a hash of its code if the code is in local, editable files. */
 export async function programRevision(): Promise<string> {
   if (ROOT.protocol !== "file:") return VERSION;
   const paths = import.meta.url.endsWith(".js") ? ["dist"] : [...MODEL_SOURCES, "conformance"];
@@ -49,7 +49,7 @@ function hashOfSources(paths: readonly string[]): Promise<string> {
   }
 }
 
-/** Test files do not affect a result. */
+/** Lists the source files below a path, without tests, which do not affect results. */
 function sourceFilesAt(path: string): string[] {
   if (!statSync(new URL(path, ROOT)).isDirectory()) return [path];
   return readdirSync(new URL(`${path}/`, ROOT), { withFileTypes: true }).flatMap((entry) => {

@@ -1,5 +1,5 @@
 /**
- * Command lines run inside a test, and files that are compared with what they should be.
+ * Test helpers that run command lines in process and compare golden files.
  *
  * @module
  */
@@ -7,7 +7,7 @@ import { assertEquals } from "@std/assert";
 import { run } from "../cli.ts";
 import { capturedIo, type CapturedOutput } from "../cli/terminal.ts";
 
-/** Runs one command line and gives its exit code and all that it wrote. */
+/** Runs one command line and returns its exit code and output. */
 export async function runCli(...args: string[]): Promise<CapturedOutput & { code: number }> {
   const { io, written } = capturedIo();
   return { code: await run(args, io), ...written };
@@ -26,7 +26,9 @@ export async function inTempFolder(use: (folder: string) => void | Promise<void>
 /** Are golden files to be rewritten? */
 export const isUpdating: boolean = Deno.args.includes("--update");
 
-/** Compares a file with the text that it should hold; with `-- --update`, writes that text. */
+/**
+ * Asserts that a golden file has the expected text. With `-- --update`, rewrites the file instead.
+ */
 export async function assertFileIsCurrent(file: URL, text: string, test: string): Promise<void> {
   if (isUpdating) return await Deno.writeTextFile(file, text);
   const found = await Deno.readTextFile(file).catch(() => undefined);
@@ -37,7 +39,7 @@ export async function assertFileIsCurrent(file: URL, text: string, test: string)
 
 // A folder for the temporary files of a test, to see whether any file or process is left.
 
-/** Makes an empty folder the place for temporary files, until it is disposed of. */
+/** Points TMPDIR at a new, empty folder until the result is disposed. */
 export async function emptyTempFolder(): Promise<AsyncDisposable & { readonly folder: string }> {
   const before = Deno.env.get("TMPDIR");
   const folder = await Deno.makeTempDir();
@@ -63,7 +65,7 @@ export async function leftovers({ folder }: { readonly folder: string }): Promis
   return [...files, ...await asyncFilter(named, isAlive)];
 }
 
-/** The shell and grep themselves are gone by now. */
+/** Does a process still exist? Filters out the shell and grep that listed the processes. */
 async function isAlive(cmdline: string): Promise<boolean> {
   return (await new Deno.Command("test", { args: ["-e", cmdline] }).output()).success;
 }

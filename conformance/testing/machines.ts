@@ -1,5 +1,5 @@
 /**
- * Machines that use every part of a state chart, for the tests of this folder.
+ * Test machines that together use every feature of a state chart.
  *
  * @module
  */
@@ -85,7 +85,7 @@ export const copier: AnyStateMachine = setup({
   },
 });
 
-/** A machine whose every name needs care in Mermaid, XML or both. */
+/** A machine whose names all need escaping in Mermaid, XML or both. */
 export const awkward: AnyStateMachine = setup({
   guards: { "a<b": () => true },
   actions: { 'say "hi"; #1': () => {} },
@@ -101,7 +101,7 @@ export const awkward: AnyStateMachine = setup({
 
 const promise = fromPromise(() => Promise.resolve());
 
-/** Waits for actors that are named in every way, and for delays. */
+/** A machine with delays, and with invoked actors that are named in every possible way. */
 export const waiter: AnyStateMachine = setup({ actors: { load: promise }, delays: { soon: 10 } })
   .createMachine({
     id: "waiter",
@@ -117,7 +117,7 @@ export const waiter: AnyStateMachine = setup({ actors: { load: promise }, delays
     },
   });
 
-// Machines of any shape, for property tests of drawing: their charts make sense, they need not.
+// The state hierarchy of a random machine, for property tests of charts.
 
 interface Tree {
   readonly type: "compound" | "parallel" | "final" | "history" | "atomic";
@@ -201,6 +201,6 @@ function machineOf(tree: Tree, arrows: readonly Arrow[], keys: readonly string[]
     (on[event] ??= []).push({ ...target.length > 0 && { target }, guard, actions });
   }
   const machine = createMachine(root);
-  // A failing test shows the configuration, not the machine made of it.
+  // Make a failing test print the machine's configuration.
   return Object.assign(machine, { [fc.toStringMethod]: () => JSON.stringify(root) });
 }

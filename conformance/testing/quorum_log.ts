@@ -1,17 +1,17 @@
 /**
- * A small log store on a quorum, made to write long traces for tests and benchmarks: six copies,
- * stores out of order, points, commits. It violates no invariant.
+ * A small quorum log store that generates long, correct traces for tests and benchmarks, with six
+ * segments per group, out-of-order stores, consistency points and commits.
  *
  * @module
  */
 import type { EventKind, TraceEvent } from "../../traces/mod.ts";
 import { type RandomBelow, seededRandom } from "../runtime/random.ts";
 
-/** What to make. */
+/** The parameters of a generated trace. */
 export interface QuorumLogOptions {
   /** The same seed makes the same trace. */
   readonly seed: number;
-  /** How many events at least, header included. */
+  /** The minimum number of events, including the header. */
   readonly events: number;
   /** How many protection groups. Default: 2. */
   readonly groups?: number;
@@ -31,9 +31,9 @@ interface PendingRecord {
 interface SegmentCopy {
   readonly seg: string;
   readonly group: number;
-  /** Sent and not yet stored. */
+  /** The records that were sent to this segment and are not yet stored. */
   readonly pending: PendingRecord[];
-  /** Stored, and not yet below the SCL: by back-link. */
+  /** The stored records above the SCL, keyed by their back-links. */
   readonly above: Map<bigint, bigint>;
   scl: bigint;
 }
@@ -42,7 +42,7 @@ const AZS = ["A", "A", "B", "B", "C", "C"] as const;
 const WRITE_QUORUM = 4;
 const RECORDED_KINDS: readonly EventKind[] = [
   ...["write", "store", "ack", "pgcl", "vcl", "vdl", "commit-requested", "commit-acked"] as const,
-  "crash", // there is none, so each client waits for its answer
+  "crash", // declared but never emitted, so every commit must be answered
 ];
 
 /** The events of one run, ending with nothing in flight. */
@@ -126,7 +126,7 @@ class Log {
     }
   }
 
-  /** One record reaches one copy, now and then before an earlier one. */
+  /** Delivers one record to one segment, sometimes out of order. */
   *deliver(chance: RandomBelow): Generator<TraceEvent> {
     const copy = this.copies[chance(this.copies.length)]!;
     const held = copy.pending.splice(chance(Math.min(4, copy.pending.length)), 1)[0];

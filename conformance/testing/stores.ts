@@ -1,5 +1,6 @@
 /**
- * Stores in memory for the tests of `drive`: a correct one, and a program that misbehaves on demand.
+ * In-memory stores for the tests of `drive`: a correct store, and a program that misbehaves on
+ * demand.
  *
  * @module
  */

@@ -1,5 +1,5 @@
 /**
- * The packed file, installed in a fresh project outside the repository, and used as people use it.
+ * End-to-end tests of the npm package, installed in a fresh project outside the repository.
  *
  * @module
  */
@@ -9,7 +9,7 @@ import { codeBlocks } from "../../.ci/console_blocks.ts";
 import { temporaryFolder } from "../../conformance/runtime/file_system.ts";
 import manifest from "../../deno.json" with { type: "json" };
 
-/** The project has an older XState than the package. */
+/** The test project's dependencies. Its XState is deliberately older than the package's. */
 const TOOLS = "xstate@5.19.4 typescript@5.9.3 @types/node@22 vitest@5.1.2";
 const INSTALLED = `node_modules/${manifest.name}`;
 const [NPX, DENO_RUN] = ["npx redoubt", `deno run -A npm:${manifest.name}`];
@@ -86,11 +86,11 @@ const FILES: Readonly<Record<string, string>> = {
     `exports.door = require("xstate").createMachine({ initial: "a", states: { a: {} } });`,
 };
 
-/** Runs a line of bash in the project, asserts its exit code, and gives all that it printed. */
+/** Runs a line of bash in the project, asserts its exit code, and returns its output. */
 type Shell = (line: string, code?: number) => Promise<string>;
 
 function shellIn(cwd: string): Shell {
-  // What an `npx deno` around these tests has set would steer the npx of the project.
+  // Drop the variables that an outer `npx deno` sets, which would affect the project's npx.
   const inherited = Object.entries(Deno.env.toObject())
     .filter(([name]) => !/^(INIT_CWD|npm_config_(yes|local_prefix))$/.test(name));
   const env = {
@@ -196,7 +196,7 @@ async function testCommand(t: Deno.TestContext, sh: Shell, redoubt: string): Pro
     const [page] = /\S+\.md/.exec(await sh(`echo nonsense | ${redoubt} check -`, 3))!;
     assertEquals(`${found}${await sh(`cat ${page}`)}`.match(/deno task (check|verify).*/g), null);
     assertStringIncludes(
-      await sh(`${redoubt} import --suggest run.trace`, 3),
+      await sh(`${redoubt} import --columns run.trace`, 3),
       "import needs DuckDB",
     );
   });
@@ -220,7 +220,7 @@ async function testCommand(t: Deno.TestContext, sh: Shell, redoubt: string): Pro
     const long = `${redoubt} check ${INSTALLED}/traces/violating --json`;
     assertStringIncludes(await sh(`${redoubt} --help > /dev/full`, 3), "output: no space left");
     assertEquals(await sh(`${long} | head -c 1`, 1), "{");
-    // npx makes its standard error a pipe that does not block.
+    // Test a slow reader, because npx makes standard error a non-blocking pipe.
     const slowly = await sh(`${long} 2>&1 | (read -r first; echo "$first"; sleep 0.2; cat)`, 1);
     assertEquals(JSON.parse(slowly).verdict, "violated");
   });

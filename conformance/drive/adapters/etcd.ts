@@ -17,7 +17,7 @@ import {
 } from "../protocol.ts";
 import { Cluster, MEMBERS } from "./etcd_cluster.ts";
 
-/** The mistakes that `--misconfig` can make. */
+/** The unsafe settings that `--misconfig` can select. */
 export const MISCONFIGURATIONS: Readonly<Record<string, string>> = {
   "force-new-cluster":
     "A failover without a majority uses --force-new-cluster on a member that may lag.",
@@ -55,13 +55,13 @@ class Etcd implements Adapter {
   readonly #version: string;
   readonly #forcesNewCluster: boolean;
   readonly #cluster = new Cluster();
-  /** The ID under which each member keeps its data. A wiped member has none until it rejoins. */
+  /** The etcd member ID of each member. A wiped member has no ID until it rejoins. */
   readonly #ids = new Map<string, string>();
   /** The IDs whose data is gone. Such an ID must never vote again. */
   readonly #lostIds = new Set<string>();
   /** The wiped members that have not caught up yet. */
   readonly #wiped = new Set<string>();
-  /** The last known leader. If it has become a follower, it forwards transactions. */
+  /** The last known leader. If that member has become a follower, it forwards transactions. */
   #writer = MEMBERS[0]!;
   #replicaReads = 0;
 
@@ -171,7 +171,7 @@ class Etcd implements Adapter {
     return this.#cluster.close();
   }
 
-  /** The first healthy member to answer that it is the leader. */
+  /** Returns the first healthy member that reports being the leader. */
   #leader(): Promise<string> {
     const claims = this.#cluster.healthy.map(async (member) => {
       const { leader, header } = await this.#cluster.call<Status>(member, "maintenance/status");
@@ -209,7 +209,9 @@ class Etcd implements Adapter {
     this.#cluster.start(member, peers, "--initial-cluster-state=existing");
   }
 
-  /** Makes a member a cluster of its own. The other members lose their data, and rejoin later. */
+  /**
+   * Restarts a member as a one-member cluster. The other members lose their data and rejoin later.
+   */
   async #force(survivor: string): Promise<Reply> {
     for (const node of MEMBERS) {
       await (node === survivor ? this.crash({ node }) : this.wipe({ node }));
@@ -220,7 +222,9 @@ class Etcd implements Adapter {
   }
 }
 
-/** The index of an append is stored, to order the appends that share a revision. */
+/**
+ * Converts an operation to a request. Appends store their index, to order those of one revision.
+ */
 function toRequest([kind, key, value]: ListOperation, index: number, serializable = false): object {
   return kind === "append"
     ? { request_put: { key: btoa(`${key}/${value}`), value: btoa(`${index}`) } }

@@ -19,15 +19,15 @@ const FLAGS = {
   "heartbeat-interval": 30,
   "election-timeout": 300,
   "pre-vote": true,
-  // The check rejects a change of members until all have been connected for 5 s.
+  // etcd's strict check rejects a membership change until all members have been connected for 5 s.
   "strict-reconfig-check": false,
 };
 
-/** A member listens for peers on `PEER_PORT`, but tells them `PROXY_PORT`. */
+/** A member listens for peers on `PEER_PORT`, but advertises `PROXY_PORT`. */
 const [CLIENT_PORT, PEER_PORT, PROXY_PORT] = [23790, 23800, 23801];
 const CALL_MS = 1000;
 
-/** The members, and what a fault can do to them. */
+/** The member processes of an etcd cluster, with fault injection. */
 export class Cluster {
   /** Private addresses, so that no other process takes the ports of a member that is down. */
   readonly #network = `127.${crypto.getRandomValues(new Uint8Array(2)).join(".")}`;
@@ -51,7 +51,7 @@ export class Cluster {
     return this.#processes.has(member);
   }
 
-  /** Where the other members reach a member. */
+  /** Returns the URL at which peers reach a member. */
   peerUrl(member: string): string {
     return this.#url(member, PROXY_PORT);
   }
@@ -69,7 +69,7 @@ export class Cluster {
     for (const member of MEMBERS) this.start(member);
   }
 
-  /** Starts a member unless it runs. `peers` matters only to a member without data. */
+  /** Starts a member unless it is running. `peers` matters only to a member without data. */
   start(member: string, peers = MEMBERS, ...more: string[]): void {
     if (this.isRunning(member)) return;
     const flags = {
@@ -94,8 +94,8 @@ export class Cluster {
   async call<Answer>(member: string, path: string, body = {}): Promise<Answer> {
     const url = `${this.#url(member, CLIENT_PORT)}/v3/${path}`;
     const signal = AbortSignal.timeout(CALL_MS);
-    // `fetch` would go through the user's HTTP proxy. No agent: on a connection that was kept, Deno
-    // sends a request again when it is aborted, and etcd puts the key twice.
+    // Avoid `fetch`, which would use the user's HTTP proxy. Avoid keep-alive too: Deno resends an
+    // aborted request on a reused connection, and etcd would put the key twice.
     const response = await new Promise<IncomingMessage>((resolve, reject) => {
       request(url, { method: "POST", agent: false, signal }, resolve)
         .on("error", () => reject(new Error(signal.aborted ? "time-out" : "no connection")))
@@ -143,7 +143,7 @@ export class Cluster {
     if (this.#folder !== undefined) await rm(this.#folder, { recursive: true, force: true });
   }
 
-  /** Passes a connection from a peer on to a member, unless either is isolated. */
+  /** Forwards a peer's connection to a member, unless either end is isolated. */
   #relay(socket: Socket, member: string): void {
     const ends = new Set([member]);
     const onward = connect({ host: this.#host(member), port: PEER_PORT, noDelay: true });

@@ -13,7 +13,7 @@ export interface AdapterModule {
   readonly open: (options: { misconfig?: string }) => Adapter | Promise<Adapter>;
 }
 
-/** Each adapter with what it runs. */
+/** The shipped adapters by name, each with a summary. */
 export const ADAPTERS: Readonly<
   Record<string, { readonly summary: string; readonly load: () => Promise<AdapterModule> }>
 > = {

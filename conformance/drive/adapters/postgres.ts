@@ -66,7 +66,10 @@ export async function open({ misconfig }: { misconfig?: string }): Promise<Adapt
   }
 }
 
-/** Makes the data folder that every scenario copies. Without template databases it is a third. */
+/**
+ * Creates the data folder that every scenario copies. Dropping the template databases saves two
+ * thirds.
+ */
 async function createTemplate(binaries: Binaries, folder: string): Promise<string> {
   await using server = await startCluster({ binaries, folder, timeouts: new Timeouts() }, {
     ...SETTINGS,
@@ -138,7 +141,7 @@ class Store {
     this.#configuration = configuration;
   }
 
-  /** Runs the requests of the operator one at a time. Transactions go on meanwhile. */
+  /** Runs the operator's requests one at a time, concurrently with transactions. */
   inTurn(work: () => Promise<void>): Promise<Reply> {
     const reply = this.#queue.then(() =>
       replyTo(async () => {

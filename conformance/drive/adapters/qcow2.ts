@@ -34,7 +34,7 @@ export async function open({ misconfig }: { misconfig?: string }): Promise<Adapt
     throw new AdapterError("found no qemu-io: install it (on Debian: apt-get install qemu-utils)");
   }
   const images = new Images(await mkdtemp(`${tmpdir()}/redoubt-qcow2-`), misconfig);
-  // Only one process may have an image open for writing, so requests take turns.
+  // Serialize requests, because only one process may have an image open for writing.
   let queue: Promise<unknown> = Promise.resolve();
   const inTurn = <T>(handle: (request: T) => Promise<Reply | void>) => (request: T) => {
     const reply = queue.then(() => handle(request)).then(

@@ -1,5 +1,5 @@
 /**
- * What the page shows of an actor of the model, and of an invariant.
+ * Converts actors and invariant verdicts to the data that the page shows.
  *
  * @module
  */
@@ -10,7 +10,7 @@ import type { ActorFrame, Lamp } from "../frame.ts";
 import { type RefusedEvent, refusingGuards } from "./guards.ts";
 import { activeIn } from "./subject.ts";
 
-/** A step leaves most actors as they are. */
+/** Cache of formatted contexts, because a step leaves most actors unchanged. */
 const contexts = new WeakMap<object, ActorFrame["context"]>();
 
 /** The fields of a context as texts. */
@@ -32,7 +32,7 @@ function takenIn({ before, event }: ActorStep): Required<ActorFrame>["taken"] {
   }));
 }
 
-/** An actor after its latest steps, with the events that it would refuse now. */
+/** Describes an actor after its latest steps, including the events that it would now reject. */
 export function actorFrameOf(
   name: string,
   now: LocalState,

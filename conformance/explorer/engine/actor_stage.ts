@@ -1,6 +1,6 @@
 /**
- * The picture of the model. It is drawn only from the states of the actors and from the messages
- * that they take, in the simulated cluster and in a bounded scope alike.
+ * Builds the picture of the model from the actors' states and the messages that they receive, for
+ * both the simulated cluster and bounded scopes.
  *
  * @module
  */
@@ -37,7 +37,7 @@ export interface Cast {
   local(actor: string): LocalState | undefined;
   /** The segments, each with its group and with the actor that keeps the members of that group. */
   readonly segments: readonly { name: string; group: string; membership: string }[];
-  /** Each instance runs a recovery, and then a writer. */
+  /** The database instances. Each runs a recovery and then a writer. */
   readonly instances: readonly { writer: string; recovery?: string }[];
   readonly replicas: readonly string[];
 }
@@ -49,7 +49,9 @@ export function nodeOf(volume: string, actor: string): string {
   return /^([wr]\d+|writer|newWriter)$/.test(instance) ? `${volume}:${instance}` : METADATA;
 }
 
-/** What a message is called on its wire, if not by its type. `#` stands for its record. */
+/**
+ * Labels for messages that are not labelled with their type. `#` is replaced by the record's name.
+ */
 const LABELS: Readonly<Record<string, string>> = {
   ...{ store: "#", receive: "#", gossip: "#", writeBack: "#", ack: "✓ #", writtenBack: "✓ #" },
   ...{ fenced: "✓", truncated: "✓", entered: "✓", report: "log?", describe: "log?" },
@@ -64,7 +66,7 @@ const LABELS: Readonly<Record<string, string>> = {
   },
 };
 
-/** The messages of garbage collection, which go on all the time. */
+/** The types of garbage-collection messages, which are sent continuously. */
 const ROUTINE = ["collect", "hear", "narrowWindow"];
 
 const RECOVERY_NOTES = {
@@ -108,13 +110,13 @@ function standingOf(cast: Cast, { name, membership, group }: Cast["segments"][nu
   return past.some((one) => one.memberships[0]![name]) ? "replaced" : undefined;
 }
 
-/** Follows the steps of actors, and pictures their cluster. */
+/** Follows the steps of actors and builds the picture of their cluster. */
 export class ActorStage {
   readonly tree = new LogTree();
   #messages: Message[] = [];
   #read: string | undefined;
 
-  /** A message between two actors. Its record is named as in the tree. */
+  /** Describes a message between two actors, naming its record as the log tree does. */
   messageOf(volume: string, sender: string, receiver: string, event: Event): Message {
     const { type, epoch, record, lsn } = event as Event & { record?: RedoRecord; lsn?: Lsn };
     const { label: name = `${record?.lsn ?? lsn}`, hue } =
@@ -132,7 +134,7 @@ export class ActorStage {
     };
   }
 
-  /** Notes a message that has travelled, whatever became of it. */
+  /** Records a message for the next picture, whether it was delivered, rejected or lost. */
   note(message: Message): void {
     if (message.from !== message.to) this.#messages.push(message);
   }
@@ -161,7 +163,7 @@ export class ActorStage {
     return this.#messages.splice(0);
   }
 
-  /** The picture now. A read is in one picture only. */
+  /** Returns the current picture. A read appears in only one picture. */
   stage(casts: readonly Cast[], waiting: readonly Message[]): Stage {
     const hasNames = casts.length > 1;
     const [lost, read] = [new Set(casts.flatMap((cast) => this.#lostIn(cast))), this.#read];

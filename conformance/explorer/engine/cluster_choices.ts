@@ -1,5 +1,5 @@
 /**
- * What a reader can do to the simulated cluster.
+ * The faults and operations that the user can apply to the simulated cluster.
  *
  * @module
  */
@@ -9,10 +9,10 @@ import type { Choice } from "../frame.ts";
 import type { Stage } from "../stage.ts";
 import { nodeOf } from "./actor_stage.ts";
 
-/** A stage has room for so many volumes, and for so many instances of each. */
+/** The maximum number of volumes, and of instances per volume, that fit on the stage. */
 const [MAX_VOLUMES, MAX_INSTANCES] = [2, 3];
 
-/** A backtrack undoes so many commits, if the window has that many. */
+/** The number of commits that a backtrack undoes, if the window has that many. */
 const UNDONE = 2;
 
 function faultsIn({ down }: SimulatedCluster, { disks }: Stage): Choice[] {
@@ -34,7 +34,7 @@ function faultsIn({ down }: SimulatedCluster, { disks }: Stage): Choice[] {
   return [...onNodes, ...onZones];
 }
 
-/** The writer of the latest epoch, if that is open. */
+/** Returns the writer of the latest epoch, if that writer has opened the volume. */
 function currentWriterOf(volume: SimulatedVolume): string | undefined {
   return volume.writers.find((one) => one === `w${volume.context<VolumeContext>("volume").epoch}`);
 }
@@ -92,7 +92,7 @@ export function actorName({ volumes }: SimulatedCluster, volume: string, actor: 
   return volumes.size > 1 ? `${actor} of ${volume}` : actor;
 }
 
-/** The choices in a cluster, which has this picture. */
+/** Lists the user's choices for a cluster and its current picture. */
 export function choicesIn(cluster: SimulatedCluster, stage: Stage): Choice[] {
   const volumes = [...cluster.volumes.values()];
   const within = (names: readonly string[]) => (choice: Choice): Choice => ({

@@ -33,18 +33,18 @@ import type { FrameRequest } from "./subject.ts";
 const LIVE_PLAN: Plan = { ...FULL, reads: false, rates: { backtrack: 1 } };
 const STORY_PLAN: Plan = { ...LIVE_PLAN, groups: 1, lal: 3 };
 
-/** In the live mode, the page has the clients, the network and the faults. */
+/** Simulation steps that the page schedules itself in live mode: clients, network and faults. */
 const OF_THE_PAGE = /^(deliver|drop|commit|restart|heal) /;
 
-/** Of the messages in flight, so many percent arrive in one tick. */
+/** The percentage of in-flight messages that arrive in one tick. */
 const PUNCTUAL = 85;
 
-/** So many timers of the cluster fire in one tick, and a client commits in every so many ticks. */
+/** The number of timers that fire per tick, and the number of ticks between commits. */
 const [TIMERS, COMMIT_EVERY] = [8, 3];
 
 const WAVE = /^(lose )?([\w,*]+)>([\w,*]+)$/;
 
-/** A run along one path. */
+/** A run of the simulated cluster along one path. */
 export class ClusterRun implements ClusterObserver {
   readonly moves: string[] = [];
   /** The picture after each number of moves, with the messages that led to it. */
@@ -124,7 +124,7 @@ export class ClusterRun implements ClusterObserver {
     return wave.length > 0 || !senders && this.checked.take(part);
   }
 
-  /** A message arrives, or is lost. One that no actor takes has been refused, or met a dead node. */
+  /** Delivers or drops a message. If no actor takes it, it was rejected or its receiver is down. */
   #carry(volume: SimulatedVolume, envelope: Envelope, isLost: boolean): void {
     const { from, to, name, event } = envelope;
     const [steps, { length }] = [this.steps.at(-1)!, this.steps.at(-1)!];
@@ -192,17 +192,17 @@ export class ClusterRun implements ClusterObserver {
     };
   }
 
-  /** The invariants that were triggered, with their violations at the numbers of moves. */
+  /** Returns the triggered invariants, with each violation located by its move number. */
   lamps(): Frame["lamps"] {
     return this.checked.verdicts().filter(({ verdict }) => verdict !== "not-applicable")
       .map((verdict) => lampOf(verdict, (line) => this.#moveOfLine[line] ?? this.moves.length));
   }
 }
 
-/** No frame is about more moves than this. */
+/** The maximum number of moves that one frame covers. */
 const KEPT_MOVES = 40;
 
-/** So many moves can be taken back without playing the run again. */
+/** The number of moves that can be undone without replaying the run. */
 const KEPT_REPORTS = 200;
 
 /** The actors of a volume that have a chart worth showing. */
@@ -217,7 +217,7 @@ function actorsOf(volume: SimulatedVolume): [string, LocalState][] {
 export class ClusterSubject {
   readonly #newRun: () => ClusterRun;
   #run: ClusterRun;
-  /** What frames have said of the run after each of its latest moves, for the way back. */
+  /** Cached results for the latest moves, so that stepping back needs no replay. */
   readonly #reports = new Map<number, Pick<Frame, "lamps" | "loss" | "choices">>();
 
   constructor(system: string, mutant?: Mutant) {
@@ -225,7 +225,10 @@ export class ClusterSubject {
     this.#run = this.#newRun();
   }
 
-  /** A run cannot go back: it continues the last path, or else starts again. */
+  /**
+   * Advances the run to the end of `path`. A run cannot rewind, so it restarts if the path
+   * diverges.
+   */
   #runAlong(path: readonly string[]): void {
     try {
       if (!this.#run.moves.every((move, nth) => path[nth] === move)) this.#startAgain();

@@ -1,17 +1,18 @@
 /**
- * All that the page asks: of the model, of the checker and of the monitor. It runs in a worker.
+ * The explorer's engine, which runs the model, the checker and the monitor for the page in a
+ * worker.
  *
  * @module
  */
 import type { Trail } from "../../../checker/mod.ts";
 import {
+  type ClaimResult,
   COLUMNS,
   compare,
   conclusionsOf,
-  type Judgement,
   PUBLISHED_HEAD,
   publishedRows,
-  recordedJudgements,
+  recordedClaims,
 } from "../../../spec/trial.ts";
 import { allInvariants } from "../../../spec/mod.ts";
 import { mutants, scopes, verify } from "../../../spec/verification.ts";
@@ -39,14 +40,14 @@ import { type FrameRequest, type Subject, type SubjectSearch, termsOf } from "./
 /** A system, or a mutant of one. */
 export type Variant = Omit<Trail, "path">;
 
-/** A system that can be chosen, with the rules of it that can be weakened. */
+/** A system that the user can choose, with the rules that can be weakened in it. */
 export interface CatalogueEntry {
   readonly name: string;
   readonly summary: string;
   readonly mutants: readonly { readonly name: string; readonly summary: string }[];
 }
 
-/** How long a search goes on between two reports. Unit: milliseconds. */
+/** How long a search runs between progress reports. Unit: milliseconds. */
 const SLICE = 100;
 
 export class Engine {
@@ -57,7 +58,7 @@ export class Engine {
   #log: OpenLog | undefined;
   #comparison: ComparisonSheet | undefined;
 
-  /** @param own A user's machines, which stand in place of the scopes. */
+  /** @param own A user's machines, which replace the built-in scopes. */
   constructor(readonly own?: Readonly<Record<string, OwnMachine>>) {}
 
   catalogue(): CatalogueEntry[] {
@@ -77,7 +78,7 @@ export class Engine {
     return this.#walked(trail).frame(trail.path, request);
   }
 
-  /** The longest beginning of a path that can happen. */
+  /** Returns the longest prefix of a path whose moves are all enabled. */
   possiblePart({ path, ...variant }: Trail): readonly string[] {
     const end = path.findIndex((name, i) =>
       !this.frame({ ...variant, path: path.slice(0, i) }).choices.some(({ move }) => move === name)
@@ -89,7 +90,10 @@ export class Engine {
     return this.#walked(variant).chart(key);
   }
 
-  /** A shortest path on which a mutant violates its invariant; undefined if it keeps it. */
+  /**
+   * Returns a shortest path on which a mutant violates its invariant, or undefined if there is
+   * none.
+   */
   counterexample({ system, variant }: Variant): readonly string[] | undefined {
     const mutant = mutants.find(({ name }) => name === variant)!;
     const invariants = allInvariants.filter((one) => one.code === mutant.caughtBy);
@@ -119,8 +123,8 @@ export class Engine {
     return { at, path: this.#search!.pathTo(at), ...this.#search!.neighbours(at) };
   }
 
-  claims(): readonly Judgement[] {
-    return recordedJudgements;
+  claims(): readonly ClaimResult[] {
+    return recordedClaims;
   }
 
   comparison(): ComparisonSheet {
@@ -160,7 +164,7 @@ export class Engine {
     return this.#log!.actorsAfter(rows);
   }
 
-  /** The simulated cluster can be walked through, and not searched. */
+  /** Returns the subject to step through: the simulated cluster, or a searchable system. */
   #walked({ system, variant }: Variant): Subject | ClusterSubject {
     if (this.own || system !== CLUSTER && system !== LIVE) {
       return this.#subject({ system, ...variant && { variant } });

@@ -1,6 +1,6 @@
 import { assert, assertEquals, assertThrows } from "@std/assert";
 import { decodeTrail } from "../../../checker/mod.ts";
-import { recordedJudgements } from "../../../spec/trial.ts";
+import { recordedClaims } from "../../../spec/trial.ts";
 import { mutants, OBSERVER, scopes } from "../../../spec/verification.ts";
 import { addressOf, evidencePlace, placeOf, type WalkPlace } from "../address.ts";
 import type { TraceOverview } from "../frame.ts";
@@ -9,11 +9,11 @@ import { changesBy } from "./words.ts";
 
 Deno.test("the address of every counterexample and witness of a claim opens", () => {
   const engine = new Engine();
-  for (const judgement of recordedJudgements) {
-    for (const [nth, { trail, found }] of judgement.findings.entries()) {
+  for (const result of recordedClaims) {
+    for (const [nth, { trail, found }] of result.findings.entries()) {
       if (trail === undefined) continue;
-      const place = placeOf(addressOf(evidencePlace(judgement, nth))) as WalkPlace;
-      assertEquals(place.evidenceOf, { claim: judgement.id, nth });
+      const place = placeOf(addressOf(evidencePlace(result, nth))) as WalkPlace;
+      assertEquals(place.evidenceOf, { claim: result.id, nth });
       const { steps, lamps } = engine.frame(place.trail);
       assertEquals(steps.length, parseInt(found), trail);
       const [, code] = /violates (\w+)$/.exec(found) ?? [];

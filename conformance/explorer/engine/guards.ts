@@ -1,6 +1,6 @@
 /**
- * Why a machine does not move: the guards that are in the way. What each asks for is read from
- * `meta.guards` of the machine, else from the description of its transition.
+ * Finds the guards that block a machine's transitions. A guard's description comes from the
+ * machine's `meta.guards`, or else from its transition's description.
  *
  * @module
  */
@@ -12,11 +12,11 @@ import type { RefusingGuard } from "../frame.ts";
 export interface RefusedEvent {
   readonly state: AnyMachineSnapshot;
   readonly event: AnyEventObject;
-  /** What would have happened, in words. */
+  /** A description of the move that would have sent the event. */
   readonly move: string;
 }
 
-/** The guards that hold back an `always` of a state, and those that refused events. */
+/** Lists the guards that block an `always` transition or that rejected an event. */
 export function refusingGuards(
   now: AnyMachineSnapshot,
   refused: readonly RefusedEvent[],
@@ -41,16 +41,18 @@ export function refusingGuards(
   }));
 }
 
-/** What XState makes of `and`, `or` and `not`. */
+/** XState's internal representation of the guards `and`, `or` and `not`. */
 interface Combined {
   readonly guards: readonly unknown[];
   check(state: AnyMachineSnapshot, given: object, self: Combined): boolean;
 }
 
-/** By name: a user's machine brings its own copy of XState. */
+/** Combined guards are recognized by name, because a user's machine has its own copy of XState. */
 const [AND, OR, NOT] = ["checkAnd", "checkOr", "checkNot"];
 
-/** The parts of a guard that keep it from the wanted value, as far as XState asks them. */
+/**
+ * Lists the parts of a guard that prevent the wanted value, following XState's short-circuiting.
+ */
 function obstacles(guard: unknown, wanted: boolean, refused: RefusedEvent): string[] {
   if (valueOf(guard, refused) !== !wanted) return [];
   const { check: { name: check = "" } = {}, guards = [] } = Object(guard) as Partial<Combined>;
@@ -61,7 +63,9 @@ function obstacles(guard: unknown, wanted: boolean, refused: RefusedEvent): stri
     .filter((names) => names.length > 0).take(stopsAtFirst ? 1 : Infinity).toArray().flat();
 }
 
-/** Undefined if it throws, as the guard of an `always` may that reads the event before it. */
+/**
+ * Evaluates a guard. Returns undefined if it throws, as an `always` guard that reads the event may.
+ */
 function valueOf(guard: unknown, { state, event }: RefusedEvent): boolean | undefined {
   const whole = and([guard as string]) as unknown as Combined;
   try {

@@ -20,7 +20,7 @@ Deno.test("of a combined guard, only the parts that are in the way refuse", () =
   assertEquals(names(not(and(["yes", not("no")]))), ["not yes", "no"]);
 });
 
-Deno.test("the guard of an always refuses without an event", () => {
+Deno.test("the guard of an always rejects without an event", () => {
   assertEquals(refusing({ always: { guard: "no", target: "done" } }), [
     { guard: "no", rule: "Never.", moves: ["go on to done"] },
   ]);

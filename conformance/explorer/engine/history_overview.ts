@@ -1,5 +1,5 @@
 /**
- * A client history in the explorer: checked as by `check`, and cut to the operations that matter.
+ * Checks a client history as `check` does, and selects the operations that the explorer shows.
  *
  * @module
  */
@@ -15,13 +15,13 @@ import {
 import { beginsHistory } from "../../check/sniff.ts";
 import type { HistoryBar, HistoryOverview, HistoryView, TextFile } from "../frame.ts";
 
-/** So many events are shown on each side of a cited one. */
+/** The number of events to show on each side of an event that an anomaly cites. */
 const AROUND = 3;
 
-/** So many operations are shown of a history that has neither an anomaly nor a fault. */
+/** The number of operations to show for a history without an anomaly or a fault. */
 const WITHOUT_FAULTS = 40;
 
-/** So many of the operator's actions before an anomaly are shown: the latest. */
+/** The number of most recent operator actions to show before an anomaly. */
 const MAX_FAULTS = 8;
 
 /** An operation, with the indices of its first and its last event. */
@@ -71,7 +71,7 @@ function viewOf(anomaly: Anomaly | undefined, all: readonly Span[]): HistoryView
   const events = [...new Set(spans.flatMap(({ first, last }) => [first, last]))].sort((a, b) =>
     a - b
   );
-  /** For each lane of the clients, the event at which it is free again. */
+  /** For each client lane, the index of the event at which the lane becomes free. */
   const busy: number[] = [];
   const bars = spans.map((span): HistoryBar => {
     const { first, last, line, event } = span;
@@ -90,7 +90,7 @@ function viewOf(anomaly: Anomaly | undefined, all: readonly Span[]): HistoryView
   return { anomaly, columns: events.length, bars, gaps: gaps.filter(({ events }) => events > 0) };
 }
 
-/** @throws {Error} With its place, for a history that cannot be read. */
+/** Checks a history for display. Throws an error with the location if it cannot be parsed. */
 export function historyOverview({ name, text }: TextFile): HistoryOverview {
   const [history, spans, open] = [new History(), [] as Span[], new Map<unknown, Span>()];
   let index = 0;

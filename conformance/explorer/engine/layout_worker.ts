@@ -6,6 +6,6 @@
 import { toSvg } from "../../chart/svg.ts";
 import { serve } from "../remote.ts";
 
-// Without a document ELK takes the worker for its own, and answers its messages.
+// Without a `document`, ELK assumes that it owns this worker and answers its messages.
 Object.assign(globalThis, { document: {} });
 serve({ toSvg });

@@ -8,20 +8,20 @@ import type { ActorStep } from "../../../checker/mod.ts";
 import type { Lsn, RedoRecord, VolumeContext, WriterContext } from "../../../model/mod.ts";
 import type { Tile } from "../stage.ts";
 
-/** So many records and commits are remembered: the latest. */
+/** The number of most recent records and commits to keep. */
 const KEPT = 40;
 
 export interface TreeRecord extends Tile {
   readonly record: RedoRecord;
-  /** The volume, the actor and the volume epoch of its writer. */
+  /** The volume, actor and volume epoch of the writer that wrote the record. */
   readonly volume: string;
   readonly writer: string;
   readonly epoch: number;
-  /** The record before it; absent if there is none, or if that is forgotten. */
+  /** The previous record; undefined if there is none or it was pruned. */
   parent: TreeRecord | undefined;
-  /** True once the VDL of a writer has reached it. */
+  /** True once a writer's VDL has reached the record. */
   isDurable: boolean;
-  /** True once a client is told that the transaction which it commits is durable. */
+  /** True once the transaction that this record commits has been acknowledged to its client. */
   isAcknowledged: boolean;
 }
 
@@ -31,7 +31,7 @@ interface Tip {
   readonly record: TreeRecord | undefined;
 }
 
-/** A record and those before it, the latest first. */
+/** Lists a record and its ancestors, latest first. */
 export function ancestorsOf(last: TreeRecord | undefined): TreeRecord[] {
   const all = [];
   for (let one = last; one; one = one.parent) all.push(one);
@@ -39,7 +39,7 @@ export function ancestorsOf(last: TreeRecord | undefined): TreeRecord[] {
 }
 
 export class LogTree {
-  /** In the order in which they were written. */
+  /** The kept records, in the order in which they were written. */
   readonly records: TreeRecord[] = [];
   /** For each volume, where the log of its latest writer ends. */
   readonly tips = new Map<string, Tip>();
@@ -48,7 +48,9 @@ export class LogTree {
   readonly #rewinds = new Map<string, NonNullable<VolumeContext["rewind"]>[]>();
   #transactions = 0;
 
-  /** The records that the segments of a volume may have: its own, and those of its fork point. */
+  /**
+   * Lists the records that a volume's segments may hold: its own, and those inherited by cloning.
+   */
   recordsOf(volume: string): TreeRecord[] {
     const shared = ancestorsOf(this.#forks.get(volume));
     return this.records.filter((one) => one.volume === volume || shared.includes(one));
@@ -58,7 +60,7 @@ export class LogTree {
     return this.recordsOf(volume).findLast(({ record }) => record.lsn === lsn);
   }
 
-  /** Has an operator asked to go back to before a record, since it was written? */
+  /** Has an operator requested a backtrack that undoes this record? */
   isRewound({ volume, epoch, record }: TreeRecord): boolean {
     return (this.#rewinds.get(volume) ?? [])
       .some((rewind) => rewind.epoch > epoch && rewind.target < record.lsn);
@@ -70,7 +72,7 @@ export class LogTree {
     this.tips.set(clone, { epoch: 0, record });
   }
 
-  /** Follows a step, and gives the commit records that it writes and those that it acknowledges. */
+  /** Applies a step to the tree, and returns the commit records that it wrote and acknowledged. */
   follow(volume: string, step: ActorStep): Record<"requested" | "acknowledged", TreeRecord[]> {
     const { machine, event, before, after } = step;
     if (event.type === "backtrack") {

@@ -32,16 +32,16 @@ import type {
 import { refusingGuards } from "./guards.ts";
 import { activeIn, exampleOf, type Subject, type SubjectSearch, type Term } from "./subject.ts";
 
-/** A machine, and what its file says about it. */
+/** A user's machine with its specification. */
 export type OwnMachine = Specification<unknown> & { readonly machine: Machine | System };
 
-/** How many states are searched for one that fulfils a condition. */
+/** The maximum number of states to search for a state that satisfies a condition. */
 const MAX_STATES = 50_000;
 
 /** A log, played on a machine. */
 export interface OpenLog {
   readonly overview: TraceOverview;
-  /** The machines after so many rows of the overview. */
+  /** Returns the actors' states after the first `rows` rows of the overview. */
   actorsAfter(rows: number): ActorFrame[];
 }
 
@@ -49,7 +49,7 @@ export class MachineSubject implements Subject {
   readonly #machine: Machine | System;
   readonly #specification: Specification<unknown>;
   readonly #walker: MachineWalker;
-  /** A machine that runs is full of probes: for each, the same without them, which is drawn. */
+  /** Maps each instrumented machine to the original machine, which is the one to draw. */
   readonly #plain = new Map<
     AnyStateMachine,
     { key: string; machine: AnyStateMachine; name: string }
@@ -86,7 +86,9 @@ export class MachineSubject implements Subject {
     };
   }
 
-  /** @throws {Error} with its place, for a log that cannot be read. */
+  /**
+   * Replays a log on the machine. Throws an error with the location if the log cannot be parsed.
+   */
   openLog({ name: file, text }: TextFile): OpenLog {
     const lines = parseLog(text, file);
     const specification = {
@@ -106,7 +108,7 @@ export class MachineSubject implements Subject {
     return {
       overview: {
         system: this.name,
-        verdict: report.verdict === "unjudged" ? "unknown" : report.verdict,
+        verdict: report.verdict,
         start: 1,
         lanes: [],
         stages: [],
@@ -127,7 +129,7 @@ export class MachineSubject implements Subject {
     };
   }
 
-  /** Beyond the end of the walk, nothing moves. */
+  /** Returns the actors' states after `moves` moves, or the final states if the walk is shorter. */
   #actorsAfter(
     { run: { path, states }, snapshots }: Omit<MachineWalk, "possible">,
     moves: number,
@@ -197,6 +199,7 @@ export class MachineSubject implements Subject {
       ...this.#specification,
       name: this.name,
       maxStates,
+      inputs: this.#specification.inputs?.slice(0, 1),
     });
     const note = (text: string, path: readonly string[] = []) => ({
       text,
@@ -210,8 +213,13 @@ export class MachineSubject implements Subject {
         ...note(`${kind} "${name}": ${verdict}${reason ? `, as ${reason}` : ""}`, run?.path),
         isViolation: verdict === "violated",
       })),
-      ...report.deadEnds.map(ending("Dead end")),
-      ...report.unhandledErrors.map(ending("An error without an onError")),
+      ...report.deadEnds.map((one) =>
+        ending(one.isGuessed ? "Dead end, if the guessed answers are real" : "Dead end")(one)
+      ),
+      ...report.unhandledErrors.map((one) => ({
+        ...ending(`Unhandled error (${one.error})`)(one),
+        isViolation: true,
+      })),
       ...report.complete
         ? report.charts.flatMap(({ unreached }) => unreached).map((state) =>
           note(`Never reached: ${state}`)
@@ -234,7 +242,7 @@ export class MachineSubject implements Subject {
         AnyMachineSnapshot
       >;
       for (const actor in all) actors.add(actor);
-      // Every term is asked, so that a misspelt one is told even behind one that is never true.
+      // Evaluate every term, so that a misspelled term is reported even after a false one.
       if (
         terms.map(({ actor, isTrue }) => Object.hasOwn(all, actor) && isTrue(all[actor]!)).every(
           Boolean,
@@ -251,13 +259,13 @@ export class MachineSubject implements Subject {
   }
 }
 
-/** The innermost of these actors that a move is named after, and the rest of its name. */
+/** Splits a move's name into its innermost actor and the rest. */
 function partsOf(move: string, actors: readonly string[]): { actor: string; what: string } {
   const actor = actors.findLast((name) => move.startsWith(`${name}.`)) ?? "";
   return { actor, what: actor ? move.slice(actor.length + 1) : move };
 }
 
-/** The moves of one actor as its chart has them: without values, guesses, and the state of a delay. */
+/** Returns an actor's moves as its chart names them: without values, guesses or a delay's state. */
 function triggersOf(moves: readonly string[], actor: string, actors: readonly string[]): string[] {
   return moves.filter((move) => partsOf(move, actors).actor === actor || move.endsWith(".done"))
     .map((move) => partsOf(move, [actor]).what)
@@ -266,7 +274,10 @@ function triggersOf(moves: readonly string[], actor: string, actors: readonly st
     );
 }
 
-/** A guard that reads the data of this event throws, and so is not said to refuse it. */
+/**
+ * Creates an event whose data throws when read, so that guards on data are not reported as
+ * blocking.
+ */
 function withoutData(type: string): AnyEventObject {
   return new Proxy({ type }, {
     get(_, field) {
@@ -276,7 +287,7 @@ function withoutData(type: string): AnyEventObject {
   });
 }
 
-/** The lines up to the one that is refused, and between them the moves that were filled in. */
+/** Lists the log's lines up to the rejected line, with the inferred moves between them. */
 function rowsOf(lines: readonly LogLine[], { events, hidden }: LogReport): TraceRow[] {
   const filled = Map.groupBy(hidden, ({ before }) => before);
   return lines.slice(0, events + 1).flatMap(({ line, text }, index) => [
@@ -290,13 +301,13 @@ function logLamp(lines: readonly LogLine[], report: LogReport): Lamp {
   const lamp = {
     code: "conformance",
     statement: "The machine allows every event of the log.",
-    verdict: verdict === "unjudged" ? "unknown" : verdict,
+    verdict,
     checks: events,
   } as const;
   if (!refused) return lamp;
   const { states, possible, obstacle, missing } = refused;
   const why = `${machine} does not allow ${lines[events]!.event.type} here`;
-  if (verdict === "unjudged") {
+  if (verdict === "unknown") {
     return {
       ...lamp,
       note: `line ${lines[events]!.line}: ${why}, unless more hidden moves explain it`,
@@ -323,7 +334,7 @@ function lampOf({ kind, name, verdict, reason: note, run }: PropertyVerdict, sta
   return {
     code: `${kind}: ${name}`,
     statement: "(on this path alone)",
-    verdict: verdict === "unjudged" ? "unknown" : verdict,
+    verdict,
     checks: run ? 1 : states,
     note,
     ...violation && { violation },

@@ -44,7 +44,7 @@ Deno.test("a frame lights the last step, and a lamp tells where its property bro
   assertEquals(lamps.map(({ verdict, violation }) => violation?.at ?? verdict), [3, "unknown"]);
 });
 
-Deno.test("a guard refuses by what is known, and not by data that nobody offers", () => {
+Deno.test("a guard rejects by what is known, and not by data that nobody offers", () => {
   const refusing = (more: object) =>
     new MachineSubject("account", { machine: account, ...more }).frame([]).actors[0]!.refusing;
   assertEquals(refusing({ internal: ["add"] }), [{

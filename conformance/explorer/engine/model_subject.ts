@@ -1,6 +1,6 @@
 /**
- * A scope of the model in the explorer. Each path is played by XState alone, as `verify --replay`
- * plays it, and checked like any trace.
+ * A scope of the model in the explorer. Each path is replayed with XState, as in `verify --replay`,
+ * and checked like any trace.
  *
  * @module
  */
@@ -21,7 +21,6 @@ import {
   headerOf,
   modelProperties,
   OBSERVER,
-  recordedRuns,
   scopes,
   systemOfScope,
   witnessesOf,
@@ -53,7 +52,7 @@ export class ModelSubject implements Subject {
       );
     }
     const { steps, stutters, refusals } = played.outlook();
-    // A read changes nothing, and is still worth trying.
+    // Offer reads as choices even though they do not change the state.
     const reads = stutters.filter((step) =>
       system.eventsOf(step).some(({ kind }) => kind === "read")
     );
@@ -111,7 +110,10 @@ export class ModelSubject implements Subject {
     };
   }
 
-  /** Without symmetry, because a term names one actor. */
+  /**
+   * Finds a path to a matching state. Symmetry reduction is off, because terms name specific
+   * actors.
+   */
   pathWhere(terms: readonly Term[]): readonly string[] | undefined {
     const properties = stateProperties({
       never: (state) =>
@@ -126,7 +128,7 @@ export class ModelSubject implements Subject {
   }
 }
 
-/** The invariants that a search of the scope triggers, and any other that fails on this path. */
+/** The invariants that the steps of a path have triggered. */
 function lampsOf(
   system: ObservableSystem,
   transitions: readonly ReplayedTransition[],
@@ -137,15 +139,11 @@ function lampsOf(
   if (isOver) events.at(-1)!.push({ kind: "end" });
   const stepOfLine = events.flatMap((own, step) => own.map(() => step));
   events.flat().forEach((event, line) => monitor.take({ event, line, text: "" }));
-  const expected = recordedRuns.find((run) => run.scope === system.name)?.checks ?? {};
-  return monitor.finish()
-    .filter(({ invariant, verdict }) =>
-      invariant.code in expected || verdict === "violated" || verdict === "unknown"
-    )
+  return monitor.finish().filter(({ verdict }) => verdict !== "not-applicable")
     .map((verdict) => lampOf(verdict, (line) => stepOfLine[line]!));
 }
 
-/** More than the name of the move has said already. */
+/** Describes the changes of a step that the move's name does not already state. */
 function changesOf(
   system: ObservableSystem,
   step: ReplayedTransition,
@@ -157,7 +155,9 @@ function changesOf(
   return actors.flatMap((one) => changeIn(one, fieldsOf(step.before.local(one.name).context)));
 }
 
-/** The observer is a history variable, and no part of a design. */
+/**
+ * Lists the actors to show. The observer is hidden: it is a history variable, not part of a design.
+ */
 function shownActors({ actors }: ObservableSystem): string[] {
   return Object.keys(actors).filter((name) => name !== OBSERVER);
 }

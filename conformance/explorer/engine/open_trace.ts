@@ -22,17 +22,17 @@ import type { Stage } from "../stage.ts";
 import { isHistory } from "./history_overview.ts";
 import { TraceStage } from "./trace_stage.ts";
 
-/** About as many as a slider has pixels. */
+/** The number of precomputed pictures per trace: about one per pixel of the slider. */
 const OVERVIEW_STAGES = 500;
 
-/** A monitor cannot go back: so many stages before the one that is asked for are kept. */
+/** The number of pictures to cache before the requested one, because a monitor cannot rewind. */
 const KEPT_STAGES = 200;
 
 function inputOf({ name, text }: TextFile): InputTrace {
   return { name, size: text.length, open: () => Promise.resolve(new Blob([text]).stream()) };
 }
 
-/** The logs of one run. One of several runs has its verdict. */
+/** The logs of one run, with a verdict if the run is one of several. */
 export interface Run {
   readonly name: string;
   readonly files: readonly TextFile[];
@@ -42,8 +42,8 @@ export interface Run {
 const WORST_FIRST: readonly Outcome[] = ["violated", "unreadable", "unknown", "holds"];
 
 /**
- * The files as one run or as a run each, the worst first. Without `isOneRun` it is decided as by
- * `check`, and undefined where that asks for `--merge` or `--separate`.
+ * Groups files into one run or separate runs, worst verdict first. Without `isOneRun`, decides as
+ * `check` does, and returns undefined where `check` would ask for `--merge` or `--separate`.
  */
 export async function runsAmong(
   files: readonly TextFile[],
@@ -83,9 +83,9 @@ export class OpenTrace {
   ) {}
 
   /**
-   * Reads one trace, or merges the logs of the nodes of one run.
+   * Reads one trace, or merges the per-node logs of one run.
    *
-   * @throws {Error} with the place and what was expected, for a trace that cannot be read.
+   * @throws {Error} If a trace cannot be read. The message has the location and what was expected.
    */
   static async of(files: readonly TextFile[]): Promise<OpenTrace> {
     const warnings: string[] = [];
@@ -130,7 +130,7 @@ export class OpenTrace {
     };
   }
 
-  /** The stage after so many events. */
+  /** Returns the picture after the first `events` events. */
   stageAfter(events: number): Stage {
     const kept = this.#kept;
     if (kept.has(events)) return kept.get(events)!;
@@ -185,10 +185,12 @@ const FAULTS: ReadonlySet<string> = new Set([
   "disk-loss",
 ]);
 
-/** What stands between a merged line and its place. */
+/** The separator between a merged line and its source location. */
 const PLACE_COMMENT = "  # ";
 
-/** In the order in which a commit passes them: clients, writers, copies; then all others. */
+/**
+ * Lists a trace's nodes in the order of the commit path: clients, writers, segments, then others.
+ */
 function nodesOf(lines: readonly Located[]): string[] {
   const events = lines.map(({ event }) => event);
   const all = new Set(events.map(laneOf));
@@ -205,7 +207,7 @@ function nodesOf(lines: readonly Located[]): string[] {
   );
 }
 
-/** Each event on the lane of its node, with the event that sent what it receives. */
+/** Assigns each event to its node's lane, and links it to the event that sent its message. */
 function lanesOf(
   lines: readonly Located[],
   isMerged: boolean,
@@ -216,7 +218,7 @@ function lanesOf(
   for (const { event, line, text } of lines) {
     const comment = text.lastIndexOf(PLACE_COMMENT);
     const [receives, ...sends] = messagesOf(event);
-    // A record that was shipped or received comes from there, and not from the write once more.
+    // If the record was shipped or received, draw the arrow from that event and not from the write.
     const onItsWay = "seg" in event
       ? sent.get(`${event.volume} ${receives} to ${event.seg}`)
       : undefined;
@@ -235,7 +237,7 @@ function lanesOf(
   return { lanes: [...lanes.keys()], events };
 }
 
-/** Where an event happens, which need not be who logged it; empty for nowhere. */
+/** Returns the node where an event happens, which may differ from its recorder; empty if none. */
 function laneOf(event: TraceEvent): string {
   const isAboutRun = HEADER_KINDS.has(event.kind) || /^(trace$|declares$|end$|x-)/.test(event.kind);
   if (isAboutRun) return event.by ?? "";
@@ -248,7 +250,9 @@ function laneOf(event: TraceEvent): string {
   return isOnCopy && event.seg || recorderOf(event);
 }
 
-/** The name of the message that an event receives, then of those that it sends. */
+/**
+ * Returns the key of the message that an event receives, followed by the keys of those it sends.
+ */
 function messagesOf(event: TraceEvent): string[] {
   switch (event.kind) {
     case "commit-requested":

@@ -92,7 +92,7 @@ Deno.test("a commit is drawn as lost where the monitor finds it lost, and in no 
     for (const { name } of Deno.readDirSync(new URL(folder, TRACES))) {
       const trace = name.endsWith(".trace") &&
         await opened(`${folder}/${name}`).catch(() => false as const);
-      // An asynchronous commit may be lost, and is then drawn so.
+      // Skip traces with asynchronous commits, which may legitimately be drawn as lost.
       if (
         trace && trace.report.verdict === "holds" &&
         !trace.lines.some(({ event }) => "async" in event)

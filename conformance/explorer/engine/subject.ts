@@ -1,5 +1,6 @@
 /**
- * What can be walked through and searched: a scope of the model, or a user's machine.
+ * The interface of a system that the explorer can step through and search: a scope of the model, or
+ * a user's machine.
  *
  * @module
  */
@@ -8,15 +9,15 @@ import type { Search } from "../../../checker/mod.ts";
 import type { Chart } from "../../chart/mod.ts";
 import type { Finding, Frame, SearchStatus } from "../frame.ts";
 
-/** What a frame is to have. */
+/** Options for the contents of a frame. */
 export interface FrameRequest {
-  /** Its beats are the moves after so many. Default: the last move. */
+  /** The number of moves to skip before the frame's animation starts. Default: all but the last. */
   readonly since?: number;
-  /** False: it needs no actors, because no chart is shown. */
+  /** If false, the frame omits the actors, because no chart is shown. */
   readonly hasActors?: boolean;
 }
 
-/** A system, as the page asks about it. Errors have a message for the reader. */
+/** A system that the page can query. Error messages are shown to the user. */
 export interface Subject {
   /** The state after a path. */
   frame(path: readonly string[]): Frame;
@@ -27,9 +28,9 @@ export interface Subject {
   pathWhere(terms: readonly Term[]): readonly string[] | undefined;
 }
 
-/** A search that can be stopped and looked into. */
+/** An incremental search whose partial results can be inspected. */
 export interface SubjectSearch extends Pick<Search, "pathTo" | "neighbours"> {
-  /** Goes on for a few milliseconds. */
+  /** Continues the search for a few milliseconds. */
   advance(): SearchStatus;
   findings(): Finding[];
 }
@@ -40,13 +41,13 @@ export interface Term {
   readonly isTrue: (state: AnyMachineSnapshot) => boolean;
 }
 
-/** How many states are searched for one that fulfils a condition. */
+/** The maximum number of states to search for a state that satisfies a condition. */
 export const MAX_STATES = 1_000_000;
 
 /**
- * Reads a condition such as `a1.crashed and writer.vdl >= 2`.
+ * Parses a condition such as `a1.crashed and writer.vdl >= 2`.
  *
- * @throws {Error} for a term of another form; the term itself throws for a name that is unknown.
+ * @throws {Error} If a term is malformed. An unknown name throws later, when its term is evaluated.
  */
 export function termsOf(condition: string): Term[] {
   return condition.trim().split(/\s+and\s+/i).map((text) => {
@@ -63,7 +64,7 @@ export function termsOf(condition: string): Term[] {
   });
 }
 
-/** A condition about these actors: a state that one can be in, and a number in a context. */
+/** Builds an example condition for these actors, from a state name and a numeric context field. */
 export function exampleOf(actors: readonly (readonly [name: string, state: unknown])[]): string {
   const terms = actors.map(([name, snapshot]) => {
     const { machine, context } = snapshot as AnyMachineSnapshot;

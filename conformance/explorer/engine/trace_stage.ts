@@ -31,13 +31,13 @@ import {
 
 type CommitState = Commit["state"];
 
-/** So many groups of a volume are drawn, and so many of its writers. */
+/** The maximum number of groups and of writers to draw for a volume. */
 const [MAX_GROUPS, MAX_WRITERS] = [2, 3];
 
-/** The loss of a commit is noticed while it is among so many: the latest. */
+/** The number of most recent commits that are watched for loss. */
 const KEPT_COMMITS = 40;
 
-/** What the picture of a volume shows and no fact keeps. */
+/** Recent state of a volume that the picture needs but the monitor's facts do not keep. */
 class Recent {
   readonly records: RecentRecord[] = [];
   readonly commits = new Map<string, CommitState>();
@@ -57,7 +57,7 @@ interface RecentRecord {
   readonly record: LogRecord;
   readonly parent: Position;
   readonly hue: number;
-  /** Set while the record is not in the newest branch. */
+  /** Set while the record is not on the newest branch of the log. */
   fate?: "annulled" | "undone" | undefined;
 }
 
@@ -68,10 +68,10 @@ const COMMIT_STATES: Readonly<Record<string, CommitState>> = {
   "commit-unknown": "no answer",
 };
 
-/** A volume is drawn from its first event of one of these kinds on. */
+/** A volume is drawn starting from its first event of one of these kinds. */
 const FIRST_KINDS = new Set(["write", "group", "backtrack", ...Object.keys(COMMIT_STATES)]);
 
-/** The picture leaves out what the trace does not determine. */
+/** Converts an unknown value to undefined, so that the picture omits it. */
 function known<T>(value: Known<T>): T | undefined {
   return value instanceof Unknown ? undefined : value;
 }
@@ -80,9 +80,9 @@ function dropOldest(items: Map<string, unknown> | Set<string>, kept: number): vo
   if (items.size > kept) items.delete(items.keys().next().value!);
 }
 
-/** Follows a trace in the order of its lines, and pictures the volume of its latest write. */
+/** Follows a trace line by line, and builds the picture of the most recently written volume. */
 export class TraceStage {
-  /** How many events it has taken. */
+  /** The number of events processed so far. */
   events = 0;
   readonly #monitor = new Monitor([]);
   readonly #declared = new Set<string>();
@@ -96,7 +96,7 @@ export class TraceStage {
 
   take(event: TraceEvent): void {
     const { kind, volume = "" } = event;
-    // With wall clocks, the monitor would hold lines back, and the facts would lag behind.
+    // Use line order: with wall clocks, the monitor would buffer lines and its facts would lag.
     const ordered = kind === "trace" ? { ...event, clock: "order" as const } : event;
     this.#monitor.take({ event: ordered, line: ++this.events, text: "" });
     if (kind === "declares") {
@@ -126,7 +126,7 @@ export class TraceStage {
   }
 }
 
-/** Notes what an event did to the latest records and commits. */
+/** Updates the recent records and commits for an event. */
 function followLog(
   { line: { position }, log, promises }: Facts,
   recent: Recent,
@@ -157,7 +157,7 @@ function noteNewBranch(recent: Recent, newest: Branch, isBacktrack: boolean): vo
   }
 }
 
-/** Notes who writes, and that the clients of a writer that is gone get no answer. */
+/** Tracks the current writer, and marks the pending commits of a departed writer as unanswered. */
 function followWriters({ instances }: Facts, recent: Recent, event: TraceEvent): void {
   const { writers, commits } = recent;
   const last = [...writers].at(-1);
@@ -172,13 +172,13 @@ function followWriters({ instances }: Facts, recent: Recent, event: TraceEvent):
   dropOldest(writers.add(writer), MAX_WRITERS);
 }
 
-/** All that the picture of one volume is made from. */
+/** The inputs for the picture of one volume. */
 interface Sources {
   readonly facts: Facts;
   readonly recent: Recent;
   /** The name of the volume, where there are several. */
   readonly volume: string;
-  /** True if the trace tells what segments have. */
+  /** True if the trace records the contents of segments. */
   readonly hasDisks: boolean;
   lsnText(lsn: Lsn): string;
 }
@@ -227,7 +227,7 @@ function instancesOf({ facts: { instances, faults }, recent }: Sources): Instanc
   });
 }
 
-/** Long LSNs differ at their end. */
+/** Returns a record's label. Long LSNs are shortened to their last digits, where they differ. */
 function labelOf({ lsnText }: Sources, { record }: RecentRecord): string {
   const text = lsnText(record.lsn);
   return text.length > 5 ? `…${text.slice(-4)}` : text;

@@ -6,7 +6,7 @@
 import type { EventKind, EventOf, TraceEvent } from "../../../traces/mod.ts";
 import type { ActorFrame, Choice } from "../frame.ts";
 
-/** The names of moves are sentences with dots; a few need more words. */
+/** Rewrites for move names that are not readable once their dots are replaced by spaces. */
 const WORDINGS: readonly (readonly [RegExp, string])[] = [
   [/^(stores|receives|learns|acks|takes back|goes back to|backtracks to) (\d)/, "$1 LSN $2"],
   [/^acks/, "acknowledges"],
@@ -54,7 +54,7 @@ const PHRASES: { readonly [K in EventKind]?: (event: EventOf<K>) => string } = {
   "volume-epoch": ({ seg, vepoch }) => `${seg ?? "the volume"} is in epoch ${vepoch}`,
   "membership-epoch": ({ seg, instance, mepoch }) =>
     `${seg ?? instance ?? "the group"} is in membership ${mepoch}`,
-  group: ({ members }) => `the copies are ${members.map(({ segment }) => segment).join(", ")}`,
+  group: ({ members }) => `the segments are ${members.map(({ segment }) => segment).join(", ")}`,
   truncate: ({ seg, from, to }) => `${seg} knows that LSNs ${from + 1n} to ${to} are annulled`,
   recovery: ({ vdl }) => vdl ? `the log ends at record ${vdl}` : "the log is empty",
   open: ({ instance, role }) => `${instance} ${role === "writer" ? "writes" : "reads"} the volume`,
@@ -97,10 +97,10 @@ const PHRASES: { readonly [K in EventKind]?: (event: EventOf<K>) => string } = {
 
 const LIST = new Intl.ListFormat("en-GB");
 
-/** The news of an epoch reaches many in one step. */
+/** Matches the phrase for an epoch change, which can affect many nodes in one step. */
 const EPOCH = / is (in (?:epoch|membership) \d+)$/;
 
-/** What the events of a step tell; nothing where they have no phrase. */
+/** Describes the events of a step. Events without a phrase are omitted. */
 export function changesBy(events: readonly TraceEvent[]): string[] {
   const phrases = events.flatMap((event) =>
     PHRASES[event.kind as EventKind]?.(event as never) ?? []
@@ -114,7 +114,7 @@ export function changesBy(events: readonly TraceEvent[]): string[] {
   );
 }
 
-/** What a step changed in an actor, for a step of which a trace tells nothing. */
+/** Describes how a step changed an actor, for steps that emit no trace events. */
 export function changeIn(
   { name, active, before, context }: ActorFrame,
   earlier: ActorFrame["context"],

@@ -1,5 +1,5 @@
 /**
- * The page: which view the address names, and the files that are dropped on it.
+ * The root of the page: shows the view that the address names, and accepts dropped files.
  *
  * @module
  */
@@ -27,7 +27,7 @@ function App() {
   const place = placeOrProblem(useAddress() || opening.start || VIEWS.Stories);
   const { value: catalogue = [] } = useAnswer("once", engine.catalogue);
   const { traces, open, notice } = useTraces();
-  // A log is played on the machine that was looked at last.
+  // Remember the most recently viewed machine, because a log is replayed on that machine.
   const own = useRef(opening.isOwn ? placeOf(opening.start!) as WalkPlace : undefined);
   if (
     own.current && "trail" in place && catalogue.some(({ name }) => name === place.trail.system)

@@ -1,6 +1,6 @@
 /**
- * The chart of a machine, as `chart` draws it, with the present state and the last step lit. It can
- * be zoomed and moved, and a click on a transition takes it.
+ * Shows a machine's chart with the current state and the last step highlighted. The chart can be
+ * zoomed and panned, and clicking a transition takes it.
  *
  * @module
  */
@@ -14,8 +14,8 @@ import { Button, explained, Panel, Problem } from "./parts.tsx";
 
 async function draw(variant: Variant, key: string): Promise<HTMLElement> {
   const svg = await layout.toSvg(await engine.chart(variant, key));
-  // The page has the style of charts already, and its policy admits no other. Each word of a
-  // guard gets an element, so that only the part that refuses is struck.
+  // Remove the SVG's style: the page has it already, and its security policy allows no other. Wrap
+  // each word of a guard in an element, so that only the failing part is struck through.
   const innerHTML = svg.replace(/<(style|title)>.*?<\/\1>/gs, "").replace(
     /(?<=<tspan class="guard">)[^<]+/g,
     (text) => text.replace(/(?<![&\w])\w+/g, "<tspan>$&</tspan>"),
@@ -31,7 +31,7 @@ function moved(actors: readonly ActorFrame[]): ActorFrame {
     actors.findLast(({ events }) => events.length > 0) ?? actors[0]!;
 }
 
-/** Zooms and moves the first child of a sheet. */
+/** Adds zooming and panning to the first child of the chart's container. */
 function useZoom() {
   const sheet = useRef<HTMLDivElement>(null);
   const drawing = () => sheet.current!.firstElementChild as HTMLElement;
@@ -50,7 +50,9 @@ function useZoom() {
     sheet,
     scaleBy: (factor: number) => select(sheet.current).call(zoomer.scaleBy, factor),
     moveBy: (x: number, y: number) => select(sheet.current).call(zoomer.translateBy, x, y),
-    /** Shows all of the chart. If that needs a smaller scale than this, shows the part that is lit. */
+    /**
+     * Fits the whole chart, or only the highlighted part if the scale would be below `leastScale`.
+     */
     fit(leastScale = 0) {
       if (!drawing()) return;
       const [outer, whole] = [sheet.current!, drawing()].map((one) =>
@@ -180,7 +182,7 @@ function Details({ name, context, refusing }: ActorFrame) {
   );
 }
 
-/** The id of the state that a text of a transition belongs to. */
+/** Returns the id of the source state of a transition label. */
 function sourceOf(text: SVGElement): string {
   const { from, state = "" } = text.closest("g")!.dataset;
   return from ?? state;
@@ -211,7 +213,9 @@ function light(chart: Element, { active, before, events, taken, refusing }: Acto
     chart.querySelectorAll<SVGElement>(selector).forEach((one) =>
       one.classList.toggle(name, test(one))
     );
-  /** An arrow may stand for several events: with a label, only that one counts. */
+  /**
+   * An arrow may represent several events. If `label` names one of them, consider only that event.
+   */
   const isTaken = ({ dataset: { from = "", to, event = "" } }: SVGElement, label = "") => {
     const triggers = event.split("\n").includes(label) ? [label] : event.split("\n");
     const isAutomatic = triggers.some((one) => one === "always" || one === "done") &&
@@ -240,7 +244,7 @@ function light(chart: Element, { active, before, events, taken, refusing }: Acto
   );
 }
 
-/** SVG text has no background: a rectangle stands in for one, behind each event that is lit. */
+/** Draws a rectangle behind each highlighted event, because SVG text has no background. */
 function underlay(chart: Element): void {
   const texts = [...chart.querySelectorAll<SVGTSpanElement>("tspan.taken, tspan[data-move]")];
   const boxes = texts.map((text) => {

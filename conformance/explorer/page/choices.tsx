@@ -1,5 +1,5 @@
 /**
- * What can happen next, by actor, and the path that has led here.
+ * Lists the enabled moves by actor, and the path so far.
  *
  * @module
  */
@@ -13,7 +13,7 @@ import { Button, Panel } from "./parts.tsx";
 export function Choices(
   { choices, take }: { choices: readonly Choice[]; take: (move: string) => void },
 ) {
-  // The actors that can only fail come last.
+  // List faults last, so that actors with only fault moves come last.
   const ordered = choices.toSorted((one, other) => Number(!!one.isFault) - Number(!!other.isFault));
   return (
     <Panel

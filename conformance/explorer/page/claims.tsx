@@ -1,16 +1,16 @@
 /**
- * The claims with their verdicts and their evidence, as the last trial recorded them.
+ * The view of the claims, with their recorded verdicts and evidence.
  *
  * @module
  */
 import { useLayoutEffect, useState } from "preact/hooks";
 import {
   basisOf,
+  type ClaimResult,
   type ClaimVerdict,
   EVIDENCE,
   headingOf,
   isChoice,
-  type Judgement,
 } from "../../../spec/trial.ts";
 import { addressOf, evidencePlace, type WalkPlace } from "../address.ts";
 import { engine, go, useAnswer } from "./hooks.ts";
@@ -28,7 +28,7 @@ function Verdict({ word }: { word: ClaimVerdict }) {
   return <b class={`verdict ${LOOKS[word]}`}>{word}</b>;
 }
 
-/** @param claim The id of the one to open; empty for none. */
+/** @param claim The id of the claim to expand; empty for none. */
 export function Claims({ claim }: { claim: string }) {
   const { value: all } = useAnswer("once", engine.claims);
   const [filter, setFilter] = useState("");
@@ -73,7 +73,7 @@ export function Claims({ claim }: { claim: string }) {
 }
 
 /** The tally of the verdicts, and the claims that are false. */
-function Conclusion({ all }: { all: readonly Judgement[] }) {
+function Conclusion({ all }: { all: readonly ClaimResult[] }) {
   const claims = all.filter(({ id }) => !isChoice(id));
   const that = (wanted: ClaimVerdict) => claims.filter(({ verdict }) => verdict === wanted);
   return (
@@ -94,16 +94,16 @@ function Conclusion({ all }: { all: readonly Judgement[] }) {
   );
 }
 
-function Claim(judgement: Judgement) {
-  const { id, says, source, verdict, findings, instead } = judgement;
-  // The address follows, so that the browser's own way back from a path leads here.
+function Claim(result: ClaimResult) {
+  const { id, says, source, verdict, findings, instead } = result;
+  // Put the open claim in the address, so that the browser's Back button returns to it.
   const remember = ({ currentTarget }: { currentTarget: HTMLDetailsElement }) =>
     currentTarget.open && go(addressOf({ claim: id }), { isStep: true });
   return (
     <details id={`claim-${id}`} onToggle={remember}>
       <summary>
         <span class="id">{id}</span> <Verdict word={verdict} /> {says}{" "}
-        <small>{basisOf(judgement)}</small>
+        <small>{basisOf(result)}</small>
       </summary>
       {findings.map(({ says, isTrue, evidence, found, trail, argument }, nth) => (
         <div key={nth} class="reading">
@@ -113,9 +113,7 @@ function Claim(judgement: Judgement) {
           <p>
             <Verdict word={isTrue === null ? "open" : `${isTrue}`} /> {EVIDENCE[evidence]}:{" "}
             {explained(found)}.{" "}
-            {trail && (
-              <a href={`#${addressOf(evidencePlace(judgement, nth))}`}>Open the {evidence}</a>
-            )}
+            {trail && <a href={`#${addressOf(evidencePlace(result, nth))}`}>Open the {evidence}</a>}
           </p>
           {argument && (
             <p class="quiet">
@@ -134,13 +132,13 @@ function Claim(judgement: Judgement) {
   );
 }
 
-/** Above a walk that began at a claim: what its path shows, and the ways back. */
+/** The banner above a walk that began at a claim: what the path shows, and links back. */
 export function ClaimAtStake({ trail, evidenceOf }: WalkPlace) {
   const { value: all } = useAnswer("once", engine.claims);
   const { claim, nth } = evidenceOf!;
-  const judgement = all?.find(({ id }) => id === claim);
-  const finding = judgement?.findings[nth];
-  if (!judgement || !finding?.trail) return null;
+  const result = all?.find(({ id }) => id === claim);
+  const finding = result?.findings[nth];
+  if (!result || !finding?.trail) return null;
   const { says, isTrue, evidence, argument } = finding;
   return (
     <section class="panel at-stake" aria-label="The claim">
@@ -148,7 +146,7 @@ export function ClaimAtStake({ trail, evidenceOf }: WalkPlace) {
         <a href={`#${addressOf({ claim })}`}>
           Back to {isChoice(claim) ? "design choice" : "claim"} {claim}
         </a>{" "}
-        <Verdict word={judgement.verdict} /> {explained(judgement.says)}
+        <Verdict word={result.verdict} /> {explained(result.says)}
       </p>
       <p>
         <b>The {evidence} {isTrue ? "bears out" : "refutes"}:</b> “{explained(says)}”{" "}
@@ -158,7 +156,7 @@ export function ClaimAtStake({ trail, evidenceOf }: WalkPlace) {
         {addressOf({ trail }) === finding.trail
           ? `This is the end of the ${evidence}.`
           : (
-            <a href={`#${addressOf(evidencePlace(judgement, nth))}`}>
+            <a href={`#${addressOf(evidencePlace(result, nth))}`}>
               To the end of the {evidence}
             </a>
           )}

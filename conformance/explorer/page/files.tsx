@@ -15,7 +15,9 @@ export function useTraces() {
   const [traces, setTraces] = useState<readonly Run[]>(opening.traces);
   const [notice, setNotice] = useState<ComponentChildren>();
   const latest = useRef<unknown>(null);
-  /** Says that files are read, and gives the test of whether no others were chosen since. */
+  /**
+   * Shows a loading notice, and returns a function that tells if this is still the latest request.
+   */
   const begin = () => {
     const notice = latest.current = <p class="tip reading-files" role="status">Reading…</p>;
     setNotice(notice);
@@ -73,12 +75,12 @@ export function useTraces() {
 
 const TRACE_NAME = /\.(trace|jsonl)(\.gz)?$/;
 
-/** A file that was named, whatever it is called; of a folder, the traces by their paths. */
+/** Reads a chosen file regardless of its name, or the traces in a folder, named by their paths. */
 async function tracesOf(item: File | DataTransferItem): Promise<TextFile[]> {
   if (item instanceof File) return [await textOf(item, item.name)];
   const entry = item.webkitGetAsEntry();
   if (!entry?.isDirectory) return tracesOf(item.getAsFile()!);
-  // Only Chromium has handles, and it refuses to read entries for a page that was opened from a disk.
+  // Prefer handles, which only Chromium has: it rejects reading entries on a page opened from disk.
   const handle = await Reflect.get(item, "getAsFileSystemHandle")?.call(item);
   return handle ? tracesUnder(handle, entry.name) : tracesIn(entry);
 }
@@ -114,7 +116,7 @@ async function tracesIn(entry: FileSystemEntry): Promise<TextFile[]> {
 }
 
 async function textOf(file: File, name: string): Promise<TextFile> {
-  // As for `check`, the first bytes tell gzip: a download may be unpacked and keep its name.
+  // Detect gzip by its magic bytes, because a download may be decompressed and keep its name.
   const [first, second] = new Uint8Array(await file.slice(0, 2).arrayBuffer());
   if (first !== 0x1f || second !== 0x8b) return { name, text: await file.text() };
   try {

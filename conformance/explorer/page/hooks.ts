@@ -12,35 +12,35 @@ import { remote } from "../remote.ts";
 export const opening: Opening = JSON.parse(document.getElementById("opening")!.textContent);
 
 export const engine = remote<Engine>("engine");
-/** A second engine, for what takes long. */
+/** A second engine worker, for long searches. */
 export const searcher = remote<Engine>("engine");
-/** A third, so that no step waits for a long trace. */
+/** A third engine worker, for traces, so that a long trace does not delay stepping. */
 export const monitor = remote<Engine>("engine");
 export const layout = remote<{ toSvg: typeof toSvg }>("layout");
 
-/** An engine that ends, whatever it is doing, when the key changes or the component goes. */
+/** Starts an engine worker that is terminated when `key` changes or the component unmounts. */
 export function useOwnEngine(key?: unknown): typeof engine {
   const life = useMemo(() => new AbortController(), [key]);
   useLayoutEffect(() => () => life.abort(), [life]);
   return useMemo(() => remote<Engine>("engine", life.signal), [life]);
 }
 
-/** The last answer to a question, and the key of the question that it belongs to. */
+/** The latest result of an asynchronous request, and the key of that request. */
 export interface Answer<T> {
   readonly key?: unknown;
   readonly value?: T;
   readonly error?: string;
 }
 
-/** How many answers are awaited stands on the body, for programs that drive the page. */
+/** Keeps the number of pending requests in an attribute of the body, for browser tests. */
 function countQuestions(more: number): void {
   const { dataset } = document.body;
   dataset.questions = `${Number(dataset.questions ?? 0) + more}`;
 }
 
 /**
- * Asks whenever the key changes. The old answer stays until the new one is there, so nothing
- * flickers; questions that are overtaken meanwhile are never asked.
+ * Calls `ask` whenever `key` changes. The old answer stays until the new one arrives, which avoids
+ * flicker. Requests that are superseded while waiting are skipped.
  */
 export function useAnswer<T>(key: unknown, ask: () => Promise<T>): Answer<T> {
   const [answer, setAnswer] = useState<Answer<T>>({});
@@ -58,10 +58,10 @@ export function useAnswer<T>(key: unknown, ask: () => Promise<T>): Answer<T> {
   return answer;
 }
 
-/** The address of the last step, while the browser still has an older one. */
+/** The address of the last step, until it has been written to the browser's location. */
 let unwritten: { readonly address: string; readonly over: string } | undefined;
 
-/** What stands behind the `#`, or is about to. */
+/** Returns the current URL fragment, including an update that is not yet written. */
 export function addressNow(): string {
   return unwritten?.over === location.hash ? unwritten.address : location.hash.slice(1);
 }
@@ -73,12 +73,12 @@ export function useAddress(): string {
 }
 
 /**
- * A new address costs a browser nearly as much as drawing the step, so it is written afterwards, and
- * not while a key repeats. Unit: milliseconds.
+ * How long to delay writing a step's address. Updating the location costs almost as much as drawing
+ * the step, so it is skipped while a key repeats. Unit: milliseconds.
  */
 const ADDRESS_DELAY = 60;
 
-/** Goes to an address. A step leaves no entry in the browser's history: that is for whole views. */
+/** Navigates to an address. Steps add no entry to the browser's history; view changes do. */
 export function go(address: string, { isStep = false } = {}): void {
   const step = unwritten = isStep ? { address, over: location.hash } : undefined;
   if (step) {
@@ -93,12 +93,14 @@ export function go(address: string, { isStep = false } = {}): void {
   dispatchEvent(new Event("hashchange"));
 }
 
-/** True if a click, and not Tab, has put the focus where it is. Space is then meant for the page. */
+/** True if the focus came from a click and not from Tab. Space then controls the page. */
 let isFocusByClick = false;
 addEventListener("pointerdown", () => isFocusByClick = true, true);
 addEventListener("keydown", ({ key }) => isFocusByClick &&= key !== "Tab", true);
 
-/** Does the focused element need this key? A chooser keeps the focus once a story is chosen. */
+/**
+ * Does the focused element handle this key itself? The story selector keeps the focus after use.
+ */
 function needsKey(target: Element, key: string): boolean {
   if (key === " " && target.matches("button, summary, [role=button], [type=file]")) {
     return !isFocusByClick;
@@ -108,7 +110,9 @@ function needsKey(target: Element, key: string): boolean {
 
 type Action = (() => void) | undefined;
 
-/** Left, PageUp or k goes back; right, PageDown or j goes on. A presenter's clicker sends these. */
+/**
+ * Binds Left, PageUp and k to `back`, and Right, PageDown and j to `on`. Clickers send these keys.
+ */
 export function useStepKeys(back: Action, on: Action, onSpace: Action): void {
   useLayoutEffect(() => {
     const actions: Record<string, Action> = {
@@ -128,12 +132,14 @@ export function useStepKeys(back: Action, on: Action, onSpace: Action): void {
   });
 }
 
-/** The element and those around it, up to the view. */
+/** Lists an element and its ancestors up to `main`. */
 function outwardsFrom(element: Element | null): Element[] {
   return element?.closest("main") ? [element, ...outwardsFrom(element.parentElement)] : [];
 }
 
-/** If the focused button goes, the nearest gets the focus: a fault only if nothing else is left. */
+/**
+ * Moves the focus to the nearest button when the focused button disappears, avoiding fault buttons.
+ */
 export function useKeptFocus(): void {
   const around = outwardsFrom(document.activeElement);
   useLayoutEffect(() => {

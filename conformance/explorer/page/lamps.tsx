@@ -28,7 +28,7 @@ function groupOf({ id, code, verdict }: Lamp): string {
     "Other designs";
 }
 
-/** The violations, the earliest first: it is the likely cause of the others. */
+/** Returns the violated invariants, earliest first, because the earliest is the likely cause. */
 export function violatedOf(lamps: readonly Lamp[]): Lamp[] {
   return lamps.filter(({ violation }) => violation).sort((one, other) =>
     one.violation!.at - other.violation!.at ||

@@ -1,5 +1,5 @@
 /**
- * The words above the stage: what is shown, and the sentence of the step.
+ * The heading above the stage: the selectors, and the caption of the current step.
  *
  * @module
  */
@@ -16,7 +16,7 @@ import type { Walker } from "./walker.ts";
 
 interface NarrationProps {
   readonly walker: Walker;
-  /** Absent until the first frame of a system is there. */
+  /** The current frame; undefined until the first frame of a system has arrived. */
   readonly frame: Frame | undefined;
   readonly catalogue: readonly CatalogueEntry[];
 }
@@ -119,7 +119,9 @@ function sentenceOf(
     "Aurora, running on two groups of six disks. Click a disk, an AZ or an instance to break it.";
 }
 
-/** The commit whose loss was seen, if the walk has gone back to its acknowledgement. */
+/**
+ * Returns the label of a lost commit, if the walk has gone back to that commit's acknowledgement.
+ */
 function useDoomedCommit({ walker: { trail }, frame }: NarrationProps): string | undefined {
   const seen = useRef({ address: "", label: "" });
   if (frame?.loss) {
@@ -136,7 +138,7 @@ export function Narration(props: NarrationProps & { explain: () => void }) {
   const sentences = useMemo(() => steps.map(([, sentence]) => sentence), [steps]);
   const violated = violatedOf(frame?.lamps ?? []);
   const guide = storyOf(variant);
-  // A weakened rule often breaks some bookkeeping first, which would only distract from the harm.
+  // Feature only the story's own violation. A mutant often violates bookkeeping invariants first.
   const isGuided = guide && [CLUSTER, LIVE].includes(system) && !frame?.loss;
   const featured = violated.find(({ code }) => code === guide?.weakening?.violates) ??
     (isGuided ? undefined : violated[0]);

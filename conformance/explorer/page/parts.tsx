@@ -1,5 +1,5 @@
 /**
- * Small parts that every view is made of.
+ * Small components shared by all views.
  *
  * @module
  */
@@ -29,7 +29,7 @@ export function Panel(
   );
 }
 
-/** A button. Without an action it is disabled, and keeps the focus all the same. */
+/** A button. Without an action it is disabled, but keeps the focus. */
 export function Button(
   { action, look = "", label, children }: Parent & {
     action: (() => unknown) | undefined;
@@ -52,8 +52,8 @@ export function Button(
 }
 
 /**
- * Keeps room for the highest of all that will stand here, so that nothing below it moves. They are
- * laid out on top of each other and removed before they are painted: no font or width is assumed.
+ * Reserves the height of the tallest of `all`, so that the content below does not move. The items
+ * are measured in the DOM and removed before painting, so no font or width is assumed.
  */
 export function Room<T>(
   { all, draw, children }: Parent & { all: readonly T[]; draw: (one: T) => ComponentChildren },
@@ -112,7 +112,7 @@ export const WORDS: Readonly<Record<string, string>> = {
   S18: "Verbitski et al., Amazon Aurora: On Avoiding Distributed Consensus…, SIGMOD 2018",
 };
 
-/** A text whose acronyms explain themselves where one points, with code between backticks. */
+/** Renders text with tooltips on acronyms, and with backtick spans as code. */
 export function explained(text: string): ComponentChildren {
   return text.split(/(`[^`]+`|\b[A-Z][A-Z\d]+\b)/).map((part, i) => {
     if (i % 2 === 0) return part;
@@ -135,7 +135,7 @@ export function showTips(): void {
     tip.style.top = `${top > tip.offsetHeight + 8 ? top - tip.offsetHeight - 6 : bottom + 6}px`;
   };
   addEventListener("pointerover", show);
-  // After a click the focus may be handed to a button at which nobody points.
+  // Show tips on keyboard focus only: a click may move the focus to a button that is not hovered.
   addEventListener("focusin", (event) => document.querySelector(":focus-visible") && show(event));
   for (const type of ["scroll", "keydown", "hashchange"]) {
     addEventListener(type, () => tip.hidden = true, true);

@@ -11,7 +11,7 @@ import { Button, count, explained, Panel, Problem } from "./parts.tsx";
 
 interface SearchProps {
   readonly variant: Variant;
-  /** Of a condition. */
+  /** An example of a search condition. */
   readonly example: string;
   readonly show: (path: readonly string[]) => void;
 }
@@ -19,7 +19,7 @@ interface SearchProps {
 interface Run {
   readonly status?: SearchStatus;
   readonly seconds?: number;
-  /** Absent while it runs. */
+  /** The findings; absent while the search runs. */
   readonly findings?: readonly Finding[];
   readonly error?: string;
 }
@@ -120,7 +120,7 @@ function Levels({ levels }: Pick<SearchStatus, "levels">) {
   );
 }
 
-/** A form of one field. */
+/** Creates the submit handler of a form with one text field. */
 function onSubmit(use: (text: string) => void) {
   return (event: Event) => {
     event.preventDefault();
@@ -146,7 +146,7 @@ function Condition({ variant, show, example }: SearchProps) {
           ? `The shortest way has ${count(path.length, "step")}.`
           : "No such state can be reached.",
       );
-      // A reader who has moved meanwhile is not called away.
+      // Do not navigate if the user has moved elsewhere during the search.
       if (addressNow() !== address) setWay(path);
       else if (path) show(path);
     }, ({ message }) => setAnswer(message));
@@ -177,7 +177,7 @@ function FoundState({ states, foundState, show }: FoundProps) {
   const [found, setFound] = useState<Found>();
   const look = async (at: number) => {
     const state = await foundState(at);
-    // The button that led here may be gone.
+    // Move the focus here, because the clicked button may be removed.
     here.current?.focus({ preventScroll: true });
     setFound(state);
     show(state.path);

@@ -1,12 +1,13 @@
 /**
- * Turns the beats of a step into a film: a list of shots, each a picture with messages in motion.
+ * Turns the beats of a step into an animation: a list of shots, each a picture with moving
+ * messages.
  *
  * @module
  */
 import { useLayoutEffect, useState } from "preact/hooks";
 import type { Beat, Message, Stage } from "../stage.ts";
 
-/** A message that moves during a shot. 0 is its sender, and 1 is its receiver. */
+/** A message that moves during a shot. Positions run from 0 at the sender to 1 at the receiver. */
 export interface Flight extends Message {
   readonly start: number;
   readonly end: number;
@@ -19,7 +20,7 @@ export interface Shot {
   readonly trails?: readonly Message[];
 }
 
-/** Where on its way a message waits, and where a lost one ends. */
+/** The positions on a wire at which a message waits, and at which a lost message stops. */
 export const [WAITS_AT, LOST_AT] = [0.5, 0.55];
 
 const isAmong = (all: readonly Message[], { id }: Message) => all.some((one) => one.id === id);
@@ -29,14 +30,16 @@ function flight(message: Message, before: readonly Message[], end?: number): Fli
   return { ...message, start, end: end ?? (message.fate === "lost" ? LOST_AT : 1) };
 }
 
-/** The picture after some beats, at rest. */
+/** Returns the static picture after the last beat. */
 export function stillOf(beats: readonly Beat[]): Shot {
   const { stage } = beats.at(-1)!;
   const flights = stage.waiting.map((one) => flight(one, stage.waiting, WAITS_AT));
   return { stage, flights, trails: beats.flatMap(({ messages }) => messages) };
 }
 
-/** For each beat: messages arrive; then the picture changes, and the answers to them leave. */
+/**
+ * Builds the slow animation. In each beat, messages arrive, the picture changes, and replies leave.
+ */
 export function slowShotsOf(beats: readonly Beat[]): Shot[] {
   return beats.slice(1).flatMap(({ messages, stage }, nth) => {
     const before = beats[nth]!.stage;
@@ -54,7 +57,7 @@ export function slowShotsOf(beats: readonly Beat[]): Shot[] {
   });
 }
 
-/** For each beat one shot, in which all its messages travel their whole way. */
+/** Builds the fast animation: one shot per beat, in which messages travel the whole wire. */
 export function quickShotsOf(beats: readonly Beat[]): Shot[] {
   return beats.slice(1).map(({ messages }, nth) => ({
     stage: beats[nth]!.stage,
@@ -64,7 +67,9 @@ export function quickShotsOf(beats: readonly Beat[]): Shot[] {
 
 export const prefersStill = (): boolean => matchMedia("(prefers-reduced-motion)").matches;
 
-/** Shows each shot for so many milliseconds. Gives `undefined` once the film is over. */
+/**
+ * Shows each shot for `duration` milliseconds. Returns `undefined` once the animation has ended.
+ */
 export function useFilm(shots: readonly Shot[], duration: number): Shot | undefined {
   const [shown, show] = useState({ shots, nth: 0 });
   const nth = shown.shots === shots ? shown.nth : 0;

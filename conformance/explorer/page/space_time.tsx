@@ -12,30 +12,30 @@ import { Button, count, Panel } from "./parts.tsx";
 
 interface DiagramProps {
   readonly trace: TraceOverview;
-  /** The indices of the events that the filter leaves. */
+  /** The indices of the events that pass the filter. */
   readonly shown: readonly number[];
   readonly at: number;
   readonly goTo: (at: number) => void;
 }
 
-/** From the number of an event to a pixel. */
+/** Maps an event number to a horizontal position in pixels. */
 interface Scale {
   (event: number): number;
   invert(pixel: number): number;
   ticks(count: number): number[];
 }
 
-/** Unit: pixels. */
+/** The height of a lane. Unit: pixels. */
 const LANE = 26;
 const BAR = 4;
-/** Further nodes share the last lane. */
+/** The maximum number of lanes. Additional nodes share the last lane. */
 const MAX_LANES = 16;
-/** How many events fill the width at first. */
+/** The number of events that fill the width at the initial zoom. */
 const FIRST_SPAN = 60;
-/** Messages that arrive up to so many events beyond the right edge are drawn. */
+/** How many events beyond the right edge are searched for messages to draw. */
 const LOOK_AHEAD = 200;
 
-/** The place of the first of some ascending indices that is not below a number. */
+/** Returns the position of the first of the sorted `indices` that is at least `index`. */
 export function rankIn(indices: readonly number[], index: number): number {
   let [low, high] = [0, indices.length];
   while (low < high) {
@@ -66,7 +66,7 @@ export function SpaceTime({ trace, shown, at, goTo }: DiagramProps) {
   const x: Scale = transform.rescaleX(whole);
   const zoomer = useMemo(
     () =>
-      // The wheel alone scrolls the page.
+      // Zoom with Ctrl and the wheel, so that the wheel alone still scrolls the page.
       zoom().filter(({ type, ctrlKey, button }: MouseEvent) => type === "wheel" ? ctrlKey : !button)
         .on("zoom", (event: { transform: unknown }) => setTransform(event.transform as never)),
     [],
@@ -78,7 +78,7 @@ export function SpaceTime({ trace, shown, at, goTo }: DiagramProps) {
     select(canvas.current).call(
       zoomer.scaleExtent([1, Math.max(1, length / 4)]).translateExtent([[0, 0], [width, 0]]),
     );
-    // Another width, as when a phone is turned, keeps the zoom.
+    // Keep the zoom when the width changes, as when a phone is rotated.
     zoomTo(transform === zoomIdentity ? length / Math.min(FIRST_SPAN, width / 16) : transform.k);
   }, [trace, width]);
   useLayoutEffect(() => void ((x(at) < 0 || x(at) > width) && zoomTo(transform.k)), [at]);
@@ -128,7 +128,7 @@ export function SpaceTime({ trace, shown, at, goTo }: DiagramProps) {
   );
 }
 
-/** The kind of an event, in either encoding, and as many of its fields as fit in so many letters. */
+/** Returns an event's kind and as many of its fields as fit in `letters` characters. */
 function labelOf(line: string, letters: number): string {
   const text = line.startsWith("{")
     ? line.replace(/"kind":|["{}]/g, "").replaceAll(":", "=").replaceAll(",", " ")
@@ -138,7 +138,7 @@ function labelOf(line: string, letters: number): string {
   return words.join(" ");
 }
 
-/** The busiest bar of a lane is the highest. */
+/** Draws a lane's histogram of events, scaled to its busiest bar. */
 function addBars(path: Path2D, counts: readonly number[], middle: number): void {
   const most = Math.max(...counts.flat());
   counts.forEach((events, bar) => {
@@ -178,7 +178,7 @@ function draw(
     }
   }
   const [messages, dots, faults] = [new Path2D(), new Path2D(), new Path2D()];
-  /** From afar: by lane, how many events each bar stands for. */
+  /** When zoomed out, count the events of each histogram bar, by lane. */
   const bars = lanes.slice(0, MAX_LANES).map((): number[] => []);
   for (const index of shown.slice(rankIn(shown, first), rankIn(shown, last + LOOK_AHEAD))) {
     const { lane, cause, text, isFault } = events[index]!;

@@ -35,14 +35,16 @@ function Icon({ name }: { name: keyof typeof ICONS }) {
 
 interface StageProps {
   readonly shot: Shot;
-  /** Of the shot. Unit: milliseconds. */
+  /** The duration of the shot. Unit: milliseconds. */
   readonly duration?: number;
-  /** Those that are `on` a part of the picture are offered by a click on that part. */
+  /**
+   * The enabled choices. Clicking a part of the picture offers the choices that are `on` that part.
+   */
   readonly choices?: readonly Choice[];
   readonly take?: (move: string) => void;
-  /** True: the metadata service is drawn even while it has no messages. */
+  /** If true, the metadata service is drawn even while it has no messages. */
   readonly hasMetadata?: boolean;
-  /** True: a rule is weakened, so the writer may not wait for the quorum of its group. */
+  /** True if a rule is weakened, so that the writer might not wait for its group's quorum. */
   readonly isWeakened?: boolean;
 }
 
@@ -206,7 +208,7 @@ function CellTile({ label, hue, state, isComplete, isShared }: Cell) {
 }
 
 interface DiskProps extends Disk {
-  /** Absent if there is only one protection group. */
+  /** The index of the disk's protection group; undefined if there is only one group. */
   readonly nthGroup: number | undefined;
   readonly children: ComponentChildren;
 }
@@ -234,7 +236,9 @@ function DiskBox({ id, group, nthGroup, state, note, strips, children }: DiskPro
 /** The distance between two records, and between two branches. Unit: pixels. */
 const [COLUMN, ROW] = [96, 36];
 
-/** A record goes on in the row of its parent, unless another has done so. */
+/**
+ * Positions the records. A first child continues its parent's row; other children start a new row.
+ */
 function placesOf(log: readonly LogEntry[]): (readonly [x: number, y: number])[] {
   const places: [number, number][] = [];
   let rows = 0;

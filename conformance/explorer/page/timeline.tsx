@@ -1,5 +1,5 @@
 /**
- * A client history as a timeline of operations and faults, with the operations of an anomaly lit.
+ * Draws a client history as a timeline of operations and faults, and highlights an anomaly.
  *
  * @module
  */
@@ -70,7 +70,7 @@ export function HistoryPage(
   );
 }
 
-/** @param pointed The line of the operation to bring into sight. */
+/** @param pointed The line of the operation to scroll into view. */
 function Timeline({ view, pointed }: { view: HistoryView; pointed: number | undefined }) {
   const { anomaly, bars, columns, gaps } = view;
   const cited =

@@ -19,7 +19,7 @@ interface TraceProps {
   readonly place: TracePlace;
   readonly traces: readonly Run[];
   readonly open: (files: readonly File[]) => void;
-  /** The user's machine that the traces are logs of. */
+  /** The name of the user's machine, if the traces are logs of such a machine. */
   readonly machine: string | undefined;
 }
 
@@ -51,7 +51,7 @@ export function TraceView({ place, traces, open, machine }: TraceProps) {
           multiple
           onChange={({ currentTarget }) => {
             open([...currentTarget.files!]);
-            // The same file may be chosen again, after it was changed.
+            // Clear the input, so that the same file can be chosen again after an edit.
             currentTarget.value = "";
           }}
         />
@@ -91,7 +91,7 @@ function LogHint({ machine }: { machine: string }) {
   );
 }
 
-/** Between two events that are played, and before the address follows. Unit: milliseconds. */
+/** The delay between played events, and before the address is updated. Unit: milliseconds. */
 const BEAT = 200;
 
 function usePosition(
@@ -111,7 +111,7 @@ function usePosition(
   useLayoutEffect(() => setAt(start), [start, place.at]);
   useLayoutEffect(() => {
     const address = addressNow();
-    // Browsers limit how often an address may change. One that was entered meanwhile stands.
+    // Delay address updates, which browsers rate-limit. Keep an address that the user has entered.
     const remember = () =>
       addressNow() === address && go(addressOf({ ...place, at }), { isStep: true });
     const timer = setTimeout(isPlaying ? on ?? (() => setPlaying(false)) : remember, BEAT);
@@ -133,10 +133,12 @@ function usePosition(
   };
 }
 
-/** For so long the slider must rest before a distant picture is computed. Unit: milliseconds. */
+/** How long the slider must be still before a distant picture is computed. Unit: milliseconds. */
 const REST = 120;
 
-/** The picture after an event; while the slider is dragged, the nearest of the overview. */
+/**
+ * Shows the picture after an event, or the nearest precomputed picture while the slider is dragged.
+ */
 function ClusterAfter({ trace: { stages, stride }, at }: { trace: TraceOverview; at: number }) {
   const latest = useRef(at);
   const hasLeapt = Math.abs(at - latest.current) > 1;
@@ -149,7 +151,7 @@ function ClusterAfter({ trace: { stages, stride }, at }: { trace: TraceOverview;
   }, [at]);
   const { key, value } = useAnswer(rested, () => monitor.stageAfter(rested));
   const stage = Math.abs(at - Number(key)) < stride && value || stages[Math.floor(at / stride)]!;
-  // Laying out the cluster takes most of a frame, so a drag does it only now and then.
+  // Throttle redrawing during a drag, because laying out the cluster takes most of a frame.
   return useMemo(() => <StageView shot={{ stage, flights: [] }} />, [
     at === rested ? stage : Math.floor(performance.now() / REST),
   ]);

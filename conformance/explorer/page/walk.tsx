@@ -19,7 +19,7 @@ import { prefersStill, quickShotsOf, slowShotsOf, stillOf, useFilm } from "./sho
 import { StageView } from "./stage.tsx";
 import { begins, useWalker, type Walker } from "./walker.ts";
 
-/** At normal speed: how long a shot lasts, and how long it takes to read a letter. Unit: milliseconds. */
+/** The duration of a shot, and the reading time per letter, at normal speed. Unit: milliseconds. */
 const [SHOT, LETTER] = [700, 45];
 
 const SPEEDS = { "½×": 0.5, "1×": 1, "2×": 2 };
@@ -27,10 +27,10 @@ const SPEEDS = { "½×": 0.5, "1×": 1, "2×": 2 };
 const TABS = ["Invariants", "Next moves", "Search", "State charts"] as const;
 type Tab = typeof TABS[number] | "";
 
-/** A frame, with the walk as it was when the frame was asked for. */
+/** A frame, with the state of the walk when the frame was requested. */
 interface Shown extends Walker {
   readonly frame: Frame;
-  /** True if it was reached by a step forward, which is worth a film. */
+  /** True if the frame was reached by a step forward, which is animated. */
   readonly isAdvance: boolean;
 }
 
@@ -49,7 +49,7 @@ function useShown(walker: Walker, hasActors: boolean) {
   });
 }
 
-/** Plays the film of a step, and takes the next step afterwards while the walk is playing. */
+/** Plays the animation of a step, then takes the next step if the walk is playing. */
 function usePlayer(walker: Walker, shown: Shown | undefined) {
   const isLive = walker.trail.system === LIVE;
   const [isPlaying, setPlaying] = useState(false);
@@ -98,7 +98,7 @@ function usePlayer(walker: Walker, shown: Shown | undefined) {
   };
 }
 
-/** What is open unless the reader has chosen: in a scope, its violation or else its moves. */
+/** Returns the default tab. In a scope, that is the violation if there is one, else the moves. */
 function usualTab(walker: Walker, frame: Frame | undefined): Tab {
   if (walker.told > 0 || walker.trail.system === LIVE) return "";
   return violatedOf(frame?.lamps ?? []).length > 0 && !walker.story ? "Invariants" : "Next moves";
@@ -111,7 +111,7 @@ export function Walk(
   const [chosen, choose] = useState<Tab>();
   useLayoutEffect(() => choose(undefined), [place.trail.system]);
   const { value: shown, error } = useShown(walker, chosen === "State charts");
-  // The old picture stays until the new one is there, but a click on it would lead back.
+  // Keep the old picture until the new one arrives, but disable it: a click would navigate back.
   const isStale = shown !== undefined && subjectOf(shown) !== subjectOf(place);
   const frame = isStale ? undefined : shown?.frame;
   const player = usePlayer(walker, shown);
@@ -186,7 +186,7 @@ function Controls({ walker, player: { back, toggle, isPlaying, speed, setSpeed }
   );
 }
 
-/** Takes a move once the frame has caught up with the walk, if it can still happen then. */
+/** Returns a function that takes a move once the frame is current, if the move is still enabled. */
 function useTake(walker: Walker, shown: Shown): (move: string) => void {
   const [wanted, want] = useState<string>();
   useLayoutEffect(() => {

@@ -1,6 +1,6 @@
 /**
- * Where a walk through a system is, and the ways to go on. All of it but what was undone stands in
- * the address.
+ * The position of a walk through a system, and the actions that change it. All state except the
+ * undone steps is kept in the address.
  *
  * @module
  */
@@ -49,23 +49,23 @@ export function useWalker(place: WalkPlace) {
   const onward = isEnding ? () => go(sequelOf(story!, !!variant)) : undefined;
   return {
     ...{ ...place, steps, show, isEnding },
-    /** The number of the story's step, from 1; 0 off its path. */
+    /** The number of the story's step, from 1; 0 if the walk has left the story. */
     told,
     /** How many moves come before those of the last step. */
     since: behind.length,
     back: behind.length < path.length ? () => show(behind) : undefined,
     on: ahead.length > path.length ? () => show(ahead) : onward,
-    /** Starts anew with a mutant. In a scope, its shortest counterexample lies ahead. */
+    /** Restarts with a mutant. In a scope, stepping forward follows its shortest counterexample. */
     async weaken(mutant: string) {
       const weakened: Trail = { system, variant: mutant, path: [] };
       const address = addressNow();
       const path = system === LIVE ? [] : await searcher.counterexample(weakened) ?? [];
-      // The reader may have gone elsewhere meanwhile.
+      // The user may have navigated elsewhere while the engine was working.
       if (addressNow() !== address) return;
       furthest.current = { ...weakened, path };
       go(addressOf({ ...place, trail: { ...weakened, path: path.slice(0, 1) } }));
     },
-    /** Starts anew with no rule weakened. In a scope, it takes the same steps as far as it can. */
+    /** Restarts without a mutant. In a scope, repeats the same steps as far as they are enabled. */
     async restore() {
       const address = addressNow();
       const kept = system === LIVE ? [] : await engine.possiblePart({ system, path });

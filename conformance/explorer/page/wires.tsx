@@ -1,6 +1,6 @@
 /**
- * The messages on a stage. Each wire is laid between the boxes that its sender and its receiver have
- * on the screen, so it cannot start anywhere else.
+ * Draws the messages on a stage. Each wire is computed from the on-screen boxes of its sender and
+ * receiver.
  *
  * @module
  */
@@ -14,13 +14,13 @@ type Box =
   & Readonly<Record<"x" | "top" | "bottom" | "width", number>>
   & Readonly<Record<"isDisk" | "isWriter", boolean>>;
 
-/** The point at a fraction of a way. */
+/** A curve, as a function from a fraction of its length to a point. */
 type Way = (fraction: number) => Point;
 
 /** Half the distance between the two directions of a wire, and the gap to a box. Unit: pixels. */
 const [LANE, GAP] = [5, 3];
 
-/** A wire between two rows is straight. Within a row it is an arc, through the space between rows. */
+/** Computes a wire: straight between two rows, and an arc between boxes in the same row. */
 function wayBetween(from: Box, to: Box): Way {
   const [isDown, isUp] = [to.top >= from.bottom, from.top >= to.bottom];
   const leavesBelow = isDown || !isUp && !from.isDisk;
@@ -35,12 +35,14 @@ function wayBetween(from: Box, to: Box): Way {
   return (at) => [x0 + (x1 - x0) * at, y0 + (y1 - y0) * at + 4 * bulge * at * (1 - at)];
 }
 
-/** The same way, with its middle moved to a fraction of its length. */
+/** Reparameterizes a curve, so that 0.5 maps to the fraction `middle` of its length. */
 function withMiddleAt(middle: number, way: Way): Way {
   return (at) => way(at < 0.5 ? 2 * at * middle : 1 - 2 * (1 - at) * (1 - middle));
 }
 
-/** Labels rest near the disks, where the wires have fanned out, and in a row for each writer. */
+/**
+ * Computes a message's curve. Labels rest near the disks, where wires fan out, one row per writer.
+ */
 function wayOf({ from, to }: Message, boxes: ReadonlyMap<string, Box>): Way {
   const [start, end] = [boxes.get(from)!, boxes.get(to)!];
   const way = wayBetween(start, end);
@@ -74,7 +76,7 @@ const pairOf = ({ from, to }: Message) => `${[from, to].sort()}`;
 /** About the width of a letter of a label. Unit: pixels. */
 const LETTER = 7;
 
-/** Of equal labels that would cover each other, only the first. */
+/** Keeps only the first of any identical labels that would overlap. */
 function withoutOverlaps<T extends Message>(
   all: readonly T[],
   boxes: ReadonlyMap<string, Box>,
@@ -91,7 +93,7 @@ function withoutOverlaps<T extends Message>(
   return kept.map(([one]) => one);
 }
 
-/** @param duration Of the shot. Unit: milliseconds. */
+/** @param duration The duration of the shot. Unit: milliseconds. */
 export function Wires({ shot: wanted, duration }: { shot: Shot; duration: number }) {
   const layer = useRef<HTMLDivElement>(null);
   const [laid, lay] = useState<{ shot: Shot; boxes: Map<string, Box> }>();
@@ -111,7 +113,7 @@ export function Wires({ shot: wanted, duration }: { shot: Shot; duration: number
     [...trails.map((one) => ({ ...one, start: -1, end: -1 })), ...flights],
     directionOf,
   );
-  // At rest, two nodes have room for one label: of the answer that waits, or else of the first message.
+  // At rest, show one label per pair of nodes: the waiting reply, or else the first message.
   const labelled = firstOfEach([...wires.filter(({ end }) => end >= 0), ...wires], pairOf);
   return (
     <div class="wires" ref={layer} aria-hidden>
@@ -144,7 +146,7 @@ export function Wires({ shot: wanted, duration }: { shot: Shot; duration: number
 }
 
 interface PillProps {
-  /** Its start and end are negative if it has arrived earlier. */
+  /** The message in flight. Its start and end are negative if it arrived in an earlier shot. */
   readonly flight: Shot["flights"][number];
   readonly way: Way;
   readonly shot: Shot;

@@ -20,7 +20,7 @@ import {
 } from "./chromium.ts";
 import { OWN_VIEWS, VIEWS } from "./views.ts";
 
-/** For a command that writes a page: a part of that page, and what stands there. */
+/** For each command that writes a page: a selector in that page, and its expected text. */
 const WRITTEN = {
   "explore 1-7 --out": [".at-stake", "This is the end of the counterexample"],
   "explore compare --out": [".figures", "MySQL, mirrored"],
@@ -36,7 +36,7 @@ const WRITTEN = {
   "explore docs/examples/machines/checkout.ts --out": [".sheet .active", /./],
 } as const;
 
-/** The pages that commands write. */
+/** Tests of the pages that commands write. */
 export const COMMANDS: Tests = Object.fromEntries(
   Object.entries(WRITTEN).map(([command, [part, text]]) => [
     `${command} writes a page that opens, of at most 1.2 MB compressed`,
@@ -57,7 +57,7 @@ export const COMMANDS: Tests = Object.fromEntries(
   ]),
 );
 
-/** What axe-core finds: by all its rules, or by these. */
+/** Returns axe-core's findings for all rules, or only for `runOnly`. */
 async function findingsOf(page: Page, runOnly?: string[]): Promise<string[]> {
   return await page.evaluate(async (runOnly) => {
     scrollTo(0, 0);
@@ -69,7 +69,7 @@ async function findingsOf(page: Page, runOnly?: string[]): Promise<string[]> {
   }, runOnly);
 }
 
-/** Every view, in both colour schemes. */
+/** Accessibility tests of every view, in both colour schemes. */
 export const LOOKS: Tests = Object.fromEntries(
   Object.entries({ ...VIEWS, ...OWN_VIEWS }).map(([name, show]) => [
     `the view ${name} is accessible, on a light laptop and on a dark phone`,

@@ -1,5 +1,5 @@
 /**
- * The explorer, used in a real Chromium as a person uses it.
+ * End-to-end tests of the explorer in Chromium.
  *
  * @module
  */
@@ -40,7 +40,9 @@ const HEADER = `trace version=2 clock=order
 declares kinds=write,store,commit-acked
 group pg=p0 members=a1,b1,c1 write=2/all read=2/all
 `;
-/** Line 7, the sixth event, acknowledges what one copy has. */
+/**
+ * A trace whose line 7, the sixth event, acknowledges a commit that only one segment has stored.
+ */
 const EARLY = `${HEADER}# One commit.
 write lsn=1 pg=p0 prev=0 txn=t1 cpl commit
 store seg=a1 lsn=1
@@ -48,7 +50,7 @@ commit-acked txn=t1 scn=1
 store seg=b1 lsn=1
 `;
 const SOUND = EARLY.replace("\ncommit-acked", "\nstore seg=c1 lsn=1$&");
-/** The second `store` is within the clock error of the acknowledgement. */
+/** A trace whose second `store` is within the clock error of the acknowledgement. */
 const CONCURRENT = EARLY.replace("clock=order", "clock=wall error=10")
   .replace(/^(write|store|commit-acked) .*/gm, "$& t=1");
 const LOG_HEADER = HEADER.replace("clock=order", "clock=logical");
@@ -430,7 +432,7 @@ Deno.test("the explorer, which throws nothing and requests nothing", async (test
     files: [{ name: MARKUP, text: MARKED }],
   }]);
 
-  // One window for all: laying out the charts again would take most of the time.
+  // Reuse one page, because laying out the charts again would take most of the time.
   const page = await explorer.open();
   await page.evaluate(axe.source);
   for (

@@ -36,7 +36,7 @@ function chromiumOnPath(): string {
   return found;
 }
 
-/** Writes the page, with two recordings and these traces inside, and starts a browser for it. */
+/** Writes the explorer with two recordings and the traces in `more`, and launches a browser. */
 export async function launchExplorer(more: Opening["traces"] = []) {
   const [parts, browser] = await Promise.all([
     pageParts(),
@@ -63,7 +63,7 @@ export async function launchExplorer(more: Opening["traces"] = []) {
   };
   Deno.writeTextFileSync(ownFile, explorerHtml({ ...parts, engine: machines + parts.engine }, own));
 
-  /** What pages have thrown, logged as an error, or requested. */
+  /** The exceptions, console errors and network requests of all pages. */
   const mishaps: string[] = [];
   return {
     file,
@@ -89,7 +89,7 @@ export async function launchExplorer(more: Opening["traces"] = []) {
       await settled(page);
       return page;
     },
-    /** Writes files into a new folder, and gives its path. */
+    /** Writes files into a new folder and returns its path. */
     folderOf(files: Readonly<Record<string, string | Uint8Array>>): string {
       const made = join(Deno.makeTempDirSync({ dir: folder }), "logs");
       for (const [name, data] of Object.entries(files)) {
@@ -106,7 +106,7 @@ export async function launchExplorer(more: Opening["traces"] = []) {
   };
 }
 
-/** Waits until the page waits for no answer. */
+/** Waits until the page has no pending requests. */
 export async function settled(page: Page): Promise<void> {
   await page.evaluate(async () => {
     do await new Promise((resolve) => setTimeout(resolve, 10)); while (
@@ -115,7 +115,7 @@ export async function settled(page: Page): Promise<void> {
   });
 }
 
-/** Waits for a text; a failure tells what stands there instead. */
+/** Waits for an element to contain a text. On failure, reports the actual text. */
 export async function sees(page: Page, selector: string, hasText: string | RegExp): Promise<void> {
   try {
     await page.locator(selector, { hasText }).first().waitFor({ state: "attached" });
@@ -142,7 +142,7 @@ export async function press(page: Page, ...keys: string[]): Promise<void> {
   }
 }
 
-/** Changes the address, as in the browser's own field. */
+/** Changes the URL fragment, as if typed in the address bar. */
 export async function visit(page: Page, address: string): Promise<void> {
   await settled(page);
   await page.evaluate((hash) =>
@@ -177,5 +177,5 @@ export const LIT = ".lines [aria-current=true]";
 /** The lines of the PostgreSQL trace. */
 export const POSTGRESQL_LINES = Deno.readTextFileSync(pathOf(POSTGRESQL)).trimEnd().split("\n");
 
-/** The line of its promotion, which loses commits. */
+/** The line of the PostgreSQL trace at which a promotion loses commits. */
 export const PROMOTION = POSTGRESQL_LINES.findIndex((line) => line.startsWith("recovery ")) + 1;

@@ -1,5 +1,5 @@
 /**
- * The tests of a reader who does not wait for the page, which `browser.ts` runs.
+ * Tests of user input that arrives while the page is busy. `browser.ts` runs them.
  *
  * @module
  */
@@ -17,13 +17,13 @@ import {
   visit,
 } from "./chromium.ts";
 
-/** Keeps the calls of an engine's method from its worker, until `release` is called. */
+/** Delays calls to one method of the engine until `release` is called. */
 const holdBack = (page: Page, method: string) =>
   page.evaluateHandle((method) => {
     const post: (this: Worker, call: unknown[]) => void = Worker.prototype.postMessage;
     const held: [Worker, unknown[]][] = [];
     Worker.prototype.postMessage = function (call: unknown[]) {
-      // A worker answers in order.
+      // Delay later calls to the same worker too, because a worker answers in order.
       if (call[0] === method || held.some(([worker]) => worker === this)) held.push([this, call]);
       else post.call(this, call);
     };
@@ -36,7 +36,7 @@ const holdBack = (page: Page, method: string) =>
     };
   }, method);
 
-/** Does something while a call that `ask` causes is not answered. */
+/** Performs an action while the engine call that `ask` causes is still pending. */
 async function meanwhile(
   page: Page,
   method: string,

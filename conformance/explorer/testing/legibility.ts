@@ -1,5 +1,5 @@
 /**
- * The tests that words are whole and in sight, which `browser.ts` runs.
+ * Tests that text is visible and not truncated. `browser.ts` runs them.
  *
  * @module
  */
@@ -8,7 +8,7 @@ import type { Page } from "playwright-core";
 import { addressOf } from "../address.ts";
 import { POSTGRESQL, SIZES, type Tests, visit } from "./chromium.ts";
 
-/** The texts of these parts that are cut off, or broken into lines. */
+/** Returns the texts of the matching elements that are truncated or wrapped. */
 const maimed = (page: Page, selector: string) =>
   page.locator(selector).evaluateAll((all) =>
     all.filter((one) =>

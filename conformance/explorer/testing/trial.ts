@@ -4,7 +4,7 @@
  * @module
  */
 import { assert, assertEquals } from "@std/assert";
-import { recordedJudgements } from "../../../spec/trial.ts";
+import { recordedClaims } from "../../../spec/trial.ts";
 import { addressIn, press, sees, settled, SIZES, type Tests, visit } from "./chromium.ts";
 
 export const TRIAL: Tests = {
@@ -17,7 +17,7 @@ export const TRIAL: Tests = {
     await settled(page);
     assertEquals(
       await page.locator(".claims .id").allTextContents(),
-      recordedJudgements.filter(({ verdict }) => verdict === "false").map(({ id }) => id),
+      recordedClaims.filter(({ verdict }) => verdict === "false").map(({ id }) => id),
     );
     await page.locator("#claim-1-7 summary").click();
     await follow("Open the counterexample");

@@ -15,7 +15,7 @@ import { sees, SIZES, type Tests, visit } from "./chromium.ts";
 import { STORY_STEPS } from "./views.ts";
 
 interface Facts {
-  /** Each as `sender>receiver`. */
+  /** The wires, each as `sender>receiver`. */
   readonly wires: readonly string[];
   readonly writers: readonly string[];
   readonly acknowledged: readonly string[];
@@ -24,7 +24,7 @@ interface Facts {
 
 const sorted = (all: Iterable<string>) => [...new Set(all)].sort();
 
-/** In the page. A wire belongs to the boxes at which it starts and ends, whatever it is called. */
+/** Reads the drawn state in the browser. Wires are matched to boxes by geometry, not by name. */
 function factsIn(stage: Element): Facts {
   const all = (selector: string) => [...stage.querySelectorAll<HTMLElement>(selector)];
   const origin = stage.querySelector(".wires")!.getBoundingClientRect();
@@ -51,10 +51,12 @@ function nodeOf(volume: string, actor: string): string {
   return epoch ? `${volume}:w${epoch}` : /^[abc]\d$/.test(actor) ? actor : METADATA;
 }
 
-/** The invariants that an acknowledged commit is in the log, and on a disk. */
+/** The invariants that require an acknowledged commit to stay in the log and on a disk. */
 const OF_A_LOSS = ["acked-commit-survives", "acked-commit-stays-stored"];
 
-/** Read from the network, the actors and the monitor, and not from the picture of the engine. */
+/**
+ * Computes the expected state from the network, actors and monitor, independently of the picture.
+ */
 function factsOf({ story, trail: { variant, path } }: WalkPlace, drawn: readonly string[]): Facts {
   const telling = tellingOf(story!, variant);
   const since = storyPath(telling, Math.max(1, stepAt(telling, path) - 1)).length;

@@ -1,5 +1,5 @@
 /**
- * Every view of the explorer, and the way to it.
+ * Every view of the explorer, with the actions that open it.
  *
  * @module
  */
@@ -65,7 +65,7 @@ export const VIEWS: Readonly<Record<string, (page: Page) => Promise<void>>> = {
   wrong_address: (page) => visit(page, "small/nobody.moves"),
 };
 
-/** Those of the page of a user's machine. */
+/** The views of the page for a user's machine. */
 export const OWN_VIEWS: typeof VIEWS = {
   machine: (page) => visit(page, "checkout/pay,charge.error,pay"),
   machine_without_log: (page) => visit(page, "trace="),

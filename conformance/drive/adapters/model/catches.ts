@@ -7,12 +7,12 @@ import type { Mutant } from "../../../../spec/mod.ts";
 import { MISCONFIGURATIONS } from "../model.ts";
 import recorded from "./catches.json" with { type: "json" };
 
-/** How a mutant fared with the default budget. */
+/** The result of driving a mutant with the default budget. */
 export interface Catch {
-  /** The first scenario that failed, and its rule; absent: none did. */
+  /** The first scenario that failed; absent if none failed. */
   readonly scenario?: string;
   readonly rule?: string;
-  /** The processor time until then. Unit: seconds. */
+  /** The CPU time until the first failure. Unit: seconds. */
   readonly seconds: number;
 }
 
@@ -35,7 +35,7 @@ export const HARMLESS: Readonly<Record<string, string>> = {
   "pages-of-the-deleted-stay": BILLING,
   "shared-pages-charged-to-each": BILLING,
   "clone-limit-ignored": BILLING,
-  "clone-rewound-to-before-its-birth": "it allows a backtrack that Aurora refuses, to a true state",
+  "clone-rewound-to-before-its-birth": "it allows a backtrack that Aurora rejects, to a true state",
 };
 
 /** The row of a mutant: `caught`, `harmless` or `missed`, then the scenario and time, or the reason. */

@@ -16,13 +16,15 @@ import {
 import type { ListOperation, Reply } from "../../protocol.ts";
 import type { PageTable } from "./page_table.ts";
 
-/** Work that goes on over several ticks. It yields whenever it has to wait. */
+/** A coroutine that runs over several ticks, and yields whenever it has to wait. */
 export type Task<Result = Reply> = Generator<void, Result>;
 
-/** What a redo record says: a value and the commit that it waits for, or the record that it undoes. */
+/**
+ * The content of a redo record: a value with its commit's SCN, or the LSN of the record to undo.
+ */
 type Payload = { readonly value: number; scn: Lsn } | { readonly undoes: Lsn };
 
-/** A block as of a point. */
+/** A fetched block and its read point. */
 interface Fetched {
   readonly block: Block;
   readonly at: Lsn;
@@ -33,11 +35,11 @@ export interface Site {
   readonly cluster: SimulatedCluster;
   readonly hasUndo: boolean;
   readonly pageTable: PageTable | undefined;
-  /** One of some items, at random. */
+  /** Picks a random item. */
   readonly pick: <T>(items: readonly T[]) => T;
 }
 
-/** A request for a page is sent again after so many ticks. */
+/** The number of ticks after which a page request is sent again. */
 const RETRY_TICKS = 3;
 
 /** Runs transactions on the instances of a volume. */
@@ -50,7 +52,7 @@ export class Engine {
   readonly #written = new Map<string, Lsn[]>();
   /** The last block that each instance has received of each page, by `INSTANCE PAGE`. */
   readonly #fetched = new Map<string, Fetched>();
-  /** The VDL at which each writer has finished its undo. A writer that is absent has not. */
+  /** The VDL at which each writer finished its undo. Writers that have not finished are absent. */
   readonly #undone = new Map<string, Lsn>();
   /** The transaction that each writer has begun and not committed yet. */
   readonly #holders = new Map<string, object>();
@@ -94,7 +96,9 @@ export class Engine {
     this.#fetched.set(`${actor} ${event["page"]}`, event as unknown as Fetched);
   }
 
-  /** Every writer takes back what its recovery has found unfinished, before it serves clients. */
+  /**
+   * Rolls back the transactions that recovery found unfinished, before the writer serves clients.
+   */
   undo(): void {
     for (const writer of this.volume.writers.filter((one) => !this.#undone.has(one))) {
       const { cluster } = this.#site;
@@ -132,7 +136,7 @@ export class Engine {
     return values;
   }
 
-  /** Asks random members for pages until they are all there. */
+  /** Requests pages from random members until all pages have arrived. */
   *#fetch(
     instance: string,
     pages: readonly PageId[],
@@ -182,7 +186,7 @@ export class Engine {
     return { outcome: "ok", reads, scn };
   }
 
-  /** Writes the records of a transaction. No other transaction of the writer comes between them. */
+  /** Writes the records of a transaction, without interleaving other transactions of the writer. */
   *#write(writer: string, operations: readonly ListOperation[], onWrite: () => void) {
     const { cluster, hasUndo } = this.#site;
     const appends = operations.flatMap((one) => one[0] === "append" ? [one] : []);

@@ -1,8 +1,8 @@
 /**
- * Latencies under which quorums overlap as little as they can. Random delays rarely do that, because
- * nearly every message soon reaches all six segments. Here the nodes stand in a row and each instance
- * at one of its ends, so a request reaches some nodes at once, the rest of a write quorum later, and
- * the others much later.
+ * Latencies that minimize the overlap of quorums. Random delays rarely do so, because nearly every
+ * message soon reaches all six segments. Here the nodes form a row with each instance at one end,
+ * so a request reaches some nodes at once, the rest of a write quorum later, and the remaining
+ * nodes much later.
  *
  * @module
  */
@@ -30,16 +30,16 @@ type Row = readonly (readonly string[])[];
 export class Latencies {
   readonly #pick: <T>(items: readonly T[]) => T;
   readonly #drawn = new Map<string, unknown>();
-  /** When each message arrives, by name. A copy that is sent again arrives no sooner. */
+  /** The arrival time of each message, by name. A retransmission arrives no sooner. */
   readonly #due = new Map<string, number>();
   readonly #held = new Map<string, Envelope>();
 
-  /** @param pick Gives one of some items, at random. */
+  /** @param pick Picks a random item. */
   constructor(pick: <T>(items: readonly T[]) => T) {
     this.#pick = pick;
   }
 
-  /** Takes the messages out of flight that are not due yet. */
+  /** Removes the messages that are not due yet from `inFlight`, and holds them. */
   hold(inFlight: Envelope[], row: Row, now: number): void {
     const flying = inFlight.filter((message) => {
       const due = this.#due.get(message.name) ?? now + this.#latencyOf(message, row);
@@ -50,7 +50,7 @@ export class Latencies {
     inFlight.splice(0, Infinity, ...flying);
   }
 
-  /** Puts the messages that are due in flight again. */
+  /** Returns the held messages that are now due to `inFlight`. */
   release(inFlight: Envelope[], now: number): void {
     for (const [name, message] of this.#held) {
       if (this.#due.get(name)! > now) continue;
@@ -63,10 +63,10 @@ export class Latencies {
   #latencyOf({ from, to, name, event: { type } }: Envelope, row: Row): number {
     const index = row.findIndex((segments) => segments.includes(to));
     if (index === -1 || from === to) return 0;
-    // Nodes are far from each other, or gossip would fill the gaps.
+    // Delay messages between storage nodes, because gossip would otherwise fill the gaps.
     if (row.flat().includes(from)) return FAR;
     if (!(type in NEAR)) return 0;
-    // A recovery may read from the other end than the one that it has fenced.
+    // A recovery may read from the opposite end of the row to the end that it fenced.
     const turns = type === "report" && this.#draw(`${from} turns`, [false, false, true]);
     const isReversed = this.#draw(instanceOf(from), [false, true]) !== turns;
     const rank = isReversed ? row.length - 1 - index : index;
@@ -74,7 +74,7 @@ export class Latencies {
     return rank < this.#draw(request, NEAR[type]!) ? 0 : rank < WRITE_QUORUM ? SLOW : FAR;
   }
 
-  /** One of some items, and the same one whenever it is drawn again under that name. */
+  /** Picks a random item, and returns the same item for every later draw with the same name. */
   #draw<T>(name: string, items: readonly T[]): T {
     if (!this.#drawn.has(name)) this.#drawn.set(name, this.#pick(items));
     return this.#drawn.get(name) as T;

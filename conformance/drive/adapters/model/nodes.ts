@@ -1,6 +1,6 @@
 /**
- * The six nodes that `drive` sees, on a simulated cluster that has a node for each segment. A segment
- * that replaces another one stands on the same one of the six.
+ * Maps the six nodes that `drive` sees to the simulated cluster, which has one node per segment. A
+ * replacement segment belongs to the same `drive` node as the segment that it replaces.
  *
  * @module
  */
@@ -16,7 +16,7 @@ import {
 
 type Fault = "crash" | "wipe" | "pause" | "isolate";
 
-/** The most healthy members that the cluster replaces of its own accord in a run. */
+/** The maximum number of healthy members that the cluster replaces spontaneously in a run. */
 const MAX_REPLACEMENTS = 6;
 
 /** Applies faults to nodes and to the instances of the first volume. */
@@ -37,7 +37,7 @@ export class Nodes {
     }
   }
 
-  /** Is it one of the six nodes, and not an instance? */
+  /** Is `node` one of the six storage nodes, as opposed to an instance? */
   isStorage(node: string): boolean {
     return this.#nodes.has(node);
   }
@@ -55,7 +55,7 @@ export class Nodes {
     return this.#nodes.keys().filter((segment) => this.#nodes.get(segment) === node).toArray();
   }
 
-  /** Gives a node or an instance a fault, or without one ends its fault. */
+  /** Applies a fault to a node or an instance, or clears its fault if `fault` is absent. */
   set(node: string, fault?: Fault): void {
     if (fault === undefined) this.#faults.delete(node);
     else this.#faults.set(node, fault);
@@ -82,7 +82,7 @@ export class Nodes {
     );
   }
 
-  /** Messages from and to a paused node are held until it goes on. Those of an isolated one are lost. */
+  /** Holds the messages from and to paused nodes, and drops the messages of isolated nodes. */
   holdMessages(volume: SimulatedVolume): void {
     const held = this.#held.get(volume) ?? [];
     if (this.#faults.size === 0 && held.length === 0) return;
@@ -96,8 +96,9 @@ export class Nodes {
   }
 
   /**
-   * The scheduler neither ends a fault that `drive` has asked for, nor repairs a node that is off.
-   * A repair of several members needs every newcomer, so it is never begun without need.
+   * May the scheduler take this step? It must not end a fault that `drive` requested or repair a
+   * node that is off. A repair of several members needs every new member, so it begins only when
+   * necessary.
    */
   allows([verb, name, pg, list]: readonly string[]): boolean {
     if (verb === "heal") return this.#faultOfActor(name!) === undefined;
@@ -127,7 +128,7 @@ export class Nodes {
     );
   }
 
-  /** Is a volume being cloned, or a group changing its members? Then no design survives AZ+1. */
+  /** Is a clone or a membership change in progress? No design survives AZ+1 during either. */
   get isChanging(): boolean {
     return this.#cluster.volumes.values().some((volume) =>
       volume.origin?.waiting.size ||

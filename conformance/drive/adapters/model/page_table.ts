@@ -12,7 +12,7 @@ const SHARING = 15;
 
 /** Holds the durable records of every volume, applied to pages. */
 export class PageTable {
-  /** True once a volume was cloned. Until then the table can hold nothing that segments do not. */
+  /** True once a volume was cloned. Before that, the table only duplicates the segments. */
   hasShared = false;
   readonly #actors = new ActorNetwork(() => {});
   /** The last record that is applied to each volume. */
@@ -41,7 +41,7 @@ export class PageTable {
     }
   }
 
-  /** A page, and the point that it is as of. */
+  /** Returns a page's block and the LSN as of which the block is current. */
   read(volume: VolumeId, page: PageId): { readonly block: Block; readonly at: Lsn } {
     const { pointers, contents } = this.#context;
     return {
@@ -67,7 +67,7 @@ export class PageTable {
     this.#send({ type: "delete", from });
   }
 
-  /** Offers every physical page for freeing. The machine decides. */
+  /** Offers every physical page for freeing. The machine's guard decides which are freed. */
   free(): void {
     for (const physical of Object.keys(this.#context.contents)) {
       this.#send({ type: "free", physical });

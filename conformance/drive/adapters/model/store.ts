@@ -1,5 +1,6 @@
 /**
- * One run of the simulated cluster as a store: each request is a task that goes on with every tick.
+ * Presents one run of the simulated cluster as a store. Each request is a task that advances every
+ * tick.
  *
  * @module
  */
@@ -27,19 +28,19 @@ const failed = (error: string): Reply => ({ outcome: "failed", error });
 /** How long a transaction, and how long an action of the operator may take. Unit: milliseconds. */
 export const [TRANSACTION_MS, ACTION_MS] = [800, 5000];
 
-/** The cluster's own trouble pauses once a commit or a repair is this late. Unit: milliseconds. */
+/** The cluster's own faults pause once a commit or a repair is this late. Unit: milliseconds. */
 const LONGEST_STORM_MS = 600;
 
-/** The scheduler gives up after so many proposals that cannot happen: the cluster is idle. */
+/** The number of disabled steps in a row after which the scheduler considers the cluster idle. */
 const TRIES = 20;
 
-/** So many messages of a volume wait for their step. More take no time: bandwidth has no limit. */
+/** The maximum number of queued messages per volume. Any excess is delivered at once. */
 const BACKLOG = 24;
 
-/** During a repair, transactions begin only so often. Unit: milliseconds. */
+/** During a repair, transactions may begin only once per this period. Unit: milliseconds. */
 const THROTTLE_MS = 256;
 
-/** The most nodes that may be down for a recovery to end. */
+/** The maximum number of nodes that may be down for a recovery to complete. */
 const SPARE_NODES = 2;
 
 interface Running {
@@ -51,18 +52,18 @@ interface Running {
 
 /** The simulated cluster, with an engine on each volume. One step of the cluster is a millisecond. */
 export class SimulatedStore {
-  /** The trace of the run, if it is wanted. */
+  /** The trace of the run, if `drive` requested events. */
   readonly events: string[] = [];
   readonly #cluster: SimulatedCluster;
   readonly #scheduler: Scheduler;
   readonly #site: Site;
   readonly #nodes: Nodes;
   readonly #latencies: Latencies | undefined;
-  /** By the name that `drive` gives to a volume, and by the volume. */
+  /** The engines, by the name that `drive` gives to their volume. */
   readonly #named = new Map<string, Engine>();
   readonly #engines = new Map<SimulatedVolume, Engine>();
   readonly #marks = new Map<string, { readonly engine: Engine; readonly scn: Lsn }>();
-  /** When the latest transaction began that has committed. */
+  /** For each engine, the start time of its latest committed transaction. */
   readonly #lastCommits = new Map<Engine, number>();
   /** When the repair of each wiped node began. */
   readonly #repairs = new Map<string, number>();
@@ -107,7 +108,9 @@ export class SimulatedStore {
     else engine?.onStep(step);
   }
 
-  /** Only clients commit. The backtrack window keeps the marks, and a wipe is not kept waiting. */
+  /**
+   * May the scheduler take this step? It must not commit, drop a mark's window, or delay a wipe.
+   */
   #allows(words: readonly string[]): boolean {
     const [verb, name, writer] = words;
     const volume = this.#cluster.volumes.get(name!);
@@ -151,7 +154,9 @@ export class SimulatedStore {
     }
   }
 
-  /** True if the task goes on. It does so after a timeout too, if it may still take effect. */
+  /**
+   * Runs a task for one tick; true if unfinished. A timed-out task continues if it may take effect.
+   */
   #advance({ task, deadline, onTimeout, resolve }: Running): boolean {
     if (this.#now > deadline) {
       const reply = onTimeout();
@@ -163,7 +168,9 @@ export class SimulatedStore {
     return !done;
   }
 
-  /** Undoes, and moves the backtrack window up to the oldest mark, so that segments can collect. */
+  /**
+   * Runs undo, and advances the backtrack window to the oldest mark, so that segments can collect.
+   */
   #tend(engine: Engine): void {
     const { volume, writer } = engine;
     if (!this.#cluster.volumes.has(volume.name)) return void this.#engines.delete(volume);
@@ -171,7 +178,7 @@ export class SimulatedStore {
     engine.undo();
     const marked = this.#marks.values().filter((mark) => mark.engine === engine).toArray();
     const kept = volume.marks.filter((scn) => marked.some((mark) => mark.scn <= scn)).length;
-    // A mark that is being set is among the latest commits.
+    // Keep the latest commits, because a mark that is being set is among them.
     if (volume.marks.length > kept + 12) this.#cluster.narrowWindow(volume, writer, kept + 8);
   }
 
@@ -189,7 +196,7 @@ export class SimulatedStore {
     return this.start(task, TRANSACTION_MS, () => ({ outcome, error: "timed out" }));
   }
 
-  /** Runs a task on an instance, while that instance runs. A client waits for a new one to open. */
+  /** Runs a task on an instance while the instance is up. Waits for a new instance to open. */
   *#onWriter(
     engine: Engine,
     node: string | undefined,
@@ -197,7 +204,7 @@ export class SimulatedStore {
     outcome: () => Reply["outcome"],
   ): Task {
     const began = this.#now;
-    // Clients would use up the steps of the cluster, and its logs would outgrow the repair.
+    // Throttle clients during a repair, or the logs would grow faster than they are repaired.
     while (this.#repairs.size > 0 && this.#now % THROTTLE_MS >= THROTTLE_MS / 16) yield;
     while (node === undefined && !engine.ready) yield;
     const writer = node ?? engine.writer;
@@ -224,7 +231,7 @@ export class SimulatedStore {
     return OK;
   }
 
-  /** A disk is wiped only between changes of members. */
+  /** Wipes a node's disk, after waiting for any membership change to finish. */
   wipe(node: string): Promise<Reply> {
     const task = function* (this: SimulatedStore): Task {
       while (this.#nodes.isChanging) yield;

@@ -1,13 +1,13 @@
 /**
- * What the seed of a run decides: the size of the simulated cluster, and the trouble that it has of
- * its own, besides the faults that `drive` asks for. Most kinds of trouble are absent from most runs.
+ * The random parameters of a run: the size of the simulated cluster, and its background faults in
+ * addition to those that `drive` requests. Most kinds of fault are absent from most runs.
  *
  * @module
  */
 import { Random } from "../../../../checker/mod.ts";
 import type { Plan } from "../../../../model/simulation/mod.ts";
 
-/** A plan for the scheduler, and the ways of the database engine on top. */
+/** A plan for the scheduler, and the options of the database engine. */
 export interface Weather extends Plan {
   /** Whether segments queue, persist and sort a record in three steps. */
   readonly hasQueues: boolean;
@@ -19,13 +19,15 @@ export interface Weather extends Plan {
   readonly hasLatencies: boolean;
 }
 
-/** The steps that end an unusual state. Where they are slow, faults meet such states more often. */
+/**
+ * The steps that end a transient state. Slowing them down makes faults hit such states more often.
+ */
 const REPAIRS = ["resend", "gossip", "reconfigure", "kill"];
 
-/** The messages, besides writes and gossip, of which many may be lost. */
+/** The message types, other than writes and gossip, that may have a high loss rate. */
 const LOSSY = ["truncate", "fence", "enter", "writeBack", "persist", "sort"];
 
-/** The weather of a seed. */
+/** Draws the parameters of a run from its seed. */
 export function weatherOf(seed: number): Weather {
   const random = new Random(seed);
   const oneOf = <T>(...items: T[]) => items[Math.floor(random.fraction() * items.length)]!;
@@ -60,6 +62,6 @@ export function weatherOf(seed: number): Weather {
     hasPageTable: oneOf(false, true),
     hasLatencies: oneOf(false, true),
   };
-  // Other trouble would only blur the order in which the latencies let messages arrive.
+  // With latencies, disable other faults, which would disturb the intended message order.
   return weather.hasLatencies ? { ...weather, rates: {}, lossy: {}, slow: [] } : weather;
 }

@@ -25,9 +25,9 @@ export type Settings = Readonly<Record<string, string>>;
 /** Where the nodes of a volume run. */
 export interface Site {
   readonly binaries: Binaries;
-  /** The folder in which each node has its own. */
+  /** The parent folder, which has a subfolder for each node. */
   readonly folder: string;
-  /** The path of the log of a node, up to its name. */
+  /** The path prefix of the nodes' log files. A node's name is appended. */
   readonly logPrefix: string;
 }
 
@@ -53,17 +53,17 @@ export async function copy({ binaries }: Pick<Site, "binaries">, ...args: string
 /** A node. A standby streams through a relay in this process, so that its link can be cut. */
 export class Node {
   readonly name: string;
-  /** Its data folder. */
+  /** The node's data folder. */
   readonly data: string;
-  /** Counts the failovers and backtracks that precede its data. Zero: it has no data. */
+  /** The number of failovers and backtracks that precede the node's data. Zero means no data. */
   term = 0;
-  /** True if it was started or promoted as a primary. */
+  /** True if the node was started or promoted as a primary. */
   isPrimary = false;
   isPaused = false;
   isIsolated = false;
-  /** True if it has taken part in a failover, and so accepts no more WAL of its term. */
+  /** True if the node took part in a failover, and so accepts no more WAL of its term. */
   isFenced = false;
-  /** Undefined while it is crashed. */
+  /** The running server and its connections; undefined while the node is crashed. */
   running: { readonly server: Server; readonly clients: Clients } | undefined;
   readonly #site: Site;
   readonly #relay: Relay;
@@ -75,17 +75,17 @@ export class Node {
     this.#relay = new Relay(makeServerFolder(site, `${name}/relay`));
   }
 
-  /** True if the other nodes, and the operator, can talk to it. */
+  /** True if the other nodes and the operator can reach this node. */
   get isReachable(): boolean {
     return this.running !== undefined && !this.isPaused && !this.isIsolated;
   }
 
-  /** Its server, which must run. */
+  /** The node's server, which must be running. */
   get server(): Server {
     return this.running!.server;
   }
 
-  /** Starts the server on the data that it has, and waits until it accepts connections. */
+  /** Starts the server on its existing data, and waits until it accepts connections. */
   async start(role: "primary" | "standby" | "recovery", settings: Settings): Promise<void> {
     if (role !== "primary") await writeFile(`${this.data}/${role}.signal`, "");
     const context: ServerContext = {
@@ -109,7 +109,7 @@ export class Node {
     this.running = undefined;
     this.isPaused = false;
     if (isPaused) {
-      // The processes must find the signal to quit when they wake, so that they do no more work.
+      // Send SIGQUIT first, so that paused processes do no more work when they resume.
       await running.server.signalAll("QUIT");
       await running.server.signalAll("CONT");
     }
@@ -124,26 +124,26 @@ export class Node {
     await rm(this.data, { recursive: true, force: true });
   }
 
-  /** Replaces its data by a copy of a data folder. The server is left stopped. */
+  /** Replaces the node's data with a copy of a data folder. The server is left stopped. */
   async load(source: string, term: number): Promise<void> {
     await this.wipe();
     await copy(this.#site, "-a", source, this.data);
     this.term = term;
   }
 
-  /** Freezes or thaws all its processes. */
+  /** Pauses or resumes all processes of the node. */
   async setPaused(isPaused: boolean): Promise<void> {
     if (this.running === undefined || this.isPaused === isPaused) return;
     this.isPaused = isPaused;
     await this.server.signalAll(isPaused ? "STOP" : "CONT");
   }
 
-  /** Lets it stream from a primary, or from none. */
+  /** Makes the node stream from `primary`, or stop streaming if that is undefined. */
   follow(primary: Node | undefined): void {
     this.#relay.leadTo(primary?.running?.server.socket);
   }
 
-  /** Stops it for good. */
+  /** Stops the node permanently. */
   async close(): Promise<void> {
     await this.crash();
     await this.#relay.close();
@@ -156,9 +156,9 @@ export class Node {
   }
 }
 
-/** A unix socket that leads to a server. While it leads nowhere, new connections wait. */
+/** A Unix socket that forwards to a server. While there is no target, new connections wait. */
 class Relay {
-  /** The folder of its socket. */
+  /** The folder of the relay's socket. */
   readonly folder: string;
   readonly #listener = createServer((socket) => this.#accept(socket));
   readonly #sockets = new Set<Socket>();

@@ -32,7 +32,7 @@ interface Mark {
   readonly lsn: string;
 }
 
-/** The request has had no effect, and may be repeated. */
+/** A request was rejected without effect, and may be repeated. */
 export class NotNow extends Error {
   override readonly name = "NotNow";
 }
@@ -40,7 +40,7 @@ export class NotNow extends Error {
 /** Any three of six nodes include one of the four that hold a commit. */
 const READ_QUORUM = 3;
 
-/** The commit of this statement waits until a quorum holds the mark. */
+/** A statement that sets a mark. Its commit waits until a quorum has stored the mark. */
 const MARK = `SELECT pg_logical_emit_message(true, 'mark', '') || ' ' ||
   left(pg_walfile_name(pg_current_wal_lsn()), 8) AS result`;
 
@@ -51,7 +51,7 @@ const END_OF_WAL = `SELECT greatest(received, pg_last_wal_replay_lsn()) AS lsn
 /** A volume on one node or on six. */
 export class Volume {
   readonly nodes: readonly Node[];
-  /** The node that was made the primary last. It may be down. */
+  /** The node that most recently became the primary. It may be down. */
   writer: Node;
   readonly #site: Site;
   readonly #configuration: Configuration;
@@ -63,7 +63,7 @@ export class Volume {
   #term = 0;
   #replicaReads = 0;
 
-  /** Starts nothing: see {@link install}. */
+  /** Creates the volume without starting any server. See {@link install}. */
   constructor(names: readonly string[], site: Site, configuration: Configuration) {
     this.#site = site;
     this.#configuration = configuration;
@@ -150,7 +150,10 @@ export class Volume {
     await this.install(await this.#restore(mark), nodes);
   }
 
-  /** A data folder with the state of a mark, or the current state. It lasts until the next call. */
+  /**
+   * Returns a data folder with the state of a mark, or the current state. Valid until the next
+   * call.
+   */
   async snapshot(mark: string | undefined): Promise<string> {
     if (mark !== undefined) return await this.#restore(mark);
     const backup = await this.#backUp("backup");
@@ -171,7 +174,7 @@ export class Volume {
     this.#link();
   }
 
-  /** Connects each standby to the primary of its own term, which may be a former writer. */
+  /** Connects each standby to the primary of the standby's term, which may be a former writer. */
   #link(): void {
     for (const node of this.nodes) {
       const primary = this.nodes.find(({ isPrimary, term }) => isPrimary && term === node.term);
@@ -207,8 +210,8 @@ export class Volume {
   }
 
   /**
-   * A standby shows a commit as soon as it has it, also a commit that a failover will lose. So the
-   * read is answered only after a later commit on the primary of the same term.
+   * Reads from a standby. A standby shows commits that a failover can still lose, so the read is
+   * answered only after a later commit on the primary of the same term.
    */
   async #readReplica(operations: Requests["transact"]["operations"]): Promise<Reply> {
     const [term, primary] = [this.#term, this.writer.running];
@@ -291,7 +294,7 @@ export class Volume {
   }
 }
 
-/** A misconfigured volume may have lost a mark. That is no fault of the adapter. */
+/** A misconfigured volume may have lost a mark, which must not be reported as an adapter error. */
 function rethrowUnlessTargetIsMissing(error: Error): never {
   const refusal = /recovery ended before.*|requested timeline.*/.exec(error.message);
   throw refusal === null ? error : new NotNow(refusal[0]);

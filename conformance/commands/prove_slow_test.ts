@@ -34,7 +34,7 @@ describe("prove", () => {
       assertStringIncludes((await run("prove --without quorum-meet")).err, "quorums-meet");
       await Deno.writeTextFile(`${folder}/full-and-tail.quorums.smt2`, "mine");
       const { code, err } = await run(`prove --out ${folder}`);
-      assertEquals([code, err.includes("it stays as it is")], [3, true]);
+      assertEquals([code, err.includes("is not replaced")], [3, true]);
     }));
 });
 

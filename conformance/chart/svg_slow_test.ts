@@ -84,7 +84,7 @@ describe("toSvg", () => {
 
 describe("readXml", () => {
   for (const bad of ["<a><b></a></b>", "<a>", "<a b=c/>", "<a>&</a>", "<a><</a>", "<a/><b/>"]) {
-    it(`refuses ${bad}`, () => void assertThrows(() => readXml(bad), SyntaxError));
+    it(`rejects ${bad}`, () => void assertThrows(() => readXml(bad), SyntaxError));
   }
 });
 
@@ -92,7 +92,7 @@ function textOf(svg: string): string {
   return svg.replace(/<style>[^]*?<\/style>|<\/?tspan[^>]*>/g, "").replace(/<[^>]*>/g, "\n");
 }
 
-/** Reads elements, attributes and text, and throws where they are not well formed. */
+/** Parses XML, and throws if it is not well formed. */
 function readXml(text: string): void {
   const open: string[] = [];
   const fail = (what: string) => {
@@ -123,7 +123,7 @@ describe("layoutChart", () => {
     it(`keeps the texts of ${name} apart, within the width of a README`, async () => {
       const picture = await layoutChart(chartOf(machine));
       assertEquals(faults(picture), []);
-      // Statuses that all lead back to one stand beside each other: such a chart is as wide as it is.
+      // States that all lead back to one state are laid out side by side, so some charts are wider.
       assert(picture.width <= 880 || WIDE.has(name), `${picture.width} pixels wide`);
     });
   }
@@ -155,7 +155,7 @@ describe("layoutChart", () => {
   });
 });
 
-/** What is wrong with a picture, in words. */
+/** Lists the defects of a layout. */
 function faults(picture: Picture): string[] {
   const { boxes, marks, wires } = picture;
   const labels = wires.flatMap(({ label }) => label === undefined ? [] : [label]);
@@ -226,7 +226,7 @@ function crossings({ points, label }: Wire, solid: readonly Area[], labels: read
   });
 }
 
-// An arrow may touch a border.
+// Shrinks an area by one pixel on each side, because an arrow may touch a border.
 function shrunk({ x, y, width, height }: Area): Area {
   return { x: x + 1, y: y + 1, width: width - 2, height: height - 2 };
 }

@@ -127,7 +127,7 @@ describe("verify", () => {
     });
   });
 
-  it("refuses a file that cannot be written", async () => {
+  it("rejects a file that cannot be written", async () => {
     const { code, err } = await runCli(
       "verify",
       "--mutant",
@@ -180,7 +180,7 @@ describe("verify", () => {
       [["--mutants"], "there is no option --mutants; did you mean --mutant?"],
     ] as const
   ) {
-    it(`refuses ${args.join(" ")} with what was probably meant`, async () => {
+    it(`rejects ${args.join(" ")} with what was probably meant`, async () => {
       const { code, out, err } = await runCli("verify", ...args);
       assertEquals([code, out], [3, ""]);
       assertStringIncludes(err, message);
@@ -217,7 +217,7 @@ describe("what a search does not prove", () => {
     assertEquals(code, 3);
     assertStringIncludes(
       err,
-      "error: nothing in tiny, mtr triggers G1; these scopes do: background,",
+      "error: nothing in tiny, mtr triggers G1; these scopes do: replica-pair,",
     );
     assertStringIncludes(out.replaceAll("\n", " "), "but nothing there triggers G1.");
     assertEquals((await runCli("verify", "tiny", "background", "--only", "G1")).code, 0);
@@ -260,7 +260,7 @@ describe("help", () => {
 });
 
 describe("mutants", () => {
-  it("explores only those that are named, and refuses other names", async () => {
+  it("explores only those that are named, and rejects other names", async () => {
     assertStringIncludes((await runCli("mutants", "lal-ignored")).out, "1 mutant, all caught");
     const { code, err } = await runCli("mutants", "lal-ignore");
     assertEquals(code, 3);

@@ -2,7 +2,7 @@ import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/as
 import { describe, it } from "@std/testing/bdd";
 import { runCli } from "../testing/commands.ts";
 
-/** Runs one command line and gives all that it said, each sentence on one line. */
+/** Runs a command line and returns its output with wrapped lines joined. */
 async function said(...args: string[]) {
   const { code, out, err } = await runCli(...args);
   return { code, out: out.replaceAll(/\n {3,}/g, " "), err };
@@ -43,7 +43,7 @@ describe("verify --liveness", () => {
     assertMatch(out, /VIOLATED {2}durable-commit-is-acknowledged-at-last \(C4\)\n/);
     assertMatch(out, /Goal +the acknowledgement of T1 is missed, and 1 more\n/);
     assertMatch(out, /Stem +6 steps: volume.creates writer.allocates .* b1.acks.1\n/);
-    assertMatch(out, /Cycle +none: all stays as it is, for ever\n/);
+    assertMatch(out, /Cycle +none: the state never changes again\n/);
     assertMatch(out, /Fair +never enabled on the cycle: weak fairness of a1.acks.1, .* more\n/);
     const [, replay] = /^ {2}Replay +deno task (.*)$/m.exec(out)!;
     assertEquals((await said(...replay!.split(" "))).code, 0);

@@ -10,7 +10,7 @@ import { conforms, invariantSteps } from "./test_trace.ts";
 
 const conformingFolder = new URL("../../traces/conforming/", import.meta.url);
 
-/** What each trace is about: the families of invariants that it puts at stake. */
+/** The invariant families that each conforming trace must trigger. */
 const STORIES: Readonly<Record<string, readonly string[]>> = {
   a_copy_is_replaced_while_commits_go_on: ["D1", "L3", "M1", "M2", "M3", "M5", "Q1", "Q4"],
   a_newcomer_starts_from_a_baseline: ["D1", "G1", "G2", "G4", "L2", "M3", "M5", "P1", "P3"],

@@ -16,7 +16,7 @@ async function runShards(line: string, folder: string, ...parts: string[]): Prom
   }
 }
 
-async function assertRefused(line: string, why: RegExp): Promise<void> {
+async function assertRejected(line: string, why: RegExp): Promise<void> {
   const { code, out, err } = await cli(line);
   assertMatch(err, why);
   assertEquals([code, out], [3, ""]);
@@ -54,14 +54,14 @@ describe("merge prints, writes and exits as one machine does", () => {
 describe("merge", () => {
   const check = (folder: string) => `check ${folder} --separate`;
   const second = (folder: string) => `${folder}/check-2-of-2.json`;
-  /** A folder with three traces and their two shards. */
+  /** Runs a test in a folder with three traces and the results of their two shards. */
   const withShards = (use: (folder: string) => Promise<void>) => () =>
     inTempFolder(async (folder) => {
       for (const name of "abc") await Deno.copyFile(GOOD, `${folder}/${name}.trace`);
       await runShards(check(folder), folder, "1/2", "2/2");
       await use(folder);
     });
-  /** Changes a result file, and its checksum with it. */
+  /** Edits a result file and updates its checksum. */
   const forge = async (path: string, from: string | RegExp, to: string) => {
     const { checksum: _, ...shard } = JSON.parse(Deno.readTextFileSync(path).replace(from, to));
     const checksum = await hashOf([JSON.stringify(shard)]);
@@ -91,9 +91,9 @@ describe("merge", () => {
 
   it("names the shards and the jobs that are missing", () =>
     inTempFolder(async (folder) => {
-      await assertRefused(`merge ${folder}`, /no result of a shard/);
+      await assertRejected(`merge ${folder}`, /no shard result/);
       await runShards(`check ${MIXED}`, folder, "1/6", "3/6");
-      await assertRefused(
+      await assertRejected(
         `merge ${folder}`,
         /shards 2,4-6 of 6 are missing\n.*for: \S*acked_at_three.trace\n/,
       );
@@ -105,7 +105,7 @@ describe("merge", () => {
       const text = await Deno.readTextFile(second(folder));
       for (const damaged of [text.replace("holds", "violated"), text.slice(0, -9), ""]) {
         await Deno.writeTextFile(second(folder), damaged);
-        await assertRefused(`merge ${folder}`, /2-of-2.json is cut off or damaged/);
+        await assertRejected(`merge ${folder}`, /2-of-2.json is cut off or damaged/);
       }
       await Deno.remove(second(folder));
       await cli(/run it: deno task (.*)/.exec((await cli(`merge ${folder}`)).err)![1]!);
@@ -116,13 +116,13 @@ describe("merge", () => {
   it(
     "refuses duplicates, other files and other runs",
     withShards(async (folder) => {
-      await assertRefused(`merge ${folder} ${second(folder)}`, /shard 2\/2 is there twice/);
-      await assertRefused(`merge ${folder} deno.json`, /deno.json is no result of a shard/);
+      await assertRejected(`merge ${folder} ${second(folder)}`, /shard 2\/2 is given twice/);
+      await assertRejected(`merge ${folder} deno.json`, /deno.json is not a shard result/);
       await runShards(check(folder), folder, "1/3");
-      await assertRefused(`merge ${folder}`, /different runs.*\n.* 1\/2 .*\n.* 1\/3 /);
+      await assertRejected(`merge ${folder}`, /different runs.*\n.* 1\/2 .*\n.* 1\/3 /);
       await Deno.remove(`${folder}/check-1-of-3.json`);
       await runShards(`${check(folder)} --only C1`, folder, "2/2");
-      await assertRefused(`merge ${folder}`, /different runs.*\n.*\n.*--only C1/);
+      await assertRejected(`merge ${folder}`, /different runs.*\n.*\n.*--only C1/);
     }),
   );
 
@@ -130,18 +130,21 @@ describe("merge", () => {
     "refuses results of other inputs or another revision",
     withShards(async (folder) => {
       await Deno.writeTextFile(`${folder}/b.trace`, "# more\n", { append: true });
-      await assertRefused(`merge ${folder}`, /2-of-2.json is of another version of .*b.trace/);
+      await assertRejected(
+        `merge ${folder}`,
+        /2-of-2.json was run on a different version of .*b.trace/,
+      );
       await Deno.rename(`${folder}/c.trace`, `${folder}/d.trace`);
-      await assertRefused(`merge ${folder}`, /added, removed or renamed/);
+      await assertRejected(`merge ${folder}`, /added, removed or renamed/);
       for (const name of "abd") await Deno.remove(`${folder}/${name}.trace`);
-      await assertRefused(`merge ${folder}`, /no trace[^]*files and options of: deno task check/);
+      await assertRejected(`merge ${folder}`, /no trace[^]*files and options of: deno task check/);
       await forge(second(folder), /\+\w+/, "+other");
-      await assertRefused(`merge ${folder}`, /2-of-2.json was written by revision .*\+other/);
+      await assertRejected(`merge ${folder}`, /2-of-2.json was written by revision .*\+other/);
     }),
   );
 });
 
-Deno.test("--shard refuses what it cannot split", () =>
+Deno.test("--shard rejects what it cannot split", () =>
   inTempFolder(async (folder) => {
     for (
       const [line, why] of [
@@ -155,13 +158,13 @@ Deno.test("--shard refuses what it cannot split", () =>
         [`check ${GOOD} --shrink --shard 1/2`, /cannot be given together/],
         ["verify ./machine.ts --shard 1/2", /--shard is for scopes/],
       ] as const
-    ) await assertRefused(`${line} --results ${folder}`, why);
+    ) await assertRejected(`${line} --results ${folder}`, why);
     assertEquals([...Deno.readDirSync(folder)], []);
   }));
 
 Deno.test("after --, --shard is the name of a file", async () => {
-  await assertRefused("check -- --shard", /no file --shard/);
-  await assertRefused("check --shard 1/2 -- --shard", /no file --shard/);
+  await assertRejected("check -- --shard", /no file --shard/);
+  await assertRejected("check --shard 1/2 -- --shard", /no file --shard/);
 });
 
 Deno.test("verify --speed adds the times that reports lack", async () => {

@@ -118,7 +118,7 @@ describe("verify --replay", () => {
       ],
     ] as const
   ) {
-    it(`refuses ${args.join(" ")}`, async () => {
+    it(`rejects ${args.join(" ")}`, async () => {
       const { code, out, err } = await runCli("verify", ...args);
       assertEquals([code, out], [3, ""]);
       assertStringIncludes(err, message);

@@ -1,5 +1,5 @@
 import { assertEquals, assertStringIncludes } from "@std/assert";
-import { recordedJudgements } from "../../spec/trial.ts";
+import { recordedClaims } from "../../spec/trial.ts";
 import { EXIT } from "../cli/command.ts";
 import { runCli } from "../testing/commands.ts";
 
@@ -17,7 +17,7 @@ Deno.test("a claim gets the same verdict alone as in the whole trial", async () 
   const { out } = await runCli("claims", "0-13", "4-5", "--json");
   assertEquals(
     JSON.parse(out),
-    recordedJudgements.filter(({ id }) => ["0-13", "4-5"].includes(id)),
+    recordedClaims.filter(({ id }) => ["0-13", "4-5"].includes(id)),
   );
 });
 
@@ -57,9 +57,9 @@ Deno.test("compare --out draws the chart of the reference, over an older one", a
   }
 });
 
-Deno.test("the ten claims of the README have the verdicts that it gives them", async () => {
-  const readme = await Deno.readTextFile(new URL("../../README.md", import.meta.url));
-  const told = [...readme.matchAll(/^- `(\d-\d+)` .*\*\*(.+)\*\*/gm)].map(([, id, is]) => [id, is]);
-  const found = told.map(([id]) => [id, recordedJudgements.find((one) => one.id === id)?.verdict]);
+Deno.test("docs/surprising_claims.md states the recorded verdicts of its ten claims", async () => {
+  const page = await Deno.readTextFile(new URL("../../docs/surprising_claims.md", import.meta.url));
+  const told = [...page.matchAll(/^- `(\d-\d+)` .*\*\*(.+)\*\*/gm)].map(([, id, is]) => [id, is]);
+  const found = told.map(([id]) => [id, recordedClaims.find((one) => one.id === id)?.verdict]);
   assertEquals([told.length, told], [10, found]);
 });

@@ -2,7 +2,7 @@ import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/as
 import { describe, it } from "@std/testing/bdd";
 import { inTempFolder, runCli } from "../testing/commands.ts";
 
-/** What a command line gives as JSON, without how long it took. */
+/** Runs a command line with `--json`, and returns the result without timings. */
 async function timeless(...args: string[]) {
   const { out } = await runCli(...args, "--json");
   return JSON.parse(out, (key, value) => key === "seconds" ? undefined : value);
@@ -69,7 +69,7 @@ describe("simulate", () => {
     const [tiny, background, pipeline] = out.split("\n");
     assertEquals(tiny, "tiny  177 states, all of them");
     assertMatch(background!, /^background {2}more than 2\d,\d{3} states; about 3\d,000, give or/);
-    assertMatch(pipeline!, /the growth does not slow down yet, so that no more can be said$/);
+    assertMatch(pipeline!, /the growth has not slowed yet, so no estimate is possible$/);
     const [{ scope, exact, seen }] = await timeless("simulate", "tiny", "--size");
     assertEquals([scope, exact, seen], ["tiny", true, 177]);
   });
@@ -90,7 +90,7 @@ describe("simulate", () => {
       [["--step", "5"], "there is no option --step; did you mean --steps?"],
     ] as const
   ) {
-    it(`refuses ${args.join(" ")}`, async () => {
+    it(`rejects ${args.join(" ")}`, async () => {
       const { code, out, err } = await runCli("simulate", ...args);
       assertEquals([code, out], [3, ""]);
       assertStringIncludes(err, message);
