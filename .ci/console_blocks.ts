@@ -1,10 +1,10 @@
 /**
- * The console blocks of READMEs and of `docs/`: what they run and what they promise to print.
+ * Parses and runs the console blocks of the READMEs and of `docs/`.
  *
- * A block is fenced with `console`. A line that starts with `$ ` is a command, the lines below it
- * are what it prints. `...` stands for the rest of a line or for a part of it, and alone on a line
- * for any number of lines. A command ends with status 0, unless `$ echo $?` follows and shows
- * another. `slow` after `console` leaves the block to `exhaustive/`, `live` to `live_servers.ts`.
+ * A block is fenced with `console`. A line that starts with `$ ` is a command, and the lines below
+ * it are its expected output. `...` matches any part of a line or, alone on a line, any number of
+ * lines. A command must exit with 0, unless a following `$ echo $?` shows another status. Blocks
+ * marked `slow` are run by `exhaustive/`, and blocks marked `live` by `live_servers.ts`.
  *
  * @module
  */
@@ -16,37 +16,37 @@ export const pages: readonly SourceFile[] = sourceFiles().filter(({ path }) =>
   path.endsWith(".md") && !path.includes("testdata/")
 );
 
-/** One command of a block and its promise. */
+/** One command of a console block, with its expected output. */
 export interface Command {
-  /** As it is typed, without the prompt. */
+  /** The command line, without the prompt. */
   readonly line: string;
-  /** The lines that it prints, with wildcards. */
+  /** The expected output lines, which may contain wildcards. */
   readonly prints: readonly string[];
-  /** Its exit status. */
+  /** The expected exit status. */
   readonly status: number;
 }
 
-/** One fenced block. */
+/** A fenced `console` block. */
 export interface ConsoleBlock {
-  /** The line of the file that opens it, from 1. */
+  /** The line number of the opening fence, from 1. */
   readonly at: number;
-  /** True where it is left to `exhaustive/`. */
+  /** True if the block is run only by `exhaustive/`. */
   readonly slow: boolean;
-  /** True where it needs a real server, and is left to `live_servers.ts`. */
+  /** True if the block needs a real server and is run only by `live_servers.ts`. */
   readonly live: boolean;
   readonly commands: readonly Command[];
 }
 
 /** One fenced block of a Markdown text. */
 export interface CodeBlock {
-  /** The line of the file that opens it, from 1. */
+  /** The line number of the opening fence, from 1. */
   readonly at: number;
   /** The words after the fence: the language first. */
   readonly words: readonly string[];
   readonly lines: readonly string[];
 }
 
-/** Every fenced block of a Markdown text, in order. Throws where one does not end. */
+/** Returns the fenced blocks of a Markdown text, in order. Throws if a block is not closed. */
 export function codeBlocks(markdown: string): CodeBlock[] {
   const found: CodeBlock[] = [];
   let open: { at: number; words: string[]; lines: string[] } | undefined;
@@ -64,7 +64,9 @@ export function codeBlocks(markdown: string): CodeBlock[] {
   return found;
 }
 
-/** The console blocks of a Markdown text. Throws where a block promises without a command. */
+/**
+ * Returns the console blocks of a Markdown text. Throws if a block has output without a command.
+ */
 export function consoleBlocks(markdown: string): ConsoleBlock[] {
   const blocks = codeBlocks(markdown).filter(({ words }) => words[0] === "console");
   return blocks.map(({ at, words: [, ...words], lines }) => {
@@ -86,7 +88,7 @@ function commandsOf(lines: readonly string[], at: number): Command[] {
   return foldStatus(commands, at);
 }
 
-/** `$ echo $?` tells the status of the command above it. */
+/** Turns each `$ echo $?` into the expected status of the preceding command. */
 function foldStatus(commands: readonly Command[], at: number): Command[] {
   const folded: Command[] = [];
   for (const command of commands) {
@@ -104,23 +106,23 @@ function foldStatus(commands: readonly Command[], at: number): Command[] {
   return folded;
 }
 
-/** The arguments after `deno task` of a command, or an error: a README runs nothing else. */
+/** Returns the arguments after `deno task`. Throws for other commands, which pages may not run. */
 export function taskOf(line: string): string {
   const task = /^(?:npx -y deno@[\d.]+|deno) task (.+)$/.exec(line)?.[1];
   if (task === undefined) throw new Error(`not a deno task: ${line}`);
   return task;
 }
 
-/** Where what was printed leaves the promise: a message, or undefined if it keeps it. */
+/** Describes how the output differs from the expected lines. Returns undefined if it matches. */
 export function outputMismatch(promised: readonly string[], printed: string): string | undefined {
   const [wanted, lines] = [trimmed(promised), trimmed(printed.split("\n"))];
   if (wanted.length > 0) return matchFrom(wanted, lines);
   return lines.length === 0 ? undefined : "the block shows no output: write ... for any";
 }
 
-/** Two rows at a time: the promise is short, so trying every length of a `...` line is cheap. */
+/** Matches output against expected lines, trying every possible length for each `...` line. */
 function matchFrom(wanted: readonly string[], lines: readonly string[]): string | undefined {
-  let reached = new Set([0]); // how many printed lines the promise so far can stand for
+  let reached = new Set([0]); // the numbers of output lines that can be matched so far
   for (const [at, want] of wanted.entries()) {
     const next = new Set<number>();
     for (const from of reached) {
@@ -143,16 +145,16 @@ function lineMatches(want: string, line: string): boolean {
   return new RegExp(`^${parts.join(".*")}$`).test(line);
 }
 
-/** Without the blanks at the end of lines, and the blank lines at the end. */
+/** Removes trailing spaces from each line, and trailing blank lines. */
 function trimmed(lines: readonly string[]): string[] {
   const last = lines.findLastIndex((line) => line.trim() !== "");
   return lines.slice(0, last + 1).map((line) => line.trimEnd());
 }
 
-/** These run the tests of the pages, too: `.ci/run` calls them, and counts what they print. */
+/** Tasks that would run these tests recursively. `.ci/run` runs those tasks instead. */
 const TASKS_RUNNING_THIS = /^(test(:\w+)?|ok)$/;
 
-/** Runs the commands of a block: each prints what is shown, and ends with the status shown. */
+/** Runs the commands of a block, and asserts that their output and exit status are as shown. */
 export async function assertRunsAsShown(block: ConsoleBlock): Promise<void> {
   for (const command of block.commands) {
     const { line, prints, status } = command;
@@ -170,7 +172,7 @@ export async function assertRunsAsShown(block: ConsoleBlock): Promise<void> {
   }
 }
 
-/** What cannot be compared here may say no more than that the tests pass. */
+/** Asserts that a command which cannot be run here is shown only as passing. */
 function assertShowsOnlySuccess({ line, prints, status }: Command): void {
   const wild = prints.every((shown) => shown === "..." || /^ok \| \.\.\. /.test(shown));
   assert(wild && status === 0, `${line} runs this test: show "..." and "ok | ... passed ..." only`);
@@ -184,7 +186,7 @@ export async function runDeno(
   const command = new Deno.Command(Deno.execPath(), {
     args,
     cwd,
-    // A task inside a task keeps the outer INIT_CWD, and our tasks run there.
+    // Set INIT_CWD, where our tasks run, because a nested task would inherit the outer value.
     env: { NO_COLOR: "1", INIT_CWD: cwd instanceof URL ? cwd.pathname : cwd },
     stdin: "null",
   });

@@ -1,17 +1,17 @@
 /**
- * What `deno lint` checks besides its own rules: which package may import what, that the model is
- * pure, that machines hold named rules only, that functions are short, and who may take steps.
+ * Custom rules for `deno lint`: the imports allowed between packages, purity of the model, named
+ * guards and actions, function length, and which files may run XState transitions.
  *
  * @module
  */
 
-/** The packages, in the order in which they may lean on each other. */
+/** The packages in dependency order. Each may import only earlier packages. */
 const PACKAGES: readonly string[] = ["checker", "model", "traces", "spec", "conformance"];
 
 /** The packages that read no clock, draw no random numbers and do no I/O. */
 const PURE_PACKAGES: readonly string[] = PACKAGES.slice(0, 4);
 
-/** The files by which a package is entered from others. */
+/** The entry points through which other packages must import a package. */
 const DOORS =
   /^([a-z]+(\/simulation|\/history|\/proof)?\/mod|checker\/tables|model\/basics|spec\/(verification|trial))\.ts$/;
 
@@ -19,11 +19,11 @@ const DOORS =
 const ALLOWED_IMPORTS: Readonly<Record<string, RegExp>> = {
   checker: /^xstate$/,
   model: /^xstate$/,
-  traces: /^(ohm-js(\/.*)?|node:(stream|zlib))$/,
+  traces: /^(leven|ohm-js(\/.*)?|node:(stream|zlib))$/,
   spec: /^(xstate|fast-check|ohm-js)$/,
 };
 
-/** What tests may import besides. */
+/** Additional imports that are allowed in tests. */
 const ALLOWED_IN_TESTS = /^(@std\/|fast-check$|node:(assert|util))/;
 
 /** Why a file at `path` may not import `specifier`, or undefined. */
@@ -47,37 +47,37 @@ function importProblem(path: string, specifier: string): string | undefined {
   return entersBeside ? `import ${there}/mod.ts, not ${target}` : undefined;
 }
 
-/** Packages lean on those before them, and enter them by their doors: dynamic imports, types, workers too. */
+/** A package may import only the entry points of earlier packages, even for types or workers. */
 const packageImports: Deno.lint.Rule = {
   create(context) {
     const path = pathOf(context.filename);
-    const judge = (node: Deno.lint.Node, source: { type: string; value?: unknown } | null) => {
+    const check = (node: Deno.lint.Node, source: { type: string; value?: unknown } | null) => {
       if (source === null) return;
       const why = typeof source.value === "string"
         ? importProblem(path, source.value)
         : PURE_PACKAGES.includes(packageOf(path))
-        ? "an import must be written out to be judged"
+        ? "an import must be written out to be checked"
         : undefined;
       if (why !== undefined) context.report({ node, message: why });
     };
     return {
-      ImportDeclaration: (node) => judge(node, node.source),
-      ExportAllDeclaration: (node) => judge(node, node.source),
-      ExportNamedDeclaration: (node) => judge(node, node.source),
-      ImportExpression: (node) => judge(node, node.source),
+      ImportDeclaration: (node) => check(node, node.source),
+      ExportAllDeclaration: (node) => check(node, node.source),
+      ExportNamedDeclaration: (node) => check(node, node.source),
+      ImportExpression: (node) => check(node, node.source),
       TSImportType: (node) =>
-        judge(node, node.argument.type === "TSLiteralType" ? node.argument.literal : node.argument),
+        check(node, node.argument.type === "TSLiteralType" ? node.argument.literal : node.argument),
       "NewExpression[callee.name=URL]": (node: Deno.lint.NewExpression) => {
         const [file, base] = node.arguments;
         const code = file?.type === "Literal" && /^\..*\.ts$/.test(String(file.value));
-        if (code && base !== undefined) judge(node, file);
+        if (code && base !== undefined) check(node, file);
       },
     };
   },
 };
 
-// Pure packages do no I/O, because Deno runs their tests without any permission. Clocks, timers and
-// randomness need none, so that they are refused here.
+// Globals that pure packages may not use. Deno's permissions already block I/O in their tests, but
+// clocks, timers and randomness need no permission.
 
 const IMPURE_GLOBALS: ReadonlySet<string> = new Set([
   "Bun",
@@ -101,7 +101,7 @@ const IMPURE_GLOBALS: ReadonlySet<string> = new Set([
   "setTimeout",
 ]);
 
-/** Of these, other members are harmless: `Math.max`, or a `process` of a model. */
+/** Forbidden members of otherwise harmless names, such as `Math` or a model's own `process`. */
 const IMPURE_MEMBERS: ReadonlySet<string> = new Set([
   "Math.random",
   "process.argv",
@@ -114,7 +114,7 @@ const IMPURE_MEMBERS: ReadonlySet<string> = new Set([
   "process.uptime",
 ]);
 
-/** What refuses impure machines has to name these globals. */
+/** The files that detect impure machines, and so must name the impure globals. */
 const WATCHES_IMPURITY = /^checker\/actors\/impurity(_test)?\.ts$/;
 
 /** Pure packages use no impure global. A test may use `Deno`, to register itself. */
@@ -151,10 +151,10 @@ function isPropertyName(node: Deno.lint.Identifier): boolean {
       is(parent.right);
 }
 
-// The table of a machine holds names only: each guard and action is a named rule in `setup`, so
-// that a mutant is one rule replaced by `provide`, and no timer or actor moves the machine.
+// A machine's configuration may only refer to guards and actions that are named in `setup`. A
+// mutant is then one rule replaced with `provide`, and no timer or actor can move the machine.
 
-/** The state that a machine starts in, and what an action is told: values, not rules. */
+/** The keys of a machine's configuration that hold data, and not guards or actions. */
 const VALUES: ReadonlySet<string> = new Set(["context", "params"]);
 const RULE_MAKERS: ReadonlySet<string> = new Set([
   "assign",
@@ -201,7 +201,9 @@ function tableKeyOf(node: Deno.lint.Node): string | undefined {
   return undefined;
 }
 
-/** `setup({...})` stands inside the call too, but before its arguments. */
+/**
+ * Is the node among the call's arguments? A chained `setup({...})` is part of the callee instead.
+ */
 function isArgument(node: Deno.lint.Node, { callee }: Deno.lint.CallExpression): boolean {
   return node.range[0] > callee.range[1];
 }
@@ -221,8 +223,8 @@ function isCreateMachine({ callee }: Deno.lint.CallExpression): boolean {
       callee.property.name === "createMachine";
 }
 
-// A function fits on a screen. What it returns may be longer where that is one table, such as a
-// state machine, and so may `describe` and the like in tests.
+// The maximum length of a function. A returned table, such as a state machine, is exempt, and so
+// are `describe` and similar blocks in tests.
 
 const LINES_MAX = 60;
 
@@ -236,7 +238,7 @@ const shortFunctions: Deno.lint.Rule = {
   create(context) {
     const path = pathOf(context.filename);
     if (isTest(path) || !PACKAGES.includes(packageOf(path))) return {};
-    const judge = (node: Function) => {
+    const check = (node: Function) => {
       if (node.body?.type !== "BlockStatement") return;
       const last = node.body.body.at(-1);
       const end = last?.type === "ReturnStatement" ? last.range[0] : node.range[1];
@@ -245,17 +247,17 @@ const shortFunctions: Deno.lint.Rule = {
       context.report({ node, message: `a function of ${lines} lines, at most ${LINES_MAX}` });
     };
     return {
-      FunctionDeclaration: judge,
-      FunctionExpression: judge,
-      ArrowFunctionExpression: judge,
+      FunctionDeclaration: check,
+      FunctionExpression: check,
+      ArrowFunctionExpression: check,
     };
   },
 };
 
-// XState is the only meaning of a step, and few files ask it for one: whoever else did would give
-// steps a second meaning. The others make machines only.
+// Only a few files may run XState transitions, so that a step has a single definition. All other
+// files may only create machines.
 
-/** What makes a machine, and takes no step. */
+/** The exports of XState that define machines without running them. */
 const MACHINE_MAKERS: ReadonlySet<string> = new Set([
   "and",
   "assign",
@@ -269,7 +271,7 @@ const MACHINE_MAKERS: ReadonlySet<string> = new Set([
   "stateIn",
 ]);
 
-/** Who takes steps, and why. */
+/** The files that may run XState transitions, each with the reason. */
 const TAKES_STEPS: Readonly<Record<string, string>> = {
   "checker/machine_transitions.ts": "asks, for whoever explores",
   "checker/actors/actor_system.ts": "runs the actors of a user's machine",
@@ -277,7 +279,7 @@ const TAKES_STEPS: Readonly<Record<string, string>> = {
   "checker/replay.ts": "plays what was found again, so it must not lean on the one above",
 };
 
-/** Nobody but those takes a step of a machine. */
+/** Only the files in `TAKES_STEPS` may import the parts of XState that run a machine. */
 const noOtherSteps: Deno.lint.Rule = {
   create(context) {
     const path = pathOf(context.filename);
@@ -324,12 +326,12 @@ function pathOf(filename: string): string {
   return filename.startsWith(top) ? filename.slice(top.length) : filename;
 }
 
-/** The first folder of a path: its package, where there is one of that name. */
+/** Returns the first folder of a path, which is the name of its package. */
 function packageOf(path: string): string {
   return path.split("/")[0] ?? "";
 }
 
-/** True for a file that only tests load: `x_test.ts`, and what stands in `testing/` or `exhaustive/`. */
+/** Is this a test-only file: `*_test.ts`, or a file in `testing/` or `exhaustive/`? */
 function isTest(path: string): boolean {
   return /(_test\.ts$|(^|\/)(testing|exhaustive)\/)/.test(path);
 }

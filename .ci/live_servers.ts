@@ -1,7 +1,7 @@
 /**
- * The how-tos for real servers, from nothing to a verdict: the shell blocks of a page are run in an
- * empty folder, then its console blocks, with the logs of that run in place of those that are shipped.
- * Blocks marked `live` run a recorder, into an empty folder in place of `recordings/`.
+ * Runs the how-tos for real servers end to end. A page's shell blocks run in an empty folder, then
+ * its console blocks run on the resulting logs instead of the shipped logs. Blocks marked `live`
+ * record into an empty folder instead of `recordings/`.
  */
 import { assertEquals } from "@std/assert";
 import { inTempFolder } from "../conformance/testing/commands.ts";
@@ -14,10 +14,10 @@ import {
 } from "./console_blocks.ts";
 import { ROOT } from "./text_rules.ts";
 
-/** Each page, and where its mapping and the logs of such a run lie. */
+/** For each how-to, the folder with its mapping and its shipped logs. */
 const PAGES = {
-  "docs/judge_redis.md": "docs/examples/redis/",
-  "docs/judge_zookeeper.md": "docs/examples/zookeeper_ensemble/",
+  "docs/check_redis.md": "docs/examples/redis/",
+  "docs/check_zookeeper.md": "docs/examples/zookeeper_ensemble/",
 };
 
 for (const [page, examples] of Object.entries(PAGES)) {

@@ -1,24 +1,38 @@
 /**
- * Runs the tests of a folder in one go: a file of tests of its own would load and warm up XState
- * and the model checker again, which takes longer than most tests.
+ * Loads all tests of a folder into one module. Separate test files would each load and warm up
+ * XState and the model checker, which takes longer than most tests.
  *
  * @module
  */
 
-/** Loads every test below a folder, but those whose path from there matches `except`. */
-export async function loadTests(folder: string, except?: RegExp): Promise<void> {
-  const top = new URL(`../${folder}/`, import.meta.url);
-  const testsIn = (below: string): string[] =>
-    [...Deno.readDirSync(new URL(below, top))].flatMap(({ name, isDirectory }) => {
-      if (isDirectory) return testsIn(`${below}${name}/`);
-      return name.endsWith("_test.ts") ? [`${below}${name}`] : [];
-    });
-  for (const path of testsIn("./").map((path) => path.slice(2)).sort()) {
-    if (!except?.test(path)) await import(new URL(path, top).href);
-  }
+/** Tests that take seconds each. `test:exhaustive` runs them, and `test` does not. */
+const SLOW = /_slow_test\.ts$/;
+
+/** The test files below a folder, as paths from the top of the repository. */
+function testsIn(folder: string): string[] {
+  return [...Deno.readDirSync(new URL(`../${folder}/`, import.meta.url))].flatMap(
+    ({ name, isDirectory }) => {
+      if (isDirectory) return testsIn(`${folder}/${name}`);
+      return name.endsWith("_test.ts") ? [`${folder}/${name}`] : [];
+    },
+  ).sort();
 }
 
-/** The same for a package that does no I/O. Its tests may do nothing; other suites keep their rights. */
+async function load(paths: readonly string[]): Promise<void> {
+  for (const path of paths) await import(new URL(`../${path}`, import.meta.url).href);
+}
+
+/** Loads the quick tests below a folder, except those whose path matches `except`. */
+export function loadTests(folder: string, except?: RegExp): Promise<void> {
+  return load(testsIn(folder).filter((path) => !SLOW.test(path) && !except?.test(path)));
+}
+
+/** Loads the slow tests below a folder. */
+export function loadSlowTests(folder: string): Promise<void> {
+  return load(testsIn(folder).filter((path) => SLOW.test(path)));
+}
+
+/** Loads the tests of a pure package, after revoking this suite's permissions except reading. */
 export async function loadPureTests(folder: string): Promise<void> {
   for (const name of ["write", "run", "env", "ffi", "net", "sys"] as const) {
     Deno.permissions.revokeSync({ name });

@@ -10,7 +10,7 @@ const code = ["spec/", "conformance/", "package/"].flatMap((folder) => sourceFil
 
 const definesInvariants = ({ text }: SourceFile) => /= defineInvariant\(/.test(text);
 
-/** Catalogues of expected results, which say which invariant must catch what. */
+/** Files that may name invariants, because they list which invariant must catch each bug. */
 const EXPECTATIONS = /\/(\w*mutants|stories|allowed)\.ts$|^spec\/claims\//;
 
 const CODES = allInvariants.map(({ code }) => code.replace(/[a-z]$/, ""));
@@ -24,7 +24,7 @@ const TRANSACTION_NAME = /\/(witnesses|contenders)\.ts:\d+: .*"T[1-3]"/;
 /** Adya's names of anomalies look like codes. */
 const ANOMALY_NAME = /^spec\/history\/anomalies\.ts:\d+: .*"G1c"/;
 
-/** What tells whether a kind of event is declared. */
+/** Matches code that asks whether an event kind is declared. */
 const DECLARATIONS =
   /\b(recording|isComplete|isUndeclared|undeclared|unlisted)\b|\.(declares|gap)\(/;
 

@@ -9,7 +9,7 @@ import {
   taskOf,
 } from "./console_blocks.ts";
 
-/** Every command in a README or in `docs/` prints what stands below it. */
+/** Every command in a README or in `docs/` must print the output shown below it. */
 for (const { path, text } of pages) {
   const blocks = consoleBlocks(text).filter(({ slow, live }) => !slow && !live);
   if (blocks.length === 0) continue;
@@ -31,7 +31,7 @@ Deno.test("README.md keeps its commands in console blocks, where they are run", 
   assertEquals(hidden, []);
 });
 
-/** What a console block says, and when a command keeps its promise. */
+/** Tests of parsing console blocks and matching their output. */
 
 const fence = "```";
 

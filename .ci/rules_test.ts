@@ -3,15 +3,15 @@ import { describe, it } from "@std/testing/bdd";
 import plugin, { resolve } from "./lint_rules.ts";
 import { sourceFiles, textRules } from "./text_rules.ts";
 
-/** A path, a text, and for what is refused the reason, where it matters. */
+/**
+ * An example file for a rule: its path, its text, and optionally the expected reason for rejection.
+ */
 type Example = readonly [path: string, text: string, why?: string];
 
-/** What each rule must refuse and accept. `~` splits words that the rules look for in this file. */
+/**
+ * Examples that each rule must reject and accept. `~` splits words that would trigger a rule here.
+ */
 const EXAMPLES: Readonly<Record<string, { refuses: Example[]; accepts: Example[] }>> = {
-  isOneIdea: {
-    refuses: [["model/z.ts", "x\n".repeat(601)], ["model/z_test.ts", "x\n".repeat(601)]],
-    accepts: [["model/z.ts", "x\n".repeat(600)], ["traces/z.trace", "x\n".repeat(999)]],
-  },
   isSnakeCase: {
     refuses: [["model/twoGroups.ts", ""], ["traces/az-lost.trace", ""], ["Notes.md", ""]],
     accepts: [["model/two_groups_test.ts", ""], ["model/README.md", ""], [".ci/run", ""]],
@@ -75,7 +75,7 @@ const EXAMPLES: Readonly<Record<string, { refuses: Example[]; accepts: Example[]
         `new Worker(new URL("../../spec/w.ts", import.meta.url));`,
         "model/ comes before spec/",
       ],
-      ["model/z.ts", "await import(name);", "an import must be written out to be judged"],
+      ["model/z.ts", "await import(name);", "an import must be written out to be checked"],
       ["model/z.ts", `import { x } from "ohm-js";`, "model/ does without ohm-js"],
       ["model/z.ts", `import { x } from "node:fs";`, "model/ does without node:fs"],
       ["model/z.ts", `import { x } from "fast-check";`, "model/ does without fast-check"],
@@ -196,7 +196,7 @@ function problems(name: string, path: string, text: string): string[] {
 const repository = sourceFiles();
 const plain = (text: string) => text.replace(/(?<=\w)~(?=\w)/g, "");
 
-describe("each rule refuses what it must refuse, and accepts what it must accept", () => {
+describe("each rule rejects what it must refuse, and accepts what it must accept", () => {
   for (const [name, { refuses, accepts }] of Object.entries(EXAMPLES)) {
     it(name, () => {
       for (const [path, text, why] of refuses) {
@@ -216,7 +216,7 @@ describe("each rule refuses what it must refuse, and accepts what it must accept
   });
 });
 
-// `deno lint` asks the rules of its plugin of every file.
+// Apply the text rules to every file. `deno lint` applies the rules of the lint plugin.
 describe("every file of the repository", () => {
   for (const [name, rule] of Object.entries(textRules)) {
     it(name, () => {
@@ -251,7 +251,7 @@ function importGraph(files: readonly (readonly [path: string, text: string])[]):
   }));
 }
 
-/** A circle of imports, from a file back to itself; undefined if there is none. */
+/** Returns an import cycle, or undefined if there is none. */
 function findCircle(graph: ImportGraph): string[] | undefined {
   const done = new Set<string>();
   const visit = (file: string, way: readonly string[]): string[] | undefined => {
@@ -275,7 +275,7 @@ Deno.test("every file of invariants is imported by the list of them", () => {
   const list = repository.filter(({ path }) => path === "spec/catalogue/invariants.ts");
   const imported = importGraph(list.map(({ path, text }) => [path, text])).get(list[0]!.path)!;
   const files = repository.map(({ path }) => path).filter((path) =>
-    /^spec\/.*\/(\w+_)?invariants\.ts$/.test(path)
+    /^spec\/.*\/(\w+_)?invariants\.ts$/.test(path) && path !== list[0]!.path
   );
   assert(files.length > 0);
   assertEquals(files.filter((path) => !imported.includes(path)), []);

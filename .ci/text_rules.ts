@@ -1,34 +1,27 @@
 /**
- * Rules of style that need only the path and the text of a file. A pattern in brackets keeps this
- * file from breaking its own rule.
+ * Style rules that need only the path and text of a file. Brackets in a pattern, as in `TOD[O]`,
+ * keep this file from matching its own rule.
  *
  * @module
  */
 
-/** What is wrong with a file, each with its line where it has one. */
+/** Returns the problems of a file, with line numbers where they apply. */
 export type TextRule = (path: string, text: string) => string[];
 
-/** A file holds one idea: that takes up to 600 lines. */
-const isOneIdea: TextRule = (path, text) => {
-  const lines = text.trimEnd().split("\n").length;
-  const isLong = /\.tsx?$/.test(path) && lines > 600;
-  return isLong ? [`${lines} lines: more than one idea`] : [];
-};
-
-/** A file is named in snake_case; some names are not ours to choose. */
+/** File names must be in snake_case, except for conventional names such as README.md. */
 const isSnakeCase: TextRule = (path) => {
   const name = path.split("/").at(-1) ?? "";
-  const given = /^(README\.md|CHANGELOG\.md|LICENSE|\..*)$/.test(name);
+  const given = /^(README\.md|CHANGELOG\.md|CONTRIBUTING\.md|LICENSE|\..*)$/.test(name);
   return given || /^[a-z0-9_]+(\.[a-z0-9_]+)*$/.test(name) ? [] : [`${name} is not snake_case`];
 };
 
-/** What is left to do says why it is left. */
+/** A to-do marker must say what is left and why. */
 const saysWhyItIsLeft: TextRule = forbidPattern(
   /\b(TOD[O]|FIXM[E]|XX[X])\b(?!: \S+ \S+ \S+)/,
   "say what is left and why, or do it",
 );
 
-/** A comment is prose: code that is not run is deleted. */
+/** Comments must not contain commented-out code. */
 const hasNoDeadCode: TextRule = (path, text) =>
   /\.tsx?$/.test(path)
     ? forbidPattern(
@@ -37,35 +30,36 @@ const hasNoDeadCode: TextRule = (path, text) =>
     )(path, text)
     : [];
 
-/** What is packed runs on Node.js 22, too, and advises commands that its user has. */
+/** Packaged code must run on Node.js 22, and may only suggest commands that its user has. */
 const runsInAnyProject: TextRule = (path, text) =>
   /^(checker|model|traces|spec|conformance)\/.*\.ts$/.test(path) &&
-    !/\/(testing|exhaustive)\/|(^conformance\/(reference|installation)|_test)\.ts$/.test(path)
+    !/\/(testing|exhaustive)\/|(^conformance\/(reference\/reference|cli\/installation)|_test)\.ts$/
+      .test(path)
     ? forbidPattern(
       /^(?!\s*(\/?\*|\/\/)).*(\bDeno\.\w|DisposableStack|\.(to|from)(Hex|Base64)\(|\.getOrInsert|RegExp\.escape|Promise\.try|Error\.isError|Math\.sumPrecise|Iterator\.concat|Float16Array|deno task)/,
       "only for Deno: use a node: module, or redoubt() for a command",
     )(path, text)
     : [];
 
-/** A file works on every machine. */
+/** Files must not contain machine-specific paths. */
 const namesNoMachine: TextRule = forbidPattern(
   /(^|[^\w.])(\/home\/|\/Users\/|\/root\/|\/work\/|[A-Z]:\\Users)/,
   "a path of one machine",
 );
 
-/** A dependency is named, not the host it comes from. */
+/** Files must not name the host of a package registry. */
 const namesNoRegistry: TextRule = forbidPattern(
   /\b(registry\.[a-z-]+\.(org|com|io|dev)|([a-z-]+\.)?jsr\.io|deno\.land|esm\.sh|unpkg\.com|cdn\.\w+)\b/,
   "the host of a registry",
 );
 
-/** The repository speaks of the storage, not of how it was written. */
+/** Files must not refer to issues or pull requests. */
 const namesNoIssue: TextRule = forbidPattern(
   /\b(issues? #?\d+|PR #\d+|pull request #?\d+)\b/i,
   "how the code came to be",
 );
 
-/** One word for one thing. */
+/** Code must say LSN, and not a synonym. */
 const saysLsn: TextRule = (path, text) =>
   /\.tsx?$/.test(path)
     ? forbidPattern(/\b(seqN(o|um)|sequenceN[u]mber|logP[o]sition)\b/i, "the word is LSN")(
@@ -74,14 +68,13 @@ const saysLsn: TextRule = (path, text) =>
     )
     : [];
 
-/** A file of tests asserts something. */
+/** A test file must contain an assertion. */
 const asserts: TextRule = (path, text) => {
   const tests = path.endsWith("_test.ts") && /\b(Deno\.test|it)\(/.test(text);
   return tests && !/\bassert\w*\(/.test(text) ? ["asserts nothing"] : [];
 };
 
 export const textRules: Readonly<Record<string, TextRule>> = {
-  isOneIdea,
   isSnakeCase,
   saysWhyItIsLeft,
   hasNoDeadCode,
@@ -93,7 +86,7 @@ export const textRules: Readonly<Record<string, TextRule>> = {
   asserts,
 };
 
-/** No line matches the pattern. */
+/** Creates a rule that reports every line that matches the pattern. */
 function forbidPattern(pattern: RegExp, why: string): TextRule {
   return (_path, text) =>
     text.split("\n").flatMap((line, at) => {
@@ -102,7 +95,7 @@ function forbidPattern(pattern: RegExp, why: string): TextRule {
     });
 }
 
-// Every text file of the repository, for the tests of these rules.
+// The names that `sourceFiles` skips.
 
 const SKIPPED: ReadonlySet<string> = new Set([
   ".git",

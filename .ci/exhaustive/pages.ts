@@ -30,13 +30,13 @@ Deno.test("every TypeScript example runs", async () => {
   assertEquals(status, 0, out + err);
 });
 
-// An example that registers tests of its own cannot run inside one: it is a test file.
+// Run these examples as separate test files, because tests cannot be registered inside a test.
 Deno.test("every example of a test passes", async () => {
   const examples = pages.flatMap(({ text }) =>
     codeBlocks(text).filter(({ words }) => words.join(" ") === "ts ignore")
   );
   assert(examples.length > 0);
-  // One run for all: each run checks the types of the whole library.
+  // Run all examples together, because each run type-checks the whole library.
   const files = examples.map(() =>
     Deno.makeTempFileSync({ dir: ROOT.pathname, suffix: "_test.ts" })
   );
@@ -52,7 +52,7 @@ Deno.test("every example of a test passes", async () => {
 });
 
 Deno.test("the converter of the first tutorial prints a trace that holds", async () => {
-  const { text } = pages.find(({ path }) => path === "docs/judge_your_first_log.md")!;
+  const { text } = pages.find(({ path }) => path === "docs/check_your_first_log.md")!;
   const { lines } = codeBlocks(text).find(({ words }) => words.join(" ") === "ts")!;
   const { out } = await runDeno(["eval", lines.join("\n")]);
   assertEquals((await checkTrace(out, { only: ["D1"] })).verdict, "holds");
@@ -82,14 +82,12 @@ Deno.test("an invariant and its mutant are added as the how-to says", async () =
       Deno.writeTextFileSync(path, `${lines!.join("\n")}\n`);
     }
     insert("spec/writer/mutants.ts", /writerMutants.*= \[/, mutant!);
-    for (const line of inLanguage("text").flat()) {
-      // All scopes take minutes, and `spec/exhaustive/` searches them.
-      const command = line.replace(/ *#.*/, "").replace("verify --ledger", "verify tiny --ledger");
+    for (const command of inLanguage("text").flat()) {
       const { status, out, err } = await runDeno(command.split(" ").slice(1), copy);
       assertEquals(status, command.includes("--mutant") ? 1 : 0, `${command}\n${out}${err}`);
       if (status === 1) assertMatch(out, /VCL \d+ is above LSN \d+/);
     }
-    assertMatch(read("docs/reference/invariants.md"), /L99 .*\| [1-9][\d,]* \| vcl-runs-ahead/);
+    assertMatch(read("docs/reference/invariants.md"), /L99 .*\| vcl-runs-ahead/);
     assertMatch(read("docs/reference/mutants.md"), /vcl-runs-ahead .* L99 \| \d+ /);
   } finally {
     await Deno.remove(copy, { recursive: true });

@@ -1,9 +1,11 @@
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { inTempFolder } from "../../conformance/testing/commands.ts";
 
-/** `.ci/run` with stand-ins for the programs that it calls: it counts right, and loses no failure. */
+/**
+ * Runs `.ci/run` with stub programs, to test that it counts correctly and reports every failure.
+ */
 
-/** Each task of tests has 5 that pass; the call that `$BROKEN` names does what `$HOW` says instead. */
+/** A stub whose test tasks report 5 passes. The call that matches `$BROKEN` runs `$HOW` instead. */
 const STAND_IN = `#!/bin/sh
 case "$(basename "$0") $*" in
   *"$BROKEN") eval "$HOW" ;;

@@ -77,7 +77,7 @@ export function assertLess<T>(actual: T, expected: T, msg?: string): void {
 // deno-lint-ignore no-explicit-any -- only `any` accepts the constructor of every error class
 type ErrorClass<E extends Error> = abstract new (...args: any[]) => E;
 
-/** Fails unless `fn` throws; with a class and a text, what it throws must be of both. Returns it. */
+/** Fails unless `fn` throws an error of the given class and message, if any. Returns the error. */
 export function assertThrows(fn: () => unknown, msg?: string): unknown;
 export function assertThrows<E extends Error = Error>(
   fn: () => unknown,

@@ -1,0 +1,5 @@
+import { loadSlowTests } from "../load_tests.ts";
+
+for (const folder of ["checker", "model", "traces", "spec", "conformance"]) {
+  await loadSlowTests(folder);
+}
