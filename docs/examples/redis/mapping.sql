@@ -2,7 +2,7 @@
 CREATE MACRO replicas_needed() AS 1;
 
 -- trace
--- A new primary uses offsets again, so each primary has a term: 1, then 2.
+-- A new primary reuses offsets, so each primary has a term: 1, then 2.
 SELECT 'order' AS clock, 'Redis' AS system, true AS terms;
 
 -- declares
@@ -10,7 +10,7 @@ SELECT 'order' AS clock, 'Redis' AS system, true AS terms;
 SELECT 'scl' AS polled;
 
 -- group
--- write: the primary and the replicas that confirm an order. read: as many servers as find it then.
+-- write: the primary and the replicas that confirm an order. read: enough servers to overlap them.
 SELECT 'redis' AS pg, 'redis1,redis2,redis3' AS members,
   (1 + replicas_needed()) || '/all' AS write, (3 - replicas_needed()) || '/all' AS read;
 
@@ -20,7 +20,7 @@ SELECT file, row, "offset" AS lsn, 'redis' AS pg, lag("offset", 1, 0) OVER (ORDE
 FROM log WHERE key IS NOT NULL;
 
 -- scl
--- How far each server is when WAIT answers. The primary has what it wrote.
+-- The offset of each server when WAIT returns. The primary has all its own writes.
 SELECT file, row, seg, lsn, 1 AS term
 FROM (SELECT file, row, "offset" AS redis1, redis2, redis3 FROM log)
 UNPIVOT (lsn FOR seg IN (redis1, redis2, redis3));
@@ -33,7 +33,7 @@ FROM log WHERE replicas >= replicas_needed();
 SELECT file, row, key AS txn, 'WAIT answered ' || replicas AS why
 FROM log WHERE replicas < replicas_needed();
 
--- What the servers say after the failover. The new primary went on from second_repl_offset.
+-- The state of each server after the failover. The new primary continued from second_repl_offset.
 CREATE VIEW asked AS
 SELECT file, max(row) AS row, regexp_extract(file, 'redis\d') AS server,
   max(regexp_extract(text, 'second_repl_offset:(\d+)', 1)) FILTER (text LIKE 'second_repl%') AS next,
@@ -46,5 +46,5 @@ SELECT file, row, 2 AS vepoch, (SELECT string_agg(server, ',') FROM asked) AS re
 FROM asked WHERE leads;
 
 -- ignore
--- The lines of INFO give no event each: the view asked sums them up.
+-- The lines of INFO need no events of their own: the view `asked` aggregates them.
 SELECT file, row FROM log WHERE text IS NOT NULL;

@@ -15,7 +15,7 @@ FROM log WHERE text LIKE '% zxid %';
 CREATE MACRO lsn_of(zxid) AS format('{:x}/{:x}', zxid >> 32, zxid & 4294967295);
 
 -- write
--- No log tells when the leader wrote them: in the order of zxids, before all that the files tell.
+-- No log records the leader's writes, so they are placed first, in zxid order.
 SELECT 'leader' AS file, 0 AS row, lsn_of(zxid) AS lsn, 'zk' AS pg,
   lsn_of(lag(zxid, 1, 0) OVER (ORDER BY zxid)) AS prev,
   path AS txn, true AS cpl, path IS NOT NULL AS commit, zxid >> 32 AS vepoch

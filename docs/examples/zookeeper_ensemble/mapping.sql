@@ -24,13 +24,13 @@ FROM (
   FROM log WHERE text LIKE '% zxid %'
 );
 
--- And one for each snapshot, named by its last zxid: "zk1/version-2/snapshot.100000004"
+-- Each snapshot has a line, named by its last zxid: "zk1/version-2/snapshot.100000004"
 CREATE VIEW snapshots AS
 SELECT server_of(file) AS server, ('0x' || regexp_extract(text, '\w+$'))::BIGINT AS id
 FROM log WHERE text LIKE '%/snapshot.%';
 
--- A server that is far behind is sent a snapshot, and its log has a gap. In the snapshot is what
--- a peer has logged before a zxid that both have.
+-- A server that is far behind is sent a snapshot, and its log has a gap. The snapshot contains
+-- what a peer logged before a zxid that both servers have.
 CREATE VIEW copied AS
 SELECT shared.server, old.id
 FROM (
@@ -40,7 +40,7 @@ FROM (
 ) shared JOIN stored old ON old.server = shared.peer AND old.id <= shared.id
 WHERE old.id <= (SELECT max(id) FROM snapshots WHERE server = shared.server);
 
--- No log tells when something happened to the others: all stands in the order of zxids, as if in one.
+-- The logs have no common clock, so all events are placed in zxid order, as if in one log.
 
 -- write
 SELECT 'zk' AS file, id AS row, lsn_of(id) AS lsn, 'zk' AS pg, lsn_of(max(before)) AS prev,
@@ -55,5 +55,5 @@ FROM (SELECT server, id FROM stored UNION FROM copied) ORDER BY id, server;
 SELECT 'zk' AS file, zxid AS row, path AS txn, lsn_of(zxid) AS scn FROM log WHERE path IS NOT NULL;
 
 -- ignore
--- No event stands at its own row here: the queries above place them by zxid.
+-- All rows are ignored, because the queries above place events by zxid, not by row.
 SELECT file, row FROM log WHERE text IS NOT NULL OR path IS NOT NULL;
