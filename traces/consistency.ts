@@ -19,16 +19,16 @@ const EXPECTED = { segment: "a segment", group: "a group", az: "an AZ" } as cons
 const ADD_ONE = "LSNs start at 1, and 0 means no record: add one to every position in the trace";
 const ADD_TERMS = "add `terms` to the `trace` line if LSNs are reused, or remove the field";
 
-/** Limit on the names that are used before they are declared. */
+/** The most names that may await their declaration. Beyond this, they are checked at once. */
 const WAITING_MAX = 1000;
 
 /** What the lines so far say about one volume. */
 interface Volume extends Readonly<Record<What, Names>> {
   /** The volume that this one was cloned or restored from, whose names it inherits. */
   readonly source?: Volume;
-  /** The pages of the first group that was written. Most volumes have no other. */
+  /** The first group that was written, and its pages. Most volumes have only one group. */
   first?: { readonly pg: string; readonly pages: Names } | undefined;
-  /** The group of each other page. */
+  /** The group of each page that is not in `first`. */
   homes?: Map<string, string> | undefined;
   /** The line of the volume's first event after the header. */
   firstEvent?: number;
@@ -59,7 +59,7 @@ export class TraceValidator {
   readonly #waiting = new Map<string, Use>();
   /** The latest time of each node. */
   readonly #latest = new Map<string, bigint>();
-  /** The clock error, with `clock=wall`. */
+  /** The header's bound on clock skew, in microseconds. Set only with `clock=wall`. */
   #error: bigint | undefined;
   #hasTerms = false;
   #hasGroups = false;
@@ -296,5 +296,5 @@ export function recorderOf(event: TraceEvent): string {
 
 const WRITER = "writer";
 
-/** The recorder of events that happen to several nodes at once. */
+/** The `recorderOf` result for events that affect several nodes at once. */
 const NETWORK = "network";

@@ -5,7 +5,7 @@ import { TraceError } from "./error.ts";
 import { printJson } from "./json.ts";
 import { locate, parseLine } from "./parse.ts";
 
-/** A segment, group or AZ that no `group` line names is rejected, with what was probably meant. */
+// Tests of the checks across lines, such as rejecting a name that no `group` line declares.
 
 const KINDS = "write,receive,store,gossip,read,recovery,crash,partition,disk-loss,az-down,x-fsync";
 const HEADER = [

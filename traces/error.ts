@@ -161,11 +161,12 @@ export function suggestion(word: string, words: readonly string[], what: string)
 }
 
 /**
- * The candidate that a misspelled `word` most likely means, ignoring the case of `word`. Undefined if
- * every candidate needs more than one edit for each three letters, rounded up.
+ * The candidate that a misspelled `word` most likely means, ignoring case. Undefined if every
+ * candidate needs more than one edit for each three letters, rounded up.
  */
 export function nearest(word: string, candidates: readonly string[]): string | undefined {
   const asked = word.slice(0, 40).toLowerCase();
   const maxDistance = Math.min(asked.length - 1, Math.ceil(asked.length / 3));
-  return closestMatch(asked, candidates, { maxDistance });
+  const lowered = candidates.map((one) => one.toLowerCase());
+  return candidates[lowered.indexOf(closestMatch(asked, lowered, { maxDistance })!)];
 }

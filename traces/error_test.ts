@@ -1,12 +1,12 @@
 import fc from "fast-check";
 import { assertEquals, assertThrows } from "@std/assert";
-import { errorAt, TraceError } from "./error.ts";
+import { errorAt, nearest, TraceError } from "./error.ts";
 import { printJson } from "./json.ts";
 import { parse, parseLine } from "./parse.ts";
 import { print } from "./print.ts";
 import { anyEvent, damaged, SEED } from "./testing/generators.ts";
 
-/** An error gives the file, line and column, and the expected input. */
+// Tests that an error gives the file, line and column, and the expected input.
 
 function complaint(text: string): TraceError {
   return assertThrows(() => parseLine(text, "run.trace", 7), TraceError);
@@ -318,3 +318,7 @@ const REJECTED: readonly (readonly [why: string, lines: readonly string[], says:
 for (const [why, lines, says] of REJECTED) {
   Deno.test(`${why} is rejected`, () => assertEquals(rejection(...lines), says));
 }
+
+Deno.test("a misspelled name in capitals gets its suggestion", () => {
+  assertEquals(nearest("SUBMIT_ORDR", ["CANCEL", "SUBMIT_ORDER"]), "SUBMIT_ORDER");
+});

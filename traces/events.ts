@@ -84,7 +84,7 @@ export type TraceEvent = Events[EventKind] | Extension;
 /** How far the order of lines can be trusted when they come from several nodes. */
 export type Clock = EventOf<"trace">["clock"];
 
-/** The epochs that a request to a segment was made in. */
+/** The volume epoch and the membership epoch of a request to a segment. */
 export type Epochs = Pick<EventOf<"ship">, "vepoch" | "mepoch">;
 
 /** The type of a field's value. */

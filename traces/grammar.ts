@@ -25,8 +25,8 @@ interface Recipes {
 }
 
 /**
- * The grammar `trace.ohm`, loaded from Ohm's precompiled form of it: compiling takes 50 ms at every
- * start. `grammar_slow_test.ts` fails if the precompiled form is out of date, and says how to rewrite it.
+ * The grammar `trace.ohm`, loaded in precompiled form to save 50 ms at every start.
+ * `grammar_slow_test.ts` fails if that form is out of date, and says how to regenerate it.
  */
 export const grammar: () => ohm.Grammar = once(() =>
   (ohm as typeof ohm & Recipes).makeRecipe(JSON.parse(recipe))
@@ -96,7 +96,7 @@ const semantics = once(() =>
   })
 );
 
-/** Builds an event with its properties in the order of the vocabulary, whatever the line's order. */
+/** Builds an event with its properties in vocabulary order, whatever their order in the line. */
 function eventOf(kind: string, byName: ReadonlyMap<string, Build>): Build {
   const names = allFieldsOf(kind).map(({ name }) => name).filter((name) => byName.has(name));
   const builds = names.map((name) => byName.get(name)!);
@@ -127,7 +127,10 @@ type Form = Pick<Field, "name" | "type" | "words">;
 
 const written = ({ name, type }: Form): string => type === "flag" ? `"${name}"` : `"${name}="`;
 
-/** The field that a node names. Throws if it is unknown or repeated, or wrongly has a value or none. */
+/**
+ * The field that a node names. Throws if the field is unknown or repeated, if a flag has a value,
+ * or if another field has none.
+ */
 function fieldAt(node: ohm.Node, kind: string, given: ReadonlyMap<string, Build>): Form {
   const [key, equals] = node.children.slice(-3) as [ohm.Node, ohm.Node];
   const name = key.sourceString;
@@ -179,7 +182,7 @@ function valueAt(node: ohm.Node | undefined, field: Form, shape: ShapeBuilder): 
   }
 }
 
-/** The action for a number or a name. `read` returns undefined if the token is out of range. */
+/** The Ohm action for a number or a name. `read` returns undefined if the token is out of range. */
 function token(node: ohm.Node, read: (token: string) => unknown, expected = ""): Build {
   const shape = shapeOf(node);
   const index = shape.capture(node);
@@ -207,7 +210,7 @@ function joined(operator: "and" | "or", parts: Build<unknown[]>): Build {
 
 const BITS_64 = "of at most 18446744073709551615 (2^64-1)";
 
-/** The actions for the types of values. */
+/** The Ohm semantic actions for the value rules of `trace.ohm`. */
 const VALUES: ohm.ActionDict<Build> = {
   lsn(_) {
     return token(this, cachedLsnOf, `an LSN ${BITS_64}`);
@@ -279,7 +282,7 @@ function unquoted(token: string): string {
   return token.includes("\\") ? JSON.parse(token) : copyString(token.slice(1, -1));
 }
 
-/** V8 copies shorter substrings; a longer one keeps the whole string in memory. */
+/** From this length on, a V8 substring keeps its whole parent string in memory. */
 const SHARED_FROM = 13;
 const recent = new Array<string>(4096).fill("");
 

@@ -14,7 +14,7 @@ import { ShapeCache } from "./shape.ts";
 import { OUT_OF_DATE, recipeText } from "./testing/generate.ts";
 import { anyEvent, damaged, eventOfKind, SEED } from "./testing/generators.ts";
 
-/** Ohm parses the first line of each shape, and the derived matchers agree with Ohm. */
+// Tests that Ohm parses the first line of each shape, and that the derived matchers agree with Ohm.
 
 Deno.test("trace.ohm.recipe is compiled from trace.ohm", () => {
   assertEquals(recipe, recipeText(), OUT_OF_DATE);
@@ -76,7 +76,9 @@ Deno.test("matchers read a shipped trace as Ohm does", () => {
   for (const line of shipped.split("\n")) assertEquals(parseLine(line), readWithOhm(line));
 });
 
-/** The matcher of `first` on `other`: false if it does not match; asserts that Ohm agrees if it does. */
+/**
+ * Whether the matcher derived from line `first` matches `other`. If so, asserts that Ohm agrees.
+ */
 function matchesAndAgrees(first: string, other: string): boolean {
   const { matcher, build } = parseShape(first);
   const tokens = matcher?.exec(other);

@@ -57,8 +57,8 @@ export function printJson(event: TraceEvent): string {
 type Values = Readonly<Record<string, unknown>>;
 
 /**
- * Converts an object to an event. Throws a {@link FieldError} for an unknown or missing field, or an
- * invalid value.
+ * Converts an object to an event. Throws a {@link FieldError} for an unknown or missing field, or
+ * an invalid value.
  */
 function eventOf(value: unknown): TraceEvent {
   const json = objectOf(value);
@@ -98,7 +98,10 @@ function kindIn(json: Values): string {
   throw new FieldError(["kind"], "an event kind", suggestion(word, KINDS, "a kind"));
 }
 
-/** The vendor fields. Throws a {@link FieldError} for any other field that is not in the vocabulary. */
+/**
+ * The `x-` fields of an object. Throws a {@link FieldError} if one of them is not a string, or if
+ * any other field is not in the vocabulary.
+ */
 function vendorFields(kind: string, json: Values): Values {
   const known = ["kind", ...allFieldsOf(kind).map((field) => field.name)];
   const x: Record<string, string> = {};
@@ -148,7 +151,10 @@ function columnAtDepth(text: string, most: number): number {
   return 1;
 }
 
-/** The event of an object. Throws a {@link TraceError} that points into its text. */
+/**
+ * Converts a JSON object to an event. If it is invalid, throws a {@link TraceError} that points
+ * into its JSON text.
+ */
 export function fromJson(value: unknown, file = "event"): TraceEvent {
   return eventAt({ file, line: 1, text: JSON.stringify(value) ?? "" }, value);
 }

@@ -38,7 +38,7 @@ function split(name: string): CountedName {
   return last = { name, stem: name.slice(0, start), number };
 }
 
-/** How many bounds are at most this number: odd if it lies in a range. */
+/** Counts the sorted `bounds` that are at most `number`. The count is odd inside a range. */
 function countUpto(bounds: readonly number[], number: number): number {
   let [low, high] = [0, bounds.length];
   while (low < high) {
@@ -92,7 +92,8 @@ export class Names {
     if (number === 0) return false;
     let bounds = this.#bounds?.get(stem);
     if (bounds === undefined) {
-      // Start a range only after a consecutive name, because random names may end in digits too.
+      // // Start a range only if the preceding number is present: random names may end in digits
+      // too.
       if (!this.#listed!.has(stem + (number - 1))) return false;
       (this.#bounds ??= new Map()).set(stem, bounds = []);
     }

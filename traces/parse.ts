@@ -26,13 +26,13 @@ export interface Located {
   readonly text: string;
 }
 
-// A class, because V8 moves every object of a literal to the old heap once the first ones have lived
-// long, as they do while a trace with wall clocks is sorted.
+// // A class rather than an object literal, for speed. Once early objects of a literal have lived
+// long, as they do while a wall-clock trace is sorted, V8 allocates all later ones in the old heap.
 class LocatedEvent implements Located {
   constructor(readonly event: TraceEvent, readonly line: number, readonly text: string) {}
 }
 
-/** Detects the encoding of a file from its first non-blank line. */
+/** Picks the line reader from a file's first non-blank line: JSON Lines if it starts with `{`. */
 function encodingOf(text: string): ReadLine {
   return /^[ \t]*\{/.test(text) ? readJsonLine : readTraceLine;
 }

@@ -53,7 +53,7 @@ function taken(lines: Lines, block: Block): Located[] {
   throw new TraceError(lines.next(text), { column, expected: "UTF-8", hint });
 }
 
-/** Rejects a last line without a line break that may have been cut: `lsn=12` may have been `lsn=123`. */
+/** Rejects a last line that has no line break and may be truncated, like `lsn=12` for `lsn=123`. */
 function mustBeWhole(lines: Lines, text: string): void {
   if (text.length > LINE_MAX || /^[ \t]*(#|$|end\b|\{.*\}[ \t\r]*$)/.test(text)) return;
   const hint = "the last line has none: the file may have been cut";
@@ -65,8 +65,8 @@ function mustBeWhole(lines: Lines, text: string): void {
 }
 
 /**
- * The bytes of `source`, decompressed if they are gzip of one or more members. `node:zlib` is
- * loaded only then: `DecompressionStream` stops after the first member.
+ * The bytes of `source`, decompressed if they are gzip. Uses `node:zlib`, loaded on demand, because
+ * `DecompressionStream` stops after the first of several concatenated gzip members.
  */
 export async function* inflated(source: ReadableStream<Uint8Array>): AsyncGenerator<Uint8Array> {
   const chunks = source[Symbol.asyncIterator]();

@@ -6,7 +6,7 @@ import { locate, type Located, parse } from "./parse.ts";
 import { readTrace } from "./read.ts";
 import { SEED } from "./testing/generators.ts";
 
-/** Reading a stream gives the same events as parsing the text, for any compression and chunking. */
+// Tests that a stream yields the same events as the whole text, for any compression and chunking.
 
 const HEADER = "trace version=1 clock=order\nsees kinds=store,vdl,crash\n";
 const TEXT =

@@ -22,7 +22,7 @@ const object = (properties: Record<string, Schema>, required: string[]): Schema 
 
 const SAFE: Schema = { type: "integer", minimum: 0, maximum: Number.MAX_SAFE_INTEGER };
 
-/** The kinds of value, each under the name that the table gives it. */
+/** The JSON Schema of each field type, keyed by the type's name in the vocabulary. */
 const TYPES: Readonly<Record<Exclude<FieldType, "oneOf">, Schema>> = {
   lsn: {
     description: "An LSN of up to 64 bits. A number above 2^53-1 stands in quotes; so does X/Y.",

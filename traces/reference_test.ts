@@ -12,7 +12,7 @@ import { kindsTable, neighbourKindsTable, type Schema, schema, schemaText } from
 import { OUT_OF_DATE } from "./testing/generate.ts";
 import { anyEvent, SEED } from "./testing/generators.ts";
 
-/** Tests that the schema file and the README are current, and agree with the reader. */
+// Tests that the schema file and the README are current, and agree with the reader.
 
 Deno.test("trace.schema.json is generated from the vocabulary", () => {
   assertEquals(file, schemaText(), OUT_OF_DATE);
@@ -72,7 +72,7 @@ function fits(rule: Schema, value: unknown): boolean {
 
 const whole = schema();
 
-/** An object with one key removed, or one value replaced. */
+/** Generates an event's JSON object with one key removed, replaced or added. */
 const spoiled = anyEvent.chain((event) => {
   const json: Record<string, unknown> = JSON.parse(printJson(event));
   const values = fc.constantFrom(undefined, null, -1, 1.5, 7, "", "7", "zz", true, [], ["a1"], {});

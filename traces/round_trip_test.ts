@@ -9,7 +9,7 @@ import { print } from "./print.ts";
 import { ALL_KINDS, anyEvent, eventOfKind, SEED } from "./testing/generators.ts";
 import { DEPTH_MAX, depthOf } from "./values.ts";
 
-/** Converting between an event, a line and a JSON object loses nothing. */
+// Tests that converting between an event, a line and a JSON object loses nothing.
 
 for (const kind of ALL_KINDS) {
   Deno.test(`every ${kind} reads back as it was printed, in both encodings`, () => {

@@ -40,7 +40,7 @@ export class ShapeBuilder {
     this.#grammar = grammar;
   }
 
-  /** Allows any match of the node's rule in its place. */
+  /** Makes the matcher accept any text of the node's grammar rule at the node's position. */
   skip(node: ohm.Node): void {
     this.#replace(node, patternOfRule(this.#grammar, node.ctorName));
   }
@@ -51,7 +51,7 @@ export class ShapeBuilder {
     return this.tokens.push(node.sourceString) - 1;
   }
 
-  /** The finished shape. The last node given must end the line. */
+  /** The finished shape. The last node passed to `skip` or `capture` must end the line. */
   finish<T>(build: Build<T>): Shape<T> {
     const { tokens } = this;
     const matcher = tokens.length > TOKENS_MAX ? undefined : new RegExp(`^${this.#pattern}$`);
@@ -97,7 +97,7 @@ function patternOf(grammar: ohm.Grammar, expression: Expression): string {
   const inner = (part: Expression) => patternOf(grammar, part);
   const { Terminal, Range, Apply, Seq, Iter, Alt } = ohm.pexprs;
   if (is(Terminal)) return obj.length === 1 ? `[${escaped(obj)}]` : escaped(obj);
-  // The expression matches UTF-16 units, so a range up to the last code point ends at the last unit.
+  // // The regular expression matches UTF-16 units, so cap the range at U+FFFF.
   if (is(Range)) return `[${escaped(from)}-${escaped(to.length > 1 ? "\uffff" : to)}]`;
   if (is(Apply)) return patternOfRule(grammar, ruleName);
   if (is(Seq)) return factors.map(inner).join("");
@@ -122,7 +122,7 @@ export class ShapeCache<T> {
     this.#parse = parse;
   }
 
-  /** The value of a line. An invalid line always goes to `parse`, which knows where the error is. */
+  /** The value of a line. An invalid line always goes to `parse`, which locates the error. */
   read(text: string): T {
     const shapes = this.#buckets[hashOfFirstWord(text)]!;
     for (let i = 0; i < shapes.length; i++) {

@@ -41,7 +41,7 @@ export function hexOf(lsn: Lsn): string {
   return `${half(lsn >> HALF)}/${half(lsn & HALF_MAX)}`;
 }
 
-/** How deep a rule may be nested in a trace. */
+/** The maximum nesting depth of a quorum rule in a trace. */
 export const DEPTH_MAX = 32;
 
 /** How deep the rule is nested: 1 for a plain count. */
@@ -68,7 +68,7 @@ export function plainRule(rule: QuorumRule): QuorumRule {
   return "and" in rule ? { and: parts } : { or: parts };
 }
 
-/** A plain rule as text; `name` quotes the name of a segment where that needs quotes. */
+/** Prints a quorum rule that {@link plainRule} has simplified. `name` prints a segment's name. */
 export function printRule(rule: QuorumRule, name: (name: string) => string): string {
   if ("count" in rule) {
     const { count, of } = rule;

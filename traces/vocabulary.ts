@@ -1,6 +1,6 @@
 /**
  * The vocabulary of a trace: every kind of event, its fields and what they mean. The types, the
- * parsers, the printers, the JSON Schema and `docs/reference/events.md` are derived from this table.
+ * parsers, the printers, the JSON Schema and `docs/reference/events.md` derive from this table.
  * The syntax of a line and of each type of value is in `trace.ohm`.
  *
  * @module

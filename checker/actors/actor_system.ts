@@ -102,7 +102,7 @@ export class ActorSystem implements Observer {
   /** The actors with a `systemId`. */
   registered: ReadonlyMap<string, Actor> = new Map();
   readonly #logics = new Map<unknown, number>();
-  /** The errors of the current step and their locations. Errors of stand-ins have no location. */
+  /** The errors of the current step, each with the rule that threw it (none for a stand-in). */
   #failures: { error: unknown; place?: Place; readsUnknown?: boolean }[] = [];
 
   constructor(readonly machine: AnyStateMachine, readonly environment: Environment) {
@@ -113,7 +113,7 @@ export class ActorSystem implements Observer {
     return this.actors[0];
   }
 
-  /** How many different logics the actors so far have run. */
+  /** The number of distinct actor logics seen so far. See `ActorFacts.logic`. */
   get logics(): number {
     return this.#logics.size;
   }
@@ -129,7 +129,7 @@ export class ActorSystem implements Observer {
     this.step(record, () => createActor(this.machine, { input, inspect }).start());
     const fault = this.faults.get(this.root._snapshot);
     if (fault === undefined) return;
-    const advice = '. It was started without an "input": export one, or give it as an option';
+    const advice = '. It was started without an "input": offer values in "inputs", or use --input';
     throw new ModelError(
       `Machine "${record.place.machine}": ${fault}${this.missesInput ? advice : ""}`,
     );
@@ -168,7 +168,8 @@ export class ActorSystem implements Observer {
       const advice = 'It read an unknown value: offer values in "events" or "outcomes"';
       record.refuse(`${what}. ${advice}`, place);
     }
-    // XState reports no transition for a step that throws, and the rule tree cannot repeat the step.
+    // // XState reports no transition for a step that throws, and a rule tree cannot repeat the
+    // step.
     [record.isTaken, record.calls] = [true, undefined];
     const owner = place.state ?? place.machine;
     const rule = place.rule.includes("-->") ? place.rule : `${place.rule} (in ${owner})`;
@@ -188,7 +189,7 @@ export class ActorSystem implements Observer {
     if (this.facts.has(target)) target._send(event);
   }
 
-  /** @param actors The actors that belong to the state. Other actors have ended and are dropped. */
+  /** Saves the current state. Actors missing from `actors` have ended and are dropped. */
   save(actors: readonly Actor[]): Checkpoint {
     return {
       actors: actors.map((actor) => ({
@@ -203,7 +204,7 @@ export class ActorSystem implements Observer {
     };
   }
 
-  /** @param rootSnapshot Replaces the saved snapshot of the root. */
+  /** Restores a checkpoint. `rootSnapshot`, if given, replaces the root's saved snapshot. */
   restore({ actors, waiting, registered }: Checkpoint, rootSnapshot?: unknown): void {
     [this.waiting, this.registered] = [waiting, registered];
     this.actors = actors.map(({ actor, snapshot, status, mailbox, observers }) => {
@@ -406,7 +407,10 @@ function isNamed(src: unknown): src is string {
   return typeof src === "string" && !src.startsWith("xstate.invoke.");
 }
 
-/** The id that the user gave an actor, else the name of its logic, else the state that invokes it. */
+/**
+ * An actor's name within its parent: the id that the user gave it, else a name derived from its
+ * logic or from the state that invokes it.
+ */
 function ownNameOf({ id, src, logic, _parent }: Actor): string {
   const spawned = /^x:(\d+)$/.exec(id)?.[1];
   if (spawned) return `${isNamed(src) ? src : logic.config?.id ?? "actor"}#${spawned}`;

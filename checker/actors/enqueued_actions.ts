@@ -73,7 +73,7 @@ function codeOf(actions: readonly unknown[]): unknown[] {
   return code;
 }
 
-/** The source of a function. Avoids string conversion, which counts as using the unknown value. */
+/** The source of a function. Avoids `String(rule)`, which would count as a use of `UNKNOWN`. */
 function sourceOf(rule: unknown): string {
   return typeof rule === "function" ? Function.prototype.toString.call(rule) : "";
 }

@@ -5,13 +5,19 @@
  * @module
  */
 
-/** Called for each call of an impure function. Its result is returned to the caller. */
+/**
+ * Intercepts a call of an impure function. `sentence` describes the call, such as `reads the clock
+ * (Date.now)`, and `real` performs it (a no-op for timers and `fetch`). The listener's return value
+ * becomes the result of the call.
+ */
 export type ImpurityListener = (sentence: string, real: () => unknown) => unknown;
 
 const CLOCK = "reads the clock";
 const RANDOM = "draws at random";
 const LATER = "acts outside of XState";
-/** Printing is harmless, but thousands of lines would bury the report. */
+/**
+ * Marks console functions. They are allowed, but muted within steps to keep the report readable.
+ */
 const PRINTS = "prints";
 
 const IMPURE_FUNCTIONS: Readonly<Record<string, string>> = {
@@ -65,8 +71,8 @@ const replacements = new WeakMap<object, object>();
 
 /**
  * Replaces the impure functions, and returns a function that restores them. Outside of rules they
- * work normally. A module loaded meanwhile is detected even through an alias: `const now =
- * Date.now`.
+ * work normally. An alias such as `const now = Date.now` is watched only if it is created while the
+ * replacements are installed.
  */
 export function watchImpureFunctions(): () => void {
   const undo = Object.entries(IMPURE_FUNCTIONS).flatMap(([path, verb]) => {
@@ -146,7 +152,10 @@ function replacementOf(real: Global, path: string, verb: string): object {
   return replacement;
 }
 
-/** The replacement of a function that is used as a rule itself: `assign({ at: Date.now })`. */
+/**
+ * The watched version of an impure function used directly as a rule, as in `assign({ at: Date.now
+ * })`. Any other rule is returned unchanged.
+ */
 export function watchedFunction<F extends object>(rule: F): F {
   return (replacements.get(rule) ?? rule) as F;
 }
@@ -158,7 +167,7 @@ function refuse(sentence: string): never {
   throw new ImpurityError(`it ${sentence}. Let an event bring the value`);
 }
 
-/** Runs a search in which each impure function throws, so that the rule that calls it fails. */
+/** Runs `search` with the impure functions replaced: all but the console functions throw. */
 export function rejectingImpurity<T>(search: () => T): T {
   const restore = watchImpureFunctions();
   try {

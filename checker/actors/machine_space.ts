@@ -42,7 +42,7 @@ export class MachineSpace implements StateSpace<AnyMachineSnapshot> {
   readonly #steps: MachineSteps;
   readonly #names = new StateNames("the machine has no");
   readonly #childNames = new StateNames("no child has a");
-  /** Cached chart state text, for control states that have no regions among their variables. */
+  /** Cached results of `chartStates` by control state. Unused if parallel regions are variables. */
   readonly #chartStates = new Map<object, string>();
 
   /** @throws {ModelError} for a machine that cannot be started. */

@@ -31,13 +31,16 @@ function lengthOf(scalar: unknown): number {
   return typeof scalar === "string" ? scalar.length : 0;
 }
 
-/** A control state. Configurations share it only if `key.standsApart` is true. */
+/**
+ * A state without the root's context values and parallel regions. Several configurations share a
+ * control state only if `key.standsApart` is true.
+ */
 export interface Control {
   readonly key: StateKey;
   readonly checkpoint: Checkpoint;
   /** The meaning of each vector position: first the scalar fields, by name, then the regions. */
   readonly variables: readonly (string | Region)[];
-  /** The values of each scalar. */
+  /** The value table of each scalar field, in the order of `key.scalars`. */
   readonly fields: readonly ScalarField[];
   /** All configurations that have this key text, indexed by the text of their objects. */
   readonly configurations: Map<string, Configuration>;
@@ -57,7 +60,10 @@ export interface Configuration {
 /** A successor state, described relative to the current state. */
 export interface Successor {
   readonly to: Configuration;
-  /** For each variable: its place in the vector before, or the complement of its new value. */
+  /**
+   * For each variable of the successor: its index in the current vector if it is unchanged, or else
+   * `~n`, where `n` is the number of its new value.
+   */
   readonly sources: readonly number[];
 }
 
@@ -65,12 +71,12 @@ export interface Successor {
 export class MachineStates {
   /** The variables of the current state. */
   vector = new Int32Array(0);
-  /** The length of all texts, the deepest nesting, and the most values of one scalar. */
+  /** Resource use: characters stored, deepest nesting, and most distinct values of one scalar. */
   readonly used = { characters: 0, depth: 0, values: 0 };
   /** True once states that differ only in the order of a map, set or object have been merged. */
   ignoredOrder = false;
   readonly #configurations: Configuration[] = [];
-  /** The first control state with each text. */
+  /** The first control state found for each `StateKey.text`. */
   readonly #controls = new Map<string, Control>();
   readonly #fields = new Map<string, ScalarField>();
   /** Interns each vector as a pair of its prefix and its last number. */

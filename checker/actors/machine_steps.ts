@@ -36,10 +36,13 @@ interface NamedMove {
   readonly answers: readonly boolean[];
 }
 
-/** A move of a control state. */
+/** A move of a control state, with its caches. */
 export interface KnownMove {
   readonly move: ActorMove;
-  /** Created only after XState has run the move once, since most control states have one state. */
+  /**
+   * Caches the move by guard results. Filled only from the move's second run on, since most control
+   * states occur in a single state.
+   */
   tree: RuleTree<StepEnd> | undefined;
   /** For each configuration id, the move's results memoized by the variables read. */
   results: Map<number, MemoizedRule<readonly Result[]>> | undefined;
@@ -70,7 +73,7 @@ const NO_RESULTS: readonly Result[] = [];
 
 /** Computes the steps of one machine, starting from the current state. */
 export class MachineSteps {
-  /** The names of the results so far, by number. */
+  /** The distinct `Result.name` values so far, indexed by `Result.move`. */
   readonly names: string[] = [];
   readonly namedMoves = new Map<string, NamedMove>();
   /** The moves whose unknown data was used. */
@@ -135,7 +138,7 @@ export class MachineSteps {
     return results;
   }
 
-  /** The results of the move that corresponds to a line of a log. */
+  /** Runs a move in XState, bypassing the caches. Adds guards that were false to `refusedBy`. */
   tried(from: Configuration, move: ActorMove, refusedBy?: string[]): Result[] {
     return this.#ask(from, move, (record) => refusedBy?.push(...record.refusedBy));
   }
@@ -174,7 +177,10 @@ export class MachineSteps {
     result.move = this.namedMoves.get(name)!.number;
   }
 
-  /** The results of a rule run, or undefined if it differs in any way from XState's known steps. */
+  /**
+   * Computes a move's results by calling the rules in `tree` without XState. Returns undefined if
+   * the run matches no step in the tree, or uses the unknown value.
+   */
   #resultsOfRun(
     from: Configuration,
     move: ActorMove,
@@ -224,11 +230,12 @@ export class MachineSteps {
   }
 
   /**
-   * Rejects a mutating or impure rule directly. Repeating the step in XState could hide the
+   * Rejects a mutating or impure rule directly. Rerunning the step in XState may not show the
    * problem: a second `reverse()` undoes the first, and a rule may draw a random number only once.
    */
   #refuse(from: Configuration, move: ActorMove, changed?: StateField, impurity?: Impurity): never {
-    // Still try the step in XState: if the rule is impure again, that error names its fields.
+    // // For an impure rule, first rerun the step in XState. If the rule is impure again, the rerun
+    // throws a better error than the one below, naming the affected context fields.
     if (!changed) this.tried(from, move);
     const record: StepRecord = new StepRecord(this.machine);
     try {
@@ -326,7 +333,7 @@ export class MachineSteps {
     if (move.isExternal && !record.isTaken) return undefined;
     const first = record.delivered.shift()!;
     if (move.isExternal) this.externalTypes.add(first);
-    // The event that delivers an outcome is the move itself, so it does not count as an echo.
+    // // The event that delivers an outcome is the move itself, so leave it out of `Result.echoes`.
     else if (first === SETTLE && move.types.includes(record.delivered[0]!)) {
       record.delivered.shift();
     }
@@ -370,7 +377,7 @@ export class MachineSteps {
   }
 }
 
-/** Reads the variables that a step has read, in the same order. */
+/** Reports each variable that a step has read to the memoizer's `read`, in the same order. */
 function readAll({ reads }: TrackedContext, { variables }: Control, read: ReadVariable): void {
   for (const one of reads) {
     const variable = variables.indexOf(one as string | Region);

@@ -40,7 +40,7 @@ export interface MachineWalk {
 
 /** Follows paths through a machine, and runs a breadth-first search in increments. */
 export class MachineWalker {
-  /** How many states the search has found at each distance from the first. */
+  /** How many states the search has found at each distance from the initial state. */
   readonly levels: number[] = [1];
   /** How many transitions the search has tried. */
   transitions = 0;
@@ -84,7 +84,7 @@ export class MachineWalker {
 
   /**
    * The run that `replayLog` found for a log. It has a step for each inferred move and for each
-   * explained event, including events that only echo the previous step.
+   * explained event, including events that actors sent each other within the previous step.
    */
   walkLog(log: readonly LoggedEvent[], report: LogReport): Omit<MachineWalk, "possible"> {
     const space = this.#space;
@@ -175,9 +175,7 @@ export class MachineWalker {
     return steps;
   }
 
-  /**
-   * Evaluates a condition in a state. Returns undefined if the condition reads the unknown value.
-   */
+  /** Evaluates a condition in a state; undefined if it reads `UNKNOWN` or returns no boolean. */
   #answer(name: string, condition: (state: unknown) => boolean, at: number): boolean | undefined {
     const state = this.#space.view(at);
     const seen = unknownUses.seen;

@@ -66,10 +66,7 @@ function actorMoves(system: ActorSystem, actor: Actor): ActorMove[] {
   return knownEventMoves.get(_nodes)!;
 }
 
-/**
- * Cached event moves by an actor's list of active states, which XState reuses if only context
- * changes.
- */
+/** Caches event moves by `snapshot._nodes`, which XState reuses if only the context changes. */
 const knownEventMoves = new WeakMap<object, ActorMove[]>();
 
 function eventMoves(system: ActorSystem, actor: Actor): ActorMove[] {
@@ -154,7 +151,7 @@ function qualified(system: ActorSystem, actor: Actor, text: string): string {
   return name === "" ? text : `${name}.${text}`;
 }
 
-/** For each outcome: the status and the field of the snapshot, and the event that the parent gets. */
+/** For each outcome: the snapshot's status and field, and the event that the parent gets. */
 const OUTCOMES = {
   next: ["active", "context", "xstate.snapshot"],
   done: ["done", "output", "xstate.done.actor"],
@@ -190,8 +187,8 @@ function outcomeMoves(system: ActorSystem, actor: Actor): ActorMove[] {
 }
 
 /**
- * The possible outcomes of an actor. By default, only promises fail unless the parent handles
- * errors.
+ * The possible outcomes of an actor that is not run. By default a promise can always fail, and
+ * other actors can fail only if the parent handles their error event.
  */
 function outcomesOf(system: ActorSystem, actor: Actor): Outcomes {
   const { kind, offer } = system.facts.get(actor)!;

@@ -26,7 +26,7 @@ import { displayed, isScalar } from "./value_text.ts";
 // deno-lint-ignore no-explicit-any
 export type Untyped = any;
 
-/** The first calls of each rule are run twice, to detect a dependency on outside variables. */
+/** This many initial calls of each rule are checked for mutation and for unstable results. */
 const REPEATED_CALLS = 16;
 
 /** The first call of a rule is repeated this many times to detect hidden randomness. */
@@ -58,7 +58,8 @@ export class ObservedMachine {
   missesInput = false;
   readonly #observer: Observer;
   /**
-   * The assignments seen, keyed by location and fields, as `enqueue.assign` creates new objects.
+   * The assignments already repeated `FIRST_CALLS` times. Keyed by location and fields, because
+   * `enqueue.assign` creates a new object on each call.
    */
   readonly #assigning = new Set<string>();
 
@@ -179,7 +180,7 @@ export class ObservedMachine {
     });
   }
 
-  /** Whether an action is an assignment, or does not depend on the context. */
+  /** Whether an action is an `assign`, or a `raise` or `cancel` with constant arguments. */
   #isPlain(action: Untyped): boolean {
     const { delays } = this.original.implementations;
     const { type, event, id, sendId, delay } = codeOf(this.original, action) ?? action;
@@ -255,8 +256,8 @@ export class ObservedMachine {
   }
 
   /**
-   * Wraps a function for params or input, so that a result derived from the unknown value is
-   * unknown.
+   * Wraps a function that computes params, input, output or an event. A result derived from the
+   * unknown value is passed through `blur`, which by default makes it unknown too.
    */
   #blurring(rule: Untyped, blur = blurred): Untyped {
     if (typeof rule !== "function") return rule;
@@ -340,7 +341,8 @@ export class ObservedMachine {
       }
       record.place = place;
       for (const field in assigned) record.writers.set(field, place);
-      // An impure rule is already running and may be spawning this actor, so report its fields.
+      // // An earlier rule was impure, and may be spawning this actor. The error must name that
+      // rule.
       if (wasImpure) return assigned;
       const isRepeatable = effects() === before;
       if (record.impurity) {
@@ -482,7 +484,7 @@ export function rejectImpureRule(
   record.assertPure();
 }
 
-/** Whether an action is a custom action that runs no code, not even a `params` function. */
+/** Whether an action is custom (not built into XState) and has no `params` function. */
 export function isSideEffect(machine: AnyStateMachine, action: Untyped): boolean {
   return !codeOf(machine, action)?.resolve && typeof action.params !== "function";
 }
@@ -552,7 +554,7 @@ function assignedBy(assignment: Untyped, args: Untyped[]): Context {
   });
 }
 
-/** A rule that returns `...context` reads each field only to copy it. */
+/** Whether `assigned` has every context field, which suggests a copy made with `...context`. */
 function hasAllFields(assigned: Context, context: Context): boolean {
   return Object.keys(context).every((field) => field in assigned);
 }

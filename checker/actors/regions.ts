@@ -85,7 +85,8 @@ export class Regions {
   }
 
   /**
-   * Entering or leaving a state reads its region. A final state also reads regions that can finish.
+   * Makes entering or leaving `node` count as a read of its region, and tracks `stateIn` in its
+   * guards. Entering a final state also reads every region that has a final state.
    */
   #watchState(node: AnyStateNode): void {
     const ending = node.type !== "final"
@@ -103,7 +104,7 @@ export class Regions {
     }
   }
 
-  /** An event, also a raised one, reads the regions in which any state has a transition for it. */
+  /** Makes each event, even a raised one, count as a read of every region that can handle it. */
   #watchMachine(machine: AnyStateMachine): void {
     const { getTransitionData, getStateNodeById } = machine;
     const patterns = this.all.map(({ nodes }) =>

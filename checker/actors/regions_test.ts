@@ -8,7 +8,7 @@ import type { Untyped } from "./observed_machine.ts";
 import { textOf } from "./value_text.ts";
 import { verifyMachine } from "./verify_machine.ts";
 
-/** A region that an event switches on and off. `going` extends the transition to `on`. */
+/** A region that `event` toggles. `going` extends the off-to-on transition, `on` the on state. */
 function toggle(event: string, going: LooseConfig = {}, on: LooseConfig = {}): LooseConfig {
   return {
     initial: "off",
@@ -19,7 +19,9 @@ function toggle(event: string, going: LooseConfig = {}, on: LooseConfig = {}): L
   };
 }
 
-/** The regions `a` and `b`, each with the event of its name. */
+/**
+ * A parallel machine with the regions `a` and `b`. By default, the event `b` toggles region `b`.
+ */
 function both(a: LooseConfig, b = toggle("b"), more: LooseConfig = {}): LooseConfig {
   return { initial: undefined, type: "parallel", context: { n: 0 }, states: { a, b }, ...more };
 }

@@ -25,7 +25,7 @@ export interface HiddenMove {
   readonly before: number;
 }
 
-/** The first event that no state allows. */
+/** The first logged event that none of the machine's possible states allows. */
 export interface RefusedEvent {
   /** The index of the event in the log. */
   readonly index: number;
@@ -62,7 +62,7 @@ export interface LogReport {
 }
 
 /**
- * Replays a log on a machine. Outcomes of promises and delays that the log leaves out are filled in.
+ * Replays a log on a machine. Infers the promise outcomes and delays that the log leaves out.
  *
  * An event is allowed where an active state has a transition for it whose guard is true.
  *
@@ -73,6 +73,16 @@ export function replayLog(
   entries: readonly (Event | LoggedEvent)[],
   { name, ...environment }: Environment & { readonly name?: string } = {},
 ): LogReport {
+  if (environment.inputs?.length && environment.input === undefined) {
+    // The machine allows a log if it does so with any of its inputs.
+    const reports = environment.inputs.map((input) =>
+      replayLog(machine, entries, { ...environment, ...name && { name }, input, inputs: undefined })
+    );
+    return reports.find(({ verdict }) => verdict === "holds") ?? reports.find(({ verdict }) =>
+      verdict === "unknown"
+    ) ??
+      reports.reduce((best, one) => one.events > best.events ? one : best);
+  }
   const log = entries.map((one) => "type" in Object(one) ? { event: one } : one) as LoggedEvent[];
   const wrong = log.findIndex((line) =>
     typeof line?.event?.type !== "string" || !isStateValue(line.state ?? "")
@@ -131,16 +141,21 @@ function isMove({ event }: LoggedEvent): boolean {
   return !/^xstate\.(init|stop|promise\.|observable\.)/.test(event.type);
 }
 
-/** The limits of one pass over a log: memory in search budgets, and states beyond ten per line. */
+/**
+ * The limits of one pass over a log. `memory` is a multiple of the default search budget. `states`
+ * limits the candidates visited, and grows by ten with each line.
+ */
 const BUDGET = { memory: 4, states: 1_000_000 };
 
-/** How many states are kept between two events at most. */
+/** The maximum number of candidate states kept between two events. */
 const MAX_WIDTH = 4096;
 
 /** One way to explain the log so far. */
 interface Candidate {
   readonly at: number;
-  /** Events of the last step that the log may still show. */
+  /**
+   * The types of the events that actors exchanged in the last step. The log may still list them.
+   */
   readonly echoes: readonly string[];
   readonly hidden: HiddenMoves | undefined;
 }
@@ -212,7 +227,10 @@ function followed(space: Steps, one: Candidate, line: LoggedEvent): Candidate[] 
   ];
 }
 
-/** The candidates, and where hidden moves lead from them: each state once, the cheapest first. */
+/**
+ * The candidates plus those reachable by hidden moves, without duplicates, fewest hidden moves
+ * first. Returns at most `most`. `before` is the index of the next logged event.
+ */
 function withHiddenMoves(
   space: Steps,
   candidates: readonly Candidate[],

@@ -123,3 +123,12 @@ describe("a log", () => {
     assertEquals([index, possible], [1, [second]]);
   });
 });
+
+Deno.test("a log is allowed if any of the inputs allows it", () => {
+  const machine = machineOf({
+    context: ({ input }) => ({ n: input }),
+    states: { a: { on: { go: { guard: ({ context }) => context.n > 1, target: "b" } } }, b: {} },
+  });
+  const verdictWith = (...inputs: number[]) => replayLog(machine, logOf("go"), { inputs }).verdict;
+  assertEquals([verdictWith(0, 2), verdictWith(0, 1)], ["holds", "violated"]);
+});

@@ -25,7 +25,7 @@ interface RegionRead {
 /** A rule call or a region read that a step depends on, with its result. */
 export type Question = RuleCall | RegionRead;
 
-/** An inner node has a question, and a child for each answer so far. A leaf has an end. */
+/** An inner node has a `question` and a child for each answer seen. A leaf has the step's `end`. */
 interface Node<End> {
   question: Question | undefined;
   end: End | undefined;
@@ -88,7 +88,7 @@ export function questionsOf(
   ];
 }
 
-/** The rules of one step, as they are called without XState. */
+/** Calls the rules of one step directly, without XState, and holds the resulting context. */
 export class RuleRun {
   /** The first impure call. */
   impurity: Impurity | undefined;
@@ -121,7 +121,8 @@ export class RuleRun {
       this.context = Object.assign({}, context, result);
       return 0;
     }
-    // Like the observed machine, scan the result: this reads any context nested in it.
+    // // Called for its side effect: as in `ObservedMachine`, the scan marks the fields of a
+    // context nested in the result as read.
     holdsUnknown(result);
     tracked.isCopying = true;
     this.context = Object.assign({}, context, result);

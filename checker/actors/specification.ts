@@ -11,7 +11,10 @@ import { isPlain } from "./unknown.ts";
 export interface Outcomes {
   /** The values that a promise resolves with. Default: one unknown value. */
   readonly done?: readonly unknown[];
-  /** The errors that the actor fails with; `[]` if it never fails. Default: one unknown value. */
+  /**
+   * The errors that the actor fails with; `[]` if it never fails. Default: one unknown value for a
+   * promise or if the parent handles the error, and otherwise none.
+   */
   readonly error?: readonly unknown[];
   /** The values that an observable emits. Default: one unknown value. */
   readonly next?: readonly unknown[];
@@ -23,7 +26,10 @@ export interface Outcomes {
 export interface Environment {
   /** The input that the machine starts with. */
   readonly input?: unknown;
-  /** Several inputs, used unless `input` is given. A search tries each; a log or a path, the first. */
+  /**
+   * Alternative inputs, ignored if `input` is given. A search and `replayLog` try each of them;
+   * following a path uses the first.
+   */
   readonly inputs?: readonly unknown[] | undefined;
   /** Events with their payloads. Other events of the charts are sent with an unknown payload. */
   readonly events?: readonly Event[];
@@ -101,7 +107,7 @@ const SHAPES: Readonly<Record<keyof Specification<never>, readonly [Test, string
 /** The names of the fields of a {@link Specification}. */
 export const specificationFields: readonly string[] = Object.keys(SHAPES);
 
-/** @throws {ModelError} for a field that is unknown or malformed: it would check nothing. */
+/** @throws {ModelError} for an unknown or malformed field, which would silently check nothing. */
 export function assertSpecification(specification: object): void {
   for (const [field, value] of Object.entries(specification)) {
     if (!Object.hasOwn(SHAPES, field)) {
@@ -114,7 +120,7 @@ export function assertSpecification(specification: object): void {
   }
 }
 
-/** Reads every field of nested plain data, so that a getter that throws does so before the search. */
+/** Reads every field of nested plain data, so that a failing getter throws before the search. */
 function readDeeply(value: unknown): void {
   const parts = new Set([value]);
   for (const part of parts) if (isPlain(part)) Object.values(part).forEach((one) => parts.add(one));

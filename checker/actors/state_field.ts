@@ -18,7 +18,10 @@ export interface StateField {
   /** The nesting depth of the value. */
   readonly depth: number;
   readonly hasActors: boolean;
-  /** Each nested object, its part count and its parts. Absent if an object has other state too. */
+  /**
+   * A flat list for `isIntact`: each nested object, the number of its parts (keys and values), and
+   * those parts. Absent if any object is not an array, set, map or plain object.
+   */
   readonly imprint: readonly unknown[] | undefined;
 }
 

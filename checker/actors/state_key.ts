@@ -29,8 +29,8 @@ export class StateKey {
   /** The order within the values of `fields`, if the text ignores that order. */
   readonly order: string;
   /**
-   * True if the rest of the state has no rules of its own, and shares no object with the root's
-   * context: it can then be put together with any other context that has the same fields.
+   * True if no child runs user code, and the key holds no object that the root's context could
+   * share. The key can then be combined with any other context that has the same fields.
    */
   readonly standsApart: boolean;
   readonly #objectNames: string[] = [];
@@ -95,10 +95,10 @@ export class StateKey {
   }
 
   /**
-   * The objects of another context, for a key that stands apart.
+   * Computes `objects` for another context. Requires `standsApart`.
    *
    * @param names The fields of a context that has this key, in their order.
-   * @returns Undefined if the context would have another key, or none.
+   * @returns Undefined if the context would have another key, or cannot be compared.
    */
   objectsIn(
     context: Context,
@@ -210,7 +210,8 @@ export class StateKey {
 }
 
 /**
- * The known field for an object that a step did not replace, unless it holds renumberable actors.
+ * The entry of `known` for an object that a step did not replace. Objects that hold actors are
+ * excluded, because the actors' numbers may have changed.
  */
 function unchanged(
   known: readonly StateField[],
@@ -246,7 +247,10 @@ function regionsApart({ root, regions, waiting }: ActorSystem): Region[] {
   return regions.activeIn(root.getSnapshot());
 }
 
-/** XState tries the `always` of parallel regions in the order in which their states were entered. */
+/**
+ * A text for the order in which XState tries the `always` transitions of the active states. The
+ * order depends on when the states were entered, so it belongs in the key.
+ */
 function eventlessOrder(nodes: readonly AnyStateNode[]): string {
   const orders: number[] = [];
   for (const leaf of nodes) {

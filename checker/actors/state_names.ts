@@ -82,7 +82,7 @@ export class StateNames {
   }
 }
 
-/** The innermost states of an XState value. */
+/** The paths of the innermost states of an XState value, such as `bold.on, italic.off`. */
 export function stateText(value: string | object): string {
   const paths = (value: string | object): string[] =>
     typeof value === "string" ? [value] : Object.entries(value).flatMap(([name, inner]) => {

@@ -47,9 +47,9 @@ export interface SearchSpace<State> {
   readonly ignoredOrder?: boolean;
   /** Why states may be missing though the search has ended. */
   readonly doubt?: string | undefined;
-  /** Finds the transitions of a state. */
+  /** Calls `visit` with the move number and the target state of each transition from state `at`. */
   expand(at: number, visit: (move: number, to: number) => void): void;
-  /** A state as properties read it, which throws for a misspelled name. Valid until the next call. */
+  /** The state as properties see it. Misspelled state names throw. Valid until the next call. */
   view(at: number): State;
   /** A field of a state that was mutated in place after the state was stored, if any. */
   changedField?(at: number): string | undefined;
@@ -60,7 +60,7 @@ export interface SearchSpace<State> {
   isGuessed?(move: number): boolean;
   /** A text that is equal for states with the same active chart states. */
   chartStates(at: number): string;
-  /** @param show Formats a context value. */
+  /** Describes each actor in state `at`. `show` formats a context value. */
   describe(at: number, show?: (value: unknown) => string): ActorDescription[];
   /** Replays a path without caches, and returns its last state; undefined if it is impossible. */
   play(path: readonly string[]): State | undefined;

@@ -78,7 +78,7 @@ export class StepRecord {
   assignsUnknown = false;
   /** How many rules were run. */
   rules = 0;
-  /** The rule calls so far. Undefined once the step depends on more than their results. */
+  /** The rule calls so far, for a `RuleTree`. Undefined if the step must not be added to a tree. */
   calls: RuleCall[] | undefined = [];
   /** Whether the step ran a function that, unlike guards and assignments, is not rerun alone. */
   hasOtherRules = false;
@@ -87,7 +87,7 @@ export class StepRecord {
   #unknownUsesBefore = unknownUses.seen;
   readonly #firstTypes = new Map<string, string>();
 
-  /** @param answers The first guesses; later ones are true. */
+  /** @param answers The results to use for the first guessed guards. Later guesses are true. */
   constructor(
     machine: string,
     readonly answers: readonly boolean[] = [],
@@ -137,7 +137,8 @@ export class StepRecord {
   }
 
   /**
-   * Rejects the machine if an impure function was called. `fields` defaults to those it assigned.
+   * Rejects the machine if an impure function was called. The error names the context `fields`, by
+   * default those that the impure rule assigned.
    */
   assertPure(fields?: readonly string[]): void {
     const { impurity, writers } = this;
@@ -165,9 +166,7 @@ export class StepRecord {
   }
 }
 
-/**
- * Advice for fixing an impure rule. `provide` replaces only named rules, not the initial context.
- */
+/** Advice for fixing an impure rule, or an initial context, which `provide` cannot replace. */
 function purityAdvice(place?: Place): string {
   return place?.rule === "its context"
     ? 'Let "input" bring the value, or explore a copy with a fixed context: ' +

@@ -10,7 +10,7 @@ export type Context = Record<string, unknown>;
 
 /** The context of one step. Scalar fields are getters until they are written. */
 export class TrackedContext {
-  /** The fields that were read before they were written, and the regions, in that order. */
+  /** The fields read before being written, and the regions read, in order of first read. */
   readonly reads = new Set<string | object>();
   /** True while XState copies the context in `assign`. Copying does not count as reading. */
   isCopying = false;

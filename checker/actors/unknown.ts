@@ -8,10 +8,11 @@ import type { Event } from "../system.ts";
 
 /** Counts uses of the unknown value. Callers compare the counts before and after running a rule. */
 export const unknownUses = {
-  /** How often the unknown value was read. */
+  /** How often the unknown value was read or converted, or an unknown payload was inspected. */
   seen: 0,
   /**
-   * How often the unknown value was converted to a number, string or list, with arbitrary result.
+   * How often a made-up result was returned: for a conversion to a primitive, JSON or a list, for a
+   * listing of the unknown value's keys, or for an `in` test on an unknown payload.
    */
   converted: 0,
 };
@@ -93,7 +94,8 @@ export function holdsUnknown(value: unknown, visited?: Set<unknown>): boolean {
 }
 
 /**
- * Like {@link holdsUnknown}, but does not count as a use, and is fast for events without payload.
+ * Like {@link holdsUnknown}, but never counts as a use. False for events made by
+ * `withUnknownPayload`, which count their own reads.
  */
 export function bringsUnknown(value: unknown): boolean {
   if (bareEvents.has(value as object)) return false;
@@ -109,7 +111,7 @@ export function isComputedFromUnknown(result: unknown, before: typeof unknownUse
     unknownUses.seen > before.seen && !holdsUnknown(result);
 }
 
-/** An array, or an object of no class. */
+/** Whether a value is an array or a plain object, rather than an instance of a class. */
 export function isPlain(value: unknown): value is object {
   if (typeof value !== "object" || value === null) return false;
   const prototype = Object.getPrototypeOf(value);

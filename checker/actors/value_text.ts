@@ -57,7 +57,7 @@ export function displayed(value: unknown): string {
   return textOf(value, { ordered: true, other: kindOf });
 }
 
-/** A value without parts or identity. */
+/** Whether a value is `UNKNOWN` or a primitive other than a symbol. */
 export function isScalar(value: unknown): boolean {
   const type = typeof value;
   return value === null || value === UNKNOWN ||

@@ -78,7 +78,7 @@ export interface Ending {
   readonly states: number;
   /** A shortest run to a state in the group. */
   readonly run: Run;
-  /** True if every run to these states guesses a guard on the unknown value: it may be unreal. */
+  /** True if every run to these states guesses a guard's result, so real data may not get there. */
   readonly isGuessed: boolean;
   /** For an unhandled error: what failed, as a sentence. */
   readonly error?: string;
@@ -164,7 +164,7 @@ function withInput(report: MachineReport, input: string): MachineReport {
   };
 }
 
-/** One report for two inputs. A `sometimes` must hold for either input; other properties for both. */
+/** Merges two inputs' reports. A `sometimes` must hold for either; other properties for both. */
 function combined(one: MachineReport, other: MachineReport): MachineReport {
   const properties = one.properties.map((first, i) => {
     const both = [first, other.properties[i]!];
@@ -202,7 +202,10 @@ function verdictOf(
 /** The fraction of the full search budget that a short search may use. */
 const SHORT_SEARCH = 0.1;
 
-/** The witnessed properties, endings and transitions of a report, as comparable texts. */
+/**
+ * Texts for comparing two reports: the properties that have an example or a counterexample, the
+ * dead ends, the unhandled errors, and the transitions taken.
+ */
 function witnessesOf({ properties, deadEnds, unhandledErrors, charts }: MachineReport): string[] {
   return [
     ...properties.filter(({ run }) => run).map(({ kind, name }) => `${kind} ${name}`),
@@ -288,7 +291,8 @@ class Search {
   }
 
   /**
-   * Keeps a self-loop if its action has another outcome, so that a retry may fairly fail for ever.
+   * Adds the self-loops whose action can also leave the state, so that a retry that fails for ever
+   * counts as a fair run.
    */
   #addLoops(at: number, steps: readonly Step[]): void {
     for (const { move } of steps.filter(({ to }) => to === at)) {
@@ -433,7 +437,8 @@ class Search {
   }
 
   /**
-   * Fairness requires only that a move happens, and assumes nothing about its values or guesses.
+   * Weak fairness for each action (a move regardless of its values and guesses) that is not
+   * optional, and strong fairness for the moves listed in `fair`.
    */
   #fairness(): FairnessConstraint[] {
     const moves = this.space.moves.map((name) => ({ name, plan: () => undefined }));

@@ -22,7 +22,7 @@ import {
 } from "./report.ts";
 import type { InvariantSelection } from "./selection.ts";
 
-/** The size limit of a history, set by V8's maximum string length of 512 million. Unit: bytes. */
+/** The size limit of a history, below V8's maximum string length. Unit: characters. */
 const MAX_BYTES = 500_000_000;
 
 /**

@@ -76,10 +76,35 @@ export async function checkTrace(source: TraceSource, options: CheckOptions = {}
     const found = source?.["constructor"]?.["name"] ?? source;
     throw new TypeError(`Expected a trace as a string, a ReadableStream or events, not ${found}`);
   }
+  assertOptions(options);
   const file = source instanceof ReadableStream
     ? await checkBytes(source, options)
     : await checkBatches(traceBatches(source, options.file ?? "trace"), options);
   return reportOf([file], options.allowUnknown);
+}
+
+const OPTIONS: readonly (keyof CheckOptions)[] = [
+  "only",
+  "except",
+  "invariants",
+  "allowUnknown",
+  "retain",
+  "file",
+];
+
+/** Throws a `TypeError` for options that are misspelled or of the wrong type. */
+export function assertOptions(options: CheckOptions): void {
+  if (typeof options !== "object" || options === null || Array.isArray(options)) {
+    throw new TypeError('Expected the options as an object, such as { only: ["D1"] }');
+  }
+  const unknown = Object.keys(options).find((name) => !OPTIONS.includes(name as never));
+  if (unknown !== undefined) {
+    throw new TypeError(`There is no option "${unknown}"; the options are ${OPTIONS.join(", ")}`);
+  }
+  const { invariants = [], retain = 1 } = options;
+  if (!Array.isArray(invariants)) throw new TypeError('The option "invariants" must be an array');
+  if (!(retain >= 0)) throw new TypeError('The option "retain" must be a number, and not negative');
+  selectInvariants(options);
 }
 
 function isTraceSource(source: unknown): source is TraceSource {

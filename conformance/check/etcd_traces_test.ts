@@ -11,7 +11,7 @@ function eventsOf<K extends EventKind>(
   return events.filter((event): event is EventOf<K> => event.kind === kind);
 }
 
-/** The first event that violates an invariant. */
+/** The first event that violates the invariant with this code. */
 async function firstViolation(
   events: readonly TraceEvent[],
   code: string,

@@ -20,8 +20,8 @@ import { type Batches, commonHeader, type Survey, surveyOf } from "./merged_head
 import type { FileReport } from "./report.ts";
 
 /**
- * Merges the logs of several nodes into one trace. Calls `warn` about events that only some logs
- * record.
+ * Merges the logs of several nodes into one trace. Calls `warn` for each segment whose logs do not
+ * declare an event kind that other logs declare.
  */
 export function mergedTrace(
   sources: readonly InputTrace[],
@@ -239,8 +239,9 @@ class Descriptions {
   }
 
   /**
-   * Records the next line of a log, unless the line is an event or changes an earlier description.
-   * Throws a {@link TraceError} if two logs disagree and timestamps do not order them.
+   * Records the next line of a log and returns true, unless the line is an event or changes an
+   * earlier description. Throws a {@link TraceError} if two logs disagree and timestamps do not
+   * order them.
    */
   take(log: NodeLog): boolean {
     if (log.head === undefined || !HEADER_KINDS.has(log.head.event.kind)) return false;
@@ -282,7 +283,10 @@ interface Beginning {
   readonly members: Set<string>;
   /** The segments whose contents the trace records. */
   readonly copies: Set<string>;
-  /** Keys of facts that only one log of a run can record: a stored record, a write, an answer. */
+  /**
+   * Keys of the facts that only one log of a run can record: a segment's contents (`copy`), a write
+   * (`record`), or a commit acknowledgement (`answer`).
+   */
   readonly shows: Set<string>;
   /** Keys of the facts that the trace refers to. */
   readonly mentions: Set<string>;
@@ -291,8 +295,9 @@ interface Beginning {
 /**
  * Are these traces the per-node logs of one run?
  *
- * @throws {UsageError} If they cannot be merged but look like partial logs: the logs in one folder
- * form a run, many logs cover a single segment, or each covers different nodes of one cluster.
+ * @throws {UsageError} If they do not form one run but look like partial logs: the logs in one
+ * folder form a run, many logs cover a single segment, or each covers different nodes of one
+ * cluster or group.
  */
 export async function areLogsOfOneRun(traces: readonly InputTrace[]): Promise<boolean> {
   const all: Beginning[] = [];
@@ -317,7 +322,7 @@ export async function areLogsOfOneRun(traces: readonly InputTrace[]): Promise<bo
  * facts or use the wall clocks of different nodes.
  */
 function fitTogether(all: readonly Beginning[]): boolean {
-  // Two leaders may each write a record with one LSN.
+  // With terms, two leaders may write the same LSN, so such records may appear in two logs.
   const facts = all.flatMap(({ shows, hasTerms }) =>
     [...shows].filter((key) => !hasTerms || !key.startsWith("record "))
   );

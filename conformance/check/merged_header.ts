@@ -90,7 +90,10 @@ export function commonHeader(logs: readonly Survey[]): { header: TraceEvent[]; n
   return { header: [trace, declares], notes };
 }
 
-/** The largest error of wall clocks. Logical clocks have none: only equal times are concurrent. */
+/**
+ * Returns the largest clock error of the logs, or 0 if all use logical clocks. Throws a {@link
+ * UsageError} if an event has no time or the clocks cannot be compared.
+ */
 function clockError(logs: readonly Survey[]): bigint {
   const isLogical = logs.every(({ header }) => header?.clock === "logical");
   let largest = 0n;
@@ -110,8 +113,8 @@ function clockError(logs: readonly Survey[]): bigint {
 }
 
 /**
- * Combines the `declares` lines of the logs. A segment that declares none of its own kinds is
- * listed in `except`. A kind that only some of the other segments declare is marked as polled.
+ * Combines the `declares` lines of the logs. A segment whose logs declare none of the `OWN_KINDS`
+ * in use is listed in `except`. If they lack only some, the missing kinds are marked as polled.
  */
 function commonDeclaration(logs: readonly Survey[]) {
   const listed = (field: "kinds" | "polled" | "except", some = logs) =>

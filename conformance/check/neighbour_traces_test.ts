@@ -6,14 +6,15 @@ import { neighbourKindsTable, print, type TraceEvent } from "../../traces/mod.ts
 import { checkTrace } from "./check_trace.ts";
 import { assertFileIsCurrent } from "../testing/commands.ts";
 
-/** `traces/neighbours/` has two runs of each related design: a correct run, and a mutant's run. */
+/** The moves by which one write of mirrored MySQL passes through every disk and is confirmed. */
 
 const throughTheChain = `ebs1.gets.the.write mirror1.gets.the.write mirror1.is.done ebs1.is.done
   standby.gets.the.write ebs2.gets.the.write mirror2.gets.the.write mirror2.is.done ebs2.is.done
   standby.is.done host.is.done `;
 
 /**
- * For each trace name: a mutant, and a path of the correct model that satisfies the same invariant.
+ * The two runs of each design in `traces/neighbours/`: the mutant that violates an invariant, and a
+ * path of the correct model that satisfies the same invariant.
  */
 const RUNS: Readonly<Record<string, readonly [mutant: string, path: string]>> = {
   postgres: [

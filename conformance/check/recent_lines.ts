@@ -8,7 +8,10 @@ import type { ReportedViolation, TraceLine } from "./report.ts";
 
 const LINES_BEFORE = 2;
 
-/** With wall clocks the monitor checks a short trace at its end, and a long one some lines late. */
+/**
+ * Buffer sizes for traces with wall clocks, in lines. The monitor checks a short trace only at its
+ * end, and a longer trace with a lag, so more lines must be kept.
+ */
 const [SHORT_TRACE, WALL_CLOCK_LAG] = [20_000, 2000];
 
 /** A bounded buffer of the most recently read lines. */

@@ -11,7 +11,7 @@ import { inTempFolder, runCli } from "../testing/commands.ts";
 const ROOT = new URL("../../", import.meta.url);
 const PAGE = new URL("docs/recorded_systems.md", ROOT);
 
-/** The folders of hand-written traces. Their sibling folders contain recordings. */
+/** The folders of hand-written or generated examples. Their sibling folders contain recordings. */
 const WRITTEN_BY_HAND = [
   ...["traces/conforming/", "traces/violating/", "traces/neighbours/", "traces/testing/"],
   ...["traces/cases/", "traces/satisfying/", "docs/examples/machines/"],
@@ -69,7 +69,9 @@ async function verdictOf(trace: string): Promise<string> {
   return isDurable ? verdict : `${verdict}, without durability`;
 }
 
-/** Logs of real servers, which are checked both unchanged and with injected faults. */
+/**
+ * The folder with logs of real servers, which are checked both unchanged and with injected faults.
+ */
 
 const EXAMPLES = new URL("../../docs/examples/", import.meta.url);
 

@@ -10,7 +10,7 @@ import { conforms, invariantSteps } from "./test_trace.ts";
 
 const conformingFolder = new URL("../../traces/conforming/", import.meta.url);
 
-/** The invariant families that each conforming trace must trigger. */
+/** The invariants that each conforming trace must trigger. `D1` means any of D1a, D1b and so on. */
 const STORIES: Readonly<Record<string, readonly string[]>> = {
   a_copy_is_replaced_while_commits_go_on: ["D1", "L3", "M1", "M2", "M3", "M5", "Q1", "Q4"],
   a_newcomer_starts_from_a_baseline: ["D1", "G1", "G2", "G4", "L2", "M3", "M5", "P1", "P3"],

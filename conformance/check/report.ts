@@ -108,7 +108,7 @@ export interface UnpromisedCommits {
 export interface FileReport {
   /** The name that the user gave, or `standard input`. */
   readonly file: string;
-  /** The worst verdict of the trace's invariants; `unknown` if none was triggered. */
+  /** The worst verdict of the invariants; `unknown` if none was triggered; or `unreadable`. */
   readonly verdict: Outcome;
   /** Did a line after the header trigger an invariant? */
   readonly triggered: boolean;

@@ -48,7 +48,7 @@ export function selectInvariants(
   return left.map((one) => own.includes(one) ? guarded(one) : one);
 }
 
-/** Was the value made by `defineInvariant`? */
+/** Does the value have the shape of an invariant from `defineInvariant`? */
 export function isInvariant(value: unknown): value is Invariant {
   const { id, code, statement, checks } = Object(value);
   return [id, code, statement].every((text) => typeof text === "string") &&

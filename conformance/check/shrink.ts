@@ -101,7 +101,10 @@ function argumentOf({ reason, why, given }: Violation): string {
   return [reason, why, ...given].join("\n");
 }
 
-/** Returns the items if they still fail, or fewer to try instead, or `undefined` if they do not fail. */
+/**
+ * Tests a candidate. Returns `items` if the failure still occurs, a subset to test instead, or
+ * `undefined` if the failure is gone.
+ */
 export type StillFails<T> = (items: readonly T[]) => readonly T[] | undefined;
 
 /**

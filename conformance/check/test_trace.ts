@@ -9,10 +9,9 @@ import { titleOf } from "../reports/explain.ts";
 import { type TestCase, testCasesOf } from "../reports/test_cases.ts";
 import { notCheckedText } from "../reports/text.ts";
 import { countOf, printable } from "../cli/terminal.ts";
-import { type CheckOptions, checkTrace, type TraceSource } from "./check_trace.ts";
+import { assertOptions, type CheckOptions, checkTrace, type TraceSource } from "./check_trace.ts";
 import { areLogsOfOneRun, mergedTrace } from "./merge.ts";
 import { type FileReport, reportOf, violatedIn } from "./report.ts";
-import { selectInvariants } from "./selection.ts";
 
 /** How a trace is tested. */
 export type ConformsOptions = Omit<CheckOptions, "file">;
@@ -20,7 +19,8 @@ export type ConformsOptions = Omit<CheckOptions, "file">;
 /** One step of a test. */
 export interface InvariantStep {
   /**
-   * The invariant's name and code, followed by its number of checks or the reason for skipping it.
+   * The invariant's name and code. Unless the step fails, the number of checks or the reason for
+   * skipping follows.
    */
   readonly name: string;
   /** Throws if the invariant is violated, or unknown without `allowUnknown`. */
@@ -73,16 +73,8 @@ export async function invariantSteps(
 
 const isFailure = ({ outcome }: TestCase) => outcome === "failed" || outcome === "error";
 
-const OPTIONS: readonly string[] = [
-  ...["only", "except", "invariants", "allowUnknown", "retain"] satisfies (keyof ConformsOptions)[],
-];
-
 async function checked(source: TraceSource | URL, options: ConformsOptions) {
-  const unknown = Object.keys(options).find((name) => !OPTIONS.includes(name));
-  if (unknown !== undefined) {
-    throw new TypeError(`There is no option "${unknown}"; the options are ${OPTIONS.join(", ")}`);
-  }
-  selectInvariants(options); // rejects an invalid selection before any file is opened
+  assertOptions(options); // before any file is opened
   const trace = source instanceof URL ? fileURLToPath(source) : source;
   const file = typeof trace === "string" && !trace.includes("\n")
     ? await checkPath(trace, options)

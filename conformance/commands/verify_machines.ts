@@ -12,7 +12,6 @@ import {
   verifyMachine,
 } from "../../checker/mod.ts";
 import { EXIT, type ExitCode, reasonOf, resultsAsJson, UsageError } from "../cli/command.ts";
-import { redoubt } from "../cli/installation.ts";
 import { failingOnExit } from "../machines/user_module.ts";
 import { STDIN } from "../runtime/files.ts";
 import { type ExportedMachine, loadMachines } from "../machines/machine_file.ts";
@@ -42,14 +41,6 @@ export async function verifyFiles(
   values: MachineValues,
   io: Io,
 ): Promise<ExitCode> {
-  const other = paths.find((path) => !/\.[cm]?[jt]sx?$/.test(path));
-  if (other !== undefined) {
-    throw new UsageError(
-      `${other} is not a JavaScript or TypeScript module; to check a trace or a history, run: ${
-        redoubt(`check ${other}`)
-      }`,
-    );
-  }
   return await failingOnExit(() => verifyModules(paths, values, io));
 }
 

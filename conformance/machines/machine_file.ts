@@ -15,6 +15,7 @@ import {
 } from "../../checker/mod.ts";
 import { nearest } from "../../traces/mod.ts";
 import { unknownName, UsageError } from "../cli/command.ts";
+import { redoubt } from "../cli/installation.ts";
 import { importFile } from "./user_module.ts";
 import { importWatched, withImpureUses } from "./watched_import.ts";
 
@@ -30,7 +31,7 @@ export interface ExportedMachine {
    * machine.
    */
   readonly specification?: Specification<unknown>;
-  /** Assumptions caused by impure calls while the file was loading, one sentence each. */
+  /** One assumption for each use of the clock or of randomness while the file was loading. */
   readonly assumptions: readonly string[];
 }
 
@@ -51,6 +52,10 @@ export interface MachineFile {
  * @throws {UsageError} If the file cannot be imported or exports no such machine.
  */
 export async function loadMachines(path: string, only?: string): Promise<MachineFile> {
+  if (!/\.[cm]?[jt]sx?$/.test(path)) {
+    const advice = `to check a trace or a history, run: ${redoubt(`check ${path}`)}`;
+    throw new UsageError(`${path} is not a JavaScript or TypeScript module; ${advice}`);
+  }
   const { loaded, uses } = await withImpureUses(() => importFile(path, importWatched));
   try {
     return machinesIn(path, loaded, uses, only);

@@ -15,7 +15,11 @@ export interface LogLine extends LoggedEvent {
 
 const EXAMPLE = '{"type":"go"} or {"event":{"type":"go"},"actor":"child","state":"busy"}';
 
-/** @throws {UsageError} If a line is not an event, or if the log has no events. */
+/**
+ * Parses the text of a log. `path` names the log in error messages.
+ *
+ * @throws {UsageError} If a line is not an event, or if the log has no events.
+ */
 export function parseLog(whole: string, path: string): LogLine[] {
   if (/^\s*(\[\s*\{|\{\s*\n)/.test(whole)) {
     throw new UsageError(

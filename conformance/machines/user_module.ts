@@ -47,7 +47,7 @@ export async function importFile(
   }
 }
 
-/** Runs the user's code. If that code exits the process, the exit code says that the input is bad. */
+/** Runs the user's code. If that code exits the process, prints an error and sets exit code 3. */
 export async function failingOnExit<T>(run: () => Promise<T>): Promise<T> {
   if (process.listeners("exit").includes(reportExit)) return await run();
   process.on("exit", reportExit);
@@ -88,8 +88,9 @@ function warn(error: unknown): void {
 }
 
 /**
- * Deno imports TypeScript itself, with its import map. Projects for Node.js need jiti, which finds
- * files as bundlers do: without extensions, by the paths of `tsconfig.json`, in `node_modules`.
+ * Imports a module and returns its exports. Deno imports TypeScript itself, with its import map.
+ * Node.js projects need jiti, which finds files as bundlers do: without extensions, by the paths of
+ * `tsconfig.json`, and in `node_modules`.
  */
 async function exportsOf(path: string, around: Around): Promise<Record<string, unknown>> {
   const url = pathToFileURL(path).href;

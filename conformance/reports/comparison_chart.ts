@@ -1,5 +1,5 @@
 /**
- * The comparison of the designs as tables, and as an SVG image with a bar chart for each figure.
+ * The comparison of the designs as tables, and as an SVG image with a bar chart for each metric.
  *
  * @module
  */

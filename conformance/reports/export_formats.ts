@@ -42,7 +42,7 @@ export function isDiagram(file: string): boolean {
 
 const kindOf = (file: string) => isDiagram(file) ? "diagram" : "trace of the model";
 
-/** Throws a `UsageError` unless a path can be written to each of these files. */
+/** Throws a `UsageError` unless each of these output files can be written. */
 export async function tryExports(files: readonly string[] = []): Promise<void> {
   for (const file of files) await tryOutput(file, kindOf(file));
 }
@@ -117,7 +117,7 @@ const POINTS: readonly string[] = ["pgcl", "vcl", "vdl", "pgmrpl"];
 class DiagramWriter {
   readonly #azs = new Map<string, string | undefined>();
   readonly #groups = new Set<string>();
-  /** Records in the queue of a segment, whose arrival is drawn already. */
+  /** The records whose arrival at a segment is already drawn, as `SEGMENT LSN`. */
   readonly #received = new Set<string>();
 
   /** Named volumes, each with a lane for its events. */
@@ -233,7 +233,7 @@ class DiagramWriter {
     }
   }
 
-  /** Draws the arrival of a record at a segment: one arrow, however many events record it. */
+  /** Draws a record at a segment: an arrow for the first event, and a note for each later one. */
   #arrival(
     { kind, seg, lsn }: Extract<TraceEvent, { kind: "ship" | "receive" | "store" }>,
   ): DiagramRow {

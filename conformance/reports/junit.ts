@@ -13,10 +13,12 @@ export function toJunit(files: readonly (readonly TestCase[])[]): string {
   for (const cases of files.filter((cases) => cases.length > 0)) {
     const suite = report.testSuite().name(cases[0]!.file);
     for (const { file, name, outcome, type, message, text } of cases) {
+      // The details go into a CDATA section, which must not contain its own terminator.
+      const details = text.join("\n").replaceAll("]]>", "]] >");
       const testCase = suite.testCase().className(file).name(name);
       if (outcome === "skipped") testCase.skipped().standardOutput(message);
-      if (outcome === "failed") testCase.failure(message, type).stacktrace(text.join("\n"));
-      if (outcome === "error") testCase.error(message, type, text.join("\n"));
+      if (outcome === "failed") testCase.failure(message, type).stacktrace(details);
+      if (outcome === "error") testCase.error(message, type, details);
     }
   }
   return `${report.build()}\n`;

@@ -23,7 +23,7 @@ import {
   type Style,
 } from "../cli/terminal.ts";
 
-/** A page, and whether to print lists in full. */
+/** The style and width of a report, and whether to print lists in full. */
 export interface ListingPage extends Page {
   readonly all?: boolean | undefined;
   /** If true, advice names the options of the library function instead of command-line options. */
@@ -35,7 +35,7 @@ type State = readonly ActorDescription[];
 /** How many items of a list are shown, unless all are asked for. */
 const SHOWN = 8;
 
-/** Whether there is a finding that needs no property, such as a dead end. */
+/** Did the search find a certain dead end or, if it is complete, an unused state or transition? */
 export function hasFindings(
   { complete, deadEnds, charts }: MachineReport,
 ): boolean {
@@ -223,7 +223,7 @@ export function stateText(state: State, before: State = []): string {
   }).join("; ");
 }
 
-/** One path, the verdicts on it, and the moves that can follow. */
+/** Formats a replayed path, the verdict of each property on it, and the moves that can follow. */
 export function walkText({ run, properties, possible, error }: MachineWalk, page: Page): string {
   const whole = { ...page, all: true };
   const having = (verdict: string) =>

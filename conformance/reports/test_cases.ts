@@ -1,6 +1,6 @@
 /**
- * A report as test cases, one for each invariant in each trace, and those as TAP.
- * A case fails exactly if it makes the exit code nonzero.
+ * Converts a report to test cases, one for each invariant in each trace, and formats them as TAP. A
+ * case fails exactly if it makes the exit code nonzero.
  *
  * @module
  */
@@ -31,7 +31,9 @@ export interface TestCase {
   readonly origin?: string;
 }
 
-/** The cases of each trace. An invariant that was neither triggered nor required has none. */
+/**
+ * Returns the test cases of each trace. Omits invariants that were neither triggered nor required.
+ */
 export function testCasesOf({ files, allowUnknown }: Report): TestCase[][] {
   return files.map((file) => [
     ...traceErrors(file),

@@ -42,7 +42,7 @@ describe("JUnit XML", () => {
       const xml = toJunit(files);
       assertEquals(xml.split("<testcase ").length - 1, files.flat().length);
       // deno-lint-ignore no-control-regex
-      assert(!/[\x00-\x08\x0b-\x1f\ufffe\uffff]/.test(xml) && xml.isWellFormed());
+      assert(!/[\x00-\x08\x0b\x0c\x0e-\x1f\ufffe\uffff]/.test(xml) && xml.isWellFormed());
     }));
   });
 

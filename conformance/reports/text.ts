@@ -67,7 +67,7 @@ export function violationsText(file: FileReport, page: Page, { all }: TextOption
   );
 }
 
-/** `line 7`, or in merged logs `logs/a.trace:3`. */
+/** Formats a location as `line 7` or, for merged logs, as `logs/a.trace:3`. */
 export function placeOf({ line, origin }: { line: number; origin?: string }): string {
   return origin ?? `line ${line}`;
 }
@@ -148,7 +148,7 @@ function listLines(rows: readonly InvariantRow[], { style, width }: Page, held: 
   });
 }
 
-/** The limit on the kinds of events that the summary asks for. */
+/** The maximum number of event kinds that the summary advises the user to record. */
 const MAX_KINDS = 5;
 
 /** Says how many triggered invariants were skipped because their events are not declared, if any. */
