@@ -64,9 +64,7 @@ export function codeBlocks(markdown: string): CodeBlock[] {
   return found;
 }
 
-/**
- * Returns the console blocks of a Markdown text. Throws if a block has output without a command.
- */
+/** Returns the console blocks of a Markdown text. Throws for a malformed block. */
 export function consoleBlocks(markdown: string): ConsoleBlock[] {
   const blocks = codeBlocks(markdown).filter(({ words }) => words[0] === "console");
   return blocks.map(({ at, words: [, ...words], lines }) => {
@@ -154,7 +152,10 @@ function trimmed(lines: readonly string[]): string[] {
 /** Tasks that would run these tests recursively. `.ci/run` runs those tasks instead. */
 const TASKS_RUNNING_THIS = /^(test(:\w+)?|ok)$/;
 
-/** Runs the commands of a block, and asserts that their output and exit status are as shown. */
+/**
+ * Runs the commands of a block, and asserts that their output and exit status are as shown. The
+ * output is stdout, or stderr if stdout is blank. Test tasks are not run.
+ */
 export async function assertRunsAsShown(block: ConsoleBlock): Promise<void> {
   for (const command of block.commands) {
     const { line, prints, status } = command;

@@ -151,8 +151,9 @@ function isPropertyName(node: Deno.lint.Identifier): boolean {
       is(parent.right);
 }
 
-// A machine's configuration may only refer to guards and actions that are named in `setup`. A
-// mutant is then one rule replaced with `provide`, and no timer or actor can move the machine.
+// // A machine's configuration may only refer to guards and actions that are named in `setup`, so
+// that a mutant can replace one of them with `provide`. It may not use `after` or `invoke`, so that
+// only events cause transitions.
 
 /** The keys of a machine's configuration that hold data, and not guards or actions. */
 const VALUES: ReadonlySet<string> = new Set(["context", "params"]);
@@ -190,7 +191,10 @@ const rulesAreNamed: Deno.lint.Rule = {
   },
 };
 
-/** The innermost key above `node` in the table given to `createMachine`; undefined outside of one. */
+/**
+ * The innermost key above `node` in a `createMachine` configuration, except that an enclosing key
+ * in `VALUES` takes precedence. Undefined outside of a configuration.
+ */
 function tableKeyOf(node: Deno.lint.Node): string | undefined {
   let key: string | undefined;
   for (let at = parentOf(node); at !== null; at = parentOf(at)) {

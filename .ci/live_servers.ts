@@ -41,7 +41,7 @@ async function follow(page: string, examples: string): Promise<void> {
   });
 }
 
-/** Runs the blocks with another folder in place of the one that they show. */
+/** Runs console blocks, with the path `shown` in their commands replaced by `folder`. */
 async function runConsole(blocks: ConsoleBlock[], shown: string, folder: string): Promise<void> {
   for (const block of blocks) {
     const commands = block.commands.map((command) => ({

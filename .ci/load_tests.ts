@@ -32,7 +32,10 @@ export function loadSlowTests(folder: string): Promise<void> {
   return load(testsIn(folder).filter((path) => SLOW.test(path)));
 }
 
-/** Loads the tests of a pure package, after revoking this suite's permissions except reading. */
+/**
+ * Loads the quick tests of a package that does no I/O, and revokes the suite's permissions: `read`
+ * after loading, the others before.
+ */
 export async function loadPureTests(folder: string): Promise<void> {
   for (const name of ["write", "run", "env", "ffi", "net", "sys"] as const) {
     Deno.permissions.revokeSync({ name });

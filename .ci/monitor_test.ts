@@ -3,7 +3,7 @@ import { describe, it } from "@std/testing/bdd";
 import { allInvariants } from "../spec/catalogue/invariants.ts";
 import { type SourceFile, sourceFiles } from "./text_rules.ts";
 
-/** The rules that keep special cases out of the monitor. */
+// Tests of the source code rules that keep special cases out of the monitor.
 
 const code = ["spec/", "conformance/", "package/"].flatMap((folder) => sourceFiles(folder))
   .filter(({ path }) => /\.tsx?$/.test(path) && !/_test\.|\/(testing|exhaustive)\//.test(path));
@@ -18,10 +18,10 @@ const CODE_IN_A_STRING = new RegExp(`["'\`](${CODES.join("|")})[a-z]?["'\`]`);
 
 const DEFINITION = /(invariants|liveness_properties)\.ts:\d+: code: "\w+",$/;
 
-/** The model names its transactions T1, T2 and T3, which are also codes. */
+/** The model names its transactions T1, T2 and T3, which are also invariant codes. */
 const TRANSACTION_NAME = /\/(witnesses|contenders)\.ts:\d+: .*"T[1-3]"/;
 
-/** Adya's names of anomalies look like codes. */
+/** Adya's names of isolation anomalies, such as G1c, look like invariant codes. */
 const ANOMALY_NAME = /^spec\/history\/anomalies\.ts:\d+: .*"G1c"/;
 
 /** Matches code that asks whether an event kind is declared. */

@@ -9,7 +9,7 @@ import {
   taskOf,
 } from "./console_blocks.ts";
 
-/** Every command in a README or in `docs/` must print the output shown below it. */
+// Commands in console blocks must print the output shown. Slow and live blocks are skipped here.
 for (const { path, text } of pages) {
   const blocks = consoleBlocks(text).filter(({ slow, live }) => !slow && !live);
   if (blocks.length === 0) continue;
@@ -31,7 +31,7 @@ Deno.test("README.md keeps its commands in console blocks, where they are run", 
   assertEquals(hidden, []);
 });
 
-/** Tests of parsing console blocks and matching their output. */
+// The remaining tests cover parsing console blocks and matching their output.
 
 const fence = "```";
 

@@ -9,7 +9,8 @@ import { sourceFiles, textRules } from "./text_rules.ts";
 type Example = readonly [path: string, text: string, why?: string];
 
 /**
- * Examples that each rule must reject and accept. `~` splits words that would trigger a rule here.
+ * Examples that each rule must reject and accept. A `~` inside a word is removed before use; it
+ * keeps this file from violating the rule itself.
  */
 const EXAMPLES: Readonly<Record<string, { refuses: Example[]; accepts: Example[] }>> = {
   isSnakeCase: {
@@ -295,7 +296,7 @@ describe("a circle of imports", () => {
     const files = repository.filter(({ path }) => /\.tsx?$/.test(path));
     const graph = importGraph(files.map(({ path, text }) => [path, text]));
     assert([...graph.values()].flat().length > files.length);
-    // Facts are defined in terms of each other, so each part needs the type of all of them.
+    // // Allow one cycle: each part of the monitor's facts imports the type of all facts.
     const [part, facts] = ["spec/monitor/part.ts", "spec/monitor/facts.ts"];
     const rest = new Map(graph).set(part, graph.get(part)!.filter((file) => file !== facts));
     assertEquals(findCircle(rest), undefined);

@@ -95,7 +95,7 @@ function forbidPattern(pattern: RegExp, why: string): TextRule {
     });
 }
 
-// The names that `sourceFiles` skips.
+// The files and folders that `sourceFiles` skips.
 
 const SKIPPED: ReadonlySet<string> = new Set([
   ".git",

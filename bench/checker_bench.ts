@@ -21,7 +21,7 @@ interface Oracle {
   readonly counted: (found: Exploration) => readonly number[];
 }
 
-/** TLC counts the first state as generated, and depth in states. */
+/** Converts our counts to TLC's, which include the initial state in transitions and in depth. */
 const asTlc = ({ states, transitions, depth }: Exploration) => [states, transitions + 1, depth + 1];
 
 /**

@@ -1,6 +1,6 @@
 /**
- * How fast a client history is checked, beside `JSON.parse` of its lines, and how fast `drive` talks
- * to a trivial adapter, beside a bare request loop over the same pipe.
+ * Measures checking a client history, against `JSON.parse` of its lines, and `drive` talking
+ * to a trivial adapter, against a bare request loop over the same pipe.
  *
  *     deno run -A --v8-flags=--expose-gc bench/drive_bench.ts [TRANSACTIONS]
  *
@@ -15,7 +15,10 @@ import { checkHistory, History, readEvents } from "../spec/history/mod.ts";
 
 const [ROUNDS, CLIENTS, COMMITS] = [5, 8, 40_000];
 
-/** Transactions of one to four operations on 16 keys, eight at once. A list has 32 values at most. */
+/**
+ * Generates a client history in JSON Lines: transactions of one to four reads or appends on 16
+ * lists, eight at once. A list that reaches 32 values is replaced by a new key.
+ */
 function historyText(transactions: number): string {
   const random = new Random(1);
   const below = (limit: number) => Math.floor(random.fraction() * limit);
@@ -96,7 +99,9 @@ const ADAPTER = [
   });`,
 ];
 
-/** Sends the same transactions again, as many at once, and only parses the replies. */
+/**
+ * The baseline: sends `requests` to the adapter, `CLIENTS` at once, and only parses the replies.
+ */
 async function bareLoop(requests: readonly object[]): Promise<void> {
   const child = spawn(ADAPTER[0]!, ADAPTER.slice(1));
   let [sent, answered] = [0, 0];

@@ -24,7 +24,7 @@ const median = (all: number[]) => all.toSorted((one, other) => one - other)[all.
 await using explorer = await launchExplorer();
 console.log(`Chromium ${explorer.version}, ${navigator.hardwareConcurrency} cores`);
 
-/** The page of an older revision, written by its own command line. */
+/** Builds the explorer page of `REVISION` with that revision's CLI, and returns its path. */
 function olderPage(): string {
   const cwd = explorer.folderOf({ "page.html": "" });
   const input = execFileSync("git", ["archive", REVISION], { cwd: pathOf(""), maxBuffer: 1e9 });

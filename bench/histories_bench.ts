@@ -1,6 +1,6 @@
 /**
  * How long `check` takes for traces with an eventful history: recoveries, elections, lost disks,
- * backtracks, snapshots, clones, and members that are replaced. Each kind is checked at one length and
+ * backtracks, snapshots, clones, and replaced members. Each kind is checked at one length and
  * at three times that, which should take three times as long, beside another revision where one is
  * given.
  *
@@ -17,7 +17,7 @@ type Emit = (line: string) => void;
 
 /** A volume with one group that commits one transaction after the other. */
 class Volume {
-  /** The last LSN that was given to a record. */
+  /** The LSN at the end of the log. It is below `highest` after a backtrack or a recovery. */
   last = 0;
   /** The highest LSN ever allocated. LSNs are not reused. */
   highest = 0;
@@ -31,7 +31,8 @@ class Volume {
   }
 
   /**
-   * Writes and acknowledges a one-record transaction. `epoch` is appended to the segments' lines.
+   * Writes a one-record transaction. `epoch` is appended to the segments' lines, and `page` and
+   * `time` to the `write` line. `answer` is what the client learns: "acked", "unknown" or "none".
    */
   commit({ epoch = "", page = "", time = "", answer = "acked" } = {}): void {
     const [txn, lsn, prev] = [`t${++this.#transactions}`, ++this.highest, this.last];
@@ -188,7 +189,7 @@ function backtracks(copies: readonly string[], commits: number): History {
   };
 }
 
-/** Each round goes back to the first commit, reads there, and goes forward to the last one again. */
+/** Each round backtracks to the first commit and then forward to the last, reading after each. */
 const backAndForth: History = (emit) => {
   const volume = new Volume(emit, LAGGING);
   return {
@@ -207,7 +208,7 @@ const backAndForth: History = (emit) => {
   };
 };
 
-/** Each commit writes a new page. A snapshot is restored, and so is the oldest time of the window. */
+/** Each commit writes a new page. Each round restores a snapshot and the oldest restorable time. */
 const snapshots: History = (emit) => {
   const volume = new Volume(emit, LAGGING);
   return {
@@ -375,7 +376,7 @@ const histories: Readonly<Record<string, History>> = {
   },
 };
 
-/** The end of a `group` line while one member takes the place of another. */
+/** The last members and the joint quorums of a `group` line while `newcomer` replaces `old`. */
 function bothMembers(old: string, newcomer: string): string {
   const both = [`2/{a,b,${old}}`, `2/{a,b,${newcomer}}`];
   return `${old}@C,${newcomer}@C write=${both.join("&")} read=${both.join("|")}`;

@@ -17,7 +17,10 @@ export interface Usage {
   readonly megabytes: number;
 }
 
-/** Prints the peak in KiB. Linux only: `getrusage` would report the parent's peak if that is higher. */
+/**
+ * A preload script that prints the peak resident set size in KiB on exit. It reads `/proc` (Linux
+ * only), because `getrusage` would report the parent's peak if that is higher.
+ */
 const REPORT_PEAK = `data:text/javascript,addEventListener("unload", () =>
   console.error(Deno.readTextFileSync("/proc/self/status").match(/VmHWM:\\s*(\\d+)/)[1]))`;
 
@@ -40,7 +43,7 @@ async function runOnce(folder: string, command: readonly string[]): Promise<Usag
 /** A revision's folder, and the arguments of its command line. */
 export type Job = readonly [folder: string, command: readonly string[]];
 
-/** The best of three runs of each job. The jobs take turns, so that they share the machine's load. */
+/** The best of three runs of each job. Jobs alternate, so that load affects all equally. */
 export async function measure(jobs: readonly Job[]): Promise<Usage[]> {
   const runs = jobs.map((): Usage[] => []);
   for (let round = 0; round < 3; round++) {
@@ -77,7 +80,7 @@ export async function measureCheck(
   }
 }
 
-/** The usage of this revision, followed by that of the other and the ratios if there is one. */
+/** Formats this revision's usage and, if given, the other revision's usage and the ratios. */
 export function formatUsages([here, other]: readonly Usage[]): string {
   const format = ({ seconds, megabytes }: Usage) =>
     `${seconds.toFixed(2).padStart(5)} s ${megabytes.toFixed(0).padStart(4)} MB`;

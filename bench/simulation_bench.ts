@@ -72,7 +72,7 @@ function otherRate(cwd: string): number {
   return parseFloat(new TextDecoder().decode(stdout));
 }
 
-/** Milliseconds for each of the 500 commits that follow the 100th and the 2,000th. */
+/** Mean milliseconds per commit over the 500 commits after the 100th, and after the 2,000th. */
 function commitCosts(seed: number): number[] {
   const run = new CheckedRun(FULL);
   return [100, 2000].map((first) => {

@@ -1,5 +1,5 @@
 /**
- * Measures states per second in the scope `small` with every invariant and witness checked, against
+ * Measures states per second in SCOPE (default `small`) with all invariants and witnesses, against
  * a bare exploration of the same states. With FOLDER, also compares `verify` as a process with the
  * revision that is checked out there.
  *

@@ -58,7 +58,7 @@ export class ActorNetwork {
    * Delivers an event to an actor.
    *
    * @returns The messages that the actor sends along the delivery's routes, which the caller must
-   * deliver; `undefined` if the actor does not exist, or rejects or ignores the event.
+   * deliver; `undefined` if the actor does not exist, or neither changes nor emits anything.
    * @throws Any error thrown by a guard or an action of the actor.
    */
   give(delivery: Delivery): Delivery[] | undefined {

@@ -52,7 +52,10 @@ export interface Search {
   result(): Exploration;
   /** A shortest path to a state. */
   pathTo(at: number): string[];
-  /** The parent of a state in the search, and its successors; -1 for a state not found yet. */
+  /**
+   * The parent of a state in the search, and its successors. The number -1 stands for the parent of
+   * the initial state, and for a successor that is not stored yet.
+   */
   neighbours(at: number): { parent: number; next: { move: string; to: number }[] };
 }
 
@@ -75,7 +78,7 @@ export interface ExploreOptions {
    * at the first.
    */
   readonly allViolations?: boolean | undefined;
-  /** Stop after this many states, and report the result as incomplete. */
+  /** Stop once more than this many states are found, and report the result as incomplete. */
   readonly maxStates?: number | undefined;
   /** Called periodically during the search. */
   readonly onProgress?: (progress: Progress) => void;
@@ -87,7 +90,7 @@ export interface Progress {
   readonly states: number;
   /** States that were found but not yet expanded. */
   readonly frontier: number;
-  /** Steps tried so far. */
+  /** Enabled steps followed so far, including steps that change nothing. */
   readonly transitions: number;
   /** Distance of the current state from the initial one. */
   readonly depth: number;
@@ -99,9 +102,9 @@ export interface Progress {
 
 /** The result of an exploration. */
 export interface Exploration extends Progress {
-  /** True if every reachable state was reached. */
+  /** True if every reachable state was expanded. */
   readonly complete: boolean;
-  /** Order of the symmetry group: 1 if states were not merged. */
+  /** The number of renamings in the symmetry group: 1 if states were not merged. */
   readonly symmetry: number;
   /**
    * The number of expanded states without symmetry reduction, counting every renaming. In a
@@ -316,7 +319,7 @@ export class StateExpansion {
     );
   }
 
-  /** Stores the successors, in the order of the moves. True if the state is terminal. */
+  /** Stores the successors of state `at` in move order. Returns true if `at` is terminal. */
   #take(at: number, vector: Int32Array): boolean {
     const { found, size } = this.#successors;
     const { transitions } = this.#model;
@@ -363,8 +366,9 @@ function findingsOf(
 ): SearchFindings {
   const { model, properties } = evaluator;
   /**
-   * The path to an observation, and its last step, renamed to match the state that the path
-   * reaches.
+   * The path to an observation, the property results at its end, and the rank of its last move.
+   * Under symmetry the path may reach a renaming of the stored state, so the last move is found
+   * again: it is the first whose results satisfy `shows`.
    */
   function decisiveStep(
     { at, moment }: FirstObservation,

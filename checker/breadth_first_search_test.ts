@@ -116,7 +116,8 @@ describe("violations", () => {
     const properties = stateProperties({ one: isNotFull, fine: () => true, two: isNotFull });
     const { violations, checks } = explore(dieHard, { properties, allViolations: true });
     assertEquals(violations.map(({ property }) => property), ["one", "two"]);
-    // The initial state and six steps (all but "fill.big"): checks continue to the level's end.
+    // "one" and "two" are checked in the initial state and on five of its six steps: "fill.big"
+    // violates them and is not counted. They are dropped from the next level on.
     assertEquals(checks, { one: 6, fine: 97, two: 6 });
   });
 

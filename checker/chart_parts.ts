@@ -18,9 +18,9 @@ export type CoverageMark = { readonly state: string } | { readonly transition: s
 export interface ChartVisitor {
   /** Called for each state that can be active. */
   state(name: string, node: AnyStateNode): void;
-  /** Called for each transition, except transitions that only ignore an event. */
+  /** Called for each transition, except those with neither a target nor actions. */
   transition(name: string, definition: AnyTransitionDefinition): void;
-  /** Called for each transition that only ignores an event. Its guard is still evaluated. */
+  /** Called for each transition with neither a target nor actions, which ignores its event. */
   ignoring?(name: string, definition: AnyTransitionDefinition): void;
 }
 

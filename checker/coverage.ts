@@ -1,6 +1,6 @@
 /**
- * Chart coverage: which states and transitions were exercised. Coverage is collected from the marks
- * that each step records.
+ * Chart coverage: which states and transitions were exercised. Coverage is collected from the
+ * `CoverageMark`s that each step records.
  *
  * @module
  */
@@ -19,7 +19,7 @@ export interface ChartCoverage {
   readonly unreached: readonly string[];
   /** Transitions that were taken, such as `online --crash--> crashed`. */
   readonly taken: readonly string[];
-  /** Transitions that were never taken. They are dead within the bounds of the search. */
+  /** Transitions that the search or simulation never took. */
   readonly never: readonly string[];
 }
 
@@ -53,7 +53,10 @@ export function coverageOfMarks(
   return coverageOf(machine, name, (part) => used.has(part));
 }
 
-/** @param isUsed Called with the name and the XState object of each state and transition. */
+/**
+ * The coverage of one chart, reported under `name`. `isUsed` receives the name and the XState
+ * object of each state and transition, and returns whether it was exercised.
+ */
 export function coverageOf(
   machine: Machine,
   name: string,

@@ -22,7 +22,7 @@ interface PendingRule {
   readonly rule: MemoizedRule<unknown>;
   /** The node that the evaluation has reached: a test or the result. Undefined at the start. */
   readonly position: AnswerTree<unknown> | undefined;
-  /** The transition on which properties are checked. */
+  /** The transition on which properties are checked. Absent if the rule is a move's plan. */
   readonly checked?: VectorTransition;
 }
 
@@ -50,10 +50,10 @@ interface DecisionNode {
   readonly tests: VariableTest[];
 }
 
-/** A variable with at most this many values is tested whole, not part by part. */
+/** An actor with at most this many known local states is tested whole, not part by part. */
 const MAX_VALUES_AT_ONCE = 16;
 
-/** Deeper tests read parts of values, because whole values would multiply the nodes. */
+/** From this depth on, a test reads only the part that its rules need, to limit the node count. */
 const MAX_DEPTH_OF_WHOLE_TESTS = 4;
 
 /** Finds the enabled transitions of each state, and checks the properties on them. */
@@ -70,11 +70,11 @@ export class Successors {
   #nodes: DecisionNode[] = [];
   /** The rules of the system's own moves, by the variable that they read first. */
   #moves: PendingRule[][] | undefined;
-  /** The first test of each variable, indexed by message set. */
+  /** For each message set, the offsets of the root tests: at most one for each variable. */
   #starts: (readonly number[])[] = [];
-  /** First tests by variable and its actor's inbox, so that message sets can share a test. */
+  /** Root tests by variable and the messages sent to its actor, shared between message sets. */
   #sharedStarts = new Map<string, number>();
-  /** The edition of the property checker whose results the nodes hold. */
+  /** The value of `PropertyChecker.edition` when the tree was built. A change forces a rebuild. */
   #edition = 0;
   /** The number of the current state. */
   #at = 0;
@@ -122,7 +122,7 @@ export class Successors {
     this.#tree.resetPasses();
   }
 
-  /** Builds a new tree: initially, and whenever fewer properties are checked. */
+  /** Starts an empty tree: initially, and whenever fewer properties or witnesses are evaluated. */
   #begin(): void {
     if (this.#nodes.length > 0) this.settle();
     this.#edition = this.#checker.edition;
@@ -136,12 +136,12 @@ export class Successors {
     });
   }
 
-  /** The first test of a rule reads a whole value, so that many rules share it. */
+  /** The root tests for message set `sent`. Each reads a whole value, so many rules share it. */
   #startsOf(sent: number, vector: Int32Array): number[] {
     const model = this.#model;
     this.#moves ??= this.#movesByVariable(vector);
     const inboxes = model.messageSets.byReceiver(sent);
-    // A delivery depends on whether its message was sent, which is known before any test.
+    // A placeholder parent test marks the message set as already tested, because it is `sent`.
     const above = {
       variable: this.#messages,
       part: undefined,
@@ -269,7 +269,7 @@ export class Successors {
   }
 }
 
-/** Whether an ancestor test already determines a reading. A whole value determines its parts. */
+/** Whether `above` or one of its ancestors already tests this part, or the whole variable. */
 function isTested(
   { variable, part }: Reading,
   above: VariableTest,
@@ -291,7 +291,8 @@ const MAX_NODES = 1 << 20;
 /**
  * Called for a value that has no node. Returns the number of a new node, or `NO_NODE`.
  *
- * @param isNew True if the test has never seen this value.
+ * @param isNew True if no node should be added: the test has never seen this value (`answer`), or
+ * the tree is full.
  */
 type OnUnknownValue = (
   test: number,
@@ -305,7 +306,8 @@ type OnUnknownValue = (
 const PASSES = 0, NEXT = 1, COUNT = 2, NODE_WORDS = 3;
 
 // Layout of a test: its variable (complemented if a part is read); the next test after its subtree;
-// the offset and capacity of its answers; its number; the count of values seen.
+// the offset and capacity of its answer array, which is indexed by value; its number; the count of
+// values seen.
 const VARIABLE = 0, ANSWERS = 2, CAPACITY = 3, NUMBER = 4, SEEN = 5, TEST_WORDS = 6;
 
 // A test's answer for a value is NEVER_SEEN, SEEN_ONCE, or the offset of a node.
@@ -365,7 +367,7 @@ export class DecisionTree {
     return start;
   }
 
-  /** Adds a node with its enabled transitions and its further tests, which get the next numbers. */
+  /** Adds a node and returns its number. Its `tests` get the next unused test numbers. */
   node(transitions: readonly number[], tests: readonly Reading[]): number {
     const node = this.#allocate(NODE_WORDS + transitions.length);
     this.#words[node + NEXT] = tests.length > 0 ? this.#end : END;
@@ -384,13 +386,16 @@ export class DecisionTree {
     }
   }
 
-  /** Adds a transition of the current vector. */
+  /** Appends a transition id to `found`. */
   find(transition: number): void {
     if (this.size === this.found.length) this.found = doubled(this.found);
     this.found[this.size++] = transition;
   }
 
-  /** The fast path: runs tests until one has no node for its value in its answer array. */
+  /**
+   * The fast path: runs tests until one has no node for its value in its answer array, or `found`
+   * is nearly full. Returns that test, or `END` if all tests have run.
+   */
   #run(test: number, vector: Int32Array, starts: readonly number[]): number {
     const words = this.#words, { found } = this;
     let { size } = this, started = this.#started;

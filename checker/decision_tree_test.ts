@@ -10,7 +10,9 @@ import type { GlobalState, LocalState, System } from "./system.ts";
 import { assigns, machine } from "./testing/systems.ts";
 import { TransitionSystem } from "./transition_system.ts";
 
-/** Exceeds the limit for testing a value whole, so the tree tests parts of it. */
+/**
+ * A counter bound above `MAX_VALUES_AT_ONCE`, so that the tree tests parts of a counter's state.
+ */
 const TOP = 24;
 const LOW = 20;
 
@@ -133,8 +135,8 @@ describe("a search by a decision tree counts what each move and property says fo
 });
 
 /**
- * A tree for vectors of three variables. Each test yields its variable and the value; the first is
- * followed by a test of the second by its remainder.
+ * A decision tree over three variables whose nodes yield labels such as "first is 5". Each node of
+ * the first variable also tests the second variable modulo 3. `most` limits the node count.
  */
 function treeOfThree(most?: number) {
   const remainder = { of: (value: number) => value % 3 };

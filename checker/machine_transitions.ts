@@ -99,7 +99,7 @@ export class MachineTransitions {
     return part;
   }
 
-  /** The projection of local states onto their reply to an event. */
+  /** Groups local states by their response to the event with this id: see `ReplyPart`. */
   reply(event: number): ReplyPart {
     return this.#replies[event] ??= new ReplyPart(
       (state) => this.#answer(state, event),
@@ -429,7 +429,9 @@ function assertModelEvent({ type }: AnyEventObject): void {
 
 // The local states of one machine, numbered.
 
-/** Interns local states without hashing. A state is a pair of context and control state. */
+/**
+ * Interns local states. A state is a pair: its context, and everything else (the control state).
+ */
 class LocalStateTable {
   readonly #values: ValueTable;
   readonly #names: StateNames | undefined;
@@ -540,14 +542,15 @@ class LocalStatePart implements VariablePart {
 }
 
 /**
- * The reply of each local state to an event that does not change it. A move that needs only the
- * reply is then computed once for all states that reply alike.
+ * Numbers local states by their reply to one event: whether they reject it, and their outputs and
+ * coverage marks. All states that the event changes get 0. A move that needs only the reply is
+ * computed once for all states with the same reply.
  */
 export class ReplyPart implements VariablePart {
   readonly #answer: (state: number) => MachineTransition;
   readonly #all: ValueTable;
   readonly #numbers: number[] = [];
-  /** Numbers by reply; 0 stands for a state that the event changes. */
+  /** The number of each reply, from 1, by its number in the value table. */
   readonly #known = new Map<number, number>();
   /** For each reply number, the first state that gave that reply. */
   readonly #states: (number | undefined)[] = [undefined];

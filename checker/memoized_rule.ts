@@ -6,7 +6,7 @@
  */
 import { ModelError } from "./model_error.ts";
 
-/** A part of the value of a variable, as a number. */
+/** A projection of a variable's value, such as one field. Equal projections have equal numbers. */
 export interface VariablePart {
   /** Maps the id of a value to the number of its part. */
   of(id: number): number;
@@ -145,7 +145,7 @@ function impureRuleError(): ModelError {
   );
 }
 
-/** Assigns a number to each variable, or part of a variable, that rules read. */
+/** Numbers the readings: the variables, and parts of variables, that rules read. */
 export class ReadSets {
   readonly #parts: (VariablePart | undefined)[] = [];
   readonly #byVariable: number[][] = [];
@@ -164,7 +164,7 @@ export class ReadSets {
     return this.size - 1;
   }
 
-  /** The reads whose result differs after a variable changes its value. */
+  /** The numbers of the readings that differ when `variable` changes from `before` to `after`. */
   changed(variable: number, before: number, after: number): number[] {
     return (this.#byVariable[variable] ?? []).filter((reading) => {
       const part = this.#parts[reading];

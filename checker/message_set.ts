@@ -99,7 +99,7 @@ function assertMessage(params: unknown): asserts params is Message {
 
 /**
  * The unique name of a message: receiver, type, and each field with its value, such as
- * `tm.prepared.rm.rm1`. Where that is ambiguous, the event stands as JSON:
+ * `tm.prepared.rm.rm1`. Where that is ambiguous, the event is written like JSON:
  * `tm.{"rm":"rm.1","type":"prepared"}`.
  */
 export function messageName({ to, event }: Message): string {

@@ -11,7 +11,7 @@ const bug = (): never => {
   throw new RangeError("out of cheese");
 };
 
-/** A machine that goes from a to b, and fails on the next event. */
+/** A machine that goes to `b` on `go`. In `b`, every event causes a ModelError. */
 const walker = machine({
   id: "walker",
   initial: "a",
@@ -91,7 +91,7 @@ function errorOnGo(subject: AnyStateMachine): ModelError {
   }, ModelError);
 }
 
-/** A machine with one transition from a. */
+/** A machine whose initial state takes `transition` on `go`. `b` configures the state "b". */
 function going(transition: unknown, context: object = {}, b: object = {}): AnyStateMachine {
   return machine({
     id: "m",

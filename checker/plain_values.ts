@@ -1,5 +1,5 @@
 /**
- * The key of a plain value: equal keys, equal values, whatever the order of an object's fields.
+ * Keys, freezing and interning of plain values: primitives, and records and arrays of them.
  *
  * @module
  */
@@ -45,7 +45,7 @@ function keyOfObject(value: object): string {
 /**
  * Rejects a value with content that its key would omit. Does not check nested values.
  *
- * @param fields The number of enumerable fields, if the value is a record.
+ * @param fields The number of enumerable own fields, if the value is a record.
  * @throws {TypeError} if the value is not plain.
  */
 function assertPlain(value: unknown, fields = 0): void {
@@ -56,7 +56,7 @@ function assertPlain(value: unknown, fields = 0): void {
   const isArray = Array.isArray(value);
   assertNoClass(value, isArray ? Array.prototype : Object.prototype);
   if (isArray) assertNoHoles(value);
-  // An array has a length besides its items.
+  // An array's own properties are its items and `length`.
   const inSight = isArray ? value.length + 1 : fields;
   if (
     Object.getOwnPropertyNames(value).length > inSight ||
@@ -203,7 +203,10 @@ export class ValueTable {
     return end;
   }
 
-  /** Appends a field to a sequence, and replaces its value by the interned one. */
+  /**
+   * Returns `sequence` extended by `whole[name]`. Unless `whole` is frozen, also replaces that
+   * field by its interned equal.
+   */
   #then(sequence: number, whole: object, name: string | number): number {
     const parts = whole as Record<string | number, unknown>;
     const part = parts[name];

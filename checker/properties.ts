@@ -1,6 +1,6 @@
 /**
- * Properties of states and transitions: what must always hold, and witnesses, which must be seen
- * once.
+ * Properties of states and transitions: what must always hold, and witnesses, which must hold at
+ * least once.
  *
  * @module
  */
@@ -38,8 +38,8 @@ export interface PropertyResults {
 export type IsWitnessSought = (witness: number) => boolean;
 
 /**
- * Whether the property with this index is still checked. Skip unchecked properties, because a
- * result reports only its first violation.
+ * Whether the property with this index is still checked. An implementation of `Properties` must
+ * skip the others: a result reports only one violation, so they could hide a new one.
  */
 export type IsPropertyChecked = (property: number) => boolean;
 

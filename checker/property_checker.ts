@@ -93,7 +93,10 @@ export class PropertyChecker {
     this.#note(counted, 0, "start");
   }
 
-  /** Drops memoized results if fewer properties are checked now. Call it between states only. */
+  /**
+   * Drops memoized results if fewer properties or witnesses are evaluated now. Call it between
+   * states only.
+   */
   refresh(): void {
     if (!this.#isStale) return;
     this.#isStale = false;
@@ -146,7 +149,10 @@ export class PropertyChecker {
     );
   }
 
-  /** Builds a transition's property rule. The transition fixes its actors' values, saving reads. */
+  /**
+   * Builds the memoized check of a transition. The states of the actors that the transition
+   * involves are already known, so they are not recorded as reads.
+   */
   #check(
     { move: index, known, variables, values }: VectorTransition,
   ): MemoizedRule<CountedResults> {
@@ -172,7 +178,10 @@ export class PropertyChecker {
     });
   }
 
-  /** A violation hides later properties, so evaluate again without each violated property. */
+  /**
+   * Evaluates the properties with `ask`, and registers the result for counting. `ask` reports only
+   * one violation, so if `all` is set it is repeated without each violated property.
+   */
   #count(ask: (isChecked: IsPropertyChecked) => PropertyResults | undefined): CountedResults {
     const broken: number[] = [];
     const seen = new Set<number>();
@@ -205,7 +214,7 @@ export class PropertyChecker {
     for (const witness of counted.seen) this.#see(witness, { at, moment });
   }
 
-  /** Records a witness, and marks cached results as stale: they now depend on fewer variables. */
+  /** Records a witness. Cached results become stale, since the witness is no longer evaluated. */
   #see(witness: number, observation: FirstObservation): void {
     if (this.witnessed[witness]) return;
     this.witnessed[witness] = observation;
@@ -226,7 +235,7 @@ export interface CountedResults {
   isKnown: boolean;
 }
 
-/** Reads the given values, and other variables from the state. */
+/** A reader that takes a variable from `facts` if it is there, and otherwise from `read`. */
 function readWithValues(facts: VariableValues, read: ReadVariable): ReadVariable {
   return (variable, part) => {
     const value = facts.get(variable);

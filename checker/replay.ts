@@ -66,7 +66,10 @@ export interface Replay {
   readonly impossible?: ImpossibleStep;
   /** Names of the moves that are enabled after the last step. */
   possible(): string[];
-  /** The next steps that change the state, the next steps that do not, and the rejected events. */
+  /**
+   * The enabled steps after the last step: `steps` change the state, and `stutters` do not.
+   * `refusals` are the events that actors reject there.
+   */
   outlook(): {
     readonly steps: ReplayedTransition[];
     readonly stutters: ReplayedTransition[];
@@ -402,9 +405,9 @@ function resultsAlong(
 
 // Encoding of a path as one word, for a command line, a test, or a URL fragment.
 
-/** A path and the system it leads through. */
+/** A path, with the name of the system that it belongs to. */
 export interface Trail {
-  /** Name of the system, such as a scope. */
+  /** Name of the system. */
   readonly system: string;
   /** The name of a variant of the system, such as a mutant. */
   readonly variant?: string;
@@ -444,7 +447,8 @@ export function encodeTrail({ system, variant, path }: Trail): string {
 }
 
 /**
- * Parses a trail. Everything before a `#` is skipped, so a whole URL will do.
+ * Parses the output of {@link encodeTrail}. Everything before a `#` is skipped, so a whole URL will
+ * do.
  *
  * @throws {URIError} for a malformed trail.
  */

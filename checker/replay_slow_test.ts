@@ -256,7 +256,7 @@ describe("a counterexample", () => {
     });
     const isDark = (lamp: string) => (state: GlobalState) => state.local(lamp).matches("off");
     const go = (to: string) => [{ to, event: { type: "go" } }];
-    // The second lamp depends on hidden state: it accepts `go` only once.
+    // The plan of "second.goes" has hidden state: it is enabled only once, so the replay fails.
     let asked = 0;
     const system: System = {
       name: "lamps",

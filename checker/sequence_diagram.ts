@@ -51,7 +51,7 @@ export interface SequenceDiagram {
   readonly rows: readonly DiagramRow[];
 }
 
-/** The participants that have a row. */
+/** The participants that some row mentions. */
 function participantsIn(
   participants: readonly Participant[],
   rows: readonly DiagramRow[],
@@ -60,7 +60,10 @@ function participantsIn(
   return participants.filter(({ name }) => named.has(name));
 }
 
-/** The diagram as Mermaid text that ends with a newline. Participants without a row are left out. */
+/**
+ * The diagram as Mermaid text that ends with a newline. Participants that no row mentions are left
+ * out.
+ */
 export function toMermaid({ title, participants, rows }: SequenceDiagram): string {
   const shown = participantsIn(participants, rows);
   const ids = new Map(shown.map(({ name }, at) => [name, idOf(name, at)]));
@@ -173,7 +176,9 @@ export function numbered(step: number, [first, ...others]: readonly DiagramRow[]
   return first === undefined ? [] : [{ ...first, text: `${step} ${first.text}` }, ...others];
 }
 
-/** A note with the violation, across all participants that have a row. */
+/**
+ * A note with the violation, across all participants that `rows` mention; none without `ending`.
+ */
 export function violationNote(
   participants: readonly Participant[],
   rows: readonly DiagramRow[],
@@ -265,7 +270,7 @@ function shortText(value: unknown): string {
 }
 
 /**
- * A value without quotes and braces, such as `a 1, b 2`; a field that is true shows as its name.
+ * A value without quotes and braces, such as `(a 1, b 2)`; a field that is true shows as its name.
  */
 function valueInWords(value: unknown): string {
   if (typeof value !== "object" || value === null) return String(value);

@@ -14,7 +14,7 @@ import {
 import type { System } from "./system.ts";
 import { assigns, machine } from "./testing/systems.ts";
 
-/** The lines below the title. */
+/** The trimmed Mermaid lines of a diagram, without the four header lines. */
 function lines(sequence: SequenceDiagram): string[] {
   return toMermaid(sequence).trimEnd().split("\n").slice(4).map((line) => line.trim());
 }

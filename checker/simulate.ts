@@ -52,7 +52,10 @@ export interface SimulationProgress {
 export interface Simulation extends SimulationProgress {
   /** The seed that reproduces this simulation. */
   readonly seed: number;
-  /** Why the simulation ended: a violation, the step limit, `keepGoing`, or no possible step. */
+  /**
+   * Why the simulation ended. "broken": a violation. "steps": the step limit. "told": `keepGoing`
+   * returned false. "nowhere": a walk took no step from the initial state.
+   */
   readonly ended: "broken" | "steps" | "told" | "nowhere";
   /** A low estimate of the total number of states: see `estimateByRepeatVisits`. */
   readonly estimatedStates: number;
@@ -328,7 +331,7 @@ class WalkStatistics {
       const variable = this.#model.actors.indexOf(to);
       const machine = this.#model.machines[variable]!;
       const [local, eventId] = [locals[variable]!, machine.eventId(event)];
-      // A reply that its receiver does not accept is lost.
+      // On a lossy route, a rejected event is dropped.
       if (machine.next(local, eventId) === REFUSED) continue;
       locals[variable] = machine.next(local, eventId);
       const emitted = machine.outputs(local, eventId).filter(({ type }) => type === EMIT);
@@ -364,7 +367,10 @@ export function estimateByRepeatVisits(
   return Math.round(seen + (walks - 1) / walks * once * (once - 1) / (2 * (twice + 1)));
 }
 
-/** Takes the moves in order, skipping disabled moves, until the property is violated. */
+/**
+ * Takes the moves in order, skipping disabled moves, until the property is violated. Returns the
+ * moves taken and the explanation, or undefined if there is no violation.
+ */
 function replayMoves(
   evaluator: PropertyEvaluator,
   moves: readonly number[],

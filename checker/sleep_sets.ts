@@ -1,16 +1,16 @@
 /**
- * Sleep sets identify steps that can be skipped because their target state is already stored. Two
- * independent steps reach the same state in either order, and a breadth-first search follows one
- * order before the other.
+ * A state's sleep set holds the steps that can be skipped there ("sleep") because their target is
+ * already stored. Two independent steps reach the same state in either order, and a breadth-first
+ * search follows one order before the other.
  *
  * Source: Godefroid, "Partial-Order Methods for the Verification of Concurrent Systems", 1996, ch.
  * 5.
  *
  * Each state gets the sleep set of the step that found it. No state is missed. Suppose step b
  * sleeps in state t, which step a found from s. Then b was taken from s before a, or sleeps in s,
- * so b leads from s to a state t' with a lower number than t. Because b does not disturb a, a is
- * enabled in t' and leads to the same state as b from t. That state is stored, because t' is
- * expanded before t. The inverse of a also sleeps in t, because s is stored.
+ * so b leads from s to a state t' with a lower number than t. Because b writes nothing that a
+ * reads, a is enabled in t' and leads to the same state as b from t. That state is stored, because
+ * t' is expanded before t. The inverse of a also sleeps in t, because s is stored.
  */
 import type { ReadSets } from "./memoized_rule.ts";
 import { doubled } from "./state_compression.ts";
@@ -22,15 +22,20 @@ const MAX_WORDS = 1 << 26;
 
 /** Sleep sets of the states that were found and not yet expanded, in the order of their numbers. */
 export class SleepSets {
-  /** Number of the first state whose sleep set is known. */
+  /** Number of the state whose sleep set is at the front of the buffer; -1 before the first use. */
   #first = -1;
-  /** A ring buffer of sleep sets. Each is a count followed by that many change numbers. */
+  /**
+   * A ring buffer of sleep sets. Each is a count followed by that many `VectorTransition.change`
+   * numbers.
+   */
   #words = new Int32Array(1 << 10);
   #start = 0;
   #end = 0;
   /** The number of states stored before the current step. */
   #size = 0;
-  /** For each change, the last state in which it sleeps. Nothing sleeps in state 0. */
+  /**
+   * For each change number, the last state in which the change sleeps. Nothing sleeps in state 0.
+   */
   #sleepsIn = new Int32Array(64);
   /** For each transition, the change that undoes it, or -1 if there is none. */
   readonly #undoing: number[] = [];
@@ -72,8 +77,9 @@ export class SleepSets {
   }
 
   /**
-   * Computes the sleep set of the state that a transition has just found: its inverse, and the
-   * transitions independent of it that sleep in the current state or were taken earlier.
+   * Call this after taking a transition. If its target state is new, computes the target's sleep
+   * set: the inverse of the transition, and the independent transitions that sleep in the current
+   * state or were taken earlier.
    *
    * @param ids The transitions of the current state, sleeping transitions first.
    * @param nth The index in `ids` of the transition taken.
@@ -123,12 +129,12 @@ export class SleepSets {
 const WORDS_PER_SET = 4;
 
 /**
- * Dependence of transitions: one disturbs another if it writes what the other reads (a write counts
- * as a read). Read sets are hashed to 128 bits, so that a collision errs towards dependence.
+ * One transition disturbs another if it writes what the other reads (a write counts as a read).
+ * Read sets are hashed to 128 bits, so that a collision errs towards dependence.
  */
 export class Dependence {
   #bits = new Int32Array(64 * 2 * WORDS_PER_SET);
-  /** For each transition, the number of known readings when its bits were computed. */
+  /** For each transition, the value of `ReadSets.size` when its bits were computed. */
   #learned = new Int32Array(64);
   /** The read set of the selected transition, as four words. */
   #reads0 = 0;
@@ -163,7 +169,10 @@ export class Dependence {
       bits[changes + 2]! & this.#reads2 | bits[changes + 3]! & this.#reads3) !== 0;
   }
 
-  /** Computes a transition's read and write bits. Each new reading can extend the write set. */
+  /**
+   * Computes a transition's read and write bits. The write set holds the entries of `ReadSets` that
+   * the transition changes, so it can grow when `ReadSets` does.
+   */
   #learn(transition: number): void {
     const known = this.#readings;
     while (transition >= this.#learned.length) {

@@ -161,7 +161,7 @@ describe("a search with sleep sets", () => {
 describe("a transition that another one does not disturb", () => {
   const times = { undisturbed: 0, disturbed: 0 };
 
-  /** Tries each pair of transitions in 200 states. */
+  /** In up to 200 states, asserts that a transition survives any step that does not disturb it. */
   function tryPairs(system: System): void {
     const model = new TransitionSystem({ ...system, symmetry: [] });
     const store = new StateStore(model);

@@ -10,16 +10,16 @@ const SMALL_TABLE = 1 << 22;
 /** Interns pairs exactly, without lossy hashing. A large table uses at most 17 bytes a pair. */
 export class PairTable {
   size = 0;
-  /** The pairs, by number. There is room for three quarters of the entries of the table. */
+  /** The pairs, by number. The capacity is three quarters of the length of `#table`. */
   #pairs = new Int32Array(2 * 48);
   /**
    * An open-addressing table. An entry is 0 if free, or hash bits above the pair's number plus 1.
    */
   #table = new Int32Array(64);
-  /** Bits of an entry that hold the number. */
+  /** How many low bits of a `#table` entry hold the pair's number. */
   #numberBits = 8;
 
-  /** Memory in use. */
+  /** Memory in use, in bytes. */
   get bytes(): number {
     return this.#pairs.byteLength + this.#table.byteLength;
   }
@@ -96,7 +96,7 @@ export class PairTable {
   }
 }
 
-/** Maps a hash to an index in a table of any length, using its high bits. Tags use the low bits. */
+/** Maps a hash to a table index by its high bits. The low bits are stored in the table entry. */
 function tableIndexOf(hash: number, length: number): number {
   return (hash >>> 0) * length * 2 ** -32 | 0;
 }
@@ -115,22 +115,22 @@ function hashPair(left: number, right: number): number {
   return h ^ (h >>> 13);
 }
 
-// State vectors, numbered: a state vector is a pair of half vectors, which are numbered themselves.
-// State vectors of a search share most of their halves, so a state vector costs little more than
-// one pair. Source: Blom, Lisser, van de Pol, Weber, "A Database Approach to Distributed State
-// Space Generation", PDMC 2007 (tree compression). Small values need no numbering: they are packed.
+// A state vector is interned as a pair of half vectors, which are interned in the same way. State
+// vectors of a search share most of their halves, so a state vector costs little more than one
+// pair. Source: Blom, Lisser, van de Pol, Weber, "A Database Approach to Distributed State Space
+// Generation", PDMC 2007 (tree compression). Small values are packed directly into the id.
 
 /** Assigns ids to the combined values of a subset of the variables. */
 export interface StateCompression {
   /** The variables of a state vector that this compression covers. */
   readonly variables: readonly number[];
-  /** Memory in use. */
+  /** Memory in use, in bytes. */
   readonly bytes: number;
   /** The id of the values that a state vector has in these variables. */
   intern(vector: Int32Array): number;
   /** Writes the values with this id into these variables of a state vector. */
   read(id: number, vector: Int32Array): void;
-  /** The number of vector `id` with one variable set to another value. */
+  /** The id that results from setting `variable` to `value` in the values with this `id`. */
   with(id: number, variable: number, value: number): number;
 }
 
@@ -195,7 +195,7 @@ class VariableTree implements StateCompression {
   readonly #first: StateCompression;
   readonly #second: StateCompression;
   readonly #pairs = new PairTable();
-  /** The place of each variable among `variables`, and the first place of the second half. */
+  /** The index of each variable in `variables`. `#middle` is where the second half starts. */
   readonly #places: number[] = [];
   readonly #middle: number;
   readonly #bits: number;

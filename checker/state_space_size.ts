@@ -66,7 +66,8 @@ const MAX_EXTRAPOLATION = 1000;
  * level falls along a line. The line is fitted to the last three ratios by least squares, and
  * extrapolated.
  *
- * @returns Undefined while the growth is not slowing down.
+ * @returns Undefined if there are fewer than four levels, or the estimate would exceed 1,000 times
+ * the known states.
  */
 export function estimateByLevels(levels: readonly number[]): number | undefined {
   if (levels.length <= FITTED_RATIOS) return undefined;

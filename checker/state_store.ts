@@ -10,9 +10,9 @@ import { CanonicalStates } from "./symmetry/canonical_state.ts";
 import type { Machine } from "./system.ts";
 import type { TransitionSystem, VectorTransition } from "./transition_system.ts";
 
-/** The number of states between two index marks in `ParentLinks`. */
+/** `ParentLinks` keeps a mark (the number of the first child) for one in this many states. */
 const STATES_PER_MARK = 256;
-/** The number of child counts in one allocated chunk. */
+/** `ParentLinks` allocates its child counts in chunks of `CHUNK` states. */
 const CHUNK_BITS = 16, CHUNK = 1 << CHUNK_BITS;
 
 /**
@@ -108,7 +108,7 @@ export class StateStore {
     return this.#states.bytes + this.#parents.bytes + this.encoder.bytes;
   }
 
-  /** Order of the symmetry group. */
+  /** The number of renamings in the symmetry group: 1 without symmetry. */
   get order(): number {
     return this.encoder.order;
   }
@@ -164,9 +164,9 @@ export class StateStore {
   }
 
   /**
-   * A shortest path to a state, by the names of its moves, and the state vector it leads to. Only
-   * canonical states are stored, so the path is computed again, orbit by orbit; the vector is a
-   * renaming of the state.
+   * A shortest path to a state, as move names, and the state vector at its end. Moves are not
+   * stored, so they are found again along the parent links. Under symmetry the vector may be a
+   * renaming of the stored state.
    */
   pathTo(at: number): { readonly path: string[]; readonly vector: Int32Array } {
     const orbits = [];
@@ -217,14 +217,17 @@ export class StateStore {
   }
 }
 
-/** Results of a transition: a new pair, a pair that this state has led to before, or no change. */
+/**
+ * Results of `StateEncoder.after`: the target state was encoded, the same change was already
+ * applied to this source state, or the transition changes nothing.
+ */
 export const [ENCODED, REPEATED, UNCHANGED] = [0, 1, 2] as const;
 
 /** Encodes state vectors as pairs of numbers: renamings of one state have the same pair. */
 export class StateEncoder {
   /** Compresses the local states of non-interchangeable actors, and the messages sent. */
   readonly rest: StateCompression;
-  /** Local states of interchangeable actors. */
+  /** Compresses the local states of interchangeable actors: see `splitVariables`. */
   readonly symmetric: StateCompression;
   /** The most recently encoded pair. */
   left = 0;
@@ -238,7 +241,7 @@ export class StateEncoder {
   readonly #isRest: readonly boolean[];
   /** The variable that holds the set of messages sent. */
   readonly #messages: number;
-  /** For each change, 1 plus the last state in which it was applied. */
+  /** For each `VectorTransition.change`, 1 plus the last state to which it was applied. */
   #taken = new Int32Array(64);
 
   constructor(model: TransitionSystem) {
@@ -304,12 +307,15 @@ export class StateEncoder {
     return ENCODED;
   }
 
-  /** The size of an encoded state's orbit: the number of its distinct renamings. */
+  /** The number of distinct renamings of an encoded state. */
   renamings(rest: number, symmetric: number): number {
     return this.#symmetry?.orbitSize(rest, symmetric) ?? 1;
   }
 
-  /** The number of a change under the renaming that made the last pair canonical; -1 if unknown. */
+  /**
+   * Renames a `VectorTransition.change` by the renaming that made the last pair canonical. Under
+   * symmetry, returns -1 for a change that sends messages.
+   */
   renamedChange(change: number): number {
     if (this.#symmetry === undefined) return change;
     return this.#symmetry.renamedChange(this.#rest, this.#symmetric, change);
@@ -327,7 +333,8 @@ export class StateEncoder {
 
 /**
  * Splits a state vector in two. Interchangeable actors share one half, because few combinations of
- * their states occur.
+ * their states occur. If no symmetry is declared, actors that share a machine count as
+ * interchangeable.
  */
 function splitVariables(
   { system, actors, width }: TransitionSystem,
@@ -344,6 +351,6 @@ function splitVariables(
     variables.filter((variable) => !isAlike(variable)),
   ];
   if (rest.length > 1 || exchanged.size > 0) return { rest, symmetric };
-  // All actors share a machine, but no symmetry is declared: any half will do.
+  // Every actor shares its machine, so `rest` holds only the messages. Balance the halves.
   return { rest: [...symmetric.splice(symmetric.length >> 1), ...rest], symmetric };
 }

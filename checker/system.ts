@@ -64,9 +64,10 @@ export interface Delivery {
   /** The event, as plain data. */
   readonly event: Event;
   /**
-   * Who receives what `to` emits (XState's `emit`), by the type of the event, and what the receivers
-   * emit in turn: `{ ask: "server", answer: "client" }`. A routed event arrives in the same step,
-   * with the name of its sender as `from`. An event without a route leaves the system.
+   * The receivers of the events that `to` emits (XState's `emit`), by event type. The other routes
+   * also apply to what those receivers emit: `{ ask: "server", answer: "client" }`. A routed event
+   * arrives in the same step, with the name of its sender as `from`. An event without a route is
+   * not delivered.
    */
   readonly routes?: Readonly<Record<string, string | readonly string[]>>;
   /** If true, a rejected routed event is dropped. Otherwise the rejection disables the move. */
@@ -126,8 +127,8 @@ export function globalStateOf(local: (actor: string) => LocalState): GlobalState
 }
 
 /**
- * Returns the same function for the same name, because parts of states are cached by the identity
- * of their function.
+ * Calls `make` once for each name, and caches the result. Use it to build projections for
+ * `GlobalState.part`, which must be the same function object on every call.
  */
 export function memoizeByName<T>(make: (name: string) => T): (name: string) => T {
   const known = new Map<string, T>();

@@ -26,7 +26,7 @@ import {
 } from "./system.ts";
 
 /**
- * The order in which moves are tried: those of the system, then deliveries by the text of their
+ * The order in which moves are tried: those of the system, then deliveries by the `keyOf` of their
  * message. It does not depend on which message was found first.
  */
 export class MoveOrder {
@@ -43,7 +43,7 @@ export class MoveOrder {
     this.#declared++;
   }
 
-  /** Adds the delivery of a message, given its text. */
+  /** Adds the delivery of a message, given the message's `keyOf`. */
   deliver(move: number, key: string): void {
     let [low, high] = [0, this.#keys.length];
     while (low < high) {
@@ -375,7 +375,10 @@ export interface VectorTransition extends StateUpdate {
   readonly change: number;
   /** The variables of the actors that take part, with their values before. */
   readonly known: VariableValues;
-  /** The transition's read set. Excludes the message set, because messages are never removed. */
+  /**
+   * What the transition reads, as numbers from `ReadSets`. Excludes the message set, because
+   * messages are never removed.
+   */
   readonly readings: readonly number[];
 }
 
@@ -397,13 +400,13 @@ const NO_MESSAGES: readonly number[] = [];
 export class TransitionTable {
   /** The move of each transition. */
   moves: Int32Array<ArrayBuffer> = new Int32Array(64);
-  /** The change number of each transition. */
+  /** The `VectorTransition.change` of each transition. */
   changes: Int32Array<ArrayBuffer> = new Int32Array(64);
   readonly #transitions: VectorTransition[] = [];
   readonly #names: readonly string[];
   readonly #machines: readonly MachineTransitions[];
   readonly #messages: MessageSets;
-  /** Sequences of changes: a change is a variable and a value, or what is sent. */
+  /** Interns state updates as sequences of variables, their new values, and messages sent. */
   readonly #sequences = new PairTable();
   /** The state update for each change number. */
   readonly #updates: StateUpdate[] = [];
@@ -423,7 +426,9 @@ export class TransitionTable {
   }
 
   /**
-   * The transition produced by some deliveries, or undefined if an actor rejects its event.
+   * The transition produced by some deliveries, or undefined if an actor rejects its event. A
+   * rejected event that `mayBeLost` is dropped instead, provided that the other deliveries change
+   * the state or send a message.
    *
    * @param readings The read set so far; `read` adds to it.
    */
@@ -542,7 +547,7 @@ export class TransitionTable {
     return this.#updates[number]!;
   }
 
-  /** The number of a change of some variables. */
+  /** The change number (see `VectorTransition.change`) for setting `variables` to `values`. */
   changeOf(variables: readonly number[], values: readonly number[]): number {
     const change = this.#numberOf(variables, values, NO_MESSAGES);
     this.#updates[change] ??= { variables, values, sends: NO_MESSAGES };
@@ -574,8 +579,8 @@ function ascending(one: number, other: number): number {
 // Errors of the model, with the path that leads to them.
 
 /**
- * Returns the error with its path added to the message. Errors are never cached, so the failing
- * move is found by trying the moves again.
+ * Returns the `ModelError` of the first move that fails in `vector`, with its path. Returns `error`
+ * itself if it is not a `ModelError`, already has a path, or no move fails.
  *
  * @param vector The state in which the error occurred.
  * @param pathTo Names of the moves that lead to that state.

@@ -103,7 +103,8 @@ export interface RecoveryBounds {
   /** The maximum number of recovery attempts. Every attempt except the last may crash. */
   readonly attempts: number;
   /**
-   * Whether the old writer runs until the new writer opens. Its messages may arrive in either case.
+   * Whether the old writer runs until the new writer opens. The old writer's messages may arrive in
+   * either case.
    */
   readonly writer: "alive" | "dead";
   /** The workload of the writer that opens after the recovery. */
@@ -129,7 +130,7 @@ export interface ClusterBounds extends ClusterConfig {
   readonly managesCaches?: true;
 }
 
-/** The smallest bounds. Most scopes are variations of these bounds. */
+/** Two commits on three segments, without faults. Most scopes are variations of these bounds. */
 export const tiny: Bounds = {
   volume: { groups: { p1: "threeCopies" } },
   workload: [[{ pg: "p1", commits: "T1" }], [{ pg: "p1", commits: "T2" }]],

@@ -26,9 +26,9 @@ export function completeUpto(from: Lsn, held: readonly Link[]): Lsn {
 // or below `from` count as durable.
 
 /**
- * PGCL: the highest LSN such that each record of the group up to it is on a write quorum, possibly a
- * different quorum for each. Source: Figure 3 of S18; its prose (§2.3) has the LSN that the SCLs of a
- * write quorum have reached, which is lower on the data of that figure.
+ * Computes PGCL: the highest LSN up to which every record of the group is on a write quorum,
+ * possibly a different quorum for each record. This follows Figure 3 of S18. The text of S18 §2.3
+ * instead uses the SCL that a write quorum has reached, which is lower for that figure's data.
  *
  * @param records The records of one group.
  * @param isDurable Is this record known to be on a write quorum?
@@ -48,9 +48,9 @@ export function pgclByRecord<R extends Pick<RedoRecord, "lsn">>(
 }
 
 /**
- * VCL: the record before the first one that its group does not cover, or the last record when every
- * group covers all of its own. Neither the least PGCL nor the greatest. Source: S18 §2.3; the
- * formula is derived from the definition in S17 §4.1.
+ * Computes VCL: the highest LSN up to which every record is at or below the PGCL of its group. In
+ * general, VCL is neither the lowest nor the highest PGCL. Source: S18 §2.3; the formula is derived
+ * from the definition in S17 §4.1.
  *
  * @param log The records of the whole volume.
  * @param pgcl The PGCL of a group.

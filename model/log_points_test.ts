@@ -71,7 +71,10 @@ describe("completeUpto", () => {
 const isWriteQuorum = (copies: Iterable<SegmentId>) =>
   meets(fourOfSix.write, copies, membersDrawn("AB CD EF"));
 const segments = [..."ABCDEF"];
-/** PGCL as the prose of S18 §2.3 has it: the highest LSN that the SCLs of a write quorum have reached. */
+/**
+ * PGCL as defined in the text of S18 §2.3: the highest LSN that the SCLs of a write quorum have
+ * reached.
+ */
 function pgclByScl(scls: Readonly<Record<SegmentId, Lsn>>): Lsn {
   const reached = (lsn: Lsn) => Object.keys(scls).filter((copy) => scls[copy]! >= lsn);
   return max(Object.values(scls).filter((lsn) => isWriteQuorum(reached(lsn))));

@@ -366,7 +366,7 @@ const largeScopes: Scopes<Bounds> = {
   },
 };
 
-/** The scopes by name, the smallest first. */
+/** All storage scopes by name. */
 export const storageScopes: Scopes<Bounds> = {
   tiny: {
     summary: "Small enough to count by hand: two commits on three copies.",

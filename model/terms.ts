@@ -85,7 +85,9 @@ export interface RedoRecord {
   readonly pg: PgId;
   /** Back-link: the previous record in the same protection group. */
   readonly prev: Lsn;
-  /** True for a Consistency Point LSN: the last record of its mini-transaction. Source: S17 §4.1. */
+  /**
+   * True for a Consistency Point LSN: the last record of its mini-transaction. Source: S17 §4.1.
+   */
   readonly cpl: boolean;
   /** For a commit record, the committed transaction. The record's LSN is the SCN of the commit. */
   readonly commits?: TxnId;
@@ -110,7 +112,10 @@ export const MAX_REPLICAS = 15;
 
 // Volume epochs, and what a recovery annuls. Source: S18 §2.4, S17 §4.3.
 
-/** Volume epoch: raised by each recovery, sent with each request. Source: S18 §2.4. */
+/**
+ * A counter that lets receivers reject stale requests. Each recovery raises the volume epoch (S18
+ * §2.4). Membership and geometry have their own epochs (S18 §4.1).
+ */
 export type Epoch = number;
 
 /** The epoch in which a volume is created. */

@@ -78,7 +78,7 @@ export function verifyScope(scope: string, options: ScopeOptions = {}): ScopeRep
   return { verdict: "violated", states, violation: { invariant, path, trace: counterexample! } };
 }
 
-/** The machines and moves of a scope, for the checker and the charts. Throws for an unknown name. */
+/** A scope's machines and moves, for the checker and the charts. Throws for an unknown name. */
 export function systemOf(scope: string, mutant?: string): System {
   return spec.systemOfScope(scope, mutantFor(scope, mutant));
 }

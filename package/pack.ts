@@ -1,7 +1,9 @@
 /**
- * `deno task pack [FOLDER]`: builds the npm package. `deno pack` produces the types and documentation.
- * esbuild produces the JavaScript, because `deno pack` keeps `using` and text imports, which Node.js 22
- * does not support.
+ * `deno task pack [FOLDER]`: builds the npm package.
+ *
+ * `deno pack` produces the types and documentation.
+ * esbuild produces the JavaScript, because `deno pack` keeps `using` and text imports, which
+ * Node.js 22 does not support.
  *
  * @module
  */
@@ -67,7 +69,7 @@ async function bundle(outdir: string): Promise<void> {
     platform: "node",
     target: "node22",
     packages: "external",
-    // Keep identifiers and short lines, because Node.js prints the source line of an uncaught error.
+    // // Keep identifiers and short lines: Node.js prints the source line of an uncaught error.
     minifyWhitespace: true,
     lineLimit: 100,
     define: { "import.meta.main": "false" },

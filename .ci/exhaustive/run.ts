@@ -1,9 +1,7 @@
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { inTempFolder } from "../../conformance/testing/commands.ts";
 
-/**
- * Runs `.ci/run` with stub programs, to test that it counts correctly and reports every failure.
- */
+// Runs `.ci/run` with stub programs, to test that it counts correctly and reports every failure.
 
 /** A stub whose test tasks report 5 passes. The call that matches `$BROKEN` runs `$HOW` instead. */
 const STAND_IN = `#!/bin/sh

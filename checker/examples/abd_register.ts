@@ -1,8 +1,9 @@
 /**
  * A register that is read and written through a majority of copies. Each operation first asks a
- * majority for the latest value, then records it, or the value to be written with a later sequence
- * number. Source: Attiya, Bar-Noy and Dolev, "Sharing memory robustly in message-passing systems",
- * JACM 1995; `examples/linearizable-register.rs` of Stateright.
+ * majority for the latest value, then stores a value at a majority: a read stores the value it
+ * found, and a write its new value with a higher sequence number. Source: Attiya, Bar-Noy and
+ * Dolev, "Sharing memory robustly in message-passing systems", JACM 1995;
+ * `examples/linearizable-register.rs` of Stateright.
  *
  * @module
  */

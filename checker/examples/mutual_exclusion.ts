@@ -162,7 +162,7 @@ export function peterson(isSecondPolite = true): System {
   };
 }
 
-/** Whether any other process is at a matching place. Stops reading at the first match. */
+/** Whether another process has a place (program counter, 0 to 15) that satisfies `at`. */
 type IsOneOther = (at: (place: number) => boolean) => boolean;
 
 /** A condition on the places of the other processes. */

@@ -33,9 +33,9 @@ export function isAgreed(state: GlobalState): boolean {
 }
 
 /**
- * Three acceptors vote in ballots so that what a majority votes for in one ballot is voted for in all
- * later ones. Values are actors too, which never move, so that they can be renamed. Source: Lamport,
- * the TLA+ module Voting.
+ * Three acceptors vote in ballots. Once a majority votes for a value, later ballots can only vote
+ * for that value. Values are modelled as idle actors, so that symmetry can rename them. Source:
+ * Lamport, the TLA+ module Voting.
  */
 export function voting(): System {
   return {
@@ -256,9 +256,9 @@ function server(self: number, count: number): AnyStateMachine {
 }
 
 /**
- * Single-decree Paxos: servers decide on one value, clients each put one and get what was decided. Each
- * put opens a ballot of its own; a leader that is overtaken does not try again. Source: Lamport, "Paxos
- * made simple", 2001; `examples/paxos.rs` of Stateright.
+ * Single-decree Paxos: servers decide on one value, clients each put one and get what was decided.
+ * Each put opens a ballot of its own; a leader that is overtaken does not try again. Source:
+ * Lamport, "Paxos made simple", 2001; `examples/paxos.rs` of Stateright.
  */
 export function paxos(servers: number, clients: number): System {
   const kinds = ["prepare", "prepared", "accept", "accepted", "decided"];

@@ -26,12 +26,12 @@ import {
 } from "./termination_detection.ts";
 import { symmetricTwoPhaseCommit, twoPhaseCommit } from "./two_phase_commit.ts";
 
-/** States, states generated, and depth, as TLC prints them; undefined: not published. */
+/** States, states generated, and depth, as TLC prints them. Depth may be omitted. */
 type TlcCounts = readonly [distinct: number, generated: number, depth?: number];
 
 /**
- * Counts of the TLA+ Examples: `manifest.json` beside each specification has them as `distinctStates`,
- * `totalStates` and `stateDepth`. Other sources stand beside the counts.
+ * Counts of the TLA+ Examples: `manifest.json` beside each specification has them as
+ * `distinctStates`, `totalStates` and `stateDepth`. Other sources stand beside the counts.
  */
 const FROM_ONE_STATE: readonly (readonly [System, TlcCounts])[] = [
   [twoPhaseCommit(3), [288, 1146, 11]],
@@ -87,7 +87,8 @@ describe("the same states are counted", () => {
     ["Stateright", lossyPingPong(5), 4094],
     ["Stateright", threads, 13], // cbe747b, examples/increment.rs
     ["Stateright, up to symmetry,", increment(2), 8],
-    // prismmodelchecker.org, case study "mutual"; bench/checker_bench.ts counts it with 5 processes.
+    // prismmodelchecker.org, case study "mutual"; bench/checker_bench.ts counts it with 5
+    // processes.
     ["PRISM", withoutSymmetry(pnueliZuck(3)), 2368],
     ["PRISM", withoutSymmetry(pnueliZuck(4)), 27_600],
     // OEIS A126285: partial functions of a set to itself, up to the names of its members.

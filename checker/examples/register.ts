@@ -1,7 +1,7 @@
 /**
- * A register behind servers: clients put a value and get one, and what they see must be linearizable.
- * The servers here keep one copy each; `abd_register.ts` and `paxos.ts` have replicated servers.
- * Messages arrive once, in any order. Source: `RegisterActor` and
+ * A register behind servers: clients put a value and get one, and what they see must be
+ * linearizable. The servers here keep one copy each; `abd_register.ts` and `paxos.ts` have
+ * replicated servers. Messages arrive once, in any order. Source: `RegisterActor` and
  * `examples/single-copy-register.rs` of Stateright.
  *
  * @module
@@ -87,8 +87,9 @@ interface Operations {
 }
 
 /**
- * The history of clients that have all begun to write at once. Source: `LinearizabilityTester` of
- * Stateright; Herlihy and Wing, "Linearizability", ACM TOPLAS 1990.
+ * A machine that records the clients' operations. Initially each client has begun to write its
+ * entry of `values`. Source: `LinearizabilityTester` of Stateright; Herlihy and Wing,
+ * "Linearizability", ACM TOPLAS 1990.
  */
 function registerHistory(values: Readonly<Record<string, string>>): AnyStateMachine {
   const puts = Object.entries(values).map(([client, writes]) => [client, { writes, after: {} }]);
@@ -190,9 +191,9 @@ export function peersOf(self: number, count: number) {
 }
 
 /**
- * Servers of a register, which send each other messages of some kinds, and clients that put and get.
- * As in Stateright, actors are numbered consecutively, servers first; client n puts to server n,
- * and gets from server n + 1, modulo the number of servers.
+ * Servers of a register, which send each other messages of some kinds, and clients that put and
+ * get. As in Stateright, actors are numbered consecutively, servers first; client n puts to server
+ * n, and gets from server n + 1, modulo the number of servers.
  */
 export function registerSystem(
   name: string,

@@ -52,8 +52,8 @@ function movesOf(self: string, next: string): Move[] {
 }
 
 /**
- * A token goes round a ring of stations; only its holder may be in the critical section. Stations are
- * interchangeable under rotation. The token may start at any station.
+ * A token goes round a ring of stations; only its holder may be in the critical section. Stations
+ * are interchangeable under rotation. The token may start at any station.
  */
 export function tokenRing(size: number): System {
   const stations = numberedNames("station", size);

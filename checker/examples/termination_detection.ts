@@ -120,9 +120,10 @@ export function terminationDetection(count: number): System {
 }
 
 /**
- * A token goes round a ring and tells node 0 whether all are inactive; nodes activate each other at
- * once. The token is black and anywhere at first. Source: Dijkstra, Feijen and van Gasteren,
- * "Derivation of a termination detection algorithm for distributed computations", EWD 840, 1983.
+ * A token goes round a ring and tells node 0 whether all are inactive; nodes activate each other
+ * without message delay. The token is black and anywhere at first. Source: Dijkstra, Feijen and van
+ * Gasteren, "Derivation of a termination detection algorithm for distributed computations", EWD
+ * 840, 1983.
  */
 export function ewd840(count: number): System {
   const all = numbersTo(count);

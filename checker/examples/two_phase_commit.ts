@@ -80,7 +80,7 @@ const transactionManager = (rms: readonly string[]): AnyStateMachine => {
   });
 };
 
-/** Two-phase commit with a number of resource managers, which are all interchangeable. */
+/** Two-phase commit with `count` resource managers, without symmetry reduction. */
 export function twoPhaseCommit(count: number): System {
   const rms = numberedNames("rm", count);
   const decide = (type: string): Move => ({

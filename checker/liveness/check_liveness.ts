@@ -45,9 +45,9 @@ export interface LivenessOptions extends LivenessQuestion, LivenessBounds {}
 export interface LivenessResult {
   /** How many states were found. */
   readonly states: number;
-  /** How many steps were tried, including steps that change nothing, as in `explore`. */
+  /** How many enabled steps were followed, including steps that change nothing, as in `explore`. */
   readonly transitions: number;
-  /** True if every reachable state was reached. */
+  /** True if every reachable state was expanded. */
   readonly complete: boolean;
   /** The fairness that was assumed, in words: one entry for each action. */
   readonly assumptions: readonly string[];
@@ -62,13 +62,13 @@ export interface LivenessVerdict {
   /** "unknown": no violation, but the search was incomplete or the goal is never pending. */
   readonly verdict: "holds" | "violated" | "unknown";
   /**
-   * The number of states in which the goal is pending. For a goal that must stay true, the number
-   * of states in which it is false.
+   * The number of states in which the goal is pending: triggered, but not yet reached. For a goal
+   * that must stay true, the number of states from a trigger on in which the goal is false.
    */
   readonly pendingStates: number;
   /**
-   * The number of strongly connected components among the pending states, or among all states for a
-   * goal that must stay true.
+   * The number of strongly connected components among the pending states, or among all states from
+   * a trigger on for a goal that must stay true.
    */
   readonly components: number;
   /** A fair behaviour that never meets the goal, or that never keeps it. */
@@ -82,8 +82,9 @@ export interface LivenessVerdict {
  * behaviour may stay for ever: at a deadlock, or anywhere if nothing is assumed to be fair. A step
  * that changes nothing takes no action.
  *
- * A lasso's stem is a shortest one in the explored graph; its cycle is short but may not be
- * minimal. Each lasso is replayed before it is reported.
+ * A counterexample is a lasso: a path (the stem) followed by a cycle. The stem is a shortest one in
+ * the explored graph; the cycle is short but may not be minimal. Each lasso is replayed before it
+ * is reported.
  *
  * A declared symmetry is not used: up to a renaming, a cycle may come back with its actors
  * exchanged, so that one actor's action is credited to another. (TLC reports meaningless
@@ -138,7 +139,7 @@ function answerQuestion(
   };
 }
 
-/** The explanation for a delivery whose message is never sent during the lasso. */
+/** Why a lasso is fair to the delivery of a message that the lasso never sends. */
 function neverEnabled(assumption: string): FairBecause {
   return { assumption, because: "never enabled" };
 }
@@ -167,7 +168,7 @@ function checkProperty(
   return { ...counted, verdict: "violated", path };
 }
 
-/** A liveness property as a flag for each state. Without `starts`: from the first state. */
+/** A liveness property as a flag for each state. `starts` defaults to the initial state. */
 interface GoalStates {
   readonly starts?: Uint8Array;
   readonly goal: Uint8Array;
@@ -215,7 +216,7 @@ class PendingStates {
   readonly states: Int32Array;
   readonly #graph: StateGraph;
   readonly #paths: ShortestPaths;
-  /** Each state's predecessor on its shortest pending path, or a negative marker. */
+  /** Each state's predecessor on its shortest pending path, or one of the two markers above. */
   readonly #before: Int32Array;
 
   /** @param starts 1 for each state that triggers the goal. */

@@ -1,5 +1,5 @@
 /**
- * Fair cycles in a state graph, and the lassos that show them.
+ * Fair cycles in a state graph, and lassos: counterexamples made of a path and a cycle.
  *
  * @module
  */
@@ -71,7 +71,8 @@ class FairnessChecker {
   /** For each move, the constraints whose action includes that move. */
   readonly #of: number[][] = [];
   /**
-   * For each action: how many states enable it, the last state counted, and whether it is taken.
+   * For each constraint, how many states of the component enable its action. `#counted` holds the
+   * last state counted, and `#taken` whether a step within the component takes the action.
    */
   readonly #enabled: Int32Array;
   readonly #counted: Int32Array;
@@ -90,7 +91,10 @@ class FairnessChecker {
     this.#taken = new Uint8Array(constraints.length);
   }
 
-  /** Is the component fair, unfair, or to be split further? */
+  /**
+   * Returns "cut" if the component starves only strongly fair actions, so that a smaller part of it
+   * may still be fair.
+   */
   check(component: Int32Array, part: number): "fair" | "cut" | "unfair" {
     this.#enabled.fill(0);
     this.#counted.fill(-1);

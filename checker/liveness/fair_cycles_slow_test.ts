@@ -20,12 +20,10 @@ import {
   weakEach,
 } from "./temporal_properties.ts";
 
-/**
- * A naive reference search for fair cycles. It tries every set of steps that a behaviour could
- * repeat infinitely often.
- */
+// A naive reference search for fair cycles. It tries every set of steps that a behaviour could
+// repeat infinitely often.
 
-/** Where each move leads from each state, by number: `table[state][move]`, undefined: nowhere. */
+/** `table[state][move]` is the next state, or undefined if the move is disabled. */
 type Table = readonly (readonly (number | undefined)[])[];
 
 /** A fairness assumption over moves, by number. */
@@ -34,7 +32,7 @@ interface PlainFairness {
   readonly moves: readonly number[];
 }
 
-/** A goal by state, and the states from which it is pending. */
+/** A liveness property as flags by state: `from` triggers the goal, and `goal` meets it. */
 interface PlainProperty {
   readonly from: "start" | readonly boolean[];
   readonly goal: readonly boolean[];
@@ -42,9 +40,7 @@ interface PlainProperty {
   readonly stays?: boolean;
 }
 
-/**
- * A table as a system: one machine with a state for each state vector, and a move for each column.
- */
+/** A table as a system: one machine with a state for each row, and a move for each column. */
 function systemOfTable(table: Table): System {
   const events = table[0]!.map((_, move) => `m${move}`);
   const states = table.map((vector, state) => [
@@ -79,8 +75,7 @@ function stepsOf(table: Table): PlainStep[] {
 }
 
 /**
- * How many steps the shortest stem has that ends in a fair cycle on which the goal is pending and not
- * met, or undefined where there is none: the property holds.
+ * The length of the shortest path to a fair cycle that violates the property; undefined if none.
  */
 function plainStem(
   table: Table,
@@ -151,9 +146,9 @@ function reachedFrom(start: number, steps: readonly PlainStep[]): Set<number> {
   return reached;
 }
 
-/** Random tables with a property and fairness, for tests. */
+// Random tables with a property and fairness assumptions.
 
-/** Fairness of moves, by number. */
+/** A fairness assumption over move numbers. With `each`, every move is fair separately. */
 interface Assumed {
   readonly strength: "weak" | "strong";
   readonly each: boolean;

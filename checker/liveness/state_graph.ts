@@ -96,13 +96,13 @@ export interface LivenessProgress {
   readonly states: number;
   /** States that were found but not yet expanded. */
   readonly frontier: number;
-  /** Steps tried so far. */
+  /** Enabled steps followed so far, including steps that change nothing. */
   readonly transitions: number;
 }
 
 /** The limit and progress callback of a liveness exploration. */
 export interface LivenessBounds {
-  /** Stop after this many states. States beyond the limit are not checked. */
+  /** Stop once more than this many states are found. Cycles are sought in expanded states only. */
   readonly maxStates?: number;
   /** Called periodically during the search. */
   readonly onProgress?: (progress: LivenessProgress) => void;
@@ -151,7 +151,7 @@ export class ExploredStateGraph extends GraphBuilder {
     return Array.from({ length: this.#model.moves }, (_, move) => this.#model.move(move));
   }
 
-  /** Returns a flag for each state: 1 if the predicate holds there. */
+  /** Returns 1 for each state where `situation` holds. `whose` names the property in errors. */
   statesWhere(situation: StatePredicate, whose: string): Uint8Array {
     const flags = new Uint8Array(this.size);
     asModelError(() => `Property "${whose}" fails in a state`, () => {

@@ -7,7 +7,7 @@ import { ModelError } from "../model_error.ts";
 import type { StatePredicate } from "../properties.ts";
 import type { Move } from "../system.ts";
 
-/** A property that something happens in every behaviour that is fair. */
+/** A goal that every fair behaviour must reach once the goal is triggered. */
 export interface LivenessProperty {
   /** The name of the property. */
   readonly name: string;

@@ -17,7 +17,7 @@ const talker = () =>
     on: { say: { actions: assign(({ event }) => ({ says: event["what"] })) } },
   });
 
-/** A talker for each name that is symmetric, and one witness that is not. */
+/** A system with an interchangeable `talker` for each name, and one other actor, the witness. */
 function talking(symmetric: readonly string[], symmetry: readonly Renaming[]): System {
   const one = talker();
   return {

@@ -12,13 +12,13 @@ import type { Renaming } from "../system.ts";
 import type { TransitionSystem } from "../transition_system.ts";
 import { RenamingGroup, type VectorRenaming } from "./canonical_state.ts";
 
-/** The largest gaps between two samples. */
+/** The largest gap between two sampled steps, and between two sampled states. */
 const MAX_GAP = { steps: 512, states: 8192 };
 
-/** Controls how fast samples thin out: the gap after the nth sample is n * n / GAP_GROWTH. */
+/** Controls how fast samples thin out: a sample at item n skips about n * n / GAP_GROWTH items. */
 const GAP_GROWTH = 2048;
 
-/** The first states are compared in every transition, under several renamings. */
+/** The first `states` samples compare every transition, under up to `renamings` renamings. */
 const THOROUGH_START = { states: 8, renamings: 5 };
 
 /** Compares samples of states and transitions with renamed ones. A difference is a ModelError. */
@@ -59,7 +59,7 @@ export class SymmetryCheck {
     }
   }
 
-  /** The next renaming in turn, never the identity. */
+  /** The next renaming in turn, skipping the identity if there is any other. */
   #renaming(): VectorRenaming {
     const { all } = this.#group;
     return all[1 + this.#looks++ % (all.length - 1)] ?? all[0]!;
@@ -285,7 +285,8 @@ interface RenamedPair {
  */
 export class SymmetryError extends ModelError {
   /**
-   * @param what The thing that should be equal in both states; `one` and `other` are its values.
+   * @param what The move, property or witness that differs. `one` describes it in the original
+   * state, and `other` in the renamed state.
    */
   constructor(
     what: string,

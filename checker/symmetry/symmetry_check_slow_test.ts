@@ -22,7 +22,7 @@ import {
 } from "../testing/systems.ts";
 import { SymmetryError } from "./symmetry_check.ts";
 
-/** Counts orbits naively: finds all states, then merges states that a generator connects. */
+/** Counts states up to renaming, by finding all states and merging their renamings. */
 function plainOrbits(system: System): number {
   const { states } = plainExplore(withoutSymmetry(system));
   const seen = new Set<string>();

@@ -46,7 +46,9 @@ interface PlainExploration {
   readonly terminalStates: number;
 }
 
-/** A printed form of plain data that differs whenever the data differ, the order of fields aside. */
+/**
+ * A printed form of plain data that differs whenever the data differ, the order of fields aside.
+ */
 function printValue(value: unknown): string {
   return inspect(value, { sorted: true, depth: Infinity, maxArrayLength: Infinity });
 }
@@ -176,9 +178,11 @@ function withSent(sent: PlainState["sent"], actions: Actions): PlainState["sent"
 
 /** The result of checking a declared symmetry by exhaustive search. */
 interface OrbitCount {
-  /** The orbits of the states that the system reaches when no states are merged. */
+  /** The number of reachable states, where all renamings of a state (its orbit) count as one. */
   readonly orbits: number;
-  /** True if states of one orbit always have steps into the same orbits: it is safe to merge them. */
+  /**
+   * True if states of one orbit always have steps into the same orbits: it is safe to merge them.
+   */
   readonly areAlike: boolean;
 }
 

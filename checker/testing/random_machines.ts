@@ -46,7 +46,7 @@ class Generator extends Random {
     }, { actors: { job, child: levels > 0 ? this.machine(levels - 1) : job } });
   }
 
-  /** A machine of mostly independent parallel regions, so that many steps read only a few. */
+  /** A machine of mostly independent parallel regions, so many steps read only a few of them. */
   regions(): x.AnyStateMachine {
     const names = ["a", "u", "v"];
     const states = Object.fromEntries(names.map((name) => [name, this.#region(name, names)]));
@@ -233,7 +233,7 @@ async function plainRun(machine: x.AnyStateMachine, choices: readonly number[]) 
   return { seen: seenOf(root.getSnapshot()), moves: moves().length, log };
 }
 
-/** The successors of a state. The end of a child is no move of its own in XState. */
+/** The successors of a state. Moves that finish a child are followed at once, as in XState. */
 function successors(space: MachineSpace, at: number): number[] {
   const next: number[] = [];
   space.expand(at, (_, to) => next.push(to));
@@ -251,7 +251,7 @@ async function compareWalk(machine: x.AnyStateMachine, space: MachineSpace, rand
   const choices: number[] = [];
   let states = [settled(space, 0)];
   let run = await plainRun(machine, choices);
-  // Timers cannot be seen, so several of our states may fit the run.
+  // Snapshots do not show timers, so several checker states may match the XState run.
   while (choices.length < 12 && states.length < 6 && run.moves > 0) {
     // Expand with the checker first: it rejects an endless step on which XState would hang.
     const ours = states.map((at) => [at, ...successors(space, at)]);
@@ -270,8 +270,8 @@ async function compareWalk(machine: x.AnyStateMachine, space: MachineSpace, rand
 }
 
 /**
- * Walks through the machine of a seed. Each state must have the successors that XState gives it, and
- * XState's log of the walk must be allowed.
+ * Takes random walks through the machine generated from `seed`. Each state must have the successors
+ * that XState gives it, and `replayLog` must not reject XState's log of the walk.
  *
  * @returns False for a machine that throws while it starts, or has a step that never ends.
  */

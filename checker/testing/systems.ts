@@ -74,7 +74,10 @@ interface Look {
   readonly friends: number;
 }
 
-/** A move in which an actor befriends another that matches the pattern, and may notify it. */
+/**
+ * A move: an actor in state `mine` befriends one in state `friends`, goes to state `next`, and
+ * notifies the new friend if `tells` is set.
+ */
 interface Rule extends Look {
   readonly next: number;
   readonly tells: boolean;
@@ -85,7 +88,7 @@ export interface FriendsCase {
   readonly rules: readonly Rule[];
   readonly property: Look;
   readonly witness: Look;
-  /** The part of the case that breaks symmetry by treating the favourite actor differently. */
+  /** The part of the case that breaks symmetry by singling out actor number `favourite`. */
   readonly partial: "nothing" | "a rule" | "the property" | "the witness";
   readonly favourite: number;
 }
@@ -93,7 +96,7 @@ export interface FriendsCase {
 const state = fc.nat(STATES - 1);
 const look = { mine: state, friends: state };
 
-/** Generates cases in which one of the `partial` parts treats the favourite differently. */
+/** Generates cases whose `partial` field is one of the given values. */
 export const friendsCases = (
   ...partial: readonly FriendsCase["partial"][]
 ): fc.Arbitrary<FriendsCase> =>

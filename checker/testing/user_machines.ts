@@ -41,7 +41,7 @@ export function mustNotRun(): never {
   throw new Error("it was run");
 }
 
-/** Loads on `go`, and is idle again if that fails. */
+/** A machine that invokes the actor `load` on `go`, and returns to `idle` if that fails. */
 export function loader(invoke: LooseConfig = {}): AnyStateMachine {
   return machineOf({
     states: {

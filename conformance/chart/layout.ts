@@ -73,7 +73,7 @@ export interface Wire {
 
 /** A chart with its layout. Parent boxes are listed before their children. */
 export interface Picture extends Area {
-  /** The machine's id. */
+  /** The title of the chart. */
   readonly name: string;
   /** The boxes of all states, starting with the root. */
   readonly boxes: readonly Box[];
@@ -256,7 +256,7 @@ function layoutOptions(direction: Direction): Record<string, string> {
     "elk.layered.spacing.nodeNodeBetweenLayers": "16",
     "elk.layered.spacing.edgeNodeBetweenLayers": "12",
     "elk.layered.spacing.edgeEdgeBetweenLayers": "10",
-    // Lay out states in the order in which they are reached.
+    // Break cycles depth-first, so that states appear in the order in which they are reached.
     "elk.layered.cycleBreaking.strategy": "DEPTH_FIRST",
     "elk.layered.thoroughness": "30",
   };

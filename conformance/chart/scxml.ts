@@ -32,7 +32,7 @@ class ScxmlWriter {
   readonly #root: ChartState;
   readonly #names: Identifiers;
   readonly #transitions: readonly ChartTransition[];
-  /** Timers and actors need ids that no state has. */
+  /** The ids of timers and actors, by state and name. They must differ from all state ids. */
   readonly #ids = new Map<string, string>();
 
   constructor(chart: Chart) {
@@ -68,7 +68,7 @@ class ScxmlWriter {
       return element("final", { id }, this.#entryAndExit(state));
     }
     const target = this.#targets(initial ?? []);
-    // A <final> cannot have transitions or be a region, so it needs a wrapper state for those.
+    // A <final> cannot have transitions, so its parent holds them, guarded by `In(...)`.
     const finals = states.filter((child) => child.kind === "final" && kind !== "parallel");
     return element(
       kind === "parallel" ? kind : "state",
@@ -118,7 +118,10 @@ class ScxmlWriter {
     ];
   }
 
-  /** @param holder The state whose element contains the transition. */
+  /**
+   * Renders a transition of `source` inside the element of `holder`. `holder` is `source` itself,
+   * or its parent if `source` is a final state.
+   */
   #transition(transition: ChartTransition, source: ChartState, holder: ChartState): string[] {
     const { always, guard, internal, reenter, actions } = transition;
     const event = !always && this.#event(transition);

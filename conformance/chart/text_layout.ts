@@ -89,7 +89,7 @@ function guardSpans(guard: string | undefined): TextSpan[] {
   return guard === undefined ? [] : wordSpans("guard", `[${guard}]`);
 }
 
-/** `/ first, second`: one span for each action, so that a line breaks between two actions. */
+/** Formats actions as `/ first, second`, one span each, so that lines break between actions. */
 export function actionSpans(actions: readonly string[]): TextSpan[] {
   return actions.map((action, n) => ({
     role: "action",

@@ -282,7 +282,7 @@ export function resultsAsJson(results: unknown): string {
   return `${JSON.stringify(results, null, 2)}\n`;
 }
 
-/** Whether an argument is a path, and not the name of a scope or a machine of the model. */
+/** Does the argument contain a dot or a slash? Names of scopes and machines never do. */
 export function isFileName(argument: string): boolean {
   return /[./\\]/.test(argument);
 }

@@ -29,7 +29,10 @@ export function redoubt(args: string): string {
   return `${program(!args.startsWith("-"))} ${args}`;
 }
 
-/** @param isTask False if the arguments start with an option, which `deno task` would consume. */
+/**
+ * Returns the command that starts Redoubt. `isTask` is false if the arguments start with an option,
+ * which `deno task` would consume.
+ */
 function program(isTask: boolean): string {
   if (!process.versions.deno) return "npx redoubt";
   if (import.meta.url.endsWith(".js")) return `deno run -A npm:${manifest.name}`;

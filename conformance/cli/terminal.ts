@@ -173,7 +173,7 @@ export const COLORED: Style = {
   faint: styled("dim"),
 };
 
-/** The page of a terminal, at most 100 characters wide: longer lines are hard to read. */
+/** Returns the style and width for reports. The width is kept between 40 and 100 characters. */
 export function pageFor({ color, columns }: Io): Page {
   return { style: styleFor(color), width: Math.max(40, Math.min(columns, 100)) };
 }
@@ -224,7 +224,7 @@ export interface StatusLine {
   readonly done: () => void;
 }
 
-/** How often the line is drawn. Unit: milliseconds. */
+/** The minimum time between two redraws of the progress line. Unit: milliseconds. */
 const REDRAW_MS = 200;
 
 /** Creates a progress line, which prints nothing unless standard error is a terminal. */

@@ -189,7 +189,10 @@ async function checkFile(trace: InputTrace, how: CheckOptions, io: Io): Promise<
   }
 }
 
-/** Prints a single trace in full. Of several traces, prints only what is violated or unknown. */
+/**
+ * Prints the result for one trace: in full if it is the only trace and `--quiet` is not set.
+ * Otherwise prints its violations, and a summary row if it is unknown or `--all` is set.
+ */
 function printFile(file: FileReport, isSingle: boolean, values: CheckValues, io: Io): void {
   const page = pageFor(io);
   if (file.error !== undefined) {

@@ -64,7 +64,7 @@ function claimsNamed(ids: readonly string[]) {
   });
 }
 
-/** Finds the claims whose text or readings contain all of these words. */
+/** Finds the claims whose text, or interpretations of it (`readings`), contain all the words. */
 function claimsAbout(words: readonly string[]) {
   const found = allClaims.filter(({ says, readings }) => {
     const text = [says, ...readings.map((reading) => reading.says)].join(" ").toLowerCase();
@@ -84,7 +84,7 @@ const LOOKS: Readonly<Record<ClaimVerdict, keyof Page["style"]>> = {
 
 const isSourced = (one: ClaimResult) => basisOf(one) === "by source alone";
 
-/** How many claims, or design choices, have each verdict. */
+/** Formats how many claims, or design choices, have each verdict. */
 function sumOf(noun: string, same: readonly ClaimResult[]): string {
   const groups = Object.groupBy(same, ({ verdict }) => verdict);
   const counts = (Object.keys(LOOKS) as ClaimVerdict[]).filter((word) => word in groups)
@@ -108,7 +108,7 @@ function listed(results: readonly ClaimResult[], { style, width }: Page): string
   return [...blocks, [...sums, `${style.strong("Next")}  ${redoubt("claims")} ${next.id}`]];
 }
 
-/** Formats one claim: each reading with its evidence, then the corrected statement. */
+/** Formats one claim: each interpretation with its evidence, then the corrected statement. */
 function argued(result: ClaimResult, page: Page): string[] {
   const { id, says, source, verdict, findings, instead } = result;
   const { style, width } = page;

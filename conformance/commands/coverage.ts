@@ -41,7 +41,10 @@ export const options = {
   json: { type: "boolean", summary: "Prints one JSON document" },
 } as const satisfies Options;
 
-/** Reports the recorded coverage of some scopes, and searches the scopes that have no record. */
+/**
+ * Reports the recorded coverage of the named scopes. Searches a scope if it has no record, or if
+ * `--ledger` is given. With `full`, runs the simulated cluster instead.
+ */
 export async function run(args: string[], terminal: Io): Promise<ExitCode> {
   const { values: { all, json, ledger }, positionals } = readArguments(args, options);
   const io = reportingBeside([ledger], terminal);

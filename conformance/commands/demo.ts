@@ -21,7 +21,10 @@ const SCOPE = "two-groups";
 const MUTANT = "own-record-only";
 const SCENARIOS = "az-down,disks-wiped,power-loss,old-writer-returns,source-backtracks";
 
-/** Runs the demo. Exits with 0 if the model and the shipped traces satisfy every invariant. */
+/**
+ * Runs the demo. Exits with 0 only if all four steps succeed: the search finds no violation and
+ * reaches every witness, the shipped traces pass, the mutant is caught, and `drive model` passes.
+ */
 export async function run(args: string[], io: Io): Promise<number> {
   const { positionals } = readArguments(args, options);
   if (positionals.length > 0) throw new UsageError(`demo takes no ${positionals[0]}`);

@@ -91,7 +91,7 @@ export const names: NamedArguments = {
 
 type Values = OptionValues<typeof options>;
 
-/** An adapter, and the command-line arguments that select it for a replay. */
+/** An adapter, and the command-line arguments that select it again in a replay command. */
 interface Chosen {
   readonly open: () => Promise<Target>;
   readonly args: readonly string[];

@@ -60,12 +60,16 @@ export const names: NamedArguments = {
 interface MutantSearch {
   readonly mutant: Mutant;
   readonly states: number;
-  /** A shortest path to the violation, or a lasso. Undefined if the mutant survived. */
+  /**
+   * A shortest path to the violation; for liveness, a path into a cycle and once around it.
+   * Undefined if the mutant survived.
+   */
   readonly path: readonly string[] | undefined;
 }
 
 /**
  * Searches the named mutants, or all, each in its scope and with the invariant that must catch it.
+ * Exits with 2 if one survives. Options for generated mutants are passed on to `runGenerated`.
  */
 export async function run(args: string[], terminal: Io): Promise<ExitCode> {
   const { values, positionals } = readArguments(args, options);
@@ -145,7 +149,7 @@ function searchSafety(mutant: Mutant, onProgress: (progress: Progress) => void):
   return { states, path: violation?.path };
 }
 
-/** Searches a liveness mutant. The counterexample is the stem and one iteration of the cycle. */
+/** Searches a liveness mutant. The counterexample leads into a cycle and once around it. */
 function searchLiveness(mutant: Mutant): MutantFinding {
   const asked = livenessRequirements.filter(({ code }) => code === mutant.caughtBy);
   const { states, verdicts } =

@@ -63,7 +63,7 @@ export const names: NamedArguments = {
   more: `${shipped("docs/proof.md")} explains the proof.`,
 };
 
-/** Proves the theorems and returns the exit code. */
+/** Proves the theorems or, with `--without`, finds a counterexample. Returns the exit code. */
 export async function run(args: string[], io: Io): Promise<ExitCode> {
   const { values: { without, out, seconds = 60, json = false }, positionals } = readArguments(
     args,
@@ -124,7 +124,7 @@ async function prove(solver: Solver, json: boolean, io: Io): Promise<ExitCode> {
   return { proved: EXIT.holds, failed: EXIT.violated, unknown: EXIT.unknown }[verdict];
 }
 
-/** Converts the proof to JSON. If any lemma fails, no theorem is listed as proved. */
+/** Converts the proof to JSON. Theorems are listed only if every obligation is proved. */
 function proofToJson(verdict: Result["result"], obligations: readonly Result[], solver: string) {
   const plain = ({ name, says, source, formula }: Partial<Statement>) => ({
     ...{ name, says, source },

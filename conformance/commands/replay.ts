@@ -35,7 +35,7 @@ export interface ReplayRequest extends ScopeVariant {
   readonly invariants: readonly Invariant[];
 }
 
-/** Parses the value of `--replay`: a full trail, or only a path. */
+/** Parses the value of `--replay`: a trail (scope, optional mutant and path), or only a path. */
 export function parseTrail(replayText: string): Partial<Trail> & Pick<Trail, "path"> {
   try {
     return /[/#]/.test(replayText) ? decodeTrail(replayText) : { path: decodePath(replayText) };

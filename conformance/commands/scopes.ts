@@ -42,7 +42,7 @@ export function mutantNamed(name: string): Mutant {
   );
 }
 
-/** The invariants that `--only` names; `undefined` stands for all that apply to a scope. */
+/** The invariants that `--only` names. Without it, `undefined`: all that apply to a scope. */
 export function invariantsAsked(
   { only }: { only?: readonly string[] },
 ): readonly Invariant[] | undefined {

@@ -69,8 +69,8 @@ export function searchProgress(
 }
 
 /**
- * Describes the progress of a search, with an estimate of the time left if the level sizes allow
- * one.
+ * Describes the progress of a search. Adds the time left if it can be estimated from the number of
+ * states at each depth.
  *
  * @param seconds The elapsed time.
  */
@@ -95,7 +95,10 @@ function roughDuration(seconds: number): string {
   return `${Math.round(seconds / 3600)} h`;
 }
 
-/** Did the search complete, reach every witness, trigger an invariant and find no violation? */
+/**
+ * Is the run free of mutants and violations, complete, with every witness reached and at least one
+ * invariant triggered?
+ */
 export function isClean(run: TimedVerification): boolean {
   const { exploration: { complete, violation }, mutant, missing } = run;
   return complete && !violation && !mutant && missing.length === 0 && hasChecks(run);
@@ -296,7 +299,10 @@ export function verificationToJson(run: TimedVerification, { speed = false }): u
 
 // Chart coverage, for one scope and for several scopes combined.
 
-/** One row for each machine, such as `segment 1/2 states, 10/11 transitions; never crashed, crash`. */
+/**
+ * Formats chart coverage with one row per machine, such as `segment 1/2 states, 10/11 transitions;
+ * never crashed, crash`.
+ */
 export function chartRows(charts: readonly ChartCoverage[], page: Page): string[] {
   return charts.flatMap((chart, i) => {
     const events = chart.never.map((transition) =>
@@ -310,7 +316,7 @@ export function chartRows(charts: readonly ChartCoverage[], page: Page): string[
 
 /**
  * Formats the combined chart coverage of several scopes, and what no scope covered, with any known
- * reason. Returns an empty string for a single scope or an incomplete search.
+ * reason. Returns an empty string for a single scope, an incomplete search or a mutant.
  */
 export function combinedChartsText(runs: readonly Verification[], style: Style): string {
   const isWhole = runs.every(({ exploration, mutant }) => exploration.complete && !mutant);

@@ -169,8 +169,8 @@ async function runCluster(
 }
 
 /**
- * Returns 1 for a violation and 2 for a surviving mutant. Walks that trigger nothing are a usage
- * error.
+ * Returns 1 for a violation, 2 for a surviving mutant, and otherwise 0. Throws a {@link UsageError}
+ * if the walks triggered no invariant.
  */
 function simulateExitCode(runs: readonly TimedWalks[]): ExitCode {
   if (runs.some(({ simulation }) => simulation.violation)) return EXIT.violated;

@@ -70,7 +70,7 @@ interface Findings {
   readonly failed?: Outcome & { readonly seed: number };
 }
 
-/** The file from which a failure is replayed. */
+/** The contents of the JSON file from which `--replay` repeats a failed run. */
 interface SavedRun {
   readonly simulation: Draw;
   readonly mutant?: string;
@@ -115,7 +115,7 @@ function faultsText(path: readonly string[]): string {
     .map((verb) => `${verb} ${formatCount(steps.get(verb)?.length ?? 0)}`).join(", ");
 }
 
-/** One run of the full system. */
+/** Simulates one long run of the cluster with every mechanism, and returns the exit code. */
 export async function simulateFull(values: ClusterValues, io: Io): Promise<ExitCode> {
   const { seed = 1, seconds = Infinity, steps = seconds < Infinity ? Infinity : DEFAULT_STEPS } =
     values;

@@ -212,7 +212,10 @@ async function verifyScopes(
   return code;
 }
 
-/** Distributes scopes over shards. Results omit mutants and traces, which JSON cannot represent. */
+/**
+ * Distributes scopes over shards; returns undefined if the run is not sharded. Result files omit
+ * mutants and traces, which JSON cannot represent.
+ */
 async function distributeScopes(names: readonly string[], search: VerifyOptions, io: Io) {
   const { mutant } = search;
   const runs = await io.distribute?.({
@@ -322,7 +325,7 @@ function replayArgument(
   return replayPath({ ...values, scope: known!, mutant, path, invariants }, io);
 }
 
-/** Returns the single name that was given, possibly repeatedly. Throws if the names differ. */
+/** Returns the one name in `given` and `others`, if any. Throws if the names differ. */
 function onlyName(what: string, given: string | undefined, others: readonly string[]) {
   const [name, other] = new Set([...given === undefined ? [] : [given], ...others]);
   if (other === undefined) return name;
@@ -361,7 +364,7 @@ async function recordsOf(runs: readonly TimedVerification[]): Promise<RecordedRu
   });
 }
 
-/** The ledger as a file, in the order of the scopes. A newer entry replaces an older one. */
+/** Formats the ledger as JSON, in scope order. An entry in `found` replaces one in `known`. */
 export function ledgerText(known: readonly RecordedRun[], found: readonly RecordedRun[]): string {
   const entries = Object.keys(scopes).flatMap((name) =>
     [...found, ...known].find(({ scope }) => scope === name) ?? []

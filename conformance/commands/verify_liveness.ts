@@ -46,7 +46,7 @@ export async function runLiveness(search: LivenessSearch, io: Io): Promise<ExitC
   const promised = [...new Set(requirements.flatMap(({ scopes }) => scopes))];
   const named = search.scopes.length > 0 ? search.scopes : mutant ? [mutant.scope] : promised;
   const check = (scope: string) => checkScope(scope, search.only && requirements, search, io);
-  // Merged requirements lose their functions in JSON, but reports need only their text.
+  // Requirements from shard files lose their functions in JSON, but reports need only their text.
   const merged = await io.distribute?.({
     all: named,
     name: (scope) => scope,
@@ -125,14 +125,17 @@ interface TimedLiveness extends LivenessVerification {
   readonly seconds?: number;
 }
 
-/** The worst verdict over the goals of a requirement. */
+/**
+ * The verdict on a requirement: violated if any goal is, holds if some goal holds and the search is
+ * complete, and otherwise unknown.
+ */
 function livenessVerdict({ liveness }: LivenessFinding): "holds" | "violated" | "unknown" {
   const found = liveness.verdicts.map(({ verdict }) => verdict);
   if (found.includes("violated")) return "violated";
   return found.includes("holds") && liveness.complete ? "holds" : "unknown";
 }
 
-/** Was a goal ever pending? */
+/** Was any goal of the requirement pending (due, but not yet reached) in some state? */
 function hasChecks({ liveness }: LivenessFinding): boolean {
   return checksOf(liveness.verdicts) > 0;
 }
@@ -171,7 +174,10 @@ function livenessRows(finding: LivenessFinding, page: Page): string[] {
   ];
 }
 
-/** A fair behaviour that violates a requirement: the lasso of its first violated goal. */
+/**
+ * Formats the counterexample of a requirement's first violated goal. The counterexample is a lasso:
+ * a path (the stem) into a cycle that repeats forever.
+ */
 function lassoLines(
   run: TimedLiveness,
   { requirement, liveness }: LivenessFinding,

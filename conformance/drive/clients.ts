@@ -27,7 +27,7 @@ interface Client {
   readonly node?: string;
   /** When the client begins its next transaction. Unit: milliseconds. */
   due: number;
-  /** The client's open transaction. */
+  /** The client's latest transaction, which may have ended. */
   open?: Transaction | undefined;
 }
 
@@ -91,7 +91,7 @@ export class Clients {
   }
 
   /**
-   * Stops appending to a volume, so that its pages stay shared. The volume is still read at the
+   * Stops the workload on a volume, so that its pages stay shared. The volume is still read at the
    * end.
    */
   leaveIdle(volume: string): void {
@@ -108,7 +108,9 @@ export class Clients {
     this.#clients.delete(volume);
   }
 
-  /** Adds a client that stays connected to `node`, even after that writer is replaced. */
+  /**
+   * Pins one extra client to `node`, even after that writer is replaced. Only the last call counts.
+   */
   stayWith(node: string): void {
     this.#formerWriter = { volume: FIRST_VOLUME, node, due: -Infinity };
   }

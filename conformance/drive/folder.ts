@@ -1,5 +1,5 @@
 /**
- * The folder that a run leaves: its plan, its history in two formats, and the logs of the store.
+ * The saved folder of a run: its plan, its history in two formats, and the logs of the store.
  *
  * @module
  */

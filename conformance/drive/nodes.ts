@@ -8,7 +8,7 @@ import type { StorageNode, Tolerance } from "./protocol.ts";
 /** The tolerances, from weakest to strongest. */
 export const TOLERANCES: readonly Tolerance[] = ["none", "node", "az", "az+1"];
 
-/** The form of a set in a schedule, apart from `writer`. See {@link Layout.select}. */
+/** The syntax of a node set, except `writer` and `losable`. See {@link Layout.select}. */
 export const NODE_SET = /^(all-but-)?(?:all|node([1-9]\d*)|az([1-9]\d*)(\+1)?)$/;
 
 /** The storage nodes of a store, numbered starting with the first writer. */
@@ -39,7 +39,9 @@ export class Layout {
     return this.all.filter((name) => named.includes(name) !== Boolean(isInverted));
   }
 
-  /** Are these nodes within a tolerance? Names of other nodes, such as a writer's, do not count. */
+  /**
+   * Does `tolerance` cover the loss of these nodes? Names that are not storage nodes are ignored.
+   */
   isWithin(names: Iterable<string>, tolerance: Tolerance): boolean {
     const set = new Set(names);
     const counts = this.#zones.map((zone) => zone.filter((name) => set.has(name)).length);

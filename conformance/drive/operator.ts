@@ -144,7 +144,9 @@ export class Operator {
     return true;
   }
 
-  /** Tries until there is a result, or the time is over. */
+  /**
+   * Repeats `attempt` while it returns false. Returns its result, or undefined after `duration`.
+   */
   async #retry<T>(duration: number, attempt: () => Promise<T | undefined | false>) {
     const deadline = this.#connection.now + duration;
     for (;;) {
@@ -193,7 +195,7 @@ export class Operator {
     return this.clients.record({ type, process, f, ...fields, ...error && { error } });
   }
 
-  /** Sends a request about each of some nodes, all at once. */
+  /** Sends one request per node concurrently, records them, and returns the replies in order. */
   async #actOn(nodes: readonly string[], actionFor: (node: string) => Action): Promise<Reply[]> {
     const replies = new Map<string, Reply>();
     for (const node of nodes) {
@@ -261,8 +263,8 @@ export class Operator {
   }
 
   /**
-   * Heals nodes. A node may be unable to return until the others have, or until there is a new
-   * writer.
+   * Heals nodes, with retries, because a node may be unable to return until the others have, or
+   * until there is a new writer.
    */
   async #heal(nodes: readonly string[]): Promise<Miss | undefined> {
     const faulty = this.#faulty;
@@ -290,8 +292,8 @@ export class Operator {
   }
 
   /**
-   * Requests a failover from a faulty writer. Without `failover`, the store must fail over by
-   * itself.
+   * Requests a failover if the writer is faulty or absent. If the adapter has no `failover`, the
+   * store must fail over by itself.
    */
   async #replaceFaultyWriter(): Promise<void> {
     if (!this.#connection.can("failover") || !this.clients.volumes.includes(FIRST_VOLUME)) return;
@@ -302,8 +304,9 @@ export class Operator {
   // Commits.
 
   /**
-   * Waits for commits: on the first volume under faults, and on every volume without. A store that
-   * does not tolerate the faults gets one timeout, to show what it does then.
+   * Waits for `count` commits on each volume that is not idle, or only on the first volume during
+   * faults. If commits stop, reports a stall, unless the faults exceed the store's tolerance: then
+   * it gives up after one timeout.
    */
   async #commit(count: number): Promise<void> {
     const { clients } = this;
@@ -332,7 +335,7 @@ export class Operator {
     clients.active = active;
   }
 
-  /** Reads every key of a volume. Returns false if no read succeeds within `patience`. */
+  /** Reads every key of a volume. Returns false if `patience` passes without a successful read. */
   async #readAll(volume: string, patience: number): Promise<boolean> {
     const waiting = this.clients.readsOfAll(volume);
     let [left, open, due] = [waiting.length, 0, -Infinity];
@@ -410,7 +413,7 @@ export class Operator {
 
   // Volumes.
 
-  /** Repeats an action while it fails. It may need the writer, so a faulty writer is replaced. */
+  /** Retries a volume action while it fails, replacing a faulty writer between attempts. */
   #actOnVolume<Name extends Action>(f: Name, fields: Requests[Name]): Promise<Reply> {
     return this.#insist(async () => {
       const reply = await this.#act(f, fields);
@@ -433,10 +436,7 @@ export class Operator {
     await this.#work(Infinity, () => !this.clients.isBusy(volume));
   }
 
-  /**
-   * Backtracks a volume. After an unknown outcome its contents are unknown, so it is not used
-   * again.
-   */
+  /** Backtracks a volume. If the outcome is unknown, the volume is not used again. */
   async #backtrack(volume: string, mark: string): Promise<Miss | undefined> {
     if (this.#marks.get(mark) !== volume) return missed(`${volume} has no mark ${mark}`);
     await this.#quiesce(volume);

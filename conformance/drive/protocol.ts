@@ -110,7 +110,7 @@ export interface Reply {
   readonly outcome: "ok" | "failed" | "unknown" | "unsupported";
   /** Why the outcome is not `ok`. */
   readonly error?: string;
-  /** For `transact`: the list that each read returned, in order. An absent key has an empty list. */
+  /** For `transact`: the list that each read returned, in order. An absent key reads as `[]`. */
   readonly reads?: readonly (readonly number[])[];
   /** For `writer`: the node that is the writer. */
   readonly node?: string;
@@ -118,7 +118,7 @@ export interface Reply {
   readonly events?: readonly string[];
 }
 
-/** Answers one kind of request. Calls overlap. An exception ends the run as a fault of the adapter. */
+/** Answers one kind of request. Calls overlap. An exception ends the run as an adapter error. */
 export type Handler<Name extends keyof Requests> = (
   request: Requests[Name],
 ) => Reply | Promise<Reply>;

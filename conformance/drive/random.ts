@@ -21,7 +21,10 @@ export const RANDOM: readonly Scenario[] = ([
   ["random-clones", CLONES, "Volumes are cloned and deleted as well."],
 ] as const).map(([name, mechanism, summary]) => ({ name, mechanisms: [mechanism], summary }));
 
-/** Templates of step sequences. `#` is a number, `V` a volume, `M` a mark, and `NEW` a new name. */
+/**
+ * Phrases: templates of step sequences. `#` is a number, `V` a volume, `M` a mark, and `NEW` a new
+ * name.
+ */
 const PHRASES: Readonly<Record<Mechanism, readonly string[]>> = {
   [ORDER]: [],
   [QUORUM]: [
@@ -57,7 +60,9 @@ function usable(phrases: readonly string[], store: Store): string[] {
   return phrases.filter((phrase) => phrase.split("; ").every(isSupported));
 }
 
-/** The schedules of a random scenario for a store, or why there are none. */
+/**
+ * Returns a generator of a random scenario's schedules, or the reason why the store supports none.
+ */
 export function schedulesOf(
   { mechanisms }: Scenario,
   store: Store,
@@ -127,7 +132,7 @@ class Names {
   }
 }
 
-/** The schedule of a seed. */
+/** Draws one schedule. The same seed gives the same schedule. */
 export function draw(schedules: fc.Arbitrary<Schedule>, seed: number): Schedule {
   return fc.sample(schedules, { seed, numRuns: 1 })[0]!;
 }

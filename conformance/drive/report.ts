@@ -137,7 +137,7 @@ export function tableText({ store, mechanisms, scenarios }: DriveReport, { style
   return `${style.strong(printable(store))}  ${size}\n${rows.join("")}`;
 }
 
-/** A scenario as a test case. It fails exactly if it makes the exit code nonzero. */
+/** A scenario as a test case. The verdicts `failed` and `unknown` fail the test case. */
 export function testCaseOf(
   scenario: ReportedScenario,
   replayOf?: (folder: string) => string,

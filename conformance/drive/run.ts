@@ -27,7 +27,7 @@ export class Run {
   readonly misses: (Miss & { readonly step: string })[] = [];
   /** How many transactions with an append were acknowledged. */
   commits = 0;
-  /** The mechanisms that the run exercised. A failover counts only if the writer changed. */
+  /** The mechanisms that the run exercised. Failover needs an `ok` request or a new writer. */
   exercised: readonly Mechanism[] = [];
   /** The verdicts on what the clients saw. */
   values: FileReport | undefined;

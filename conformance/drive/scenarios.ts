@@ -31,7 +31,7 @@ export interface Scenario {
   readonly mechanisms: readonly Mechanism[];
   /** The fixed schedule. A random scenario has none, and draws a schedule for each run. */
   readonly steps?: Schedule;
-  /** What the store must claim about nodes that are down, for the scenario to apply. */
+  /** The least `tolerates.down` that the store must claim for the scenario to apply. */
   readonly down?: Tolerance;
   /** The number of seeds to run on a store with virtual time. Default: 1. */
   readonly seeds?: number;

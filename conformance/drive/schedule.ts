@@ -34,7 +34,9 @@ export function isStep(step: unknown): step is string {
   return typeof step === "string" && STEP.test(step);
 }
 
-/** Expands a name such as `losable2` to the second maximal set of disks that the store can lose. */
+/**
+ * Replaces `losable2` by `node2`, `az2` or `az2+1`: as many disks as the store claims it can lose.
+ */
 export function withLosableSets(step: string, { tolerates: { wiped } }: Store): string {
   return step.replace(
     /losable(\d)/,

@@ -72,7 +72,9 @@ export interface ScenarioResult {
   readonly store: string;
   /** The scenario's mechanisms. For a passed scenario, only those that a run exercised. */
   readonly mechanisms: readonly Mechanism[];
-  /** `unknown` if nothing committed, or a fault did not happen. */
+  /**
+   * `unknown` if nothing committed, a step did not happen, or a required rule was not triggered.
+   */
   readonly verdict: "passed" | "failed" | "unknown" | "skipped";
   /** Why the scenario is unknown or skipped. */
   readonly reason?: string;
@@ -187,13 +189,13 @@ export class Suite implements AsyncDisposable {
       const kept = folder ? `\n  the history so far is in ${folder}` : "";
       throw new AdapterError(`in ${scenario.name}, ${error.message}${kept}`);
     } finally {
-      // The store has closed the logs of the run before this one.
+      // Remove the previous run's logs, which the store closed at this run's reset.
       const previous = join(this.#scratch.path, `${this.#runs - 1}`);
       await rm(previous, { recursive: true, force: true });
     }
   }
 
-  /** Saves a failed run, and replaces it with any shorter run that violates the same rule. */
+  /** Saves a failed run. The suite's first failure is also shrunk, if `shrinkSeconds` is set. */
   async #fail(scenario: Scenario, first: Run, label: string) {
     const { shrinkSeconds } = this.#options;
     const keep = (run: Run) => this.#keep(scenario, run, `${label}-${first.plan.seed}`);
@@ -234,7 +236,10 @@ export class Suite implements AsyncDisposable {
   }
 }
 
-/** Decides a run's verdict. A named scenario needs all its steps; a random one, its mechanism. */
+/**
+ * Decides a run's verdict. To pass, a named scenario must take all its steps, and a random scenario
+ * must exercise its mechanism.
+ */
 function verdictOf({ steps, mechanisms: [own], triggers }: Scenario, run: Run): RunVerdict {
   if (run.violated.length > 0) return { verdict: "failed" };
   const miss = run.misses.find(({ isUnsupported }) => isUnsupported) ?? run.misses[0];

@@ -29,7 +29,8 @@ export interface ScenarioStep {
   /** True if the adapter lacks what the scenario needs. */
   readonly ignore: boolean;
   /**
-   * Starts the adapter, runs the scenario and stops the adapter. Throws unless the scenario passes.
+   * Starts the adapter, runs the scenario and stops the adapter. Throws if the verdict is unknown,
+   * or if the scenario fails and is not among `expectedFailures`.
    */
   readonly fn: () => Promise<void>;
 }
@@ -38,7 +39,7 @@ export interface ScenarioStep {
  * Asks an adapter what it can do, and gives a step for each scenario.
  *
  * @param adapter A function that makes an adapter, or a program with its arguments.
- * @throws {Error} If the adapter does not start, an option names no scenario, or no scenario applies.
+ * @throws {Error} If the adapter does not start, a scenario name is unknown, or none applies.
  */
 export async function scenarioSteps(
   adapter: (() => Adapter | Promise<Adapter>) | readonly string[],

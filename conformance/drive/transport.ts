@@ -135,7 +135,9 @@ function signalGroup(leader: number | undefined, signal: NodeJS.Signals): void {
   }
 }
 
-/** A daemon leaves the process group, but keeps its environment. Only Linux shows that. */
+/**
+ * Kills processes whose environment has `marker`: daemons that left the process group. Linux only.
+ */
 async function killMarked(marker: string): Promise<void> {
   const pids = `grep -ls "$1" /proc/[0-9]*/environ | cut -d/ -f3`;
   await runToEnd("sh", ["-c", `kill -9 $(${pids})`, "sh", marker]);

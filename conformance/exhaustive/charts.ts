@@ -36,8 +36,8 @@ const ODD = [
 const WORDS = [...new Set([...KEYWORDS, ...ODD])];
 
 /**
- * Builds a chart that uses `word` for every kind of name. A following "btn" could complete
- * Mermaid's "direction BT".
+ * Builds a chart that uses `word` for every kind of name. The state `btn` tests that Mermaid does
+ * not read a name ending in "direction", followed by "btn", as the keyword "direction BT".
  */
 function chartNamed(word: string) {
   const states = {

@@ -6,7 +6,7 @@ import { mutationScopes } from "../mutation/model_mutants.ts";
 import { readTable, rowsOf } from "../mutation/outcome_table.ts";
 import { runCli } from "../testing/commands.ts";
 
-/** The seed is fixed, so that one revision always gets the same verdict. */
+/** The seed of the sample. It is fixed, so that one revision always gets the same verdict. */
 const SEED = 1;
 
 async function assertAsRecorded(...args: string[]): Promise<void> {

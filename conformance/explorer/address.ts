@@ -45,7 +45,7 @@ function withTicksWritten(trail: Trail): Trail {
 export interface WalkPlace {
   readonly trail: Trail;
   readonly story?: Story;
-  /** The claim at whose counterexample or witness the walk began, and which reading, from 0. */
+  /** The claim whose counterexample or witness began the walk. `nth` indexes its `findings`. */
   readonly evidenceOf?: { readonly claim: string; readonly nth: number };
 }
 
@@ -76,14 +76,16 @@ export function addressOf(place: Place): string {
   }`;
 }
 
-/** A step of a story, from 1, or of its weakened run. */
+/** Returns the place of a step, counted from 1, in a story or in its weakened run. */
 export function storyPlace(story: Story, step: number, isWeakened = false): WalkPlace {
   const variant = isWeakened ? story.weakening?.mutant : undefined;
   const path = storyPath(tellingOf(story, variant), step);
   return { story, trail: { system: CLUSTER, path, ...variant && { variant } } };
 }
 
-/** The end of the counterexample or the witness of a reading, which must have one. */
+/**
+ * Returns the end of the counterexample or witness of a claim's `nth` finding, which must have one.
+ */
 export function evidencePlace({ id, findings }: ClaimResult, nth: number): WalkPlace {
   return { trail: decodeTrail(findings[nth]!.trail!), evidenceOf: { claim: id, nth } };
 }

@@ -13,7 +13,7 @@ import type { Beat, Stage } from "./stage.ts";
 export interface Opening {
   /** The address, without `#`, of what is shown first. */
   readonly start?: string;
-  /** The traces inside the page, each the logs of one run. */
+  /** The traces embedded in the page. Each consists of the log files of one run. */
   readonly traces: readonly { readonly name: string; readonly files: readonly TextFile[] }[];
   /** The command line that replays a path, without the path. */
   readonly replay: string;
@@ -114,15 +114,17 @@ export interface TraceOverview {
   readonly verdict: Outcome;
   /** Caveats about the verdict, such as a missing log. */
   readonly warnings: readonly string[];
-  /** The number of the event to show where nothing is violated: the first commit, or the last event. */
+  /**
+   * The event to show if nothing is violated: the first acknowledged commit, else the last event.
+   */
   readonly start: number;
   readonly lamps: readonly Lamp[];
   /** The nodes, each a lane of the space-time diagram. */
   readonly lanes: readonly string[];
   readonly events: readonly TraceRow[];
   /**
-   * The picture after every `stride` events: shown at once, while the exact one is computed. A design
-   * without a volume has none.
+   * The picture after every `stride` events: a preview while the exact picture is computed. Empty
+   * for a design without a storage volume.
    */
   readonly stages: readonly Stage[];
   readonly stride: number;
@@ -142,7 +144,7 @@ export interface TraceRow {
   readonly isFault: boolean;
 }
 
-/** A client history, checked: the operations around its first anomaly. */
+/** A client history, checked: the operations around each anomaly. */
 export interface HistoryOverview {
   readonly operations: number;
   /** The verdict on each rule. */
@@ -165,9 +167,9 @@ export interface HistoryView {
 
 /** An operation of a client or of the operator, from its beginning to its end. */
 export interface HistoryBar {
-  /** The line on which it ends, or begins if it never ends. */
+  /** The history line on which the operation ends, or begins if it never ends. */
   readonly line: number;
-  /** 0 for the operator; the clients share the others. */
+  /** The row: 0 for the operator, and 1 or higher for clients. */
   readonly lane: number;
   readonly from: number;
   readonly to: number;
@@ -189,7 +191,7 @@ export interface ComparisonSheet {
   readonly published: readonly (readonly string[])[];
 }
 
-/** The progress of a search, and its findings once it has stopped. */
+/** The progress of a search. */
 export interface SearchStatus {
   readonly states: number;
   readonly transitions: number;

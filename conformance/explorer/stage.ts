@@ -58,7 +58,8 @@ export interface Disk {
 }
 
 /**
- * The state of one record on a segment. A hole is a gap below a stored record; stale is annulled.
+ * The state of one record on a segment. `hole` means missing below a stored record, and `stale`
+ * means stored but annulled.
  */
 export interface Cell extends Tile {
   readonly state: "stored" | "missing" | "hole" | "stale";
@@ -106,7 +107,10 @@ export const EMPTY_STAGE: Stage = { commits: [], instances: [], disks: [], log: 
 /** How many of the most recent commits, cells and records are drawn. */
 export const SHOWN = { commits: 4, cells: 4, records: 10 };
 
-/** The cells of one segment, given for each record whether it is held and whether it is in the log. */
+/**
+ * Builds a segment's latest cells. `isHeld`: the segment stores the record. `isLive`: the record is
+ * still in the log.
+ */
 export function cellsOf(
   records: readonly (Omit<Cell, "state"> & { isHeld: boolean; isLive: boolean })[],
 ): Cell[] {

@@ -70,7 +70,7 @@ export async function pageParts(): Promise<Parts> {
 /** The maximum size of the traces in a page that a browser can reliably load. Unit: bytes. */
 const MAX_TEXT = 100_000_000;
 
-/** The page of `check`, before the traces are checked. */
+/** The page for `check --html`, prepared before the traces are checked and written afterwards. */
 export interface TracePage {
   /** The input traces, buffered so that even standard input can be read again. */
   readonly traces: readonly InputTrace[];
@@ -103,7 +103,8 @@ const RUN_FILES = { "history.jsonl": "Clients", "events.trace": "Protocol" };
 export const isRun = (path: string): boolean => existsSync(join(path, "history.jsonl"));
 
 /**
- * Builds the content of a page from traces, histories and runs of `drive`. The first is opened.
+ * Builds the content of a page from traces, histories and runs of `drive`. The page opens at the
+ * first input or, for a run without a client anomaly, at its protocol trace.
  *
  * @throws {UsageError} If an input cannot be read or is too large for a page.
  */

@@ -135,7 +135,10 @@ async function declaresLine(
     : line;
 }
 
-/** The `except` field of `declares`: the segments that appear only in acks, whose logs are missing. */
+/**
+ * Builds the `except` field of `declares`, or an empty string. It lists the segments that appear
+ * only in acks, because their own logs are missing.
+ */
 async function exceptMissingLogs(connection: DuckDBConnection): Promise<string> {
   const { rows } = await rowsOf(
     connection,
@@ -352,7 +355,10 @@ type Field = ReturnType<typeof allFieldsOf>[number];
 /** The fields of the header that `import` fills in. */
 const GENERATED = ["version", "kinds"];
 
-/** The SQL after `SELECT` that turns each result row of `query` into file, row, time and trace line. */
+/**
+ * Builds the SQL after `SELECT` that turns each result row of `query` into a file, a row number, a
+ * time and a trace line.
+ */
 function linesOf(query: Query, columns: readonly Column[], files: readonly string[]): string {
   const { kind, place, sql } = query;
   const fields = allFieldsOf(kind);

@@ -126,14 +126,18 @@ export function within(paths: readonly string[], names: readonly string[]): stri
 }
 
 /**
- * Samples by a hash of seed and name, so that adding or removing mutants barely changes the sample.
+ * Picks `size` names by a hash of seed and name, so that adding or removing mutants barely changes
+ * the sample.
  */
 export function sampleOf(names: readonly string[], size: number, seed: number): string[] {
   return names.map((name) => [createHash("sha256").update(`${seed} ${name}`).digest("hex"), name])
     .sort().slice(0, size).map(([, name]) => name!);
 }
 
-/** Prints the results. Fails if an outcome differs from the table, or if an allowance is unused. */
+/**
+ * Prints the results. Returns exit code 2 if an outcome differs from the table (unless `record` is
+ * set), or if an entry of `allowed.ts` matches no survivor.
+ */
 export function report(
   results: readonly MutantResult[],
   table: OutcomeTable,

@@ -21,7 +21,7 @@ export interface GeneratedMutant {
    * only.
    */
   readonly number: number;
-  /** `FILE:FUNCTION:NTH`. Edits to other functions do not change the name. */
+  /** `FILE:FUNCTION:NTH`, for the nth mutant of a function. Unaffected by edits elsewhere. */
   readonly name: string;
   readonly file: string;
   readonly line: number;

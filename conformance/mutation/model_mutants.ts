@@ -15,7 +15,9 @@ import type { VisibleGraph } from "./visible_graph.ts";
  */
 const costOf = ({ steps, symmetry }: RecordedRun) => steps * Math.max(1, symmetry / 16);
 
-/** Scopes above the step limit that are searched because no smaller scope triggers some invariant. */
+/**
+ * Scopes of over 50,000 steps that are searched because no smaller scope triggers some invariant.
+ */
 const LARGER_SCOPES = ["failover-endpoints"];
 
 /** The scopes in which mutants are searched, cheapest first. */
@@ -23,7 +25,9 @@ export const mutationScopes: readonly RecordedRun[] = recordedSmallRuns
   .filter(({ scope, steps }) => steps <= 50_000 || LARGER_SCOPES.includes(scope))
   .toSorted((one, other) => costOf(one) - costOf(other));
 
-/** A mutant with more states than this limit is assumed to have an infinite state space. */
+/**
+ * The state limit in a scope. A mutant that exceeds it is assumed to have infinitely many states.
+ */
 export const growthLimit = ({ states }: RecordedRun): number => 4 * states + 1000;
 
 /**

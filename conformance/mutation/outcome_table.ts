@@ -72,7 +72,7 @@ export function writeTable(table: OutcomeTable): void {
   writeFileSync(TABLE, printTable(table));
 }
 
-/** Returns the first allowance that matches a surviving mutant. */
+/** Returns the first entry of `allowed` that accepts this row, if the mutant survived. */
 export function allowanceOf(row: OutcomeRow, allowed = ALLOWED): Allowance | undefined {
   if (row.kind !== "survived") return undefined;
   return allowed.find(({ pattern }) => pattern.test(`${row.name} ${row.detail}`));

@@ -31,7 +31,8 @@ import { Labels, type VisibleGraph } from "./visible_graph.ts";
 import { cached, CORRECT, type SwitchedSystem } from "./switched_system.ts";
 
 /**
- * What killed a mutant: an invariant (with a shortest path), a witness, an error, or state growth.
+ * What killed a mutant: a violated invariant (with a shortest path), a witness that is no longer
+ * reached, an error, or too many states.
  */
 export interface Kill {
   readonly by: string;
@@ -49,7 +50,7 @@ interface LocalStep {
 /** The effect of a list of deliveries on a state. */
 interface Effect {
   readonly steps: readonly LocalStep[];
-  /** Variables and their new values. */
+  /** The actors that change, each as its index in the state vector and its new local state. */
   readonly changes: readonly (readonly [number, number])[];
   /** The trace events of the step. Undefined if the move is not enabled. */
   readonly shown: MemoizedRule<Shown> | undefined;
@@ -79,7 +80,7 @@ type Expand = (
   visit: (move: Move, shown: Shown, after: Int32Array | undefined) => void,
 ) => void;
 
-/** The searches of one scope. */
+/** Searches one scope under each mutant in turn, with caches shared between the searches. */
 export class SharedSearch {
   /** The number of cached results for all mutants, used to estimate memory use. */
   kept = 0;
@@ -91,13 +92,16 @@ export class SharedSearch {
   readonly #correctSteps = this.#localSteps(CORRECT);
   readonly #plans = new Map<string, Plan>();
   readonly #shown = new Map<string, Shown>();
-  /** Each list of trace events is passed to the properties as a separate move. */
+  /**
+   * The trace events of each placeholder move. The property checks take moves, so each distinct
+   * list of events is wrapped in one.
+   */
   readonly #events = new Map<Move, TraceEvent[]>();
 
   constructor(switched: SwitchedSystem, readonly labels = new Labels(switched.system)) {
     this.#switched = switched;
     this.#model = new TransitionSystem(switched.system);
-    // The initial state is computed only once.
+    // All searches share one initial state, so a mutant that may change it needs its own system.
     for (const mutant of switched.changing) switched.rebuilt.add(mutant);
     this.#encoder = new StateEncoder(this.#model);
     this.#properties = modelProperties(
@@ -119,7 +123,8 @@ export class SharedSearch {
     } catch {
       found = { by: "error" };
     }
-    // A plan may reach the mutated code in a state that exists only under the mutant.
+    // Search again with the mutant's own plans if this search found that a plan runs the mutated
+    // code. That can happen in a state that exists only under the mutant.
     return inPlans.has(mutant) === hasOwnPlans ? found : this.search(mutant, maxStates);
   }
 
@@ -236,7 +241,11 @@ export class SharedSearch {
     });
   }
 
-  /** @param locals The state of each participating actor after the step. */
+  /**
+   * Returns a memoized rule that computes the trace events of a move.
+   *
+   * @param locals The state of each participating actor after the step.
+   */
   #showing(move: Move, locals: ReadonlyMap<number, number>, mutant: number): MemoizedRule<Shown> {
     const stateOf = (read: ReadVariable): GlobalState => {
       const state = this.#model.globalStateThrough(read);
@@ -306,8 +315,8 @@ const NO_CHANGES: Effect["changes"] = [];
 const NO_MUTANTS: ReadonlySet<number> = new Set();
 
 /**
- * Marks a correct rule that throws in a mutant's state. The error counts only if the result is
- * used.
+ * Replaces the trace events of a step whose guard or action threw. It throws only when asked, so an
+ * error of the correct model is ignored if the mutant's own step is used instead.
  */
 const FAILING = new MemoizedRule<Shown>(() => {
   throw new Error("a rule fails");
@@ -316,8 +325,8 @@ const FAILING = new MemoizedRule<Shown>(() => {
 type Goal = (shown: Shown, before: Int32Array, after: Int32Array | undefined) => boolean;
 
 /**
- * Finds one move per goal. Stored states are renamed, so the path is replayed from the initial
- * state.
+ * Builds a path from `vector` by taking, for each goal in turn, the first move that meets it.
+ * Stored states cannot supply the move names, because symmetry reduction renames their segments.
  */
 function pathThrough(goals: readonly Goal[], vector: Int32Array, expand: Expand): string[] {
   return goals.map((isMet) => {

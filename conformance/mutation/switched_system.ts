@@ -20,7 +20,7 @@ export const CORRECT = -1;
 type Rule = (...args: unknown[]) => unknown;
 type Part = (state: LocalState) => unknown;
 
-/** Runs code of the model under a mutant. */
+/** Calls `run` with `mutant` active. `reached` receives each mutant whose expression is run. */
 export function under<T>(mutant: number, run: () => T, reached?: (mutant: number) => void): T {
   const { active, reached: outer } = switches;
   switches.active = mutant;
@@ -51,19 +51,21 @@ export class SwitchedSystem {
    * The mutants that change actors, charts or symmetries, and so need a separately built system.
    */
   readonly rebuilt = new Set<number>();
-  /** The mutants whose plans may differ. */
+  /** The mutants whose code runs while moves are built or planned, and so may change the moves. */
   readonly inPlans = new Set<number>();
   /** Collects the mutants that may change the current step. */
   changing = new Set<number>();
   readonly #mutants: ReadonlySet<number>;
   /**
-   * The moves of each mutant that affects how moves are built, since closures may capture other
-   * values.
+   * Separately built moves for each mutant whose code runs while the system is built, because the
+   * closures in those moves may capture different values.
    */
   readonly #moves = new Map<number, readonly Move[]>();
   readonly #rules = new Map<number, Map<string, Rule>>();
 
   /**
+   * Builds the system of `scope` with switches for `mutants`.
+   *
    * @param built A mutant to treat as the correct model, taken from `rebuilt` of another instance.
    */
   constructor(readonly scope: string, mutants: Iterable<number>, readonly built = CORRECT) {
@@ -103,7 +105,7 @@ export class SwitchedSystem {
     }));
   }
 
-  /** The moves of a mutant. */
+  /** Returns the system's moves, with their plans running under `mutant`. */
   movesOf(mutant: number): Move[] {
     const partOf = cached((of: Part): Part => (local) => under(mutant, () => of(local)));
     return (this.#moves.get(mutant) ?? this.system.moves).map((move) => ({
@@ -172,9 +174,9 @@ function withParts(state: GlobalState, partOf: (of: Part) => Part): GlobalState 
 }
 
 /**
- * Tracks which parts of a state a plan reads. A plan's result is reused for all states that agree
- * on those parts, so a mutant's plan fails if it reads more from `limited` than the correct plan
- * read from `noting`.
+ * Returns two views of `state`: `noting` records what the correct plan reads, and `limited` throws
+ * if a mutant's plan reads anything else. A plan's result is reused for all states that agree on
+ * the parts read, so a mutant that reads more must count as different.
  */
 function readLimit(state: GlobalState): { noting: GlobalState; limited: GlobalState } {
   const reads: { actor: string; of?: Part }[] = [];
@@ -201,7 +203,8 @@ function frameOf({ actors, symmetry, eventKinds }: ObservableSystem): unknown {
 }
 
 /**
- * Extracts the constants in rules, as in `assign({ isOpen: true })`, which no call would compare.
+ * Extracts the constants in rules, as in `assign({ isOpen: true })`. No function call returns them,
+ * so they must be compared separately.
  */
 function constantsIn(value: unknown): unknown {
   if (Object(value) !== value) return value;

@@ -22,8 +22,8 @@ export interface VisibleGraph {
 const SILENT = 0;
 
 /**
- * Assigns numbers to step labels. Interchangeable segments and AZs become `_`, as states are
- * renamed.
+ * Assigns numbers to step labels. Names of interchangeable segments and AZs become `_`, because
+ * symmetry reduction renames them.
  */
 export class Labels {
   readonly #numbers = new Map([["", SILENT]]);

@@ -117,7 +117,10 @@ async function measureIn(context: ServerContext): Promise<Measurement> {
   return { version, tables: { wal, flushes, redo } };
 }
 
-/** Runs all measurements. Flushes come first, because a checkpoint's flushes are reported late. */
+/**
+ * Creates the cluster and the table, and measures the flushes. This must precede the crash tests,
+ * because a checkpoint's flushes are reported late.
+ */
 async function measureNewCluster(context: ServerContext) {
   await using server = await startCluster(context, FOR_FLUSHES);
   const workload = { ...context, ...await createTable(server.admin) };
@@ -166,7 +169,9 @@ async function commit(workload: Workload, clients: readonly Session[], count: nu
   }
 }
 
-/** The flushes that the server counts for the commits of one interval. */
+/**
+ * Counts the WAL flushes for `INTERVAL` commits by `count` clients, with `commit_delay = delay`.
+ */
 async function countFlushes(workload: Workload, server: Server, count: number, delay: number) {
   const { admin, socket } = server;
   const clients = await Promise.all(
@@ -192,7 +197,7 @@ async function countFlushes(workload: Workload, server: Server, count: number, d
   return await total() - before;
 }
 
-/** Runs one interval, a checkpoint and `distance` more transactions, then crashes the server. */
+/** Runs `INTERVAL` transactions, a checkpoint and `distance` more, then crashes the server. */
 async function crashAfter(workload: Workload, distance: number): Promise<void> {
   await using server = await startServer(workload, PRIMARY, FOR_CRASHES);
   await commit(workload, [server.admin], INTERVAL);

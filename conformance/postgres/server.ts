@@ -165,7 +165,7 @@ export async function startServer(
     onStderr: onLog,
     ...binaries.identity,
   });
-  // An orderly stop would wait for frozen nodes.
+  // Use an immediate shutdown, because an orderly one would wait for paused standbys.
   const stop = () => server.end("SIGQUIT");
   try {
     await timeouts.until("PostgreSQL to start", () => server.stderr.includes("ready to accept"));
@@ -185,8 +185,9 @@ export async function startServer(
 }
 
 /**
- * Each child of a server leads its own process group, so the children are signalled one by one. A
- * shell lists them, because Deno lets no program with limited permissions read /proc.
+ * Signals a server and its children. Each child leads its own process group, so the children are
+ * signalled one by one. A shell lists them, because Deno lets no program with limited permissions
+ * read /proc.
  */
 async function signalAll(pid: number, signal: string): Promise<void> {
   const script = `kill -${signal} ${pid}; kill -${signal} $(cat /proc/${pid}/task/${pid}/children)`;

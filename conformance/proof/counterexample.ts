@@ -1,6 +1,6 @@
 /**
- * What goes wrong without one rule: a short run in sentences, and the step that breaks the invariant
- * as tables of segments, epochs and records.
+ * Shows what goes wrong if one rule is dropped from the proof: a short run in sentences, and tables
+ * of the segments and epochs at the step that breaks the invariant.
  *
  * @module
  */
@@ -22,7 +22,10 @@ import type { Solver } from "./z3.ts";
 /** The longest run to search: enough for a write, two recoveries and a second write. */
 export const MAX_STEPS = 9;
 
-/** A shortest run that breaks the first theorem that needs a rule; `undefined` if none is found. */
+/**
+ * Drops `rule`, and returns a shortest run that violates the first theorem to fail. Returns
+ * undefined if no run of at most {@link MAX_STEPS} steps is found.
+ */
 export async function runWithout(rule: string, solver: Solver): Promise<SmallRun | undefined> {
   for (const theorem of THEOREMS) {
     const isFalseAfter = async (steps: number) =>
@@ -143,7 +146,7 @@ function tableOf(world: World, sort: "Segment" | "Epoch", rowOf: typeof epochRow
   });
 }
 
-/** A run as plain data. The tables are of the step that breaks the invariant, or else the theorem. */
+/** Converts a run to JSON. The tables show the step that breaks the invariant, else the theorem. */
 export function runToJson({ steps, invariant, theorem }: SmallRun) {
   const world = steps[(invariant ?? theorem).step - 1]!;
   const [segments, epochs] = [
@@ -180,7 +183,7 @@ function breachLines(title: string, { name, says, step, values }: Breach, page: 
   ];
 }
 
-/** A run as text. */
+/** Formats the counterexample that exists without the rule `dropped`. */
 export function runLines(dropped: Statement, run: SmallRun, page: Page): string[] {
   const { steps, invariant, segments, epochs, theorem } = runToJson(run);
   const quorums = dropped === QUORUMS_MEET

@@ -10,7 +10,7 @@ import { installing } from "../cli/installation.ts";
 /** The answer of a solver. `unknown` includes a timeout. */
 export type Answer = "unsat" | "unknown" | "sat";
 
-/** Z3 answers -1, 0 or 1. */
+/** The answers, indexed by Z3's result (-1, 0 or 1) plus one. */
 const ANSWERS: readonly Answer[] = ["unsat", "unknown", "sat"];
 
 type Loaded = Awaited<ReturnType<typeof init>>;

@@ -90,7 +90,7 @@ async function commandsPage(): Promise<string> {
   const block = (text: string) => `\`\`\`text\n${text.trim()}\n\`\`\``;
   const helps = await Promise.all(
     commands.map(async (command) => {
-      const { options, run } = await command.load(); // without names: those have pages of their own
+      const { options, run } = await command.load(); // omit `names`, which other pages list
       const help = await commandHelp(
         { ...command, load: () => Promise.resolve({ options, run }) },
         style,

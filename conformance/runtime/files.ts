@@ -72,7 +72,7 @@ async function tracesPassedOver(
   return passed;
 }
 
-/** The trace in a file, or those in a folder. */
+/** Returns the trace in a file, or all traces below a folder. Throws if a folder has none. */
 export async function tracesAt(path: string): Promise<InputTrace[]> {
   if (path === "") throw new UsageError("the name of a trace is empty");
   const isFolder = (await readable(path, stat(path))).isDirectory();
@@ -114,7 +114,7 @@ export async function filesIn(folder: string, wanted: RegExp): Promise<string[]>
   return found;
 }
 
-/** The result of a read. Throws a {@link UsageError} with the reason if it fails. */
+/** Awaits a read of `path`. Throws a {@link UsageError} with the reason if the read fails. */
 export async function readable<T>(path: string, reading: Promise<T>): Promise<T> {
   try {
     return await reading;
@@ -183,7 +183,11 @@ export async function tryOutput(path: string, kind: OutputKind): Promise<void> {
   });
 }
 
-/** @throws {UsageError} If the folder cannot be created or is not writable. */
+/**
+ * Creates an output folder, and checks that it is writable.
+ *
+ * @throws {UsageError} If the folder cannot be created or is not writable.
+ */
 export async function tryFolder(path: string): Promise<void> {
   await writable(path, async () => {
     await mkdir(path, { recursive: true });
@@ -223,7 +227,8 @@ interface Replacement extends AsyncDisposable {
 }
 
 /**
- * Creates an empty temporary file next to `name`. Pipes and devices need none and get undefined.
+ * Creates an empty temporary file next to `name`, or returns undefined for a pipe or device. Throws
+ * if `name` is a folder, is read-only, or holds another kind of file.
  */
 async function replacementOf(name: string, kind: OutputKind): Promise<Replacement | undefined> {
   const old = await stat(name).catch((error) => {
@@ -292,7 +297,9 @@ async function writable(path: string, writing: () => Promise<void>): Promise<voi
   }
 }
 
-/** Writes a file in chunks. Throws on a partial write, which a full disk can cause. */
+/**
+ * Writes a file in chunks. Continues after a partial write, so that a full disk causes an error.
+ */
 export async function writeChunks(path: string, chunks: AsyncIterable<Uint8Array>): Promise<void> {
   await using file = await open(path, "w");
   for await (const chunk of chunks) {

@@ -104,7 +104,8 @@ export class ChildProcess {
     this.#process.stdin.destroy();
     if (this.#asked) return;
     const cause = causeIn?.(this.#words) ?? this.#words.slice(-STDERR_SHOWN).trim();
-    // A terminal sends Ctrl-C to the whole process group, so treat these signals as an interrupt.
+    // A terminal sends Ctrl-C to the whole process group, so a child that ends with SIGINT or
+    // SIGTERM counts as interrupted.
     timeouts.fail(
       signal === "SIGINT" || signal === "SIGTERM"
         ? new Interrupted(`${this.#name} was interrupted`)

@@ -20,7 +20,7 @@ export async function hashOf(
 /** The sources that determine the model's transitions, state counts and invariants. */
 const MODEL_SOURCES = ["deno.json", "deno.lock", "checker", "model", "traces", "spec"];
 
-/** A hash of the sources that decide what a search finds. Throws a {@link UsageError} outside a clone. */
+/** Hashes the sources that affect a search. Throws a {@link UsageError} outside a clone. */
 export function modelRevision(): Promise<string> {
   return hashOfSources(MODEL_SOURCES);
 }

@@ -37,13 +37,13 @@ export async function assertFileIsCurrent(file: URL, text: string, test: string)
   assertEquals(found, text, `${name} is not current; rewrite it with\n  ${command}\n`);
 }
 
-// A folder for the temporary files of a test, to see whether any file or process is left.
+// Helpers that detect the files and processes that a test leaves behind.
 
 /** Points TMPDIR at a new, empty folder until the result is disposed. */
 export async function emptyTempFolder(): Promise<AsyncDisposable & { readonly folder: string }> {
   const before = Deno.env.get("TMPDIR");
   const folder = await Deno.makeTempDir();
-  await Deno.chmod(folder, 0o711); // for the user of PostgreSQL
+  await Deno.chmod(folder, 0o711); // PostgreSQL may run as another user
   Deno.env.set("TMPDIR", folder);
   return {
     folder,

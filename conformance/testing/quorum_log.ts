@@ -109,7 +109,7 @@ class Log {
     return this.copies.some((copy) => copy.pending.length > 0);
   }
 
-  /** One transaction of one to three records, the last of which commits it. */
+  /** Writes a transaction of one to three records, the last of which commits it. */
   *write(chance: RandomBelow): Generator<TraceEvent> {
     const txn = `t${++this.#txn}`;
     const size = 1 + chance(3);

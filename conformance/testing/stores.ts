@@ -34,7 +34,10 @@ export function majorityStore(hello: Partial<Hello> = {}): Adapter {
   };
 }
 
-/** A program that says hello, resets, starts two children, and runs `code` on its first transaction. */
+/**
+ * Returns the command line of a shell adapter that answers `hello` and `reset`, starts two child
+ * processes, and runs the shell code `code` on its first transaction.
+ */
 export function programThat(code: string, recoverySeconds = 20): string[] {
   const hello = { name: "shell", nodes: [], capabilities: [], recoverySeconds };
   const reply = JSON.stringify({ id: 1, ...hello, tolerates: { down: "none", wiped: "none" } });

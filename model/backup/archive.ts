@@ -126,7 +126,10 @@ function isStagedUpto({ staged }: Pick<ArchiveContext, "staged">, { last }: LogM
   return Object.entries(last).every(([pg, lsn]) => (staged[pg] ?? NO_LSN) >= lsn);
 }
 
-/** The time of the base image after data older than the retention period is dropped. */
+/**
+ * The time of the base image after data older than the retention period is dropped. The result
+ * never passes the latest restorable time.
+ */
 export function baseTimeAt(
   { baseTime, latest }: Pick<ArchiveContext, "baseTime" | "latest">,
   now: Tick,

@@ -7,9 +7,9 @@
 import { assign, emit, setup } from "xstate";
 import { type Lsn, NO_LSN, type RedoRecord } from "../terms.ts";
 
-/** The state of a segment, which holds every record of its group that is not garbage-collected. */
+/** The state of a segment in the backup model. */
 export interface NodeContext {
-  /** The records that the segment has received. */
+  /** Every record received. Garbage collection only advances `collected`. */
   readonly log: readonly RedoRecord[];
   /** The log is staged up to this LSN. */
   readonly staged: Lsn;

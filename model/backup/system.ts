@@ -204,7 +204,7 @@ function collect(segment: SegmentId): BackupMove {
   });
 }
 
-/** The backup store announces new restorable times, but not while the source is stopped. */
+/** The backup store updates its restorable times. Not enabled while the source is stopped. */
 const refresh: BackupMove = move("archive.refreshes", { action: "refresh" }, (state) => [
   to(SOURCE, "tellMarks", { now: nowIn(state) }, { refresh: "archive" }),
 ]);
@@ -233,7 +233,7 @@ function restore(as: string, wanted: RestoreTarget): BackupMove {
   ]);
 }
 
-// The parts of a state that moves read. The search re-evaluates a move only if such a part changes.
+// Selectors for `state.part`. The search re-evaluates a move only if a selected value changes.
 
 interface Local<T> {
   readonly context: T;

@@ -19,7 +19,10 @@ import {
 /** The physical page of each page of a volume. */
 export type Pointers = Readonly<Record<PageId, PhysicalId>>;
 
-/** The pages of a family of volumes, and of the families that begin with a full copy. */
+/**
+ * The pages of all volumes. A family is a volume with the clones that share its pages. A clone that
+ * is a full copy starts a new family.
+ */
 export interface PageTable {
   /** The pointers of each volume that exists. */
   readonly pointers: Readonly<Record<VolumeId, Pointers>>;
@@ -76,7 +79,8 @@ export function rewoundPhysicalName(volume: VolumeId, page: PageId, to: Lsn): Ph
 }
 
 /**
- * The pages of a volume after a rewind to an LSN. Shared pages are copied before they are rewound.
+ * The page table after one volume is rewound to an LSN. A page for which `isOwn` is true is rewound
+ * in place, and any other page is copied first.
  */
 export function rewoundPages(
   table: PageTable,
@@ -101,7 +105,7 @@ export function rewoundPages(
   };
 }
 
-/** A clone with a copy of every page of its source. */
+/** The page table after `volume` gets its own copy of every page of volume `of`. */
 function fullCopy(
   { pointers, contents }: PageTable,
   of: VolumeId,

@@ -28,7 +28,7 @@ export interface ClonePlan {
   readonly rewinds?: true;
 }
 
-/** The size of a family. */
+/** The bounds of a family: a volume with all its direct and indirect clones. */
 export interface CloneBounds {
   /** The possible volumes. Each clone is listed after its source. */
   readonly volumes: Readonly<Record<VolumeId, ClonePlan>>;

@@ -34,7 +34,7 @@ function instanceOf(event: ClusterEvent): InstanceId {
   return "instance" in event ? event.instance : "";
 }
 
-/** The machine of a cluster. Its states have the names that the service shows. */
+/** The failover machine of a cluster. State names are Aurora's cluster statuses. */
 export const cluster = (config: ClusterConfig) =>
   setup({
     types: { context: {} as ClusterContext, events: {} as ClusterEvent },

@@ -120,7 +120,7 @@ function withDeliveries(
   };
 }
 
-/** An instance becomes unreachable. A dead writer is also deposed. */
+/** An instance becomes unreachable. A lost writer also stops if `recovery.writer` is `dead`. */
 function lose(instance: InstanceId, { cluster, recovery }: Bounds): StorageMove {
   return fault(`${instance}.is.lost`, { action: "cluster", step: "lose", instance }, (state) => {
     const { writer, missing, epoch } = clusterIn(state);

@@ -6,7 +6,7 @@ import { type ClusterConfig, readerWithManagedCache } from "./failover_candidate
 
 const shape = (tier: number, size: number) => ({ az: "A", tier, size });
 
-/** A cluster in which `w` writes, and its readers are of these tiers and sizes. */
+/** A cluster machine with writer `w` and the given readers. */
 function clusterOf(readers: ClusterConfig["instances"]) {
   return cluster({ instances: { w: shape(1, 2), ...readers }, writer: "w" });
 }

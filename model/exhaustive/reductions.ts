@@ -15,7 +15,10 @@ import { onlyHearing, withExplicitMessages } from "../testing/explicit_network.t
 import { type LocalView, Names, reachableSets, whole } from "../testing/reachable.ts";
 import { commits, six, three, withoutSymmetry } from "../testing/small_systems.ts";
 
-/** A view that hides what merged steps omit from a segment: its incoming queue, sorting and SCL. */
+/**
+ * Projects a segment (an actor with a two-character name) to its state and durable records, which
+ * do not depend on whether steps are merged. Other actors are kept whole.
+ */
 const merged: LocalView = (snapshot, actor) => {
   if (actor.length > 2) return whole(snapshot, actor);
   return [snapshot.value, durableRecords(snapshot.context).map(({ lsn }) => lsn)];
@@ -33,8 +36,8 @@ describe("steps taken as one", () => {
     );
     assert(many.size > one.size, "nothing is told apart");
     assertEquals([...one.states.symmetricDifference(many.states)], []);
-    // Only this direction holds step for step: with separate steps, a segment may persist two
-    // records at once.
+    // Every merged step is also a step of the unmerged system. The converse is false, because an
+    // unmerged segment may persist two records at once.
     assertEquals([...one.steps.difference(many.steps)], []);
   });
 });
@@ -101,7 +104,7 @@ const cases: Case[] = [
     heard: ["a1", "b1", "c1"],
   },
   {
-    // The writer's last allocation reveals that the writer knew of earlier records.
+    // The second mini-transaction fits within LAL only after the first is durable.
     summary: "steps merged, an MTR that LAL keeps waiting",
     bounds: { ...three, lal: 2n, workload: [[{ pg: "1" }, { pg: "1" }], [{ pg: "1" }]] },
     heard: ["a1", "b1", "c1"],

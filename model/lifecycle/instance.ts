@@ -13,7 +13,7 @@ export type InstanceEvent = {
 
 const DELETE = { target: "deleting", actions: "sendLeave" } as const;
 
-/** The machine of an instance. Its cluster guards its transitions. */
+/** The machine of an instance. The guards for its transitions are in the `lifecycle` machine. */
 export const instance = setup({
   types: { events: {} as InstanceEvent },
   actions: {

@@ -1,7 +1,7 @@
 /**
- * The lifecycle of a cluster: the statuses that the service shows, the transitions between
- * statuses, and the requests that each status rejects. Source: User Guide (Viewing cluster status;
- * Stopping and starting; Deleting clusters).
+ * The lifecycle of a cluster: the statuses that Aurora reports, the transitions between statuses,
+ * and the requests that each status rejects. Source: User Guide (Viewing cluster status; Stopping
+ * and starting; Deleting clusters).
  *
  * @module
  */

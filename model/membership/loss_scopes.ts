@@ -1,6 +1,7 @@
 /**
- * Scopes in which a change of members meets a recovery, or repairs a group after the loss of its
- * write quorum. Each leaves out moves, because its whole state space is too large to search.
+ * Scopes in which a change of members overlaps with a recovery, or repairs a group after the loss
+ * of its write quorum. Each scope leaves out moves, because the whole state space is too large to
+ * search.
  *
  * @module
  */

@@ -41,7 +41,8 @@ export function newWriterMemberPipeline(location: SegmentLocation, lsn: Lsn): St
 
 /**
  * A segment learns what is annulled from a peer. After a change of members, segments reject the
- * requests of a recovery that has ended, so a segment that missed the truncation has no other source.
+ * requests of a recovery that has ended, so a segment that missed the truncation has no other
+ * source.
  */
 export function truncationFromPeers({ segment, peers }: SegmentLocation): StorageMove[] {
   return peers.map((peer) => {

@@ -36,7 +36,7 @@ export interface MembershipConfig {
   readonly placement: Placement;
 }
 
-/** Begins a transition. */
+/** Proposes a membership transition. */
 const PROPOSE = { guard: "isCurrentEpoch", actions: "propose" } as const;
 
 /** Allows a storage node to discard the contents of a segment. */
@@ -45,7 +45,7 @@ const DISCARD = { discard: { guard: "isRepaired", actions: "sendDiscard" } } as 
 /** A segment has entered the epoch of the proposal. */
 const ENTER = { entered: { guard: "isAwaited", actions: "noteEntered" } } as const;
 
-/** Ends a transition. */
+/** The actions that put a proposed membership transition into effect. */
 const ADOPT = ["noteRequiredRecords", "raiseEpoch", "adopt", "writeToEvery"] as const;
 
 /** The membership machine of a group. */

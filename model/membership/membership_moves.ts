@@ -1,5 +1,5 @@
 /**
- * The moves of a membership change: a monitor requests the change, segments enter the new
+ * The moves of a membership change: the control plane requests the change, segments enter the new
  * membership epoch, and writers learn the new members.
  *
  * @module
@@ -101,7 +101,7 @@ class TransitionMoves {
     this.#placement = placementOf(locations);
   }
 
-  /** The requests of monitors whose latest known configuration is from `seenEpoch`. */
+  /** The requests that the control plane may make after seeing membership epoch `seenEpoch`. */
   askedFor(seenEpoch: Epoch): StorageMove[] {
     const { replacements, repairs = [], az, reversals } = this.#limits;
     const requests = [
@@ -240,9 +240,9 @@ const isOnline = (copy: LocalState): boolean => copy.matches("online");
 const isRetired = (copy: LocalState): boolean => copy.matches("retired");
 
 /**
- * The sets of segments that are interchangeable for symmetry reduction. Segments that a change
- * names, or that do not always respond, are excluded together with their AZ. An AZ that may be
- * removed forms a separate set.
+ * The sets of segments that are interchangeable for symmetry reduction. Segments that the bounds
+ * treat specially, such as silent or destroyed segments, are excluded. If members change, the whole
+ * AZ of a suspected or silent segment is excluded. An AZ that may be removed forms a separate set.
  */
 export function interchangeableSegments(
   locations: readonly SegmentLocation[],
@@ -263,8 +263,8 @@ export function interchangeableSegments(
   ];
 }
 
-// A monitor's request, as a function of the memberships that the monitor has seen. Source: S18
-// §4.1.
+// A request of the control plane, as a function of the memberships that the control plane has seen.
+// Source: S18 §4.1.
 
 interface MonitorRequest {
   /** A readable name for the request. */
@@ -314,7 +314,7 @@ function repairRequests(replacements: readonly Replacement[]): MonitorRequest[] 
   ];
 }
 
-/** The requests about an AZ that is lost for long. */
+/** The requests that remove an AZ after a long outage, or add the AZ again. */
 function azRequests(az: AzId, placement: Placement): MonitorRequest[] {
   const has = (each: SegmentSet | undefined) =>
     each !== undefined && Object.keys(each).some((copy) => placement[copy]!.az === az);

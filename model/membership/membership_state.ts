@@ -114,7 +114,7 @@ function restrictedTo(rule: QuorumRule, members: readonly Member[]): QuorumRule 
   return { count, of: counts.map(({ segment }) => segment) };
 }
 
-/** Each membership with and without the replacement. */
+/** Doubles the memberships: each is followed by a version with the suspect replaced. */
 export function withReplacement(
   memberships: readonly SegmentSet[],
   { suspect, newcomer }: Replacement,
@@ -125,7 +125,10 @@ export function withReplacement(
   ]);
 }
 
-/** The last settled membership, and the same with newcomers in place of the segments that are lost. */
+/**
+ * The two memberships of a repair: the oldest membership in effect, and that membership with all
+ * replacements applied.
+ */
 export function withRepair(
   [settled]: readonly SegmentSet[],
   replacements: readonly Replacement[],
@@ -223,9 +226,9 @@ export type SegmentReportReply =
   | { readonly type: "reported"; readonly report: SegmentReport };
 
 /**
- * Does a segment report that it has a record, or that the record is annulled? Either counts only once
- * the segment knows the truncation of volume epoch `latest`. An older truncation may annul a record
- * that was kept since, and a segment that still accepts that truncation would drop the record.
+ * Checks whether a segment reports a record as held or annulled. False until the segment knows the
+ * truncation of volume epoch `latest`, because the segment could still accept an older truncation
+ * and drop a record that a later recovery kept.
  */
 export function hasRecord(log: OwnLog, lsn: Lsn, latest: Epoch): boolean {
   const isHeld = lsn <= log.scl || log.records.some((record) => record.lsn === lsn);
@@ -237,13 +240,16 @@ interface OwnLog extends Pick<SegmentReport, "scl" | "annulled" | "truncationEpo
   readonly records: readonly Pick<RedoRecord, "lsn">[];
 }
 
-/** The events of the membership of a group. `seenEpoch` is the epoch that the monitor has seen. */
+/**
+ * The events of the membership of a group. `seenEpoch` is the latest membership epoch known to the
+ * requester.
+ */
 export type MembershipEvent =
   | {
     readonly type: "suspect" | "complete" | "reverse" | "giveUp" | "takeBack" | "repair";
     readonly seenEpoch: Epoch;
     readonly to: readonly SegmentSet[];
-    /** The monitor waits for these segments, and not only for a write quorum. */
+    /** Segments that must enter the new epoch, in addition to a quorum. */
     readonly awaited?: SegmentSet;
   }
   | SegmentReportReply & { readonly from: SegmentId }
@@ -251,7 +257,7 @@ export type MembershipEvent =
   | { readonly type: "tellEpoch"; readonly membership: Epoch }
   | { readonly type: "tellMembers" | "askForReport" };
 
-/** Proposes the epoch after the one that the monitor has seen. */
+/** Starts a proposal for the epoch after `seenEpoch`, and clears all earlier replies. */
 export function proposalOf(
   { type, seenEpoch, to, awaited }: Extract<MembershipEvent, { readonly seenEpoch: Epoch }>,
 ): Partial<MembershipContext> {
@@ -270,10 +276,10 @@ export function proposalOf(
 }
 
 /**
- * Checks whether enough segments have entered the proposed epoch to block every older write. This
- * usually takes a write quorum. A repair has only a read quorum, which also overlaps every write
- * quorum. Two read quorums need not overlap, so only the single metadata service prevents two
- * concurrent repairs. Derived from S17 §2.1 and S18 §2.4.
+ * Checks whether all awaited segments, and enough segments to block every older write, have entered
+ * the proposed epoch. Blocking usually takes a write quorum. A repair has only a read quorum, which
+ * also overlaps every write quorum. Two read quorums need not overlap, so only the single metadata
+ * service prevents two concurrent repairs. Derived from S17 §2.1 and S18 §2.4.
  */
 export function isWritten(
   { configuration, entered, proposal }: MembershipContext,
@@ -339,7 +345,10 @@ export function stageOf({ to, isRepair }: Proposal, size: number): MembershipSta
   return sizes[0] === size ? "leaving" : "returning";
 }
 
-/** The members of the first given membership that were not in the last settled membership. */
+/**
+ * The members of the first given membership that were not members in the last past epoch with a
+ * single membership.
+ */
 export function newcomersIn(
   [first]: readonly SegmentSet[],
   past: readonly QuorumConfig[],
@@ -435,7 +444,7 @@ export function knownEpoch(members: KnownMembers, pg: PgId): Epoch {
 
 /** The new members of a group, and what each new member needs before a recovery may count it. */
 export interface NewMembers {
-  /** The last settled membership. All other members are new. */
+  /** The members in the latest epoch with a single membership. All other members are new. */
   readonly settled: SegmentSet;
   /** Records that may have been durable before the newcomers joined. */
   readonly requiredLsns: readonly Lsn[];

@@ -35,7 +35,10 @@ export const endOf = (log: readonly unknown[]): Lsn => BigInt(log.length);
 
 // Helpers for defining machines.
 
-/** The `types` of a machine. Each event carries only the fields that its rules read. */
+/**
+ * The `types` of a machine. For brevity, all events share one type. At run time, an event has only
+ * the fields that its handlers read.
+ */
 export function typed<Context, Fields = unknown>() {
   type Message = Readonly<Logged & { type: string; from: string } & Fields>;
   return {} as { context: Readonly<Context>; events: Message };

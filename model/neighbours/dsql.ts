@@ -62,7 +62,8 @@ const processor = setup({
 });
 
 /**
- * The adjudicator lets the first of two conflicting writers commit, and also replaces the clocks.
+ * The adjudicator lets the first of two conflicting writers commit. In this model, the adjudicator
+ * also assigns snapshot times, which DSQL takes from synchronized clocks.
  */
 export const adjudicator = setup({
   types: typed<{ commits: Update[] }, AsOf>(),

@@ -18,8 +18,8 @@ interface Request {
   readonly replica?: true;
   readonly restored?: true;
   /**
-   * The key that handles the request. The key forwards the request as event `as`, and may be
-   * `unusable`.
+   * The key actor that forwards the request as an event of type `as`. A disabled or deleted key
+   * puts its name in `unusable`.
    */
   readonly via: string;
   readonly as: string;

@@ -10,7 +10,7 @@ import { type Lsn, minLsn, NO_LSN, omit, type PageId } from "../terms.ts";
 import type { Design, Logged, Workload } from "./design.ts";
 import { actorsOf, guardsSay, onlyIf, show, step, typed } from "./design.ts";
 
-/** The five kinds of write. */
+/** The five kinds of data that MySQL writes to disk. Source: S17, Figure 2. */
 type What = "redo" | "binlog" | "double-write" | "page" | "metadata";
 
 interface Primary {
@@ -115,8 +115,9 @@ export const primary = setup({
  * in turn, and only then acknowledges the write.
  */
 export const link = setup({
-  // `as`: the event for the next link, `store` for a disk or `write` for an instance. `turn`: the
-  // number of downstream links before the receiver, or their total number.
+  // `as`: the event for the next link, `store` for a disk or `write` for an instance. `turn`: in
+  // `pass`, the index of the receiving downstream link; in `report`, the number of downstream
+  // links.
   types: typed<{ write: object; passed: number }, { write: object; turn: number; as: string }>(),
   guards: {
     isItsTurn: ({ context, event }) => context.passed === event.turn,

@@ -126,8 +126,8 @@ function pagesAfterRedo({ wal, pages, redo }: Contents) {
 }
 
 /**
- * Changes go into the WAL buffer and into dirty pages, one flush serves all commits that wait, a
- * checkpoint writes the dirty pages, and after a crash the WAL is redone from its redo point.
+ * A PostgreSQL server. Changes go into the WAL buffer and into dirty pages. One flush serves all
+ * waiting commits. After a crash, the WAL is redone from the last checkpoint's redo point.
  */
 export const server = setup({
   types: typed<Memory, Contents & { nth: number }>(),

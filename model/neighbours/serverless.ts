@@ -35,7 +35,10 @@ function capacities({ tiers, halves }: Group) {
   });
 }
 
-/** Instances that pause together: the writer with the readers of tiers 0 and 1, or another reader. */
+/**
+ * Scales a set of instances that pause together: either the writer with the readers of tiers 0 and
+ * 1, or a single reader of a higher tier.
+ */
 export const scaler = setup({
   types: typed<Group, Group & { name: InstanceId }>(),
   guards: {

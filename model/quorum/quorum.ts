@@ -129,7 +129,7 @@ export const twoOfThree: QuorumRules = {
   read: { count: 2, of: "all" },
 };
 
-/** The smallest group in which, as with 4 of 6, two segments lie outside a write quorum. */
+/** The 3-of-5 rules: the smallest majority quorum that, like 4 of 6, leaves out two segments. */
 export const threeOfFive: QuorumRules = {
   write: { count: 3, of: "all" },
   read: { count: 3, of: "all" },
@@ -162,8 +162,8 @@ export function segmentsInAz(members: readonly Member[], az: AzId): SegmentId[] 
 }
 
 /**
- * Every loss of an AZ and one segment outside it, AZ+1: 12 patterns for two segments in each of three
- * AZs. Source: S17 §2.1.
+ * Lists every AZ+1 failure: all segments of one AZ, plus one other segment. Six segments in three
+ * AZs give 12 failures. Source: S17 §2.1.
  */
 export function azPlusOne(members: readonly Member[]): SegmentId[][] {
   return [...segmentsByAz(members).values()].flatMap((inAz) =>

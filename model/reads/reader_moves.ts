@@ -27,7 +27,7 @@ export function readingWriter(state: GlobalState, { recovery }: Bounds): WriterR
   return recovery && !state.part("newWriter", isClosed) ? "newWriter" : "writer";
 }
 
-/** The lowest read point of a group, as last announced. */
+/** The group's last record at or below the lowest read point that the reader announced. */
 export function lowestReadPoint(state: GlobalState, bounds: Bounds, pg: PgId): Lsn {
   const lowest = state.part("reader", lowestOf);
   return lastLsnUpTo(state, bounds, pg, lowest);
@@ -88,7 +88,8 @@ function readerPart(
   const isDead = recovery?.writer === "dead";
   if (label.step === "start") return isDead ? () => toReader({ type: "close" }) : undefined;
   if (label.step !== "open") return undefined;
-  // A writer that crashed restarts beside its cache; another instance has an empty one.
+  // A crashed writer restarts with its surviving cache. A different instance starts with an empty
+  // cache.
   return (state) =>
     toReader(
       isDead

@@ -292,7 +292,8 @@ export function rewound(
 
 /**
  * The annulled ranges after a recovery. The last range extends to the highest LSN that the dead
- * writer could have allocated, which is LAL above its VDL.
+ * writer could have allocated, which is LAL above the VDL (before any backtrack) or above the end
+ * of the previous range, whichever is higher.
  */
 export function annulmentsAfter(
   { vdl, annulled, rewoundFrom = vdl }: RecoveredVolume,

@@ -124,7 +124,7 @@ function pendingAndRecovered(
   return pending.filter(({ lsn }) => records.some((record) => record.lsn === lsn));
 }
 
-/** The pages that lack none of these records. */
+/** The cached pages to which all of their records in `records` have been applied. */
 function completePages(
   { pages }: ReplicaContext,
   records: readonly RedoRecord[],

@@ -33,7 +33,7 @@ describe("a replica", () => {
     const both = [...cached("x"), ...cached("y"), split];
     assertEquals(knows(...both).pages, { x: 0n, y: 0n });
     assertEquals(knows(...both, learn(2n)).pages, { x: 1n, y: 2n });
-    // VDL never falls inside a mini-transaction. If VDL did, the replica would wait.
+    // A correct VDL is never inside a mini-transaction. Given such a VDL, the replica waits.
     assertEquals(knows(...both, learn(1n)).pages, { x: 0n, y: 0n });
   });
 
@@ -94,7 +94,7 @@ describe("a replica", () => {
 
 const streamOneByOne = (...records: readonly RedoRecord[]) => records.map((one) => stream(one));
 
-/** The cache of a replica that followed for a while and takes over a volume of these records. */
+/** The cache of a replica that receives `before`, and is then promoted with recovered `records`. */
 function cacheOf(records: readonly RedoRecord[], ...before: readonly ReplicaEvent[]) {
   const { value, context } = after(...before, { type: "promote", records });
   assertEquals([value, context.pending, context.views], ["promoted", [], {}]);

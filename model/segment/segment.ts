@@ -135,7 +135,7 @@ export const segment = setup({
     startAtBaseline: assign(({ context, event }) =>
       event.type === "hydrate" ? { scl: completeUpto(event.upto, context.hotLog) } : {}
     ),
-    // Follow the back-links, not the numbers: the LSNs of one group are not consecutive.
+    // SCL follows back-links, because the LSNs of one group are not consecutive.
     advanceScl: assign(({ context }) => ({ scl: completeUpto(context.scl, context.hotLog) })),
     sendAcks: assign(({ context }) => withLatestAcks(context)),
     offerToPeers: assign(({ context }) => withLatestOffers(context)),
@@ -183,8 +183,8 @@ export const segment = setup({
     }),
     dropCollected: assign(({ context }) => withoutCollected(context)),
     loseIncoming: assign({ incoming: [], sender: null }),
-    // A record persisted after the reply to a recovery would be acknowledged without the recovery's
-    // knowledge.
+    // Drops queued writes of an older epoch. Otherwise they could be persisted and acknowledged
+    // after the segment has reported its log to the recovery.
     dropOlderWrites: assign(({ context: { sender, epoch } }) =>
       sender !== null && sender < epoch ? { incoming: [], sender: null } : {}
     ),

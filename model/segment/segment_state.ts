@@ -109,7 +109,7 @@ export type SegmentEvent =
   | { readonly type: "persist" | "sort" | "coalesce" | "stage" }
   | { readonly type: "crash" | "restart" | "discard" | "destroy" };
 
-/** Events that a crashed segment ignores. */
+/** Events that a crashed, destroyed or retired segment ignores. */
 export const IGNORED_EVENTS = ignoring(
   "receive persist sort store gossip askForBaseline fetchBaseline askForBlock fetchBlock hydrate",
   "pgmrpl coalesce stage collect serve damage scrub repair",
@@ -217,7 +217,10 @@ export interface SentRecord extends MembershipStamp {
   readonly truncationEpoch: Epoch;
 }
 
-/** The state of a segment. Only the incoming queue is in memory: the rest survives a crash. */
+/**
+ * The state of a segment. A crash loses only `incoming` and `sender`. Step numbers refer to Figure
+ * 4 of S17.
+ */
 export interface SegmentContext extends Blocks {
   /** Step 1: records that are received but not yet durable. */
   readonly incoming: readonly RedoRecord[];
@@ -249,7 +252,7 @@ export interface SegmentContext extends Blocks {
   readonly truncationEpoch: Epoch;
   /** The LSN ranges that the latest known truncation annulled. */
   readonly annulled: readonly Annulment[];
-  /** Annulled records that the segment once held, and may have acknowledged. */
+  /** Records that the segment may have acknowledged, and has since annulled or discarded. */
   readonly annulledRecords: readonly Lsn[];
   /** Acknowledgements in flight. */
   readonly sentAcks: readonly SentAck[];

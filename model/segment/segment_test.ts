@@ -390,7 +390,7 @@ describe("a segment that takes a baseline", () => {
 
 const WRITTEN = [write(1n), write(2n, "y"), write(3n)];
 
-/** A read of x, as of some point. */
+/** A request for page `x` as of LSN `at`. */
 function serving(at: bigint, needs = at, epoch = 1): SegmentEvent {
   return { type: "serve", page: "x", at, needs, epoch };
 }

@@ -2,7 +2,7 @@
  * A simulated cluster: volumes on shared nodes, driven step by step by the caller. The cluster is
  * deterministic, so the same calls give the same run.
  *
- * An operation that is not currently possible does nothing and returns false.
+ * An operation that is not currently possible returns false, or no records.
  *
  * @module
  */
@@ -140,8 +140,8 @@ export class SimulatedCluster {
   }
 
   /**
-   * A commit by a writer that a backtrack has replaced may be undone, and so is not a backtrack
-   * target.
+   * Counts newly acknowledged commits, and adds them to the backtrack targets in `marks`. A commit
+   * by a writer that a backtrack has replaced may be undone, and so is not a target.
    */
   #noteCommits(volume: SimulatedVolume, { before, after }: ActorStep): void {
     const { commitQueue, start, log }: WriterContext = before.context;
@@ -213,7 +213,9 @@ export class SimulatedCluster {
     return this.#startInstance(volume, "raiseEpoch", {});
   }
 
-  /** The replicas are stopped, and a new instance recovers the volume as of one of its `marks`. */
+  /**
+   * Stops the replicas, and recovers the volume as of `target`, which must be in `volume.marks`.
+   */
   backtrack(volume: SimulatedVolume, target: Lsn): boolean {
     if (!volume.marks.includes(target)) return false;
     if (!volume.actors.local("volume")!.can({ type: "backtrack", target })) return false;
@@ -233,7 +235,7 @@ export class SimulatedCluster {
     return true;
   }
 
-  /** Shrinks the backtrack window to the given number of most recent marks. */
+  /** Shrinks the backtrack window to the `kept` most recent targets in `volume.marks`. */
   narrowWindow(volume: SimulatedVolume, writer: string, kept: number): boolean {
     if (volume.marks.length <= kept) return false;
     const routes = { narrowWindow: "volume", keep: writer };
@@ -291,7 +293,7 @@ export class SimulatedCluster {
     return volume.give(inherit);
   }
 
-  /** Deletes a volume once its clones have their segments. The clones keep the shared data. */
+  /** Deletes a volume, unless it is the only volume or is being cloned. Clones keep shared data. */
   delete(volume: SimulatedVolume): boolean {
     const isBeingCloned = this.volumes.values()
       .some(({ origin }) => origin?.source === volume && origin.waiting.size > 0);
@@ -351,7 +353,7 @@ export class SimulatedCluster {
 
   // Fault injection.
 
-  /** Kills an instance or a replica. Its unsent messages are lost. */
+  /** Kills an instance or a replica, and drops its in-flight messages. */
   kill(volume: SimulatedVolume, instance: string): boolean {
     if (!/^[wr]\d/.test(instance) || volume.actors.local(instance) === undefined) return false;
     if (volume.replicas.includes(instance)) {

@@ -139,7 +139,7 @@ export function gossip(volume: SimulatedVolume, from: SegmentId, peer: SegmentId
   return offers.length > 0;
 }
 
-/** A segment applies its records to blocks and stages them, and its old messages are lost. */
+/** A segment applies its records to blocks, stages its log, and drops its obsolete messages. */
 export function coalesce(volume: SimulatedVolume, segment: SegmentId): boolean {
   const isDue = () =>
     volume.is(segment, "online") && nextToApply(volume.context(segment)) !== undefined;

@@ -25,8 +25,8 @@ const LULL = 80;
 const MAX_IN_FLIGHT = 300;
 
 /**
- * The number of marks in a backtrack window, and the maximum numbers of volumes, instances and
- * views.
+ * The number of targets kept in a backtrack window, and the limits on volumes, instances per
+ * volume, and read views per replica.
  */
 const [WINDOW, MAX_VOLUMES, MAX_INSTANCES, MAX_VIEWS] = [6, 3, 5, 32];
 
@@ -108,7 +108,7 @@ export class Scheduler {
     return cluster.cuts.size === 0 ? inFlight : inFlight.filter((one) => cluster.isOpen(one));
   }
 
-  /** In a quiet period, the cluster finishes the operations that earlier faults interrupted. */
+  /** True while no new faults begin, so that interrupted operations can finish. */
   get #isCalm(): boolean {
     const { storm = Infinity } = this.#plan;
     return this.isSettling || this.#steps % (storm + LULL) >= storm;
@@ -334,7 +334,7 @@ export class Scheduler {
     }
   }
 
-  /** Proposes deleting a volume, but never the last readable volume. */
+  /** Proposes deleting a volume, but only if another volume is healthy. */
   #deletion(volume: SimulatedVolume): Proposal {
     const others = [...this.#cluster.volumes.values()].filter((other) => other !== volume);
     return others.some(isHealthy) && `delete ${volume.name}`;
@@ -348,8 +348,8 @@ export class Scheduler {
   }
 
   /**
-   * Destroys disks only while every group has all its members, since no design survives a larger
-   * loss.
+   * Proposes destroying one disk, or an AZ plus one disk. Requires spare nodes and healthy volumes,
+   * because an additional loss could destroy a read quorum.
    */
   #destruction(segment: SegmentId): Proposal {
     const volumes = [...this.#cluster.volumes.values()];

@@ -76,9 +76,7 @@ const VOLUME_VERBS: Readonly<Record<string, Verb<InVolume>>> = {
   delete: ({ cluster, volume }) => cluster.delete(volume),
 };
 
-/**
- * Executes a well-formed step. Returns false, and changes nothing, if the step is not possible now.
- */
+/** Executes a well-formed step. Returns false if the step is not possible now. */
 export function takeStep(cluster: SimulatedCluster, step: string): boolean {
   const [verb = "", ...words] = step.split(" ");
   if (verb in CLUSTER_VERBS) return CLUSTER_VERBS[verb]!(cluster, ...words);

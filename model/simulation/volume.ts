@@ -1,9 +1,9 @@
 /**
  * One volume of the simulated cluster: its actors, and the messages between them.
  *
- * The actors are `volume` (the metadata service), one membership for each group (`p1`), the segments
- * (`a1`), the replicas (`r1`), and for each volume epoch an instance: its writer (`w2`) and, after
- * the first, the recovery that opens it (`recovery2`).
+ * The actors are `volume` (the metadata service), one membership for each group (`p1`), the
+ * segments (`a1`), the replicas (`r1`), and for each volume epoch an instance: its writer (`w2`)
+ * and, after the first, the recovery that opens it (`recovery2`).
  *
  * @module
  */

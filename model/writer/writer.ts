@@ -167,7 +167,8 @@ export const writer = (config: WriterConfig) =>
         const { pg, membership, configuration } = event as MembersReply;
         return { members: { ...members, [pg]: { membership, configuration } } };
       }),
-      // A quorum of the new members may have acknowledged a record that a recovery has since annulled.
+      // Acks from the old membership epoch are dropped: they could form a quorum of the new members
+      // for a record that a recovery has since annulled.
       forgetAcks: assign(({ context, event }) => ({
         acks: withoutAcksOf(context, config, (event as MembersReply).pg),
       })),
@@ -333,7 +334,7 @@ export const writer = (config: WriterConfig) =>
           depose: { target: "deposed", actions: "loseAcks" },
         },
       },
-      // Another writer is open.
+      // The writer has died, or another writer has opened the volume.
       deposed: { on: IGNORED_EVENTS },
     },
   });

@@ -94,7 +94,7 @@ function newWriterLsnsOfGroup(bounds: Bounds, pg: PgId): Lsn[] {
   );
 }
 
-/** The LSNs that the next writer may give to some of its records. */
+/** Every LSN that the post-recovery writer may allocate to a record that satisfies `isOne`. */
 export function newWriterLsns(
   { workload, lal, recovery }: Bounds,
   isOne: (draft: WorkloadRecord) => boolean,
@@ -115,7 +115,8 @@ export function newWriterLsns(
 }
 
 /**
- * Each LSN at which an annulled range may end: LAL beyond VDL, or beyond a later writer's records.
+ * Each LSN at which an annulled range may end after up to `attempts` recoveries: LAL above VDL, or
+ * LAL above the records of a later writer, which writes at most `most` records.
  */
 function possibleAnnulmentEnds(
   vdl: Lsn,

@@ -139,8 +139,8 @@ export interface Acknowledgement {
 }
 
 /**
- * The LSN of a group's last record at or below `upto`, or the group's GC point if there is no such
- * record.
+ * The LSN of a group's last record at or below `upto`, or the group's GC point in `below` if there
+ * is no such record.
  */
 export function lastLsnOf(
   records: readonly RedoRecord[],
@@ -271,7 +271,10 @@ export function groupEndsAt({ log, start }: WriterContext, upto: Lsn): Record<Pg
   return Object.fromEntries(ends);
 }
 
-/** Prunes the records that the writer will never resend. Segments get pruned records from peers. */
+/**
+ * Prunes the records below every read point and below the backtrack window. Segments get pruned
+ * records from peers.
+ */
 export function trimmed(context: WriterContext): Pick<WriterContext, "log" | "start"> {
   const { log, start, vdl } = context;
   // Keep the record at VDL, because the next LSN and the log points are computed from that record.

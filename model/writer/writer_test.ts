@@ -447,7 +447,8 @@ const anyWorkload = fc.array(fc.array(anyDraft, { minLength: 1, maxLength: 2 }),
   );
 
 /**
- * Each segment gets some records in some order, and acknowledges each with its SCL of that moment.
+ * Generates runs in which each segment stores a random subset of the records in random order, and
+ * acknowledges each record with its current SCL.
  */
 const anyPast: fc.Arbitrary<Past> = anyWorkload.chain((workload) => {
   const config = configOf(workload);

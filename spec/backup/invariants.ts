@@ -35,7 +35,10 @@ export const restoreHasTheCommitsOfItsTime = defineInvariant({
       : and(checkWindow(facts, time), checkCommits(facts, time)),
 });
 
-/** Checks that a time is restorable. A restore is slow, so any window ever announced counts. */
+/**
+ * Checks that `time` is not before the earliest time ever announced as restorable. A restore is
+ * slow, so the window may have moved since the restore began.
+ */
 function checkWindow({ past }: Facts, time: bigint): Finding {
   return given(past.everRestorable(), (window) => {
     const { isEmpty, earliest = time } = window ?? {};

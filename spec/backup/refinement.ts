@@ -40,7 +40,7 @@ const snapshotEvents = ({ context }: LocalState): TraceEvent[] =>
   Object.entries((context as ArchiveContext).snapshots)
     .map(([name, { at }]) => ({ kind: "snapshot", name, at }));
 
-/** The events that build the tree of a state. Nothing is written to a restored volume. */
+/** The events that build the log tree of a state. Restored volumes are never written to. */
 function historyOf(bounds: BackupBounds, state: GlobalState): TraceEvent[] {
   const source = databaseIn(state, SOURCE);
   if (source === undefined) return [];
@@ -125,7 +125,7 @@ function backupEvents(system: BackupSystem, { move, before, after }: Transition)
     }
     case "restore":
       return restoreEvents(after, label.as, label.wanted);
-    // Clock ticks and stopping a volume produce no events.
+    // Clock ticks, and stopping or starting a volume, produce no events.
     case "tick":
     case "stop":
     case "start":

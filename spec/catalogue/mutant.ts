@@ -14,7 +14,7 @@ import { placement } from "../../model/simulation/mod.ts";
 export interface Mutant {
   /** The name of the mutant: a few words joined by hyphens. */
   readonly name: string;
-  /** The number in the catalogue of mutations; absent if the catalogue does not list the bug. */
+  /** The bug's number in the catalogue of mutations; absent if the bug is not listed there. */
   readonly number?: number;
   /** The bug, in one sentence. */
   readonly summary: string;

@@ -50,13 +50,16 @@ export const livenessMutants: readonly Mutant[] = all.filter(({ liveness }) => l
  */
 export const counterexampleLengths: Readonly<Record<string, number>> = recorded;
 
-/** Mutants whose scopes use segment queues or garbage collection, but whose bugs lie elsewhere. */
+/**
+ * Mutants that count towards {@link mutantsOfFiveMechanisms} although their scopes enable
+ * background work (segment queues, garbage collection): their bugs lie elsewhere.
+ */
 const BESIDE_BACKGROUND_WORK = [
   ...["ack-from-the-incoming-queue", "one-group-recovered", "gap-between-groups-overlooked"],
   ...backtrackMutants.map(({ name }) => name),
 ];
 
-/** Whether a mutant's scope needs a feature outside {@link mutantsOfFiveMechanisms}. */
+/** Whether a mutant's scope needs more than the mechanisms of {@link mutantsOfFiveMechanisms}. */
 function needsAnotherFeature({ name, scope }: Mutant): boolean {
   const bounds = storageScopes[scope]?.bounds;
   if (bounds === undefined) return false;

@@ -52,7 +52,8 @@ export function headOf(head: string): Pick<Claim, "id" | "says"> {
 }
 
 /**
- * Builds the claims of one document, keyed by heading. A string among the readings is `instead`.
+ * Builds the claims of one document from a map of headings to readings. A string among the readings
+ * is the claim's correction, {@link Claim.instead}.
  */
 export function claimsOf(source: string, claims: Record<string, (Reading | string)[]>): Claim[] {
   return Object.entries(claims).map(([head, parts]) => {
@@ -64,7 +65,10 @@ export function claimsOf(source: string, claims: Record<string, (Reading | strin
 
 /** Builds a reading of a statement. Each method chooses a kind of evidence. */
 export const that = (says: string) => ({
-  /** True if the invariants (`C2`, the family `D1`, or `K1 and P1a`) hold in a scope or mutant. */
+  /**
+   * True if the invariants hold in a scope, with `mutant` applied if given. `code` names one
+   * invariant (`C2`), a family (`D1`), or several (`K1 and P1a`).
+   */
   holds(code: string, scope: string, mutant?: string): Reading {
     return { kind: "holds", says, code, scope, mutant };
   },

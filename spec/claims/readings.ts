@@ -46,8 +46,8 @@ export function overlap(copies: number, write: number, read: number): Count {
 }
 
 /**
- * A condition: the live segments form a quorum whenever at most one AZ and `besides` more segments
- * are down.
+ * Builds a condition: the live segments of each group form a `rule` quorum whenever at most
+ * `besides` segments have crashed, in addition to any AZ outage.
  */
 export function quorumIsUp(rule: "write" | "read", besides: number) {
   return ({ groups, faults }: Facts): Finding =>

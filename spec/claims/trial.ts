@@ -36,7 +36,10 @@ function named<T>(all: readonly T[], field: keyof T, name: string): T {
   return found;
 }
 
-/** The invariants that codes such as `K1 and P1a` name. A code without a letter names its family. */
+/**
+ * The invariants that codes such as `K1 and P1a` name. A code without a suffix, such as `D1`, names
+ * its family.
+ */
 function invariantsNamed(codes: string): Invariant[] {
   return codes.split(" and ").flatMap((code) => {
     const family = allInvariants.filter((one) =>
@@ -58,8 +61,8 @@ function isBroken(condition: Condition, facts: Facts): boolean {
 }
 
 /**
- * The properties to search for, each named by the index of its question. A `never` question must
- * not hold vacuously.
+ * The properties to search for. Situations and conditions are named by the index of their question.
+ * A `never` question gets a second witness, which shows that its event occurs at all.
  */
 function propertiesFor(system: ObservableSystem, questions: readonly Question[]): Properties {
   const asked = new Set(
@@ -97,7 +100,9 @@ function propertiesFor(system: ObservableSystem, questions: readonly Question[])
   };
 }
 
-/** Searches until every question has a path, or until all states are explored. */
+/**
+ * Searches until every question has a path, all states are explored, or `MAX_STATES` is reached.
+ */
 function search(system: ObservableSystem, questions: readonly Question[]): Exploration {
   const properties = propertiesFor(system, questions);
   const open = new Set(questions.keys());

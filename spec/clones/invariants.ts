@@ -1,6 +1,7 @@
 /**
  * Invariants about the valid targets of clones, snapshots, restores and backtracks, and about
- * physical pages that volumes share. Their reads are checked against the log like all others.
+ * physical pages that volumes share. Reads of these volumes are checked against the log like all
+ * others.
  *
  * @module
  */
@@ -40,7 +41,10 @@ function describeNeed({ kind, name }: Need): string {
   return kind === "snapshot" ? `snapshot ${name}` : `the ${kind} of ${volume}`;
 }
 
-/** Whether a state can be rebuilt without its physical pages, as a backtrack can from the log. */
+/**
+ * Whether a needed state can be rebuilt without its physical pages: a backtrack window from the
+ * log, and a snapshot or restore window from a backup. A live volume always needs its pages.
+ */
 function isRebuilt(facts: Facts, { kind, volume, position }: Need): boolean {
   return kind === "backtrack window" ||
     kind !== "volume" && facts.of(volume).past.isBackedUp(position) === true;
@@ -150,13 +154,14 @@ function checkUncollected({ catalog, past, line }: Facts, event: Operation): Fin
         so: nobody can build the pages as of ${position} any more`),
   );
   const isBackedUp = past.isBackedUp(position);
-  // Restores and snapshots always use backups; other operations only if a backup is recorded.
+  // For restores and snapshots, an unknown backup makes the result unknown. Clones and backtracks
+  // are excused only by a recorded backup.
   const usesBackups = event.kind === "restore" || event.kind === "snapshot";
   const hasBackup = usesBackups ? isBackedUp : isBackedUp === true;
   return unless(() => or(catalog.hasSnapshotAt(position), hasBackup), finding);
 }
 
-/** A needed page must not be freed: a clone outlives its source, and a snapshot its volume. */
+/** A needed page must not be freed: a clone or a snapshot may outlive its source volume. */
 export const neededPageIsNotFreed = defineInvariant({
   id: "needed-page-is-not-freed",
   code: "K3a",

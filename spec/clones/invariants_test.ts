@@ -24,7 +24,8 @@ collect seg=a1 upto=2`;
 const ALL_COLLECTED = `${COLLECTED}\ncollect seg=b1 upto=3`;
 
 /**
- * Each case has a description, the expected alarms of K and B6, the declared kinds, and the lines.
+ * Each case has a description, the expected alarms of the clone invariants (K* and B6), the
+ * declared kinds, and the lines.
  */
 const cases: readonly (readonly [string, string, string, ...string[]])[] = [
   [

@@ -27,7 +27,7 @@ function isShared({ catalog, physical }: Facts, name: PhysicalId): boolean {
   return isFalse(physical.eachNeed(name, ({ volume }) => volume === catalog.current));
 }
 
-/** The volumes that share pages with the root of a family, deleted ones included. */
+/** The root of a family and all its copy-on-write descendants, including deleted volumes. */
 function familyOf({ catalog }: Facts, family = catalog.current.family): Volume[] {
   const volumes = [catalog.entryOf(family.root)];
   for (const { clones } of volumes) volumes.push(...clones);

@@ -31,8 +31,8 @@ type RouteCheck = (facts: Facts, route: Route, writer: string) => Finding;
 type Attributes = Partial<EventOf<"instance">>;
 
 /**
- * Checks the endpoints of these roles, unless a failover is in progress. Endpoints follow a change
- * with a delay, so use this check only on the `end` line.
+ * Checks the endpoints of these roles, unless a failover is in progress or the writer is
+ * unreachable. Endpoints follow a change with a delay, so use this check only on the `end` line.
  */
 function eachEndpoint(facts: Facts, roles: readonly Route["role"][], check: RouteCheck): Finding {
   const { endpoints, instances } = facts;
@@ -74,7 +74,10 @@ export const endpointsFollowRoles = defineInvariant({
   source: ENDPOINTS,
 }, { end: (facts) => eachEndpoint(facts, ["writer", "reader"], checkRoleRoute) });
 
-/** Checks that a rival has no higher priority. Tiers and sizes count only if both are recorded. */
+/**
+ * Checks that the replica `rival` has no higher failover priority than `promoted`. Tiers and sizes
+ * are compared only if they are recorded for both instances.
+ */
 function checkPriority({ instances }: Facts, promoted: string, rival: string): Finding {
   const compare = (own: Attributes, { tier, size = 0 }: Attributes) => {
     if (own.tier === undefined || tier === undefined) return undefined;
@@ -171,7 +174,7 @@ function checkCustomRoute({ endpoints, instances }: Facts, route: Route, writer:
   return given(endpoints.definitionOf(name), (own) => own && each(names, (one) => check(own, one)));
 }
 
-/** The list of a custom endpoint does not change with the roles, so it may route to no instance. */
+/** A custom endpoint keeps its instance list after a failover, so it may route to no instance. */
 export const customEndpointRoutesToItsMembers = defineInvariant({
   id: "custom-endpoint-routes-to-its-members",
   code: "E5",

@@ -14,7 +14,7 @@ import {
 } from "../../model/basics.ts";
 import type { Replacement, StorageMutant } from "../catalogue/mutant.ts";
 
-/** Points a custom endpoint to other instances. */
+/** Builds a rule that routes a custom endpoint to the instances that `targets` returns. */
 const pointCustomTo = (
   targets: (cluster: ClusterContext, endpoint: CustomEndpoint) => readonly string[],
 ) =>

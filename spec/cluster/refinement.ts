@@ -47,7 +47,7 @@ export function clusterInstanceEvents(
   ];
 }
 
-/** The `instance` lines of a state, and the start of the failover that may be under way. */
+/** The `instance` lines of a state, and a `start` line if a failover is under way. */
 export function failoverEvents({ bounds }: StorageSystem, state: GlobalState): TraceEvent[] {
   if (bounds.cluster === undefined || state.part("cluster", isCreating)) return [];
   const { tiers, targets } = clusterIn(state);

@@ -47,7 +47,8 @@ export interface Figures extends Pick<Contender, "name" | "summary" | "scope" | 
 }
 
 /**
- * Replays a path with XState and checks the invariants, since a violating run's figures are void.
+ * Replays a path and checks the invariants. Throws if a step is impossible or an invariant is
+ * violated, since the figures of such a run would be meaningless.
  */
 function play(design: Contender, workload: Workload, path: readonly string[]) {
   const system = design.system(workload);

@@ -43,7 +43,7 @@ export interface Contender {
 
 const systemOf = (design: model.Design) => observed("comparison", design);
 
-/** Repeats the moves for every transaction of a batch. */
+/** Expands each space-separated move once per transaction, substituting `TXN` and `PAGE`. */
 const each = (batch: Updates, moves: string) =>
   moves.split(" ").flatMap((move) =>
     batch.map(({ txn, page }) => move.replace("TXN", txn).replace("PAGE", page))

@@ -142,7 +142,8 @@ export function waitIn(steps: readonly ReplayedTransition[], { colocated = [] }:
   const pasts = new Map<unknown, { messages: ReadonlySet<object>; chain: readonly string[] }>();
   const pastOf = (actor: string) =>
     pasts.get(nodeOf(actor)) ?? { messages: new Set<object>(), chain: [actor] };
-  // The storage model sends nothing to an observer, so there the writer's last step is used.
+  // The causal past of the acknowledgement. It stays undefined in the storage model, which has no
+  // observer actor, and the writer's causal past is used instead.
   let answered: ReturnType<typeof pastOf> | undefined;
   for (const delivery of steps.flatMap(({ deliveries }) => deliveries)) {
     const { to, event: { type, segment, from = segment, lines } } = delivery;

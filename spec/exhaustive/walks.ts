@@ -4,7 +4,10 @@ import { mutants } from "../catalogue/mutants.ts";
 import { scopes } from "../search/scopes.ts";
 import { simulateScope } from "../search/verify.ts";
 
-/** The length of a walk. Bugs in recoveries, replicas and membership changes need long walks. */
+/**
+ * The step budget for finding a mutant. Bugs in recoveries, replicas and membership changes need
+ * more steps.
+ */
 const stepsIn = (scope: string) =>
   /^(hydration|recovery-background|failover-narrow)$/.test(scope)
     ? 1_000_000

@@ -35,7 +35,7 @@ export const writesGoToExistingGroups = defineInvariant({
     }),
 });
 
-/** The groups that a volume starts with share an epoch, and an instance may skip epochs. */
+/** The initial groups of a volume share one geometry epoch. An instance may skip epochs. */
 export const groupsAreAddedInANewEpoch = defineInvariant({
   id: "groups-are-added-in-a-new-epoch",
   code: "N2",

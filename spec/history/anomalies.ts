@@ -105,7 +105,10 @@ function ruleOfOrigin({ origin }: Branch): RuleName {
   return origin!.kind === "clone" ? "clone-keeps-fork-state" : "backtrack-restores-mark";
 }
 
-/** The rule that some operations break together, if a branch or a replica is involved. */
+/**
+ * The rule to blame for an anomaly among operations; `undefined` unless they span a fork or include
+ * a replica read.
+ */
 function ruleAmong(operations: readonly Operation[]): RuleName | undefined {
   const { branch } = operations.reduce((a, b) =>
     (b.branch.origin?.line ?? 0) > (a.branch.origin?.line ?? 0) ? b : a
@@ -116,7 +119,7 @@ function ruleAmong(operations: readonly Operation[]): RuleName | undefined {
     : undefined;
 }
 
-/** An anomaly of one value in one read. */
+/** Builds the finding for an anomaly that concerns one value in one read. */
 function ofValue(
   [list, read, value]: Sighting,
   rule: RuleName,

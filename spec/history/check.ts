@@ -16,7 +16,7 @@ import type { List, Operation, Read } from "./tree.ts";
 export interface RuleVerdict {
   /** The name of the rule. */
   readonly rule: RuleName;
-  /** A rule is unknown if an anomaly of another rule leaves no commit order to check it against. */
+  /** `unknown` if the rule needs a commit order and another rule is violated. */
   readonly verdict: "holds" | "violated" | "unknown" | "not-applicable";
   /** How many values or reads the rule was checked on. */
   readonly checks: number;

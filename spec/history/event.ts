@@ -69,7 +69,7 @@ export class HistoryError extends Error {
   }
 }
 
-/** The end of the message for a history of another workload. */
+/** The advice appended to errors about histories that are not list-append histories. */
 export const OTHER_WORKLOADS = "only list-append histories are checked here; for other Jepsen " +
   "workloads use Elle (github.com/jepsen-io/elle) or Porcupine (github.com/anishathalye/porcupine)";
 

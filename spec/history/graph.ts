@@ -82,7 +82,7 @@ export class Graph {
     this.#reasons.push(4 * (this.#lists.length - 1) + DEPENDENCIES.indexOf(kind));
   }
 
-  /** A short cycle of each of the first strongly connected components. */
+  /** One short cycle from each strongly connected component, up to `MAX_COMPONENTS`. */
   cycles(): Edge[][] {
     const components = this.#components().map((nodes) => nodes.sort((a, b) => a - b));
     return components.sort((a, b) => a[0]! - b[0]!).slice(0, MAX_COMPONENTS).map((nodes) => {

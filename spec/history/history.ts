@@ -42,7 +42,7 @@ export interface InconsistentRead {
   readonly own: readonly Scalar[];
 }
 
-/** A history that is being read. `checkHistory` gives its verdicts. */
+/** A client history, built event by event. Pass it to `checkHistory` for the verdicts. */
 export class History {
   /** The branches, each after its parent. */
   readonly branches: Branch[] = [new Branch(FIRST_VOLUME)];
@@ -58,7 +58,7 @@ export class History {
   readonly #volumes = new Map<string, Branch | string>([[FIRST_VOLUME, this.branches[0]!]]);
   readonly #marks = new Map<unknown, Operation>();
   readonly #pending = new Map<Scalar, Pending>();
-  /** The junction that follows every completed operation. */
+  /** The graph node for the current time, which follows every completed operation. */
   #now = this.graph.add();
 
   /**
@@ -181,7 +181,8 @@ export class History {
   }
 
   /**
-   * Records a read, which must end with its transaction's earlier appends and have no later append.
+   * Records step `index` if it is a read. The read is inconsistent unless it ends with the
+   * transaction's earlier appends and has none of its later appends.
    */
   #read(transaction: Operation, steps: readonly Step[], index: number): void {
     const step = steps[index]!;

@@ -1,5 +1,6 @@
 /**
- * Client histories: transactions that append unique values to lists and read them, checked by value.
+ * Client histories: transactions that append unique values to lists and read them, checked by
+ * value.
  *
  * @module
  */

@@ -51,7 +51,7 @@ export class List {
   /** A read that returned {@link longest}. */
   longestRead: Read | undefined;
 
-  /** @param writers The transaction of each value of this key, on any branch. */
+  /** @param writers The transaction that appended each value of this key, on any branch. */
   constructor(
     readonly branch: Branch,
     readonly key: Scalar,
@@ -89,7 +89,7 @@ export function commonLength(one: readonly Scalar[], other: readonly Scalar[]): 
 export interface Origin {
   /** The mark or the clone whose state the branch starts with. */
   readonly fork: Operation;
-  /** A restore is a clone from a mark. */
+  /** The operation that starts the branch. A restore is a clone from a mark. */
   readonly kind: "backtrack" | "restore" | "clone";
   /** The line on which the branch is created. */
   readonly line: number;

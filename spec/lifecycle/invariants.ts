@@ -54,7 +54,8 @@ export const stopLastsSevenDays = defineInvariant({
       if (!log.isAurora || since?.status !== "stopped" || since.by !== by) return undefined;
       if (t === undefined || since.t === undefined) return undefined;
       if (t - since.t <= SEVEN_DAYS) return true;
-      // The automatic start is triggered after seven days, so its own line may be later.
+      // The automatic start is triggered after seven days, so the next status may be recorded
+      // later.
       return when(status === "stopped" && lifecycle.hasStatus("stopped"), () =>
         violation("t")`
           The cluster is stopped for more than seven days

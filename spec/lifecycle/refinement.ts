@@ -104,7 +104,7 @@ function clusterEvent({ isProtected, relations }: LifecycleContext): EventOf<"cl
   };
 }
 
-/** The time of the cluster. Unit: microseconds. */
+/** The current time in the model. Unit: microseconds. */
 function clusterTime(state: GlobalState): bigint {
   return BigInt(weeksIn(state).now) * WEEK_IN_MICROSECONDS;
 }
@@ -210,7 +210,7 @@ function requestEvents(label: LifecycleActionLabel): TraceEvent[] {
   }
 }
 
-/** The `group` event, if the step moved segments to other AZs. */
+/** The `group` event, if the step created the group or moved segments to other AZs. */
 function placementEvents({ before, after }: LifecycleStep): TraceEvent[] {
   const now = groupOfCluster(after);
   const azs = (state: GlobalState) => Object.values(storeIn(state).places).join();
@@ -244,7 +244,7 @@ function instanceStatusEvents({ system, before, after }: LifecycleStep): TraceEv
   });
 }
 
-/** The `cluster` event, if the step changed the settings that prevent stopping or deleting. */
+/** The `cluster` event, if the step created the cluster or changed its settings. */
 function clusterEvents({ before, after }: LifecycleStep): TraceEvent[] {
   const [old, now] = [lifecycleIn(before), lifecycleIn(after)];
   const isNew = clusterStatusIn(before) === undefined && clusterStatusIn(after) !== undefined;

@@ -22,7 +22,10 @@ const commitsOn = (segments: string) => [
 
 const REPAIRED = "b1 b3 c3 c4";
 
-/** The moves from the loss of the disks to the read. `hydration` fills the new segments. */
+/**
+ * The moves from the loss of the disks, through a repair and a recovery, to a read of page x. The
+ * `hydration` moves copy the log to the new segments.
+ */
 const readBack = (hydration: readonly string[]) => [
   ...["disks.are.destroyed", "membership.repairs.without.b2.c1.c2.at.epoch.1", ...hydration],
   ...["membership.goes.on.without.b2.c1.c2.at.epoch.2", "recovery.starts"],

@@ -27,7 +27,8 @@ import { membershipMutants } from "./mutants.ts";
 import { currentGroup } from "./refinement.ts";
 
 /**
- * Checks that every started membership change ends with this member, if no move ends it otherwise.
+ * The verdict on whether every started change from c1 to c2 ends with `copy` as the member, once
+ * the moves that would end the change the other way are removed.
  */
 function endsWith(copy: "c1" | "c2", mutant?: typeof membershipMutants[number]): string {
   const other = copy === "c2" ? ".takes.back." : ".replaces.";
@@ -190,7 +191,8 @@ describe("a change of members that meets a recovery", () => {
     assert(walkPath(system, fenced.toSpliced(-1, 0, "c2.truncates.at.epoch.2")).length > 0);
   });
 
-  // No scope covers this case: b1 and c2 would give the old writer a quorum for annulled records.
+  // No scope covers this case. Without the wait, b1 and c2 would give the old writer a quorum for
+  // annulled records.
   it("waits for the fence alone, while no segment knows the truncation yet", () => {
     const system = storageSystem("fenced", alive);
     const untold = fenced.filter((move) => !move.includes(".truncates."));

@@ -73,7 +73,10 @@ export const jointWritesReachEveryMembership = defineInvariant({
 
 type Rules = readonly QuorumRule[];
 
-/** Checks that every read quorum of at least one rule finds the records up to a promise. */
+/**
+ * Checks that, for at least one of `rules`, every read quorum finds all records of the group up to
+ * `promise` (an acknowledged commit or an announced VDL).
+ */
 function checkReadable(facts: Facts, group: GroupConfig, promise: Promised, rules: Rules): Finding {
   const { durability } = facts;
   const { pg, members, segments } = group;
@@ -94,8 +97,8 @@ function checkReadable(facts: Facts, group: GroupConfig, promise: Promised, rule
   const findings = rules.map(checkRule);
   const best = findings.includes(true) ||
     (findings.find((one) => !isFalse(one)) ?? findings.at(-1));
-  // If no membership ever made the record durable, the promise was early; the change is not at
-  // fault.
+  // If the record was never durable, the commit or VDL came too early, and the membership change is
+  // not at fault.
   const wasNeverDurable = () => given(durability.firstNotDurable(promise.position, pg), Boolean);
   return unless(() => wasNeverDurable() === true, best);
 }

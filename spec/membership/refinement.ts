@@ -122,7 +122,8 @@ const memberEpochPart = (state: LocalState): Epoch =>
 // The events of a step of a membership change.
 
 /**
- * The events for the segments that install an epoch, and for the new group once a write quorum has.
+ * The events of a membership change step: segments install the new epoch, and the group changes
+ * once a write quorum has installed that epoch.
  */
 export function membershipChangeEvents(step: StorageStep): TraceEvent[] {
   const { system, before, after } = step;
@@ -157,7 +158,7 @@ export function discardEvents({ before }: StorageStep, seg: SegmentId): TraceEve
   return hasJoined ? [{ kind: "discard", seg }] : [];
 }
 
-/** The membership epoch of a segment, if the step changes it. */
+/** The `membership-epoch` event of a segment, if the step changes its epoch. */
 export function epochEntryEvents(
   { system, before, after }: StorageStep,
   seg: SegmentId,

@@ -467,7 +467,7 @@ function withC2ForC1(members: readonly Member[]): Member[] {
   return members.map((member) => member.segment === "c1" ? { ...member, segment: "c2" } : member);
 }
 
-/** Whether every read quorum of a rule would find each durable record, given other members. */
+/** Whether every read quorum of `rule` would find each durable record after `change` of members. */
 function findsAllDurable(
   facts: Facts,
   change: (members: readonly Member[]) => readonly Member[],

@@ -4,7 +4,7 @@
  * @module
  */
 
-/** Counts the leading elements that pass a test. The test must be false for all later elements. */
+/** Counts, by binary search, the elements that pass a test. They must all precede the rest. */
 export function countWhile<T>(list: readonly T[], passes: (element: T) => boolean): number {
   let low = 0;
   let high = list.length;
@@ -18,7 +18,7 @@ export function countWhile<T>(list: readonly T[], passes: (element: T) => boolea
   return low;
 }
 
-/** The value of a key, which is created and added if the map has none. */
+/** Returns the value of a key. If the map has none, adds the result of `create` first. */
 export function getOrAdd<K, V>(
   map: { get(key: K): V | undefined; set(key: K, value: V): unknown },
   key: K,

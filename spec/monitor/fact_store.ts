@@ -58,7 +58,8 @@ export class FactStore implements FactSource {
   protected initialise(_part: Part, _name: PartName, _volume: Naming, _key: string): void {}
 
   /**
-   * Releases a checked line, and drops the facts of deleted volumes that no check can still query.
+   * Called after a line is checked. Drops the facts of deleted volumes that no check can still
+   * query.
    */
   release(line: Line): void {
     const { volumes, volumes: { clock: { horizon, error } } } = this;

@@ -121,7 +121,7 @@ export type Subjects = {
     : InstanceType<typeof PARTS[N]>;
 };
 
-/** The classes of parts are numbered, because an array is searched faster than a map. */
+/** The names in `PARTS`. An index here is the class's number, which is faster to look up. */
 export const PART_NAMES = Object.keys(PARTS) as PartName[];
 
 /** Where facts come from: the lines of a trace, or a state of the model. */
@@ -131,7 +131,8 @@ export interface FactSource {
   /** The facts about another volume. */
   factsOf(volume: Naming): Facts;
   /**
-   * Creates a part of the class with this number, passes it to `keep`, and applies earlier lines.
+   * Creates a part of the class `PART_NAMES[number]` and applies any earlier lines to it. Calls
+   * `keep` first, so that queries made while those lines are applied find the part.
    */
   create(number: number, volume: Naming, key: string, keep: (part: Part) => void): Part;
   /** Evaluates a query with the current line already applied. */

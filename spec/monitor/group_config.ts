@@ -50,8 +50,8 @@ export class GroupConfig implements Group {
    */
   readonly toleratesAzLoss: boolean;
   /**
-   * Whether the group must tolerate losing an AZ and one more segment. Needs two members in each
-   * AZ.
+   * Whether the group must tolerate losing an AZ and one more segment. Requires at least two
+   * members in each AZ, and enough members outside the largest AZ.
    */
   readonly toleratesAzPlusOne: boolean;
 
@@ -182,7 +182,7 @@ function membershipsOf({ members, write, read }: Group): readonly (readonly Memb
   return [...written.values()].map((set) => members.filter(({ segment }) => set.has(segment)));
 }
 
-/** The distinct sets that the parts of a rule list; none if a part counts `all`, `full` or `tail`. */
+/** The distinct sets that a rule's parts list; none if a part counts `all`, `full` or `tail`. */
 function setsNamedIn(rule: QuorumRule): Map<string, ReadonlySet<SegmentId>> {
   const namesIn = (part: QuorumRule): readonly (SegmentId | undefined)[] =>
     "count" in part

@@ -211,7 +211,7 @@ export class Monitor {
     }
     this.#store.release(line);
     if (written && written.conflict === undefined) this.#retain(written.record, volume);
-    // Without `write` lines there are no records to count, so lines count instead.
+    // Without `write` lines there are no records to count, so prune every `retain` lines.
     if (!this.#recording.hasWrites && line.at.index % retain === 0) {
       this.#store.prune(line.at.index - retain);
     }
@@ -238,7 +238,7 @@ export class Monitor {
     this.#isTriggered ||= !HEADER_KINDS.has(event.kind);
   }
 
-  /** Keeps a record, and advances the checkpoints once twice as many are kept as required. */
+  /** Keeps a record. Once `2 * retain` records are kept, prunes the older half. */
   #retain(record: LogRecord, volume: Naming): void {
     const { retain = RETAINED_RECORDS } = this.#options;
     if (this.#retained.push({ record, volume }) < 2 * retain) return;

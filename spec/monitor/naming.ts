@@ -39,7 +39,7 @@ export interface Written {
   readonly record: LogRecord;
   /** The position that the record follows. */
   readonly parent: Position;
-  /** The previous end of the writer's log; `undefined` for a new writer that no line has placed. */
+  /** The previous end of the writer's log; `undefined` if no earlier line shows that log. */
   readonly previous: Known<Position | undefined>;
   /**
    * An LSN that the new record had to exceed but does not. Such a record is left out of the tree.
@@ -57,7 +57,7 @@ export interface NamingContext {
   rank: number;
 }
 
-/** The term of a line's LSNs. On a `recovery` line, `vepoch` is the new term instead. */
+/** The term of a line's LSNs: `term`, or else `vepoch` (except on `recovery`, where it is new). */
 export function termOf(event: TraceEvent): number | undefined {
   return event.term ?? (event.kind === "recovery" ? undefined : (event as Epochs).vepoch);
 }
@@ -170,7 +170,8 @@ export class Naming {
     const { recording } = this.#context;
     if (!recording.hasTerms) {
       if (this.start === undefined) {
-        // A position that a segment reports may lie beyond the last record; a record's name may not.
+        // An LSN that a segment reports may lie beyond the last record, but an LSN that identifies
+        // a record may not.
         const isName = term !== undefined || NAMING_FIELDS.has(field) || recording.isAurora;
         if (isName && lsn > this.highest && this.#firstWritten) this.#requireStart(field);
         if (lsn > this.#highestNamed) this.#highestNamed = lsn;
@@ -220,7 +221,7 @@ export class Naming {
     return position?.lsn === lsn && isRecord(position);
   }
 
-  /** Would a record start a branch that neither its own line nor an earlier one has placed? */
+  /** Whether a `write` without `pterm` has a new term, or does not continue its writer's log. */
   startsBranch(event: EventOf<"write">): boolean {
     if (event.pterm !== undefined || this.#firstWritten === undefined) return false;
     const isNewTerm = termOf(event)! > this.#highestTerm && this.#latest.term !== undefined;

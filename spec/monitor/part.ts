@@ -18,7 +18,7 @@ export interface PartContext {
   readonly recording: Recording;
   readonly clock: Clock;
   readonly volumes: Volumes;
-  /** The volume that the part belongs to. A shared part must use the volume of each line instead. */
+  /** The part's volume. A shared part must use the volume of each line instead. */
   readonly volume: Naming;
   /** The other facts about the part's volume. */
   readonly facts: Facts;
@@ -64,13 +64,13 @@ export abstract class Part {
     return new Table(this.context, kinds, empty);
   }
 
-  /** Unknown, with the reason, if an event of either kind may have happened unrecorded. */
+  /** Returns an `Unknown` if events of either kind may be unrecorded; otherwise `undefined`. */
   protected gap(kind: EventKind, other?: EventKind): Unknown<never> | undefined {
     const { recording } = this.context;
     return recording.gap(kind) ?? (other && recording.gap(other));
   }
 
-  /** Unknown, with the reason, if the state before the first line is not known. */
+  /** An `Unknown` if the state before the first line is not known; otherwise `undefined`. */
   protected get unknownStart(): Unknown<never> | undefined {
     return unknownStartOf(this.context);
   }
@@ -137,12 +137,12 @@ export class Table<T> {
     return value === UNSET ? this.empty : value;
   }
 
-  /** Has any processed line set this name? */
+  /** Has any processed line set this key? */
   has(key: string): boolean {
     return this.#timelines?.has(key) ?? false;
   }
 
-  /** The names that any processed line has set. */
+  /** The keys that any processed line has set. */
   keys(): Iterable<string> {
     return this.#timelines?.keys() ?? [];
   }

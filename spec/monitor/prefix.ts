@@ -13,7 +13,10 @@ import type { Known, Truth, Unknown } from "./truth.ts";
 /** For each branch, the LSN up to which the branch's log has passed a test. */
 type Cursor = Map<Branch, Timeline<Lsn>>;
 
-/** The LSN up to which the ancestors of a position had certainly passed before the current line. */
+/**
+ * The LSN up to which the ancestors of a position had certainly passed the test before the current
+ * line; at least `floor`.
+ */
 function passedBelow(cursor: Cursor, position: Position, floor: Lsn): Lsn {
   for (let at: Position | undefined = position; at && at.lsn > floor; at = at.branch.fork) {
     const passed = cursor.get(at.branch)?.least ?? 0n;

@@ -63,7 +63,7 @@ function withRun(set: RecordSet, from: Lsn, last: Position): RecordSet {
   return linked([...passed, { after, last, lower: undefined }], rest);
 }
 
-/** The set without the ends of the runs that end above `from` and up to `to`. */
+/** Cuts every run that ends above `from` and at or below `to` back to `from`. */
 export function truncated(set: RecordSet, from: Lsn, to: Lsn): RecordSet {
   const kept: Run[] = [];
   let rest = set;
@@ -74,7 +74,7 @@ export function truncated(set: RecordSet, from: Lsn, to: Lsn): RecordSet {
   return linked(kept, rest);
 }
 
-/** Puts runs in front of a set, in order. */
+/** Merges runs into a set, keeping the highest run first. */
 function linked(runs: Run[], rest: RecordSet): RecordSet {
   const lowest = runs.reduce((lsn, { last }) => minLsn(lsn, last.lsn), runs[0]?.last.lsn ?? 0n);
   for (; runs.length > 0 && rest !== undefined && rest.last.lsn > lowest; rest = rest.lower) {

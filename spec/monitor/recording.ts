@@ -43,7 +43,7 @@ export class Recording {
     }
   }
 
-  /** Unknown, with the reason, if an event of this kind may have happened unrecorded. */
+  /** Returns an `Unknown` if events of this kind may be unrecorded; otherwise `undefined`. */
   gap(kind: EventKind): Unknown<never> | undefined {
     const gap = this.#gaps.get(kind) ?? this.#gaps.set(kind, undeclared(`\`${kind}\``)).get(kind);
     return gap || undefined;

@@ -24,7 +24,7 @@ export interface Stages<T> {
   check(line: Located, processed: T): void;
 }
 
-/** A line and its time. A class, so that V8 does not move all of them to the old heap. */
+/** A line and its time. Not an object literal, which V8 would allocate in the old heap. */
 class Timed {
   constructor(readonly located: Located, readonly node: number, readonly t: number) {}
 }
@@ -109,8 +109,8 @@ export class Schedule<T> {
   }
 
   /**
-   * Processes the lines whose cause cannot arrive at `t` or later, and runs the checks that are
-   * due.
+   * Processes the waiting lines whose cause can no longer arrive at time `t` or later, and runs the
+   * checks that are due.
    */
   #advanceTo(t: number): void {
     const { error } = this.clock;

@@ -33,7 +33,7 @@ export type Summary =
     ]?: (key: string, volume: string, checked: Line) => readonly TraceEvent[];
   };
 
-/** Orders the lines: the history, then the events of the parts, then those of the step. */
+/** First line indexes. Lines are ordered: the history, a part's own events, the checked step. */
 const [PART_INDEX, STEP_INDEX] = [2 ** 20, 2 ** 21];
 
 interface Tree {

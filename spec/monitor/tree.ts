@@ -1,7 +1,7 @@
 /**
- * The log as a tree. A recovery, an election, a backtrack, a restore and a clone each start a branch
- * at an existing record. "Annulled", "undone" and "belongs to another volume" all mean: not an
- * ancestor. LSNs increase along every path from the root.
+ * The log as a tree. A recovery, an election, a backtrack, a restore and a clone each start a
+ * branch at an existing record. "Annulled", "undone" and "belongs to another volume" all mean: not
+ * an ancestor. LSNs increase along every path from the root.
  *
  * @module
  */
@@ -95,13 +95,15 @@ function recordsUpTo(list: readonly LogRecord[], lsn: Lsn): number {
 export class Branch {
   /** The branch that starts the tree. */
   readonly root: Branch;
-  /** The number of branches between this branch and the root. */
+  /** The number of forks on the path from the root to this branch; 0 for the root. */
   readonly depth: number;
   /** The term or volume epoch of the branch's writer, if a line states it. */
   term: number | undefined;
   /** The node that writes to the branch, if a line names the node. */
   writer: string | undefined;
-  /** The precedence of the branch: higher than any branch it superseded; 0 if always outdated. */
+  /**
+   * The branch's precedence: above every branch that it superseded; 0 if it was never the newest.
+   */
   rank = 0;
   /** In a log without terms, every LSN up to this floor belongs to an earlier branch. */
   floor: Lsn;
@@ -111,7 +113,10 @@ export class Branch {
   unlisted: Unknown<never> | undefined;
   /** The exclusive lower bound of the branch's own LSNs. */
   readonly #base: Lsn;
-  /** An ancestor that makes searches logarithmic (Myers, "An applicative random-access stack", 1983). */
+  /**
+   * An ancestor that makes searches logarithmic (Myers, "An applicative random-access stack",
+   * 1983).
+   */
   readonly #jump: Branch;
   #records: LogRecord[] = [];
   readonly #indexes: { [I in Index]?: Map<string, LogRecord[]> } = {};
@@ -121,7 +126,7 @@ export class Branch {
   /** Creates a branch that starts after `fork`, or a root if there is no fork. */
   constructor(
     readonly fork: Position | undefined,
-    /** Whether a record is named by its term, too. */
+    /** Whether records are identified by term and LSN, rather than by LSN alone. */
     readonly hasTerms: boolean,
     /** The reason why the branch's records are not listed, if they are not. */
     unlisted?: Unknown<never>,
@@ -279,7 +284,8 @@ export class Branch {
   }
 
   /**
-   * Advances the checkpoint. Of the older records, only the page versions at pinned LSNs are kept.
+   * Advances the checkpoint. Of the older records, each index keeps only the last record of each
+   * key as of each pinned LSN.
    */
   prune(checkpoint: Lsn): void {
     this.pin(checkpoint);

@@ -30,7 +30,10 @@ export type Known<T> = T | Unknown<T>;
 /** True, false or unknown. */
 export type Truth = boolean | Unknown;
 
-/** The result of a check: a truth, a violation (false, with its argument), or `undefined` if not triggered. */
+/**
+ * The result of a check: a `Truth`, a violation (an explained `false`), or `undefined` if the check
+ * was not triggered.
+ */
 export type Finding = Truth | Violation | undefined;
 
 /** True for `false` and for a violation. */
@@ -46,8 +49,8 @@ function conjunction<F extends Finding>(a: F, b: F): F {
 }
 
 /**
- * Conjunction: the first false finding, or else an unknown finding; `undefined` if none was
- * triggered.
+ * Conjunction: the first false finding, else an unknown finding, else `true`. Returns `undefined`
+ * if all findings are `undefined` (not triggered).
  */
 export function and<F extends Finding[]>(...findings: F): F[number] {
   let result = findings[0];
@@ -126,12 +129,12 @@ export function derive<T, U>(value: Known<T>, compute: (value: T) => Known<U>): 
   return results.size === 1 ? [...results][0]! : new Unknown(value.unknown, [...results]);
 }
 
-/** Turns `false` into a violation with its argument. */
+/** Replaces `false` with the violation that `explain` returns. */
 export function must(truth: Truth, explain: () => Violation): Finding {
   return truth === false ? explain() : truth;
 }
 
-/** A check that is triggered only if the premise is true. */
+/** Runs a check unless the premise is false. If the premise is unknown, a violation is too. */
 export function when(premise: Truth, check: () => Finding): Finding {
   if (premise === false) return undefined;
   const finding = check();
@@ -139,8 +142,9 @@ export function when(premise: Truth, check: () => Finding): Finding {
 }
 
 /**
- * Discards a violation if the excuse is true. If the excuse depends on undeclared events, the
- * result is unknown rather than not applicable, because the trace shows something suspicious.
+ * Discards a violation or an unknown finding if the excuse is true. If the excuse depends on
+ * undeclared events, the result is unknown rather than not applicable, because the trace shows
+ * something suspicious.
  */
 export function unless(excuse: () => Truth, finding: Finding): Finding {
   if (finding === true || finding === undefined) return finding;

@@ -20,7 +20,7 @@ import { Violation } from "./violation.ts";
 
 const [unknown, missing, violated] = [new Unknown("?"), undeclared("`store`"), new Violation("no")];
 
-/** One letter for each kind of finding. */
+/** Abbreviates a finding: `T`, `F`, `?` unknown, `m` undeclared events, `-` not triggered. */
 function letter(finding: Finding): string {
   if (finding instanceof Unknown) return finding.isUndeclared ? "m" : "?";
   return finding === undefined ? "-" : isFalse(finding) ? "F" : "T";

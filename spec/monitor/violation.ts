@@ -18,7 +18,7 @@ export class Violation {
     readonly so: readonly string[] = [],
     /** The field of the event that the report points at. */
     readonly field?: string,
-    /** The argument without its names and numbers: equal for violations of the same kind. */
+    /** The message template without its values: equal for violations of the same kind. */
     readonly reason: string = "",
   ) {}
 

@@ -17,7 +17,7 @@ export interface Line {
   readonly at: Moment;
   /** The volume that the event belongs to; for a clone or a restore, its source. */
   readonly volume: Naming;
-  /** The last position at or below the LSN of the event: its record, point, SCN or fork. */
+  /** The last position at or below the LSN that the event is about, if it has such an LSN. */
   readonly position: Position | undefined;
   /** The branch of the writer that recorded the event, or the branch that the event starts. */
   readonly writer: Branch;
@@ -111,7 +111,7 @@ export class Volumes implements NamingContext {
     return isMeant ? snapshot : undefined;
   }
 
-  /** Does the event need a record, a branch or a volume that no line has made yet? */
+  /** Does the event refer to a record, a branch or a volume that no line has created yet? */
   lacksCause(event: TraceEvent): boolean {
     const name = event.kind === "clone" || event.kind === "restore" ? undefined : event.volume;
     const volume = name === undefined ? this.#volumeOf(event) : this.find(name);

@@ -7,7 +7,9 @@ import { Dice } from "../testing/simulators/run.ts";
 import { STORES, Trial } from "../testing/simulators/trials.ts";
 import { FullRecording } from "../testing/weakenings.ts";
 
-/** Tries two random weakenings of each family. */
+/**
+ * Asserts that no verdict is reversed by two random weakenings (less exact traces) of each kind.
+ */
 function assertSomeKeepVerdicts(trace: string, dice: Dice, name: string): void {
   const full = new FullRecording(trace);
   const some = Object.values(full.weakenings).flatMap((all) => dice.shuffled(all).slice(0, 2));

@@ -14,8 +14,6 @@ import { type EventOf, parse } from "../../traces/mod.ts";
 import { Unknown } from "./mod.ts";
 import { monitorAfter } from "../testing/verdicts.ts";
 
-/** Tests of the small worked example traces: the points that they reach, and near misses. */
-
 /** The first record that is not durable, at the end or before the line that starts with `upto`. */
 function firstNotDurable(text: string, upto?: string, pg?: string): bigint | undefined {
   const monitor = monitorAfter(

@@ -11,7 +11,10 @@ type StateChecks = {
   readonly [K in EventKind]?: (neighbours: Neighbours, event: EventOf<K>) => Finding;
 };
 
-/** Builds checks that read the neighbours' state, which depends on the events of these kinds. */
+/**
+ * Builds checks that receive the `Neighbours` state. Their result is unknown if the trace may omit
+ * events of one of `kinds`.
+ */
 export function onState(kinds: readonly EventKind[], checks: StateChecks): EventChecks {
   return Object.fromEntries(
     Object.entries(checks).map(([kind, check]) => [

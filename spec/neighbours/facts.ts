@@ -19,7 +19,10 @@ import {
 
 const STATE: unique symbol = Symbol("state");
 
-/** An event that sets the whole state. Only the summary of a state of the model can contain one. */
+/**
+ * An `initial` event that replaces the whole state. Only the model creates such an event, to
+ * describe one of its states; a recorded trace cannot.
+ */
 export function startingFrom(state: Neighbours): TraceEvent {
   return Object.assign({ kind: "initial", lsn: NO_LSN } as const, { [STATE]: state });
 }
@@ -52,7 +55,7 @@ export class NeighbourFacts extends Part {
     return this.#state ?? noNeighbours();
   }
 
-  /** The state, for a question whose answer depends on every event of these kinds. */
+  /** The state, or unknown if the trace may omit events of one of `kinds`. */
   dependingOn(kinds: readonly EventKind[]): Known<Neighbours> {
     return kinds.map((kind) => this.gap(kind)).find(Boolean) ?? this.recorded;
   }

@@ -157,7 +157,7 @@ export const firstCommitterWins = defineInvariant(
   }),
 );
 
-/** The highest LSN at or below `point` in an ascending list. */
+/** The highest LSN (or `NO_LSN`) at or below `point` in an ascending list. */
 function lastUpTo(lsns: readonly Lsn[] = [], point: Lsn): Lsn {
   let [low, high] = [0, lsns.length];
   while (low < high) {
@@ -184,7 +184,8 @@ export const snapshotSeesTheCommitsBeforeIt = defineInvariant(
       if (neighbours.rival !== undefined) return secondLog(neighbours);
       const [read, due] = [lsn ?? NO_LSN, lastUpTo(versions[page], at)];
       if (read === due) return due > NO_LSN || isWhole(neighbours) || undefined;
-      // Unless the LSN read is a recorded change, it may commit a change from before the trace.
+      // Unless the LSN read is a recorded change, it may be the commit of a change that precedes
+      // the trace.
       const mayBeCommit = !isWhole(neighbours) && lastUpTo(changes[page], read) !== read;
       if (mayBeCommit && due < read && read <= at) return undefined;
       return violation(lsn === undefined ? "page" : "lsn")`

@@ -8,7 +8,7 @@ import { dueIn, entriesOn, pageWrite, show, withinLimit } from "../../model/mod.
 import type * as model from "../../model/mod.ts";
 import type { Mutant, MutantOf } from "../catalogue/mutant.ts";
 
-/** A mutant of any machine, without the fields that the heading of its entry supplies. */
+/** A mutant of any machine, without the fields that {@link mutant} takes as separate arguments. */
 type Bug<Any = MutantOf<typeof model, never>> = Any extends unknown
   ? Omit<Any, "name" | "caughtBy" | "scope">
   : never;

@@ -36,7 +36,10 @@ interface Ballot {
 
 export interface Neighbours {
   disks?: EventOf<"disks">;
-  /** The end of each log on each disk, and the page LSN of each {@link copyName}. */
+  /**
+   * For `redo` and `binlog`, the last LSN on each disk. For `double-write`, the LSN of each
+   * buffered page, keyed by {@link copyName}.
+   */
   readonly written: Record<"redo" | "binlog" | "double-write", Table<Lsn>>;
   primary?: string;
   /** The LSN of the first record in the trace. */
@@ -121,7 +124,10 @@ export function copyName(node: string, page?: PageId): string {
   return JSON.stringify([node, page]);
 }
 
-/** The disks that have a log up to an LSN. After a `disks` line, only the listed disks count. */
+/**
+ * The disks that have the redo log or binlog up to `lsn`. After a `disks` line, only the listed
+ * disks count.
+ */
 export function disksWith(
   { disks, written }: Neighbours,
   what: "redo" | "binlog",
@@ -135,9 +141,7 @@ export function isPrimary({ primary }: Neighbours, node: string): boolean {
   return (primary ?? node) === node;
 }
 
-/**
- * Whether the trace starts at the first log record. If not, a transaction may precede the trace.
- */
+/** Whether the trace starts at LSN 1. If not, transactions may precede the trace. */
 export function isWhole({ first }: Neighbours): boolean {
   return first === 1n;
 }
@@ -155,7 +159,10 @@ export function isRivalCommit(
   return commit === true && !isPrimary(known, node) && commitOf(known, txn) === undefined;
 }
 
-/** The index of the commit that a follower must apply next. A follower may start at any commit. */
+/**
+ * The index of the commit that follower `node` must apply next. A follower that has applied nothing
+ * may start at any commit, so its index is that of the first commit of `txn`.
+ */
 export function nextPlace(known: Neighbours, node: string, txn: TxnId): number | undefined {
   return known.replayed[node] ?? known.placesOf.txn[txn]?.[0];
 }
@@ -165,7 +172,7 @@ export function lagOf({ commits, replayed, primary }: Neighbours, node: string):
   return node === primary ? 0 : commits.length - (replayed[node] ?? 0);
 }
 
-/** Does an instance scale and pause with the writer? Source: User Guide (How Serverless v2 works). */
+/** Whether an instance scales and pauses with the writer (User Guide: How Serverless v2 works). */
 export function isTied({ tier, writer = false }: EventOf<"capacity">): boolean {
   return writer || tier <= 1;
 }
@@ -199,7 +206,10 @@ function addCommit({ commits, placesOf, versions }: Neighbours, commit: Commit):
   for (const page in commit.pages) (versions[page] ??= []).push(commit.scn);
 }
 
-/** Removes the commits from an LSN on, and marks the followers that applied any as diverged. */
+/**
+ * Removes and returns the commits at or above `from`. Followers that applied any of them are marked
+ * as diverged.
+ */
 function dropCommits(known: Neighbours, from: Lsn): Commit[] {
   const { commits, placesOf, versions, replayed, queries } = known;
   const lost = commits.splice(commits.findLastIndex(({ scn }) => scn < from) + 1);
@@ -228,7 +238,7 @@ function cut(known: Neighbours, above: Lsn): void {
   if (known.acked > above) known.acked = above;
 }
 
-/** Ends the open transactions of a failed primary, except for prepared transactions. */
+/** Ends the open transactions of a failed primary, except those in a two-phase commit. */
 function abandon({ open, ballots }: Neighbours): void {
   for (const txn in open) if (!(txn in ballots)) delete open[txn];
 }
@@ -264,7 +274,8 @@ const EFFECTS: Effects = {
   vote({ ballots }, { node, txn, of }) {
     const ballot = ballots[txn] ??= { shards: table() };
     // A vote after a failure is either late or part of a retry. Distinguishing the two would
-    // multiply the states, so earlier votes are kept and the earlier decision is dropped.
+    // multiply the states, so earlier votes of the listed shards are kept and the earlier decision
+    // is dropped.
     if (ballot.hasFailed) {
       delete ballot.decision;
       for (const shard in ballot.shards) if (!of.includes(shard)) delete ballot.shards[shard];

@@ -1,5 +1,6 @@
 /**
- * The local half of the proof's refinement mapping: the facts in a message or an actor's state.
+ * Maps a message or the state of one actor to the relations of the proof. `volume_history.ts` maps
+ * the decisions that all actors of a volume share.
  *
  * @module
  */
@@ -34,7 +35,7 @@ export const logOf = (segment: SegmentContext): Log => ({
   records: durableRecords(segment),
 });
 
-/** The records that an actor has received from other actors. */
+/** The records that a segment stores or that a writer started with; none for other actors. */
 export function recordsIn(machine: string, context: LocalState["context"]): readonly RedoRecord[] {
   if (machine === "segment") return durableRecords(context);
   return machine === "writer" ? (context as WriterContext).start.records : [];

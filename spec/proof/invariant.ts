@@ -1,9 +1,10 @@
 /**
  * The inductive invariant, and the lemmas that lead to it.
  *
- * The idea is that of Lamport's proof of Paxos. A record is *viable* in an epoch while it is durable
- * there or can still become so. Viability is never regained. A recovery finds a gap only at a record
- * that is no longer viable, so no truncation annuls a viable record, and no segment drops one.
+ * The idea is that of Lamport's proof of Paxos. A record is *viable* in an epoch while it is
+ * durable there or can still become so. Viability is never regained. A recovery finds a gap only at
+ * a record that is no longer viable, so no truncation annuls a viable record, and no segment drops
+ * one.
  *
  * @module
  */
@@ -17,13 +18,13 @@ export interface Proposition extends Omit<Statement, "source"> {
    */
   readonly kind: "invariant" | "lemma" | "theorem";
   /**
-   * The rules, assumptions, opaque definitions, invariants and earlier lemmas that its proof uses. A
-   * name with a prime stands for the statement after the step, which must be proved already.
+   * The rules, assumptions, opaque definitions, invariants and earlier lemmas that the proof uses.
+   * A name with a prime stands for the statement after the step, which must be proved already.
    */
   readonly uses: readonly string[];
 }
 
-/** Invariants: facts that the rules establish, and that stay true. */
+/** Basic invariants that follow directly from the rules, and a lemma about backtracks. */
 const BOOKKEEPING: readonly Proposition[] = [
   {
     kind: "invariant",

@@ -99,7 +99,7 @@ function declarations(revealed: readonly string[]): string[] {
   return [...sorts, "(declare-fun atMost (Epoch Epoch) Bool)", ...words];
 }
 
-/** The hypothesis that a name in `uses` stands for; none for a definition. */
+/** The SMT assertion of the statement that a name in `uses` refers to; none for a definition. */
 function hypothesisOf(use: string): string[] {
   const name = use.replace("'", "");
   if (DEFINITIONS.some((word) => signatureOf(word).name === name)) return [];

@@ -21,7 +21,7 @@ const GROUPS: Readonly<Record<string, Group>> = {
   "three-and-two-of-four": { members: SIX.members.slice(0, 4), ...threeOfFour },
 };
 
-/** A rule as a term over one Boolean for each member. */
+/** A quorum rule as an SMT term over the Booleans `<quorum>.<segment>`, one for each member. */
 function termOf(rule: QuorumRule, members: readonly Member[], quorum: string): string {
   const terms = (rules: readonly QuorumRule[]) => rules.map((one) => termOf(one, members, quorum));
   if ("and" in rule) return `(and ${terms(rule.and).join(" ")})`;

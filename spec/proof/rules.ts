@@ -1,7 +1,7 @@
 /**
  * What the proof takes for granted: the assumptions, the first state, and the rules that every step
- * obeys. A step may do anything that no rule forbids, so crashes, and lost, late or repeated messages
- * need no rule. S17 and S18 are the two SIGMOD papers.
+ * obeys. A step may do anything that no rule forbids, so crashes, and lost, late or repeated
+ * messages need no rule. S17 and S18 are the two SIGMOD papers.
  *
  * @module
  */

@@ -57,7 +57,7 @@ const NATURAL = `
 const NEW_VOLUME = `
   not durable(e, x) and not holds(n, x) and not rejects(n, e) and not lost(n) and not buildsOn(f, t)`;
 
-/** Soft constraints that prefer what the machines would do, as far as the dropped rule allows. */
+/** Soft constraints that steer the solver towards runs that the machines could produce. */
 const PLAUSIBLE = [
   "holds(n, x) or durable(e, x) or acked(e, x) -> exists f: wrote(f, x)",
   "acked(e, x) -> wrote(e, x)",
@@ -169,7 +169,7 @@ function stepsWithout(dropped: string | undefined, steps: number): GroundScript 
   return script;
 }
 
-/** A run from a new volume, at the end of which a formula is false. */
+/** A script for a run from a new volume, at the end of which a formula is false. */
 function runUntilFalse(formula: string, steps: number, dropped: string | undefined): GroundScript {
   const script = stepsWithout(dropped, steps);
   script.assert(script.all([START.formula, NEW_VOLUME], 0));

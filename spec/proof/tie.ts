@@ -196,7 +196,8 @@ function checkQuorums({ event }: ActorStep, world: World, history: VolumeHistory
 function sidesOf(step: ActorStep, history: VolumeHistory): [before: Side, after: Side] {
   const { actor, machine, event, sent } = step;
   const sides = [stateBefore(step), step.after.context].map((context, i) => {
-    // Only a fault may destroy a disk. A segment that destroys its own counts as dropping records.
+    // Only a `destroy` event may lose a disk. If a segment enters `destroyed` on another event, its
+    // records count as dropped.
     const isLost = step.before.matches("destroyed") || i === 1 && event.type === "destroy";
     const facts = new ActorFacts(history);
     facts.noteState(machine, actor, context);

@@ -32,7 +32,7 @@ function resultsOf(steps: readonly StepResult[]): PropertyResults {
 /** One property for each rule. A property's check count is the number of steps that trigger it. */
 function ruleProperties({ actors, bounds }: StorageSystem): Properties {
   const machines = Object.entries(actors).map(([actor, { id }]) => ({ actor, machine: id }));
-  // A state determines the history: machines keep all decisions, as old messages may still arrive.
+  // The history can be rebuilt from one state, because the machines keep all past decisions.
   const historyIn = (state: GlobalState) => {
     const history = new VolumeHistory(bounds.lal);
     for (const machine of ["volume", "recovery", "writer"]) {
@@ -57,7 +57,8 @@ function ruleProperties({ actors, bounds }: StorageSystem): Properties {
 }
 
 /**
- * A storage scope restricted to what the proof covers: paths end where a membership change begins.
+ * The system of a storage scope, with one property for each rule of the proof. Paths end where a
+ * membership change begins, because the proof does not cover membership changes.
  */
 export function tieOfScope(
   scope: string,

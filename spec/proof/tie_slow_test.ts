@@ -19,7 +19,7 @@ function search(scope: string, mutant?: Mutant) {
 
 const named = (name: string) => mutants.find((mutant) => mutant.name === name)!;
 
-/** A mutant that only this test needs. */
+/** Creates a mutant that replaces one rule of a machine. */
 const planted = (rule: string, replacement: unknown): Mutant => ({
   ...{ name: rule, summary: "", scope: "recovery-mid-mtr", caughtBy: "" },
   ...{ rule, replacement },

@@ -1,7 +1,7 @@
 /**
- * The words in which the rules, the invariant and the theorems are written.
+ * The relations and definitions in which the rules, the invariant and the theorems are written.
  *
- * A variable has its sort from its letter: `n` is a segment; `e`, `f`, `t`, `u` and `b` are volume
+ * A variable's letter gives its sort: `n` is a segment; `e`, `f`, `t`, `u` and `b` are volume
  * epochs; `x`, `y` and `v` are LSNs; `w` is a write quorum of every group, and `r` a read quorum of
  * every group. Each sort may have any number of members.
  *
@@ -137,7 +137,7 @@ export const DEFINITIONS: readonly Word[] = [
   },
 ];
 
-/** The name and the parameters of a word. */
+/** The name and the parameters of a relation or a definition. */
 export function signatureOf({ head }: Word): { name: string; parameters: string[] } {
   const [name, ...parameters] = head.match(/\w+/g)!;
   return { name, parameters };

@@ -1,6 +1,6 @@
 /**
- * The shared half of the proof's refinement mapping: the decisions of a volume's writers,
- * recoveries and metadata service, which define the fixed relations of the proof.
+ * Maps the decisions of a volume's writers, recoveries and metadata service to the relations of the
+ * proof. `actor_facts.ts` maps the state and the messages of single actors.
  *
  * @module
  */
@@ -123,7 +123,7 @@ export interface Conflict {
   readonly why: string;
 }
 
-/** The history of one volume. */
+/** All decisions made so far about one volume, as relations of the proof. */
 export class VolumeHistory {
   /** The facts `decided`, `opened`, `wrote` and `durable`. */
   readonly facts = new FactSet();

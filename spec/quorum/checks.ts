@@ -23,7 +23,10 @@ export function checkOverlap(
   return pair === undefined || explain(`{${pair[0].join(", ")}}`, `{${pair[1].join(", ")}}`);
 }
 
-/** Checks the next epoch like a compare-and-swap: of two concurrent changes, only one may win. */
+/**
+ * Checks that an epoch increases, and by exactly one if `byOne` is set. As in a compare-and-swap,
+ * only one of two concurrent changes may win.
+ */
 export function checkNextEpoch(field: string, last: number, next: number, byOne: boolean): Finding {
   const fault = next > last ? "skips an epoch" : `overwrites the change made in epoch ${last}`;
   return (byOne ? next === last + 1 : next > last) || violation(field)`

@@ -224,7 +224,9 @@ export const pgclHasReachedAWriteQuorum = defineInvariant({
   pgcl: (facts, { pg, lsn }) => checkDurable(facts, "PGCL", lsn, pg),
 });
 
-/** VCL covers every group: it is neither the lowest PGCL nor the highest. */
+/**
+ * VCL depends on the records of all groups, so it need not equal the lowest or the highest PGCL.
+ */
 export const vclLeavesNoRecordBehind = defineInvariant({
   id: "vcl-leaves-no-record-behind",
   code: "L4",

@@ -23,13 +23,16 @@ import {
 
 const SOURCE = "S17 §4.2.3, S18 §3.1, §3.4";
 
-/** Has an instance that opened the volume crashed or been replaced since? */
+/** Whether an instance opened the volume, and has since been closed or replaced. */
 function isOutOfService({ instances }: Facts, instance: string): Truth {
   return instances.hasOpened(instance) &&
     given(instances.roleOf(instance), (role) => role === "replaced" || role === "closed");
 }
 
-/** Checks that the position of the current line is at or below VDL. `action` describes the line. */
+/**
+ * Checks that the LSN of the current line is at or below VDL. A violation points at `field`, and
+ * its message starts with `action`.
+ */
 function checkBelowVdl({ promises, line }: Facts, field: string, action: string): Finding {
   const position = line.position!;
   const finding = must(promises.vdlHasReached(position), () =>
@@ -135,7 +138,7 @@ export const readPointIsDurable = defineInvariant({
   clone: (facts, { of, as }) => checkBelowVdl(facts, "at", `${as} is cloned from ${of} at`),
 });
 
-/** A read through a view is not checked here, because the view's own read point is. */
+/** A read through a view is skipped, because the view's read point is checked when it opens. */
 export const readPointIsConsistent = defineInvariant({
   id: "read-point-is-consistent",
   code: "P4c",

@@ -48,8 +48,8 @@ function describeVersion(version: Version | Unknown): string {
 }
 
 /**
- * Whether a read fits a cached page that is newer than the read point. A view or a transaction
- * undoes the newer changes.
+ * Whether a read through a view or a transaction matches a page version newer than `point`. Such a
+ * reader may use a newer cached page: it undoes the later changes, or sees its own writes.
  */
 function fitsNewerPage({ pages }: Facts, read: Read, point: Position, log: Branch): Truth {
   const { page, lsn, seg, txn, view } = read;
@@ -109,11 +109,14 @@ function checkVersion(facts: Facts, read: Read): Finding {
     facts.readers.pointOf(read),
     (point) => point === undefined ? checkLatest(facts, read) : checkAtPoint(facts, read, point),
   );
-  // A read that cannot be checked is never "not applicable".
+  // Rebuild the `Unknown`, so that it is reported as unknown rather than as "not applicable".
   return finding instanceof Unknown ? new Unknown(finding.unknown) : finding;
 }
 
-/** Keeps a finding about a result's age only if the result is some version of the page. */
+/**
+ * Returns `finding`, unless the read already violates read-returns-the-page (P1a). This avoids
+ * reporting a wrong value as a stale value too.
+ */
 function ifSomeVersion(facts: Facts, read: Read, finding: Finding): Finding {
   return unless(() => isFalse(checkVersion(facts, read)), finding);
 }
@@ -224,7 +227,10 @@ export const readsShowAConsistentPrefix = defineInvariant({
   },
 });
 
-/** Runs checks only once a client has read a commit: most traces and all model states have none. */
+/**
+ * Skips the checks until a client has read a commit, which happens in few traces and in no model
+ * state.
+ */
 function onceSeen(checks: EventChecks): EventChecks {
   return Object.fromEntries(
     Object.entries(checks).map(([kind, check]) => [

@@ -16,7 +16,10 @@ const targetOf = ({ context }: LocalState): Lsn | undefined => context.rewind?.t
 
 const keepFromOf = ({ context }: LocalState): Lsn | undefined => context.keepFrom;
 
-/** The event for the start of the backtrack window, if there is a window. No scope moves it. */
+/**
+ * The `rewindable` event for the start of the backtrack window, if there is a window. The window
+ * never moves in the model.
+ */
 export function windowEvents(state: GlobalState): TraceEvent[] {
   const at = state.part("volume", keepFromOf);
   return at === undefined ? [] : [{ kind: "rewindable", at }];
@@ -40,9 +43,9 @@ export function backtrackEvents({ system, before, after }: StorageStep): TraceEv
 }
 
 /**
- * Adds the backtrack to the summary of a state. Each occurrence of a `backtrack` line starts a
- * branch, so the line may appear only in the history. The promises that the backtrack resets move
- * to the history too.
+ * Adds the backtrack to the summary (the events that describe a state). Every `backtrack` line
+ * starts a new branch, so the line may appear only in the `history` part. The `promises` part (VDLs
+ * and acknowledged commits) is merged into `history`, because the backtrack resets it.
  */
 export function withBacktrack(
   summary: Summary,
@@ -60,7 +63,7 @@ export function withBacktrack(
       const promised = (promises as () => readonly TraceEvent[])();
       if (end === undefined) return [...log, ...promised, ...start ? [start] : []];
       const recovery = log.findIndex(({ kind }) => kind === "recovery");
-      // The `recovery` line of the backtrack must not follow its `backtrack` line a second time.
+      // Skip the first promised event: it is the backtrack's `recovery`, which `log` already has.
       return [...log.toSpliced(recovery + 1, 0, end), ...promised.slice(1)];
     },
   };

@@ -23,8 +23,8 @@ export function rollbackEvents({ before, after }: StorageStep): TraceEvent[] {
 }
 
 /**
- * The events of a recovery step: the new epoch at the start, and the recovered points and annulled
- * range when the volume opens.
+ * The events of a recovery step: the new epoch at the start, a crash, or the recovered points and
+ * annulled range when the volume opens.
  */
 export function recoveryEvents(step: StorageStep, did: RecoveryStep): TraceEvent[] {
   const { system: { bounds }, before, after } = step;

@@ -31,7 +31,10 @@ import {
 /** Does the node of the current line know of a recovery? */
 type Knows = (facts: Facts, recovery: Annulment) => Truth;
 
-/** Checks that the LSN in a field of the current line is not annulled, as far as its node knows. */
+/**
+ * Checks that `lsn`, the value of `field` in the current line, was not annulled by a recovery that
+ * the line's node knows of.
+ */
 function checkNotAnnulled(facts: Facts, field: string, lsn: Lsn = 0n, knows: Knows): Finding {
   if (!facts.recoveries.hasAnnulled) return undefined;
   const annulling = facts.recoveries.annulling(lsn);
@@ -134,8 +137,8 @@ export const newerEpochsFenceOlderOnes = defineInvariant({
 });
 
 /**
- * Whether a request may be forwarded: with terms, `vepoch` alone may name an old record that the
- * current leader passes on.
+ * Whether a request with an old `vepoch` may come from the current leader. In a log with terms, a
+ * line without `term` may use `vepoch` for the term of an old record that the leader forwards.
  */
 function isForwarded({ log, line }: Facts, vepoch: number, installed: number): Truth {
   const record = line.position!;
@@ -147,7 +150,8 @@ function isForwarded({ log, line }: Facts, vepoch: number, installed: number): T
 }
 
 /**
- * Aurora installs a new epoch on a write quorum. If writes need every member, one member suffices.
+ * Aurora must install the new epoch on a write quorum. Other stores need only enough segments to
+ * block every write quorum: one segment, if writes need every member.
  */
 export const writerTakesOverInANewEpoch = defineInvariant({
   id: "writer-takes-over-in-a-new-epoch",

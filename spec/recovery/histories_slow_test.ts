@@ -13,7 +13,7 @@ import {
 import { examples } from "../testing/runs.ts";
 import { monitorAfter, traceOf } from "../testing/verdicts.ts";
 
-/** Random histories with crashes, recoveries, and writers that do not know that they were replaced. */
+/** Random histories with crashes, recoveries, and writers unaware that they were replaced. */
 
 const KINDS = [
   ...["write", "store", "ack", "gossip", "pgcl", "vcl", "vdl", "commit-requested", "commit-acked"],
@@ -61,7 +61,10 @@ const steps = fc.array(fc.nat({ max: 1 << 20 }), { minLength: 200, maxLength: 20
 
 const shapes = fc.constantFrom(THREE, TWO);
 
-/** For each bug, by catalogue number, the invariant that must be violated first. */
+/**
+ * Each row has a bug's number in the catalogue of mutations, the bug, the invariant that it must
+ * violate first, and the quorum shape to simulate.
+ */
 const CAUGHT: readonly (readonly [number: string, ProtocolBug, code: string, QuorumShape])[] = [
   ["19", "cut at VCL", "R2", THREE],
   ["20", "cut one CPL too low", "D1a", THREE],

@@ -131,7 +131,10 @@ export const announcedVdlSurvives = defineInvariant({
 
 type Opening = (facts: Facts, recovery: Annulment, instance: string) => Finding;
 
-/** Checks the first writer that opens the volume after a recovery that annulled a range. */
+/**
+ * Builds checks that run `check` when the first writer opens the volume, or is promoted, after a
+ * recovery that annulled a range.
+ */
 function onOpening(check: Opening): EventChecks {
   const opens = (facts: Facts, event: { instance: string; vepoch?: number }) =>
     given(facts.recoveries.unopened(), (recovery) => {

@@ -37,7 +37,10 @@ export function lastRecovery(
   return bounds.recovery && state.part("recovery", finishedRecoveriesPart).at(-1);
 }
 
-/** Whether the recovering instance is down after a crash. Clusters report crashes separately. */
+/**
+ * Whether the recovering instance is down after a crash. Always false in scopes with a cluster,
+ * whose crashes `unreachableInstances` reports.
+ */
 export function isNewWriterDown({ bounds }: StorageSystem, state: GlobalState): boolean {
   return !bounds.cluster && bounds.recovery !== undefined &&
     state.part("recovery", hasNewWriterCrashed);
@@ -82,9 +85,9 @@ export function withoutAnnulledRecords(
     applied: applied.filter((lsn) => survives({ lsn })),
     staged: end(staged),
     annulledRecords: annulledRecords.filter((lsn) => survives({ lsn })),
-    // A gap-free chain that extends past the end of the log also reaches that end.
+    // An SCL inside an annulled range falls back to the end of the surviving gap-free chain.
     scl: end(scl),
-    // The segment's state in earlier epochs cannot be derived from the current log.
+    // Also remove the annulled records from the saved states of earlier epochs.
     lastStateByEpoch: Object.fromEntries(
       Object.entries(lastStateByEpoch).map(([epoch, had]) => [epoch, {
         ...had,

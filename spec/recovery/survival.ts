@@ -1,6 +1,6 @@
 /**
- * The checks that a promise stays in the log, shared by the invariants about acknowledged commits,
- * announced VDLs and reads.
+ * Checks that a promise (an acknowledged commit, an announced VDL, or a commit that a client has
+ * read) stays in the log of every later writer.
  *
  * @module
  */
@@ -53,7 +53,7 @@ export function staysInTheLog(
         ({ rank }) => keepsEarlier(facts, writer, () => rank <= writer.rank || CONCURRENT_TAKEOVER),
       );
     },
-    // The order of two promises does not matter: the later writer must have both.
+    // Commits and VDLs both reveal which writer is in charge, so check its log on either event.
     ...onEach(["commit-acked", "vdl"], (facts, event) => {
       const { position } = facts.line;
       if (position === undefined || "async" in event && event.async) return undefined;
@@ -88,7 +88,7 @@ const WHICH_BRANCH = new Unknown(
   "a replaced writer promises an LSN that may lie on its own branch: record `write`",
 );
 
-/** Checks that every other writer that may be in charge, besides the leader, has a new promise. */
+/** Checks a new promise against the writers other than `leader` that may be in charge. */
 function checkOthers(facts: Facts, leader: Branch, promised: Promised): Finding {
   const { promises, instances, log } = facts;
   const lacksIt = (other: Branch) => other !== leader && isFalse(checkKept(facts, other, promised));
@@ -111,7 +111,10 @@ function checkOthers(facts: Facts, leader: Branch, promised: Promised): Finding 
     }));
 }
 
-/** Checks that the log of a leader has a promised position. */
+/**
+ * Checks that the log of `leader` contains the promised record, unless a backtrack undid the record
+ * or `leader` may be only a candidate.
+ */
 export function checkKept({ promises }: Facts, leader: Branch, promised: Promised): Finding {
   const { position } = promised;
   if (position.branch.rank > leader.rank) return undefined;

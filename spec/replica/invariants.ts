@@ -94,7 +94,9 @@ export const replicaAppliesWholeMtrs = defineInvariant({
   },
 });
 
-/** Checks a read of a page while the replica has applied a mini-transaction only up to `last`. */
+/**
+ * Checks a read of page `shown` while the replica has applied a mini-transaction only up to `last`.
+ */
 function checkRestOfMtr(facts: Facts, instance: string, shown: string, last: Position): Finding {
   const { branch } = last;
   const endOfMtr = ({ lsn }: Position) =>
@@ -120,7 +122,7 @@ function checkRestOfMtr(facts: Facts, instance: string, shown: string, last: Pos
   );
 }
 
-/** Checks that a cached page has its last record up to a position. */
+/** Checks that a cached page, whose LSN is at most `most`, lacks no record up to `upto`. */
 function checkHas({ log }: Facts, instance: string, page: string, most: bigint, upto: Position) {
   return upto.lsn <= most ||
     given(

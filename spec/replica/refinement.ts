@@ -65,7 +65,9 @@ export function replicaSummary(
   ];
 }
 
-/** The PGMRPL of each replica: the lowest record of a group that the replica may still read. */
+/**
+ * The PGMRPL of each replica: the last record of group `pg` at or below the replica's read point.
+ */
 export function replicaReadPoints(
   system: StorageSystem,
   state: GlobalState,

@@ -49,7 +49,7 @@ export interface LivenessRequirement {
   fairness(bounds: Bounds): readonly Fairness[];
 }
 
-// Fairness assumptions about the network and the nodes, for each segment and record.
+// Fairness assumptions.
 
 /** The actions that take a record into the hot log of a segment. */
 const STORING_ACTIONS: readonly ActionLabel["action"][] = ["receive", "store", "persist", "sort"];

@@ -142,8 +142,8 @@ export function scopesOf<Bounds, Machines extends object, Made extends Observabl
 // Helpers shared by several refinement mappings.
 
 /**
- * The messages that the machines send in a step, in order. Each message is computed from the
- * sender's state before the step.
+ * The messages that the actors send in a step, in order. Each message is computed from the sender's
+ * state before the step.
  */
 export function* messagesOf(
   { move, before }: Pick<Transition, "move" | "before">,
@@ -168,7 +168,8 @@ export function pageAnswerOf<Answer = PageAnswer>(step: Transition): Answer {
 }
 
 /**
- * One function for each event, because derived parts of a state are cached by function identity.
+ * The function that computes the messages sent in response to an event, by event key. Functions are
+ * reused because `GlobalState.part` caches its results by function identity.
  */
 const emitters = new Map<string, (state: LocalState) => Event[]>();
 
@@ -208,7 +209,7 @@ export type RecordAction = Extract<ActionLabel, { readonly lsn: Lsn; readonly se
 export function requestEpochs({ system, move, before }: StorageStep): Epochs {
   const { recovery, membership } = system.bounds;
   if (recovery === undefined && membership === undefined) return {};
-  // An acknowledgement was sent in an earlier step.
+  // A move without routes delivers a message from an earlier step, such as an acknowledgement.
   const { event, routes } = move.plan(before)![0]!;
   const [request = event] = routes ? messagesOf({ move, before }) : [];
   const { epoch: vepoch, membership: mepoch = FIRST_EPOCH } = request;

@@ -29,7 +29,7 @@ export type CheckedInvariant = Pick<Invariant, "code" | "statement" | "checks">;
  */
 interface InvariantCheck {
   readonly invariant: number;
-  /** Returns whether the event triggers the invariant, or the explanation of a violation. */
+  /** Returns true if the check passes, false if it does not apply, or else the violation's text. */
   readonly ask: (before: GlobalState) => boolean | string;
 }
 
@@ -80,7 +80,10 @@ export function modelProperties(
   };
 }
 
-/** A node in a cache of check results, with a successor for each further triggered invariant. */
+/**
+ * A node in a trie of check counts. `next` maps an invariant's index to the node in which that
+ * invariant has one more passed check.
+ */
 interface Tally {
   readonly results: InvariantResults;
   readonly next: Map<number, Tally>;

@@ -66,8 +66,6 @@ export function storageSystemOfScope(scope: string, mutant?: Mutant): Observable
   return buildSystem(storageKind, scope, storageScopes[scope]!.bounds, mutant);
 }
 
-// The system of a scope.
-
 /**
  * Builds the system of a scope, with a mutant applied if one is given.
  *

@@ -86,8 +86,8 @@ export function storageSummary(system: StorageSystem, state: GlobalState): Summa
     readPoints: () => readPointsSummary(system, state),
     transactions: () => transactionsSummary(system, state),
     failures: () => [],
-    // The model's traces have no `start` lines, so the summary must not use a `start` line to
-    // excuse a falling SCL.
+    // The model's traces record no `start` of a recovery, so the summary must not excuse a falling
+    // SCL with a recovery in progress.
     availability: (_key, _volume, { event }) =>
       event.kind === "scl" ? [] : availabilitySummary(system, state),
   };
@@ -256,7 +256,7 @@ const diskEvents = memoizeByName((name) => ({ context }: LocalState): TraceEvent
   ];
 });
 
-/** The highest VDLs that a writer has announced, and the last commit that it has acknowledged. */
+/** The last VDL of each incarnation of a writer, and the last commit that it acknowledged. */
 const promisesOf = (writer: WriterState): TraceEvent[] => {
   const { previousIncarnations, vdl, acknowledged } = writer.context;
   const commit = recordsOf(writer).findLast(({ commits }) => acknowledged.includes(commits!));

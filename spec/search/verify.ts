@@ -93,8 +93,6 @@ function missingWitnesses(scope: string, { witnesses: seen }: Exploration): stri
   return witnessesOf(scope).map(({ id }) => id).filter((id) => seen[id] === undefined);
 }
 
-// Converting a path through the model to a trace.
-
 /**
  * Converts a path to a trace, including the header.
  *

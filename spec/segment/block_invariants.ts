@@ -30,14 +30,19 @@ function isTail({ groups }: Facts, seg: SegmentId): Truth {
     given(groups.homeOf(seg), (pg) => groups.someSince(pg, undefined, isTailOf));
 }
 
-/** The last record of the segment's group up to the current line's LSN, unless it precedes the trace. */
+/**
+ * The last record of the segment's group up to the current line's LSN, or undefined if that LSN
+ * precedes the trace.
+ */
 function lastRecord(facts: Facts, seg: SegmentId): Known<LogRecord | undefined> {
   const upto = facts.line.position!;
   if (upto.lsn <= facts.log.startLsn) return undefined;
   return derive(facts.groups.homeOf(seg), (pg) => facts.log.lastOfGroup(pg, upto));
 }
 
-/** PGMRPL is the lowest read point that the instances announced, or found when they opened the volume. */
+/**
+ * PGMRPL is the lowest read point of any instance, as announced or as of its opening the volume.
+ */
 export const collectionKeepsNeededVersions = defineInvariant({
   id: "collection-keeps-needed-versions",
   code: "G1",
@@ -60,7 +65,10 @@ export const collectionKeepsNeededVersions = defineInvariant({
   },
 });
 
-/** A restore replays the log from the backup store. A tail segment has no blocks to apply its log to. */
+/**
+ * Log must be staged because a restore replays it from the backup store. Tail segments have no
+ * blocks, so they need not apply their log.
+ */
 export const collectedLogIsStagedAndApplied = defineInvariant({
   id: "collected-log-is-staged-and-applied",
   code: "G2",
@@ -90,7 +98,7 @@ function checkAllApplied(facts: Facts, seg: SegmentId, last: LogRecord): Finding
       so: the log is the only place where ${seg} has that change, and the change is lost`);
 }
 
-/** Tail segments store only log records, which halves the cost of keeping six segments. */
+/** Tail segments store only log records, which makes them much cheaper than full segments. */
 export const onlyFullSegmentsHaveBlocks = defineInvariant({
   id: "only-full-segments-have-blocks",
   code: "G3",
@@ -132,7 +140,7 @@ function checkFullPeer(facts: Facts, seg: SegmentId, from: SegmentId): Finding {
 
 /**
  * Blocks must come from a full segment. A repair copies one block; a baseline copies all blocks as
- * of a point, and hides any records that the blocks lack.
+ * of a point, so its source must have every record up to that point.
  */
 export const blocksComeFromAFullPeer = defineInvariant({
   id: "blocks-come-from-a-full-peer",

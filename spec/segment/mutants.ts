@@ -34,7 +34,10 @@ const keepsQueuedWrites: StorageMutant = {
   replacement: () => {},
 };
 
-/** Recovery mutants that use outdated members also need this mutant; without it they only stall. */
+/**
+ * Exported because a recovery mutant with outdated members needs this mutant too: otherwise the
+ * segments reject that recovery, and it only stalls.
+ */
 export const servesOutdatedRecovery: StorageMutant = {
   name: "recovery-ignores-membership",
   summary: "A segment serves a recovery that counts the quorums of an older membership.",

@@ -53,7 +53,7 @@ const blockEventsOf = memoizeByName((seg) => ({ context }: SegmentState): TraceE
 });
 
 /**
- * The events that describe the volume epoch of a segment. An empty name means the metadata service.
+ * The events for the volume epoch of segment `seg`, or of the metadata service if `seg` is empty.
  */
 export function epochsSummary(
   system: StorageSystem,
@@ -66,7 +66,7 @@ export function epochsSummary(
   return vepoch > FIRST_EPOCH ? [{ kind: "volume-epoch", vepoch }] : [];
 }
 
-/** No event announces the first epoch. */
+/** The events for a segment's volume epoch, unless it is the first, and its annulled ranges. */
 const epochEventsOf = memoizeByName((seg) => ({ context }: SegmentState): TraceEvent[] => {
   const { epoch, truncationEpoch: vepoch, annulled } = context;
   return [
@@ -130,7 +130,8 @@ export function volumeEpochEvent({ after }: StorageStep, seg: SegmentId): TraceE
 }
 
 /**
- * The events for epochs that segments lose in a crash. Empty unless epochs are kept only in memory.
+ * The events for epochs that segments lose in a crash. Empty except in mutants that keep epochs
+ * only in memory.
  */
 export function epochsLostInCrash(step: StorageStep): TraceEvent[] {
   const { system: { bounds, locations }, before, after } = step;
@@ -145,8 +146,9 @@ export function epochsLostInCrash(step: StorageStep): TraceEvent[] {
 const epochOf = ({ context }: SegmentState) => context.epoch;
 
 /**
- * The events of a segment that missed a recovery, and now installs the epoch and learns the
- * annulled range. An `scl` event is included only if dropping annulled records does not explain the new SCL.
+ * The events of a segment learning the annulled ranges, and installing the recovery's epoch if that
+ * is new. An `scl` event is included only if dropping annulled records does not explain the new
+ * SCL.
  */
 export function truncationEvents(step: StorageStep, seg: SegmentId): TraceEvent[] {
   const [old, now] = [segmentIn(step.before, seg), segmentIn(step.after, seg)];
@@ -161,8 +163,8 @@ export function truncationEvents(step: StorageStep, seg: SegmentId): TraceEvent[
 }
 
 /**
- * The `scl` event of a segment, if the step changed the SCL. A segment that knows the last annulled
- * range must have dropped those records, so its SCL is reported unadjusted.
+ * The `scl` event of a segment, if the step changed the SCL. Until the segment learns the last
+ * annulled range, its SCL is computed without the annulled records.
  */
 export function sclEvents({ system, before, after }: StorageStep, seg: SegmentId): TraceEvent[] {
   const sclIn = (state: GlobalState) => {

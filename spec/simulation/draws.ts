@@ -1,8 +1,8 @@
 /**
  * The random systems that swarm testing generates from seeds. Each run omits about half of the
  * features and faults, and has its own rates for the rest, because a bug that needs four recoveries
- * in a row stays hidden when everything happens a little. Source: Groce et al., "Swarm Testing",
- * ISSTA 2012.
+ * in a row stays hidden when every fault occurs at a low rate. Source: Groce et al., "Swarm
+ * Testing", ISSTA 2012.
  *
  * @module
  */
@@ -13,7 +13,7 @@ import { type Fault, FAULTS, type Plan } from "../../model/simulation/mod.ts";
 /** The system of one run: the simulated cluster, or the page accounting of a family of clones. */
 export type Draw = { readonly plan: Plan } | { readonly family: CloneBounds };
 
-/** Each list begins with the value that a failing run is shrunk towards. */
+/** Picks one of its arguments. A failing run is shrunk towards the first argument. */
 const oneOf = fc.constantFrom;
 
 /** The possible rates of a fault. Recoveries and membership changes matter most to the protocol. */
@@ -29,7 +29,10 @@ const rates = fc
 
 const MESSAGES = ["store", "ack", "gossip", "fence", "report", "truncate", "enter", "reported"];
 
-/** Records are dropped most often, because most bugs need a record that only some segments have. */
+/**
+ * The loss percentage of each message type. `store` messages are lost most often, because most bugs
+ * need a record that only some segments have.
+ */
 const lossy = fc.tuple(
   ...MESSAGES.map((type) =>
     (type === "store" ? oneOf(0, 30, 50, 60) : oneOf(0, 0, 0, 50, 80)).map((percent) =>

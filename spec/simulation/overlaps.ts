@@ -17,8 +17,8 @@ import { runPlan } from "./swarm.ts";
 type IsAtWork = (volume: SimulatedVolume, cluster: SimulatedCluster) => boolean;
 
 /**
- * Whether a recovery is in progress: the last backtrack's if `isBacktrack`, and otherwise any
- * other.
+ * Whether a recovery is in progress that was started by the last backtrack (if `isBacktrack`), or
+ * by anything else (if not).
  */
 function isRecovering(volume: SimulatedVolume, isBacktrack: boolean): boolean {
   const { rewind } = volume.context<VolumeContext>("volume");
@@ -77,7 +77,8 @@ const BUSY: Plan = {
 };
 
 /**
- * Several short runs, because disks are destroyed only in a healthy cluster, which rarely lasts.
+ * The number of runs, and the steps in each. Runs are short because disks are destroyed only in a
+ * healthy cluster, and a cluster rarely stays healthy for long.
  */
 const [RUNS, STEPS] = [8, 1500];
 

@@ -1,5 +1,6 @@
 /**
- * Records a simulated cluster as a trace: the lines that each actor would write about its own steps.
+ * Records a simulated cluster as a trace: the lines that each actor would write about its own
+ * steps.
  *
  * @module
  */
@@ -61,7 +62,7 @@ interface Message {
   readonly block: Block;
 }
 
-/** A step of an actor, with the types of its machine. */
+/** A step of an actor, with the actor's context before (`old`) and after (`now`) the step. */
 interface Step<Context> {
   readonly actor: string;
   readonly event: Message;

@@ -61,7 +61,8 @@ export const SIMULATED_MACHINES =
   /^(volume|writer|newWriter|recovery|segment|membership|replica)\./;
 
 /**
- * Selects the machine to run for a mutant. All writers of the simulated cluster share one machine.
+ * Returns a function that applies a mutant to the machine that it targets, and leaves other
+ * machines unchanged. `newWriter` mutants target `writer`, the one machine of all writers.
  */
 export function mutating(
   mutant: Mutant,
@@ -156,7 +157,10 @@ export class CheckedRun {
     return takeStep(this.cluster, step) && this.path.push(step) > 0;
   }
 
-  /** Takes random steps, until one fails or `keepGoing` returns false. The first call sets the seed. */
+  /**
+   * Takes random steps until a check fails, no step is enabled, or `keepGoing` returns false. Only
+   * the seed of the first call is used.
+   */
   walk(seed: number, keepGoing: () => boolean): void {
     const scheduler = this.#scheduler ??= new Scheduler(this.cluster, this.#plan, seed);
     while (this.#monitor.violations.length === 0 && !this.#tie?.broken && keepGoing()) {
@@ -167,7 +171,8 @@ export class CheckedRun {
   }
 
   /**
-   * Ends all faults, and runs until every volume has its segments and has acknowledged a commit.
+   * Ends all faults, and runs until every clone has its segments and every volume has acknowledged
+   * a commit. If that takes more than `SETTLING_STEPS`, the run fails as {@link STALLED}.
    */
   settle(): void {
     const limit = this.path.length + SETTLING_STEPS;

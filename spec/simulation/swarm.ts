@@ -28,7 +28,7 @@ export interface Outcome {
 /** The number of steps in a swarm run before its faults end. */
 const STEPS = 1500;
 
-/** Limits on shrinking: systems that are tried, seeds for each of them, and steps that are replayed. */
+/** Limits on shrinking: systems tried, seeds for each system, and steps replayed. */
 const [MAX_DRAWS, SEEDS_PER_DRAW, MAX_REPLAYED] = [16, 4, 150_000];
 
 /** Describes a generated system in one line. */
@@ -49,7 +49,7 @@ function withFixedMembers(plan: Plan): Plan {
   return { ...plan, rates: omit(omit(plan.rates, "replacement"), "disk") };
 }
 
-/** Walks through the cluster of a plan, and then checks that it commits again once the faults end. */
+/** Takes random steps in a plan's cluster, then checks that it commits once the faults end. */
 export function runPlan(
   plan: Plan,
   seed: number,
@@ -96,7 +96,7 @@ function runDraw(draw: Draw, seed: number, options: RunOptions): Outcome {
   return runPlan(draw.plan, seed, ({ path }) => path.length < STEPS, options);
 }
 
-/** Does a system have the machines that the mutant changes, and that the rules are about? */
+/** Does a system have the mutant's machine and, if `rules` is set, is it a simulated cluster? */
 function canRun(draw: Draw, { mutant, rules }: RunOptions): boolean {
   return (!mutant || hasMachineOf(draw, mutant)) && (!rules || "plan" in draw);
 }
@@ -123,7 +123,10 @@ export function shrinkSeed(seed: number, outcome: Outcome, options: RunOptions =
   return shrinkPath(smallest, options);
 }
 
-/** Shortens the path of a failure. For a clone family, the model checker has already done so. */
+/**
+ * Shortens the path of a failure. A stall is returned unchanged, and so is the failure of a clone
+ * family, whose path the model checker has already shortened.
+ */
 export function shrinkPath(outcome: Outcome, options: RunOptions = {}): Outcome {
   const { draw } = outcome;
   let failure = outcome.failure!;

@@ -70,7 +70,7 @@ describe("the full system", () => {
 });
 
 describe("a cluster that is stepped from outside", () => {
-  /** Takes steps, and after each lets the cluster run without faults until it has committed again. */
+  /** Takes steps, and after each runs the cluster without faults until it commits again. */
   function traceOf(...steps: (string | ((run: CheckedRun) => string))[]) {
     const lines: string[] = [];
     const plan = { ...FULL, reads: false, replicas: 0, rates: { backtrack: 1 } };

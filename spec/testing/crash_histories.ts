@@ -79,12 +79,13 @@ class HistorySegment {
   readonly name: string;
   readonly pg: string;
   epoch = 1;
-  /** Whether the segment knows the annulled ranges of its epoch. Until then it only answers. */
+  /** Whether the segment knows the annulled ranges of its epoch. Until then it does not gossip. */
   isReady = true;
   readonly held = new Map<number, HistoryRecord>();
   ranges: readonly AnnulledRange[] = [];
   /**
-   * The epoch of the known ranges. A later recovery may keep what an unfinished recovery annulled.
+   * The epoch in which the segment learned `ranges`. The newest ranges win, because a later
+   * recovery may keep records that an unfinished recovery annulled.
    */
   learned = 1;
 
@@ -176,7 +177,7 @@ class HistoryWriter {
     return { vcl: links.at(-1)?.lsn ?? 0, vdl: cpls.at(-1) ?? 0 };
   }
 
-  /** Fixes the range to annul, and the points that the writer starts from. */
+  /** Sets the range to annul, and the VCL and VDL that the writer starts from. */
   cut(range: AnnulledRange, points: { vcl: number; vdl: number }): void {
     const left = [...this.seen.values()].filter(({ lsn }) => !isAnnulledIn(this.ranges, lsn));
     this.log = unbrokenChain(left, "vprev").filter(({ lsn }) => lsn <= range.from);

@@ -43,7 +43,7 @@ export function unbreakable(
       .filter(({ kind }) => kind !== "trace" && kind !== "declares").reverse(),
   );
   while (left.length > 0 && lines.size > 0) {
-    // Alternate between lines, starting with checked lines, which give a violation soonest.
+    // Alternate between lines, starting with the kinds that the remaining invariants check.
     const likely = [...lines].filter(({ kind }) => left.some(({ checks }) => kind in checks));
     for (const line of likely.length > 0 ? likely : lines) {
       const { done, value: changed } = line.changes.next();

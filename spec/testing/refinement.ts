@@ -21,7 +21,8 @@ function alarmOf(code: string, finding: Finding): string[] {
 }
 
 /**
- * Asserts that each step of a path raises the same first alarm by its state and by its trace.
+ * Asserts that each step of a path gives the same first alarm (a violation or an unknown finding)
+ * when checked on the model state and when checked on the trace.
  *
  * @returns The alarms of the first event that raises any.
  */

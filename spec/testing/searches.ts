@@ -19,10 +19,10 @@ import { type Verification, verify, verifyLiveness, verifyPath } from "../search
 import type { RefutedClaim } from "../catalogue/witness.ts";
 import { verdictsOn } from "./verdicts.ts";
 
-/** The scopes that are explored by default, sorted by their number of steps. */
+/** The scopes that are explored by default, sorted by their number of transitions. */
 const bySize = recordedSmallRuns.toSorted((one, other) => one.steps - other.steps);
 
-/** The scopes that `deno task test` searches: those of at most 1,500 steps. */
+/** The scopes that `deno task test` searches: those with at most 1,500 transitions. */
 export const quickScopes: ReadonlySet<string> = new Set(
   bySize.filter(({ steps }) => steps <= 1_500).map(({ scope }) => scope),
 );
@@ -49,7 +49,7 @@ export const quickLivenessScopes: ReadonlySet<string> = new Set(
   livenessRequirements.map(({ scopes }) => smallestOf(scopes)),
 );
 
-/** The scope with the fewest steps. */
+/** The scope, among `scopes`, with the fewest transitions. */
 export function smallestOf(scopes: readonly string[]): string {
   return bySize.find(({ scope }) => scopes.includes(scope))!.scope;
 }

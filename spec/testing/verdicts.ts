@@ -7,7 +7,10 @@ import { locate, TraceValidator } from "../../traces/mod.ts";
 import { invariants } from "../catalogue/invariants.ts";
 import { type Invariant, Monitor, type MonitorOptions, type Verdict } from "../monitor/mod.ts";
 
-/** A trace with one clock that declares these kinds. Options for the `trace` line follow a `;`. */
+/**
+ * Builds a trace that declares `kinds`. Text after a `;` in `kinds` is added to the `trace` line,
+ * whose clock defaults to `order`.
+ */
 export function traceOf(kinds: string, ...lines: readonly string[]): string {
   const [declared, options = ""] = kinds.split(";");
   const clock = options.includes("clock=") ? "" : " clock=order";

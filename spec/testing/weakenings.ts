@@ -20,7 +20,7 @@ import { and, type Finding, isFalse, Monitor, Violation } from "../monitor/mod.t
 /** A way to record less. Each remaining line keeps its number. */
 export interface Weakening {
   readonly name: string;
-  /** True if the weakening drops the start of the trace, which a violation may depend on. */
+  /** True if the weakening drops the start of the trace, and so may hide a violation. */
   readonly isCut?: true;
   apply(lines: readonly Located[]): Located[];
 }

@@ -114,7 +114,7 @@ export const failedCommitIsNeverSeen = defineInvariant({
         given(promises.acked.get(), (acked) => !!acked && contains(acked.position, position)),
         !log.hasTerms && facts.durability.isSettled(position),
       );
-      // If the record's fate is still open, the later line that decides it is checked instead.
+      // If the record may still be dropped, the check happens on the later line that keeps it.
       return isKept === true ? failedButKept({ txn, position }, "is durable") : undefined;
     }),
   vdl: (facts) => checkNoFailure(facts, "is at or below VDL"),
@@ -173,7 +173,10 @@ export const ackNamesItsCommitRecord = defineInvariant({
   },
 });
 
-/** Explains why an SCN cannot belong to a transaction, based on its records or else its request. */
+/**
+ * Explains why `scn` cannot be the commit record of `txn`, or returns undefined if it can. Uses the
+ * recorded writes or, without them, the commit request.
+ */
 function objectionTo(facts: Facts, txn: string, scn: Lsn): Known<string | undefined> {
   const { line, log, transactions } = facts;
   if (!isRecord(line.position!)) {
@@ -212,7 +215,8 @@ export const laterCommitIsLaterInTheLog = defineInvariant({
         return transactions.mayFollowRival(start, position) || follows && true;
       }
       const isRequest = event.kind === "commit-requested";
-      // A request that names its SCN, or that repeats an earlier one, follows its commit record.
+      // A request that names its SCN, or repeats an earlier request, may come after its commit
+      // record was written, so it does not constrain the order.
       const mayFollowRecord = start.scn !== undefined ||
         (isRecord(position) ? position.at.index < at.index : transactions.hasUnrecordedRequest);
       return unless(

@@ -142,7 +142,8 @@ export const ackedCommitStaysStored = defineInvariant({
     return pg instanceof Unknown ? undefined : checkStored(facts, pg);
   }),
   group: (facts, { pg }) => checkStored(facts, pg),
-  // Segments may drop anything during a backtrack. One that goes forward may refill them later.
+  // Segments may drop records during a backtrack, so check when it ends. Skip a backtrack that goes
+  // forward, because the segments may get its records back later.
   backtrack: (facts) =>
     given(facts.log.newest(), ({ end }) => contains(end, facts.line.position!)) === true
       ? facts.after(() => each(facts.groups.names(), (pg) => checkStored(facts, pg)))

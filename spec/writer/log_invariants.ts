@@ -131,7 +131,7 @@ export const linksNameThePredecessor = defineInvariant({
   },
 });
 
-/** Checks that a value is not below the last announced value, if there is one. */
+/** Checks that `now` is not below `last`, the previously announced value, if there is one. */
 function checkNotBelow<T extends Lsn | number>(last: Known<T | undefined>, now: T, name: string) {
   return given(last, (before) => {
     if (!before) return undefined;

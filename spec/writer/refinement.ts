@@ -34,7 +34,7 @@ import { replicaReadPoints } from "../replica/refinement.ts";
 /** A writer, for functions that read one part of its state. */
 type WriterPart = { readonly context: WriterContext };
 
-/** The points that a writer has announced itself, excluding the points that it started from. */
+/** The points that a writer has announced. A PGCL or PGMRPL that it only inherited is left out. */
 const announcedPoints = ({ context }: WriterPart) => {
   const { vcl, vdl, start } = context;
   const pgcl: Record<PgId, Lsn> = {};
@@ -59,7 +59,7 @@ const pgmrplPart = memoizeByName((pg) => ({ context }: WriterPart): Lsn => pgmrp
 
 const pgmrplsPart = (writer: WriterPart) => announcedPoints(writer).pgmrpl;
 
-/** The PGMRPL of each group across all instances, never below the previous writer's PGMRPL. */
+/** The PGMRPL of each group. A new writer that has announced none keeps the previous writer's. */
 function currentPgmrpls(system: StorageSystem, state: GlobalState): [PgId, Lsn][] {
   const writer = currentWriter(system, state);
   const before = writer === "writer" ? {} : state.part("writer", pgmrplsPart);

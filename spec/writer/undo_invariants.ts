@@ -64,7 +64,7 @@ function checkNotCommitted({ changes, log }: Facts, txn: string, what: string): 
     so: changes disappear that readers may have seen`;
 }
 
-/** Undoing a change restores what the page held before it. Other pages may be undone in any order. */
+/** Undo restores a page's earlier contents, so the order matters only within one page. */
 export const undoGoesBackwards = defineInvariant({
   id: "undo-goes-backwards",
   code: "U1b",

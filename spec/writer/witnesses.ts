@@ -1,6 +1,6 @@
 /**
- * Witnesses of the writer: when commits wait and when they are acknowledged, and what is undone after a
- * recovery.
+ * Witnesses of the writer: when commits wait and when they are acknowledged, and what is undone
+ * after a recovery.
  *
  * @module
  */

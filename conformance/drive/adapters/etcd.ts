@@ -231,7 +231,7 @@ function toRequest([kind, key, value]: ListOperation, index: number, serializabl
     : { request_range: { key: btoa(`${key}/`), range_end: btoa(`${key}/~`), serializable } };
 }
 
-/** A key that etcd has put twice has version 2, and appears twice in the list. */
+/** Converts a range to a list, in commit order. A key that was put twice appears twice. */
 function toList({ kvs = [] }: Range): number[] {
   return kvs
     .toSorted((a, b) => +a.mod_revision - +b.mod_revision || +atob(a.value) - +atob(b.value))

@@ -29,7 +29,9 @@ const CALL_MS = 1000;
 
 /** The member processes of an etcd cluster, with fault injection. */
 export class Cluster {
-  /** Private addresses, so that no other process takes the ports of a member that is down. */
+  /**
+   * A random loopback subnet, so that no other process takes the ports of a member that is down.
+   */
   readonly #network = `127.${crypto.getRandomValues(new Uint8Array(2)).join(".")}`;
   readonly #processes = new Map<string, ChildProcess>();
   readonly #paused = new Set<string>();

@@ -10,17 +10,17 @@ import type { Adapter, Hello, Reply } from "../protocol.ts";
 import type { Task } from "./model/engine.ts";
 import { ACTION_MS, SimulatedStore } from "./model/store.ts";
 
-/** The machines that this adapter runs. A mutant of another machine would change nothing. */
+/** Matches the rules of the machines that this adapter runs. Other mutants would have no effect. */
 const MACHINES = /^(volume|writer|newWriter|recovery|segment|membership|replica|pages)\./;
 
 const SIMULATED = [...mutants, ...livenessMutants].filter(({ rule }) => MACHINES.test(rule));
 
-/** The mutants that can be planted, each with its bug. */
+/** The mutants that this adapter can run, each with a summary of its bug. */
 export const MISCONFIGURATIONS: Readonly<Record<string, string>> = Object.fromEntries(
   SIMULATED.map(({ name, summary }) => [name, summary]),
 );
 
-/** The model, or with `misconfig` the mutant of that name. */
+/** Makes an adapter for the model, or for the mutant that `misconfig` names. */
 export function open({ misconfig }: { misconfig?: string }): Adapter {
   const mutant = SIMULATED.find(({ name }) => name === misconfig);
   const shape = { volume: { groups: { p1: "sixCopies" } }, lal: 1n } as const;

@@ -5,7 +5,7 @@ import { assertCaught, assertPasses } from "../../testing/adapters.ts";
 const ADAPTER = fileURLToPath(new URL("../../../docs/examples/nats_adapter.py", import.meta.url));
 
 /**
- * An election takes NATS several seconds, so only a few scenarios run. They use every request of the
+ * A NATS election takes several seconds, so only a few scenarios run. They use every request of the
  * adapter. None is random, because some random schedules hit a bug of NATS 2.9.10: see findings/.
  */
 const SCENARIOS = ["concurrent-commits", "power-loss", "writer-crashes", "slow-nodes"];

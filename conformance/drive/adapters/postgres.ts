@@ -67,8 +67,8 @@ export async function open({ misconfig }: { misconfig?: string }): Promise<Adapt
 }
 
 /**
- * Creates the data folder that every scenario copies. Dropping the template databases saves two
- * thirds.
+ * Creates the data folder that every scenario copies. Dropping the template databases makes it two
+ * thirds smaller.
  */
 async function createTemplate(binaries: Binaries, folder: string): Promise<string> {
   await using server = await startCluster({ binaries, folder, timeouts: new Timeouts() }, {
@@ -191,7 +191,7 @@ class Store {
 
   #create(name: string, nodes: readonly string[], configuration: Configuration): Volume {
     const binaries = this.#binaries;
-    // A folder is never used twice, so a late transaction cannot reach the server of a later volume.
+    // Folders are never reused, so a late transaction cannot reach the server of a later volume.
     const folder = makeServerFolder(
       { binaries, folder: this.#temporary.path },
       `${++this.#created}`,

@@ -5,7 +5,7 @@ import { selectScenarios } from "../select.ts";
 import { SCENARIOS, Suite } from "../suite.ts";
 import { MISCONFIGURATIONS, open } from "./postgres.ts";
 
-/** Each random scenario runs once. */
+/** No time budget, so each random scenario stops at its first conclusive run. */
 const OPTIONS = { seed: 1, seconds: 0 };
 
 Deno.test("PostgreSQL passes every scenario when it is configured safely", async (t) => {

@@ -1,8 +1,8 @@
 /**
- * The adapter for qcow2 disk images: clones are overlays, and marks are internal snapshots.
- * Each request runs `qemu-io` or `qemu-img`.
+ * The adapter for qcow2 disk images: clones are overlays, and marks are internal snapshots. Each
+ * request runs `qemu-io` or `qemu-img`.
  *
- * A list is a row of clusters in the image, with one value in each. If a list shared one cluster, the
+ * A list is a row of clusters in the image, with one value in each. If a list used one cluster, the
  * first append on a clone would copy that cluster, and hide any later damage to the backing file.
  *
  * @module
@@ -184,7 +184,7 @@ class Images {
     return image;
   }
 
-  /** Applies a snapshot to a copy of its image, because other volumes may depend on the original. */
+  /** Applies a snapshot to a copy of its image, because other volumes can rely on the original. */
   async #copyAt(image: string, mark: string): Promise<string> {
     const copy = this.#name(this.#backing.get(image));
     await copyFile(`${this.folder}/${image}`, `${this.folder}/${copy}`);

@@ -6,7 +6,7 @@ Deno.test("qcow2 passes when it is operated safely", (t) => assertPasses(t, () =
 
 /** For each misconfiguration, a scenario that catches it and the rule that it violates there. */
 const CAUGHT_BY: Readonly<Record<string, readonly [scenario: string, ...rules: string[]]>> = {
-  // The rule depends on whether the first commit that leaks ran while the clone was made.
+  // Which rule is violated depends on whether the first leaked commit overlapped the cloning.
   "write-to-backing-file": [
     "clone-outlives-source",
     "clones-are-isolated",

@@ -50,7 +50,7 @@ export function actorFrameOf(
   };
 }
 
-/** @param stepOf The number of the step that a line of the trace belongs to. */
+/** Converts a verdict for display. `stepOf` maps a trace line to the number of its step. */
 export function lampOf(
   { invariant: { id, code, statement, source }, verdict, checks, found, undecided }: Verdict,
   stepOf: (line: number) => number,

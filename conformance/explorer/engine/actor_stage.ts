@@ -98,7 +98,7 @@ function instancesOf(cast: Cast, hasNames: boolean): Instance[] {
   return [...servers, ...attached.map((name) => shown(name, "replica"))];
 }
 
-/** Whether a segment counts in the quorums of its group. */
+/** Returns a segment's status in its group: `member`, `new`, `replaced`, or undefined for none. */
 function standingOf(cast: Cast, { name, membership, group }: Cast["segments"][number]) {
   const changes = contextOf<MembershipContext | undefined>(cast, membership);
   if (changes === undefined) {
@@ -158,7 +158,7 @@ export class ActorStage {
     this.note({ id: `page ${node}`, from: node, to, label: label ?? "empty", hue });
   }
 
-  /** The messages that have travelled since the last call. */
+  /** Returns and clears the messages recorded since the last call. */
   takeMessages(): Message[] {
     return this.#messages.splice(0);
   }

@@ -2,7 +2,7 @@
  * The simulated cluster in the explorer: the stories and the live mode.
  *
  * A move is a step of the simulation, such as `crash a1`; a wave of messages, such as `w1>a1,a2` or
- * `lose *>c2`, where `*` is any node; or `tick`, in which the cluster goes on by itself. ` & ` joins
+ * `lose *>c2`, where `*` is any node; or `tick`, in which the cluster runs by itself. ` & ` joins
  * moves that happen at once.
  *
  * @module
@@ -29,11 +29,11 @@ import { ActorStage, type Cast } from "./actor_stage.ts";
 import { actorName, choicesIn } from "./cluster_choices.ts";
 import type { FrameRequest } from "./subject.ts";
 
-/** A cluster has a backtrack window only if its plan has backtracks. */
+/** The plan of the live cluster. Its backtrack rate serves only to enable the backtrack window. */
 const LIVE_PLAN: Plan = { ...FULL, reads: false, rates: { backtrack: 1 } };
 const STORY_PLAN: Plan = { ...LIVE_PLAN, groups: 1, lal: 3 };
 
-/** Simulation steps that the page schedules itself in live mode: clients, network and faults. */
+/** Steps that the scheduler must not take, because the user's moves and `#tick` control them. */
 const OF_THE_PAGE = /^(deliver|drop|commit|restart|heal) /;
 
 /** The percentage of in-flight messages that arrive in one tick. */

@@ -47,7 +47,7 @@ interface Combined {
   check(state: AnyMachineSnapshot, given: object, self: Combined): boolean;
 }
 
-/** Combined guards are recognized by name, because a user's machine has its own copy of XState. */
+/** The function names of combined guards. Identity would fail: a user's file has its own XState. */
 const [AND, OR, NOT] = ["checkAnd", "checkOr", "checkNot"];
 
 /**

@@ -50,8 +50,8 @@ const OUTCOMES: Readonly<Record<string, HistoryBar["outcome"]>> = {
 };
 
 /**
- * The operations that an anomaly cites, their neighbours, and the faults before them.
- * Without an anomaly, the first faults stand in for those operations.
+ * The operations that an anomaly cites, their neighbours, and the faults before them. Without an
+ * anomaly, the first faults take the place of the cited operations.
  */
 function spansAround(anomaly: Anomaly | undefined, spans: readonly Span[]): Span[] {
   const cited = anomaly

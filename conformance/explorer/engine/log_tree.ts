@@ -1,6 +1,6 @@
 /**
- * The records and the commits of a cluster, as its writers make them. The records of all volumes form
- * one tree: a recovery, a backtrack and a clone each start a branch.
+ * The records and the commits of a cluster, as its writers create them. The records of all volumes
+ * form one tree: a recovery, a backtrack and a clone each start a branch.
  *
  * @module
  */
@@ -8,7 +8,7 @@ import type { ActorStep } from "../../../checker/mod.ts";
 import type { Lsn, RedoRecord, VolumeContext, WriterContext } from "../../../model/mod.ts";
 import type { Tile } from "../stage.ts";
 
-/** The number of most recent records and commits to keep. */
+/** The number of most recent records to keep. */
 const KEPT = 40;
 
 export interface TreeRecord extends Tile {

@@ -162,7 +162,7 @@ export class MachineSubject implements Subject {
     );
   }
 
-  /** The events that a state has transitions for, with the data that the file offers. */
+  /** The events that a state has transitions for, with any data from the specification. */
   #eventsOf({ _nodes }: AnyMachineSnapshot): AnyEventObject[] {
     const types = new Set(_nodes.flatMap(({ transitions }) => [...transitions.keys()]));
     return [...types].filter((type) => !/^xstate\.|\*$/.test(type)).flatMap((type) => {
@@ -265,7 +265,10 @@ function partsOf(move: string, actors: readonly string[]): { actor: string; what
   return { actor, what: actor ? move.slice(actor.length + 1) : move };
 }
 
-/** Returns an actor's moves as its chart names them: without values, guesses or a delay's state. */
+/**
+ * Converts an actor's moves to the event names in its chart, by dropping arguments, bracketed
+ * suffixes and the state name of a delay.
+ */
 function triggersOf(moves: readonly string[], actor: string, actors: readonly string[]): string[] {
   return moves.filter((move) => partsOf(move, actors).actor === actor || move.endsWith(".done"))
     .map((move) => partsOf(move, [actor]).what)

@@ -42,8 +42,9 @@ export interface Run {
 const WORST_FIRST: readonly Outcome[] = ["violated", "unreadable", "unknown", "holds"];
 
 /**
- * Groups files into one run or separate runs, worst verdict first. Without `isOneRun`, decides as
- * `check` does, and returns undefined where `check` would ask for `--merge` or `--separate`.
+ * Groups files into one run or separate runs, worst verdict first. Client histories stay separate,
+ * unchecked, and come first. Without `isOneRun`, decides as `check` does, and returns undefined
+ * where `check` would ask for `--merge` or `--separate`.
  */
 export async function runsAmong(
   files: readonly TextFile[],
@@ -164,7 +165,7 @@ export class OpenTrace {
   }
 }
 
-/** Sorts the lines of wall clocks as the monitor does: by time, and each after its cause. */
+/** Sorts the lines of a wall-clock trace as the monitor does: by time, and each after its cause. */
 function inOrderOfChecks(lines: readonly Located[]): Located[] {
   const ordered = new Set<Located>();
   const everyLine = defineInvariant(

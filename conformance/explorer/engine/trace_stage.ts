@@ -43,7 +43,7 @@ class Recent {
   readonly commits = new Map<string, CommitState>();
   /** The commit record of each transaction in `commits`. */
   readonly commitRecords = new Map<string, RecentRecord>();
-  /** The last VDL that was announced. */
+  /** The last recorded VDL, or the fork point of a newer branch. */
   vdl: Position | undefined;
   /** The instances that were the writer, the current one last. */
   readonly writers = new Set<string>();

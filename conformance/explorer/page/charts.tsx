@@ -25,7 +25,7 @@ async function draw(variant: Variant, key: string): Promise<HTMLElement> {
 
 const drawings = new Map<string, Promise<HTMLElement>>();
 
-/** The actor that the last step changed most. */
+/** Returns the last actor that changed state, else the last that got an event, else the first. */
 function moved(actors: readonly ActorFrame[]): ActorFrame {
   return actors.findLast(({ active, before }) => `${active}` !== `${before}`) ??
     actors.findLast(({ events }) => events.length > 0) ?? actors[0]!;
@@ -51,7 +51,8 @@ function useZoom() {
     scaleBy: (factor: number) => select(sheet.current).call(zoomer.scaleBy, factor),
     moveBy: (x: number, y: number) => select(sheet.current).call(zoomer.translateBy, x, y),
     /**
-     * Fits the whole chart, or only the highlighted part if the scale would be below `leastScale`.
+     * Fits the whole chart. If that needs a scale below `leastScale`, centres the active state at
+     * `leastScale` instead.
      */
     fit(leastScale = 0) {
       if (!drawing()) return;

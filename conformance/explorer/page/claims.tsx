@@ -28,7 +28,7 @@ function Verdict({ word }: { word: ClaimVerdict }) {
   return <b class={`verdict ${LOOKS[word]}`}>{word}</b>;
 }
 
-/** @param claim The id of the claim to expand; empty for none. */
+/** Lists the claims. `claim` is the id of the claim to expand; empty for none. */
 export function Claims({ claim }: { claim: string }) {
   const { value: all } = useAnswer("once", engine.claims);
   const [filter, setFilter] = useState("");

@@ -1,5 +1,5 @@
 /**
- * The traces inside the page, and the files and folders that the reader adds.
+ * The traces inside the page, and the files and folders that the user adds.
  *
  * @module
  */
@@ -80,7 +80,7 @@ async function tracesOf(item: File | DataTransferItem): Promise<TextFile[]> {
   if (item instanceof File) return [await textOf(item, item.name)];
   const entry = item.webkitGetAsEntry();
   if (!entry?.isDirectory) return tracesOf(item.getAsFile()!);
-  // Prefer handles, which only Chromium has: it rejects reading entries on a page opened from disk.
+  // Prefer handles, because Chromium cannot read entries on a page opened from disk.
   const handle = await Reflect.get(item, "getAsFileSystemHandle")?.call(item);
   return handle ? tracesUnder(handle, entry.name) : tracesIn(entry);
 }

@@ -58,7 +58,9 @@ export function useAnswer<T>(key: unknown, ask: () => Promise<T>): Answer<T> {
   return answer;
 }
 
-/** The address of the last step, until it has been written to the browser's location. */
+/**
+ * A step's address that is not yet in the browser's location, and the hash that it will replace.
+ */
 let unwritten: { readonly address: string; readonly over: string } | undefined;
 
 /** Returns the current URL fragment, including an update that is not yet written. */
@@ -99,7 +101,8 @@ addEventListener("pointerdown", () => isFocusByClick = true, true);
 addEventListener("keydown", ({ key }) => isFocusByClick &&= key !== "Tab", true);
 
 /**
- * Does the focused element handle this key itself? The story selector keeps the focus after use.
+ * Does the focused element handle this key itself? A `select` does not count, so that arrow keys
+ * still step after the user has chosen a story.
  */
 function needsKey(target: Element, key: string): boolean {
   if (key === " " && target.matches("button, summary, [role=button], [type=file]")) {
@@ -111,7 +114,8 @@ function needsKey(target: Element, key: string): boolean {
 type Action = (() => void) | undefined;
 
 /**
- * Binds Left, PageUp and k to `back`, and Right, PageDown and j to `on`. Clickers send these keys.
+ * Binds Left, PageUp and k to `back`, and Right, PageDown and j to `on`. Presentation remotes send
+ * the page keys.
  */
 export function useStepKeys(back: Action, on: Action, onSpace: Action): void {
   useLayoutEffect(() => {

@@ -72,7 +72,7 @@ export function Choosers({ walker, catalogue }: Omit<NarrationProps, "frame">) {
   );
 }
 
-/** A group of the live cluster that has too few running members for a write quorum. */
+/** Returns a caption if a group has too few running members for a write quorum. */
 function stallIn({ disks, commits }: Stage): string | undefined {
   const [, needed = 0] = commits.findLast(({ acks }) => acks)?.acks ?? [];
   const members = disks.filter(({ note }) => !/new|replaced/.test(note));
@@ -83,7 +83,7 @@ function stallIn({ disks, commits }: Stage): string | undefined {
   }
 }
 
-/** @param lost A commit that is acknowledged in this step, and that is known to get lost later. */
+/** Returns the current caption. `lost` names a commit that is acknowledged now and lost later. */
 function sentenceOf(
   { walker: { trail, steps, told }, frame, catalogue }: NarrationProps,
   lost?: string,
@@ -131,7 +131,7 @@ function useDoomedCommit({ walker: { trail }, frame }: NarrationProps): string |
   return seen.current.address === addressOf({ trail }) ? seen.current.label : undefined;
 }
 
-/** @param explain Opens the invariants. */
+/** The caption of the current step, with its buttons. `explain` opens the invariants panel. */
 export function Narration(props: NarrationProps & { explain: () => void }) {
   const { walker, frame, catalogue, explain } = props;
   const { trail: { system, variant, path }, story, steps, isEnding, told } = walker;

@@ -178,7 +178,7 @@ function draw(
     }
   }
   const [messages, dots, faults] = [new Path2D(), new Path2D(), new Path2D()];
-  /** When zoomed out, count the events of each histogram bar, by lane. */
+  /** For each lane, the number of events in each histogram bar. Used only when zoomed out. */
   const bars = lanes.slice(0, MAX_LANES).map((): number[] => []);
   for (const index of shown.slice(rankIn(shown, first), rankIn(shown, last + LOOK_AHEAD))) {
     const { lane, cause, text, isFault } = events[index]!;

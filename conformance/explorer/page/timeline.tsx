@@ -70,7 +70,7 @@ export function HistoryPage(
   );
 }
 
-/** @param pointed The line of the operation to scroll into view. */
+/** Draws the operations as bars. `pointed` is the line of the operation to scroll into view. */
 function Timeline({ view, pointed }: { view: HistoryView; pointed: number | undefined }) {
   const { anomaly, bars, columns, gaps } = view;
   const cited =

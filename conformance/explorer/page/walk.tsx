@@ -98,7 +98,10 @@ function usePlayer(walker: Walker, shown: Shown | undefined) {
   };
 }
 
-/** Returns the default tab. In a scope, that is the violation if there is one, else the moves. */
+/**
+ * Returns the default tab. That is none in a story step or the live cluster; otherwise the
+ * invariants if one is violated outside a story, else the next moves.
+ */
 function usualTab(walker: Walker, frame: Frame | undefined): Tab {
   if (walker.told > 0 || walker.trail.system === LIVE) return "";
   return violatedOf(frame?.lamps ?? []).length > 0 && !walker.story ? "Invariants" : "Next moves";

@@ -14,7 +14,9 @@ export type Path = readonly string[];
 
 export const begins = (path: Path, start: Path) => start.every((move, i) => path[i] === move);
 
-/** What follows the last step of a story: its weakened run, or else the next story, or else the live cluster. */
+/**
+ * Returns the address after a story's end: its weakened run, else the next story, else live mode.
+ */
 export function sequelOf(story: Story, isWeakened: boolean): string {
   if (story.weakening && !isWeakened) return addressOf(storyPlace(story, 1, true));
   const next = stories[stories.indexOf(story) + 1];
@@ -51,7 +53,7 @@ export function useWalker(place: WalkPlace) {
     ...{ ...place, steps, show, isEnding },
     /** The number of the story's step, from 1; 0 if the walk has left the story. */
     told,
-    /** How many moves come before those of the last step. */
+    /** The length of the path before the last step. A story's step may consist of several moves. */
     since: behind.length,
     back: behind.length < path.length ? () => show(behind) : undefined,
     on: ahead.length > path.length ? () => show(ahead) : onward,

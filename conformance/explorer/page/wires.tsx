@@ -93,7 +93,7 @@ function withoutOverlaps<T extends Message>(
   return kept.map(([one]) => one);
 }
 
-/** @param duration The duration of the shot. Unit: milliseconds. */
+/** Draws a shot's wires and messages. `duration` is the length of the shot in milliseconds. */
 export function Wires({ shot: wanted, duration }: { shot: Shot; duration: number }) {
   const layer = useRef<HTMLDivElement>(null);
   const [laid, lay] = useState<{ shot: Shot; boxes: Map<string, Box> }>();

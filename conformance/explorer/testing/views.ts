@@ -18,7 +18,7 @@ export const STORY_STEPS = stories.flatMap((story) =>
   )
 );
 
-/** A live run in which a commit on three disks is lost with them. */
+/** The address of a live run that commits on only three disks, and then destroys those disks. */
 export const LIVE_LOSS = "live/ack-at-three/" +
   encodeURIComponent("crash A & crash b1 & crash b3") + ",6," +
   encodeURIComponent("destroy b2,c1,c2,b4,c3,c4");

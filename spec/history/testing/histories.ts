@@ -7,10 +7,10 @@ import { Random } from "../../../checker/mod.ts";
 import type { HistoryEvent, Scalar, Step } from "../mod.ts";
 
 /**
- * Parses a history with one operation on each line. `x+1` appends, and `x=1,2` reads. They may be
- * preceded by a volume, `replica`, `failed` or `unknown`. `A<` begins the operation of process A,
- * and `A>` ends it. Other lines are `mark v1 m1`, `backtrack v1 m1`, `clone v1 v2 [m1]` and `delete
- * v1`.
+ * Parses a history whose operations are separated by newlines or `;`. `x+1` appends, and `x=1,2`
+ * reads. Either may be preceded by a volume, `replica`, `failed` or `unknown`. `A<` begins the
+ * operation of process A, and `A>` ends it. The other operations are `mark v1 m1`, `backtrack v1
+ * m1`, `clone v1 v2 [m1]` and `delete v1`.
  */
 export function historyOf(text: string): HistoryEvent[] {
   const open = new Map<string, HistoryEvent>();

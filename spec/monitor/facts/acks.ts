@@ -64,7 +64,9 @@ export class Acks extends Part {
     return `${pg} ${typeof writer === "string" ? writer : "writer"}`;
   }
 
-  /** Has a segment acknowledged a record, by the time the writer left a membership epoch? */
+  /**
+   * Has a segment acknowledged a record while the writer's membership epoch was at most `epoch`?
+   */
   has(segment: SegmentId, record: Position, epoch = Infinity): Truth {
     return given(this.#acked.recorded(segment), (acked) => {
       while (acked !== undefined && acked.epoch > epoch) acked = acked.earlier;
@@ -74,7 +76,7 @@ export class Acks extends Part {
     });
   }
 
-  /** Has a write quorum acknowledged a record, by the membership that the writer knew at the time? */
+  /** Has a write quorum acknowledged a record, in the membership that the writer knew then? */
   hasQuorum(record: LogRecord): Truth {
     const { groups, layout, line, instances } = this.context.facts;
     const { pg } = record.write;
@@ -92,7 +94,8 @@ export class Acks extends Part {
   }
 
   /**
-   * The LSN that the line's writer announced or started from. No acks are needed below this LSN.
+   * The LSN up to which the log at `position` needs no more acks: the group's last announced PGCL,
+   * or the LSN that the line's writer started from if that is higher.
    */
   settledBelow(pg: PgId, position: Position): Known<Lsn> {
     const { volume: { start }, facts: { line: { writer } } } = this.context;

@@ -20,7 +20,7 @@ export class Availability extends Part {
   /** The moment at which the current writer took over. */
   #since: Moment | undefined;
   #epoch = 0;
-  /** The nodes that any fault has named, with their last crash. */
+  /** The nodes that were ever crashed, frozen or partitioned, each with its last crash, if any. */
   readonly #faulty = new Map<string, Moment | undefined>();
 
   apply(event: EventOf<typeof Availability.kinds[number]>): void {

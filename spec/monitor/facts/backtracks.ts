@@ -10,9 +10,7 @@ import { contains, type LogRecord, type Position } from "../tree.ts";
 import { derive, type Known, type Truth } from "../truth.ts";
 import type { Line } from "../volumes.ts";
 
-/**
- * The last backtrack, and the furthest position that a forward backtrack could return to.
- */
+/** The last backtrack, and the furthest position that a forward backtrack could return to. */
 type Backtrack = Readonly<{ line?: Line; furthest: Position }>;
 
 /** The backtracks of a volume. Source: User Guide (Backtracking an Aurora DB cluster). */

@@ -35,7 +35,7 @@ export class Blocks extends Part {
   /** The records that have arrived since the last crash. */
   readonly #received = this.timeline<RecordSet>(undefined);
   readonly #coalesced = this.timeline(this.#inherited);
-  /** The current build of the blocks, which a crash, a truncation or a new branch may restart. */
+  /** The records applied since the last crash, disk loss, truncation or new branch. */
   readonly #build = this.timeline<{ branch: Branch; records: RecordSet } | undefined>(undefined);
   readonly #staged = this.timeline(this.#inherited);
   readonly #collected = this.timeline<Position | undefined>(undefined);
@@ -137,12 +137,15 @@ export class Blocks extends Part {
     return this.#isIn(this.#coalesced, record, this.#gapBefore("coalesce", record));
   }
 
-  /** The LSN down to which the segment has certainly applied its group's records, from `record`. */
+  /**
+   * The LSN just below the gap-free run of certainly applied records that contains `record`;
+   * `undefined` if `record` may not be applied.
+   */
   appliedDownTo(record: Position): bigint | undefined {
     return runWith(this.#coalesced.least, record)?.after;
   }
 
-  /** Has the segment applied a record, and had no reason since to build its blocks again? */
+  /** Has the segment applied a record since the last crash, disk loss, truncation or new branch? */
   keepsApplied(record: Position): Truth {
     const branch = this.context.volume.newest.most;
     return given(

@@ -141,7 +141,7 @@ export class Catalog extends Part {
     return and(!created || clock.hasHappened(created), !deleted || not(clock.hasHappened(deleted)));
   }
 
-  /** The volume with this name, if a line has named it. */
+  /** The volume with this name, if a line has named it and none has deleted it. */
   volumeNamed(name: string): Known<Volume | undefined> {
     return derive(this.#byName.recorded(name), (all) => all.find((entry) => "naming" in entry));
   }

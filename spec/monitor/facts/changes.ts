@@ -119,7 +119,7 @@ export class Changes extends Part {
     return undefined;
   }
 
-  /** A change of a transaction that no compensation record undoes, in a store that writes them. */
+  /** A change of a transaction that is not undone. Unknown until a compensation record appears. */
   uncompensated(txn: string): Known<LogRecord | undefined> {
     return this.#hasCompensations ? this.#anyRemaining(txn) : NO_COMPENSATION;
   }
@@ -141,7 +141,7 @@ export class Changes extends Part {
       if (change === undefined || change.branch === writer) return [];
       const commit = this.#commits.get(txn);
       if (commit === undefined || commit.lsn < change.lsn) return [change];
-      // A transaction that was retried after its branch was abandoned has a commit record on both.
+      // A transaction that was retried after a fork may have a commit record on each branch.
       const isCommit = ({ write }: LogRecord) => write.commit === true && write.txn === txn;
       const isCommitted = contains(writer.end, commit) === true ||
         writer.find(change.lsn, commit.lsn, isCommit) !== undefined;

@@ -163,9 +163,7 @@ export class Disk extends Part {
     return this.#drops.has(this.context.clock.now);
   }
 
-  /**
-   * Whether the segment has a record that is missing from `set`, the records that lines recorded.
-   */
+  /** Whether the segment has a record although `set`, its recorded contents, lacks the record. */
   #absent(record: Position, set: RecordSet): Truth {
     const { recording, volume, clock, key } = this.context;
     if (recording.unrecordedSegments.has(key)) return new Unknown(`record the events of ${key}`);

@@ -41,7 +41,7 @@ export class Durability extends Part {
     return given(this.firstNotDurable(record), (first) => first === undefined);
   }
 
-  /** Has the log been durable up to `upto`, by default the end of a record's mini-transaction? */
+  /** Is a record durable, and the log up to `upto` (default: the end of its mini-transaction)? */
   isSettled(record: Position, upto?: Position): Truth {
     const end = upto ?? this.context.facts.log.endOfMtr(record);
     const isDurable = !isRecord(record) || this.isDurable(record);
@@ -111,7 +111,8 @@ export class Durability extends Part {
   }
 
   /**
-   * The last record of a segment's group, up to a position, that the segment lacks in this `sense`.
+   * The last record of a segment's group, up to a position, that the segment lacks. `sense` names
+   * the `Disk` method that decides whether the segment has a record.
    */
   lastLacking(segment: SegmentId, upto: Position, sense: Sense): Known<Position | undefined> {
     const { facts, facts: { groups, log: { startLsn } } } = this.context;
@@ -130,7 +131,7 @@ export class Durability extends Part {
   /**
    * The last record of a group, up to a position, that none of these segments has.
    *
-   * @param areEnough A stricter condition on the segments that have a record.
+   * @param areEnough Whether the segments that have a record suffice. Default: any one does.
    */
   lastMissing(
     segments: readonly SegmentId[],

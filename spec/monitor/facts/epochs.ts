@@ -74,7 +74,8 @@ export class Epochs extends Part {
     truncations: Known<Truncations>,
     { vepoch, from, to }: Annulment,
   ): Truth {
-    // An earlier recovery may have annulled the same range, and a line may list only dropped LSNs.
+    // Compare epochs as well as ranges: an earlier recovery may have annulled the same range, and a
+    // `truncate` line may list only the LSNs that the segment dropped.
     const covers = (known: EventOf<"truncate">) =>
       known.vepoch > vepoch || known.to >= to && (known.from <= from || known.vepoch === vepoch);
     return given(

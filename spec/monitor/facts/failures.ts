@@ -42,7 +42,7 @@ export class Failures extends Part {
     const { transactions } = this.context.facts;
     if (!this.gap("write")) return transactions.commitRecordOf(txn);
     const { scn, writer } = transactions.get(txn)?.lastRequest ?? {};
-    // An SCN identifies a record only if every new branch has a line.
+    // An SCN identifies a record only if every recovery is recorded.
     return scn === undefined || this.gap("recovery") ? undefined : writer!.at(scn);
   }
 

@@ -70,7 +70,7 @@ export class Faults extends Part {
     return given(this.#lostAzs.recorded(az), (isDown) => this.#lasts(isDown, "az-up"));
   }
 
-  /** Does a partition name the node? */
+  /** Is a node cut off by a partition that has not healed? */
   isPartitioned(node: string): Truth {
     return given(this.#partitioned.get(), (nodes) => this.#lasts(nodes.includes(node), "heal"));
   }

@@ -108,7 +108,7 @@ export class Groups extends Part {
     return or(given(this.stated(pg), Boolean), this.#inherited?.has(pg) ?? false);
   }
 
-  /** Does a test hold for some membership that the group has had since a moment, or ever? */
+  /** Does a test hold for some configuration that a group has had since `since` (default: ever)? */
   someSince(pg: PgId, since: Moment | undefined, test: (config: GroupConfig) => Truth): Truth {
     const { clock } = this.context;
     let membership = this.#history.get(pg);

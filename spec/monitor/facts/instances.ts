@@ -29,11 +29,9 @@ export class Instances extends Part {
   readonly #roles = this.table<Role>(["open"], "closed");
   readonly #writer = this.timeline<string | undefined>(undefined);
   readonly #attributes = this.table<Partial<EventOf<"instance">>>([], {});
-  /** When each instance last changed its rank, or may have come back. */
+  /** When each instance last changed its attributes or status, or may have become reachable. */
   readonly #changedAt = this.table<Moment | undefined>([], undefined);
-  /**
-   * The `start` line of the next failover, or else the line on which the writer became unavailable.
-   */
+  /** The `start` line of the pending failover, or else the line on which the writer went down. */
   readonly #beginning = this.timeline<Line | undefined>(undefined);
   readonly #isFailingOver = this.timeline(false);
   #epoch = 0;
@@ -140,7 +138,7 @@ export class Instances extends Part {
     return given(this.#isFailingOver.get(), Boolean);
   }
 
-  /** Has an instance come back, or changed its rank, since the current failover began? */
+  /** Has an instance come back, or changed its attributes or status, since the failover began? */
   isLate(instance: string): Truth {
     return given(this.#changedAt.recorded(instance), (changed) => {
       return changed !== undefined && given(this.#beginning.get(), (beginning) => {

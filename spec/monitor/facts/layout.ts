@@ -10,7 +10,7 @@ import { GroupConfig } from "../group_config.ts";
 import { Part } from "../part.ts";
 import { type Finding, given, type Known, type Truth } from "../truth.ts";
 
-/** Membership and geometry epochs, and the size of a volume. An epoch is 0 until a line states it. */
+/** Membership and geometry epochs, and the size of a volume. Epochs are 0 until stated. */
 export class Layout extends Part {
   static readonly kinds = [
     ...["membership-epoch", "geometry-epoch", "group", "size-limit"] as const,
@@ -24,7 +24,8 @@ export class Layout extends Part {
   readonly #onSegment = this.table([], 0);
   readonly #firstStoredIn = this.table([], 0);
   /**
-   * The epoch of each group's last `group` line. The empty key has the epoch of the last addition.
+   * The epoch of each group's last `group` line. The empty key has the geometry epoch in which a
+   * group was last added.
    */
   readonly #statedIn = this.table([], 0);
   readonly #configs = new Map<string, GroupConfig>();

@@ -98,7 +98,7 @@ export class Lifecycle extends Part {
     return given(this.status(), (status) => status && check(status));
   }
 
-  /** The settings that keep the cluster from being stopped or deleted. */
+  /** The last `cluster` line, whose settings may keep the cluster from being stopped or deleted. */
   settings(): Known<EventOf<"cluster"> | undefined> {
     return this.#settings.get();
   }

@@ -77,7 +77,7 @@ export class Log extends Part {
   record(lsn: Lsn): Known<LogRecord | undefined> {
     const position = this.position(lsn);
     if (position.lsn === lsn && isRecord(position)) {
-      // A line cannot name a record before it exists, so a concurrent write is its cause.
+      // A line cannot name a record before it exists, so a concurrent write counts as earlier.
       return this.context.clock.isFuture(position.at) ? undefined : position;
     }
     if (position.lsn === lsn && lsn > 0n) return position.branch.gap(lsn - 1n, lsn);
@@ -111,7 +111,7 @@ export class Log extends Part {
     return branch.last("commit", "", lsn);
   }
 
-  /** Is a position consistent: the end of a mini-transaction (a CPL), or the start of the volume? */
+  /** Is a position the end of a mini-transaction (a CPL), or the start of the volume? */
   isCpl(position: Position): Truth {
     const { lsn, branch } = position;
     const { start, hasCpls } = this.context.volume;

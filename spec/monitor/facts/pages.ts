@@ -133,14 +133,14 @@ export class Pages extends Part {
     });
   }
 
-  /** Whether a record may have changed any page: it names no page and is not a commit record. */
+  /** Unknown if the record at an LSN names no page and is not a commit record; otherwise false. */
   #lacksPage(lsn: Lsn): Truth {
     const record = this.context.facts.line.writer.at(lsn);
     const isUnnamed = isRecord(record) && record.write.page === undefined && !record.write.commit;
     return isUnnamed && record.lsn === lsn && NO_PAGES;
   }
 
-  /** Whether a read matches a version in a log that has every committed change up to `floor`. */
+  /** Whether a read matches the version committed at `floor`, or any later version in `log`. */
   fitsSince(read: Read, log: Branch, floor: Position): Truth {
     if (this.fits(read, this.versionAt(read.page, log.end)) === true) return true;
     return some(this.#candidates(read, log, floor), (version) => this.fits(read, version));

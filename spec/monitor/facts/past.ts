@@ -61,7 +61,9 @@ export class Past extends Part {
     return this.#restorable.get();
   }
 
-  /** The announced restore window that reached back furthest. A restore may date from that time. */
+  /**
+   * The announced restore window that reached back furthest. An earlier restore may have used it.
+   */
   everRestorable(): Known<Window | undefined> {
     return this.#everRestorable.get();
   }

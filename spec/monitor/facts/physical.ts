@@ -165,7 +165,10 @@ export class PhysicalPages extends Part {
     }
   }
 
-  /** Did the physical page of a placement still hold a version up to a position, at a moment? */
+  /**
+   * Whether, at moment `at`, a placement's physical page was neither freed nor overwritten with a
+   * version that is not in the log up to `upto`.
+   */
   #isIntact({ physical: { freed }, next }: Placement, upto: Position, at: Moment): Truth {
     const { clock } = this.context;
     let isLost = freed !== undefined && clock.before(freed, at);

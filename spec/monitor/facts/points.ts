@@ -44,7 +44,10 @@ export class Points extends Part {
     return this.gap(kind) ?? derive(this.recorded(kind, pg), (last) => last?.lsn ?? start);
   }
 
-  /** The last LSN that earlier writers may have used: as recovered, or below the first record. */
+  /**
+   * The last LSN that earlier writers may have used: the end of the range that the recovery
+   * annulled, or else the LSN just below the current writer's first record.
+   */
   lastSkipped(): Lsn {
     const { facts: { line: { writer } }, volume } = this.context;
     if (writer.fork === undefined && volume.start?.lsn === 0n && !this.gap("recovery")) return 0n;

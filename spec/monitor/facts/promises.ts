@@ -64,7 +64,7 @@ export class Promises extends Part {
   /** The last VDL that a replaced writer announced outside the log of the leader. */
   readonly #strayVdl = this.timeline<Position | undefined>(undefined);
   readonly #leader = this.timeline(this.context.volume.first);
-  /** The index of the last line that shows a new writer. */
+  /** The index of the last line that is evidence of a new writer. */
   readonly #newWriter = this.timeline(0);
   readonly #isRewinding = this.timeline(false);
   readonly #lastBacktrack = this.timeline<Branch | undefined>(undefined);
@@ -125,7 +125,7 @@ export class Promises extends Part {
 
   #promise(mark: Timeline<Promised | undefined>, position: Position, line: Line): void {
     const { event, writer } = line;
-    // Records from before the trace have no rank, so a promise of such a record uses its writer's.
+    // A position from before the trace has no branch rank, so use the rank of the line's writer.
     const branch = position.branch.rank === 0 && !isRecord(position) ? writer : position.branch;
     if (branch.rank > this.#leader.latest.rank) this.#leader.set(branch);
     if (this.#isRewinding.latest || contains(this.#leader.latest.end, position) === false) return;
@@ -161,7 +161,7 @@ export class Promises extends Part {
   }
 
   /**
-   * Whether an unrecorded recovery may have raised VDL. Requires a line that shows a new writer.
+   * Whether an unrecorded recovery may have raised VDL. False until a line suggests a new writer.
    */
   get mayHaveRecovered(): Truth {
     return this.#newWriter.most > 0 && (this.gap("recovery") ?? false);
@@ -196,7 +196,7 @@ export class Promises extends Part {
     return hasForks ? this.#leader.mostAfter : NO_FORKS;
   }
 
-  /** Is a branch certainly newer than the leader? */
+  /** Is a branch certainly newer than the leader, so that it has not taken over yet? */
   isProposal({ rank }: Branch): boolean {
     const leader = this.leader();
     return !(leader instanceof Unknown) && rank > leader.rank;
@@ -238,7 +238,7 @@ export class Promises extends Part {
     return given(this.#isRewinding.get(), Boolean);
   }
 
-  /** Is a backtrack under way? Segments and instances may already have gone back. */
+  /** Is a backtrack under way? If so, segments and instances may already be rewound. */
   isRewinding(): Truth {
     const mayBeUnrecorded = this.context.recording.declares("backtrack") && this.gap("start");
     return or(this.hasStartedRewinding, mayBeUnrecorded ?? false);

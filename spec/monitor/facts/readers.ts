@@ -62,7 +62,10 @@ export class Readers extends Part {
     return and(not(isReplaced), instance === undefined || this.#hasRole(instance, "writer"));
   }
 
-  /** The branch that the reader wrote itself, if any. `term` identifies records, not the reader. */
+  /**
+   * The branch that the reader wrote itself, if any, found by `vepoch` or by the instance. A read's
+   * `term` is not used, because it identifies the record that was read.
+   */
   #ownLog(read: Read): Branch | undefined {
     const { facts, volume } = this.context;
     return read.vepoch === undefined
@@ -80,7 +83,10 @@ export class Readers extends Part {
     return this.gap("begin") ?? given(this.#beginnings.recorded(txn), isBefore);
   }
 
-  /** Checks the highest commit that was acknowledged before the reader's transaction began. */
+  /**
+   * Tests the highest commit that was acknowledged before the reader's transaction began or,
+   * outside a transaction, before the read.
+   */
   withAckedBefore({ txn }: Read, test: (acked: Promised | undefined) => Truth): Truth {
     const now = () => given(this.context.facts.promises.acked.get(), test);
     const result = txn === undefined ? now() : given(

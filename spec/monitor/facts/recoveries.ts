@@ -81,15 +81,13 @@ export class Recoveries extends Part {
     return this.#lal;
   }
 
-  /**
-   * Whether segments store annulled ranges: true with the Aurora profile, or with a stated `lal`.
-   */
+  /** Whether segments store annulled ranges: with the Aurora profile or a `lal`, and no terms. */
   get areRangesStored(): boolean {
     const { isAurora, hasTerms } = this.context.recording;
     return !hasTerms && (isAurora || this.#lal !== undefined);
   }
 
-  /** Unknown if a recovery may have written records back without any `ack` line recording that. */
+  /** Unknown unless `store` is recorded, since a recovery copies records without `ack` lines. */
   get unrecordedWriteBack(): Unknown<never> | undefined {
     return this.gap("store");
   }

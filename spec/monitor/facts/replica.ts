@@ -77,9 +77,7 @@ export class Replica extends Part {
     this.#cache.set(this.table([], undefined));
   }
 
-  /**
-   * Records that the replica has shown a record of a branch. For other parts, not for invariants.
-   */
+  /** Records that the replica has reached a branch. For other parts, not for invariants. */
   follow({ rank }: Branch): void {
     if (rank > this.#rank.latest) this.#rank.set(rank);
   }
@@ -113,7 +111,10 @@ export class Replica extends Part {
     this.#cache.latest.set(page, { least, most, isCertain, branch });
   }
 
-  /** After a failover or a backtrack, a replica may have dropped or rewound any page. */
+  /**
+   * Returns `ANY_PAGE` if a new branch has started since the page was cached, because after a
+   * failover or a backtrack a replica may have dropped or rewound any page.
+   */
   #current(page: CachedPage | undefined): CachedPage | undefined {
     return page && page.branch !== this.context.volume.newest.most ? ANY_PAGE : page;
   }

@@ -1,6 +1,6 @@
 /**
- * Facts about what earlier reads have found: the values of versions, how far each reader has seen the
- * log, and the highest commit that any client has seen.
+ * Facts about what earlier reads have found: the values of versions, how far each reader has seen
+ * the log, and the highest commit that any client has seen.
  *
  * @module
  */
@@ -26,7 +26,7 @@ export interface EarlierRead {
   readonly at: Moment;
 }
 
-/** The reads of the latest values in one view, in one transaction, or on one replica. */
+/** A series of reads without a read point: in one view, in one transaction or on one instance. */
 export interface Session extends EarlierRead {
   /** The reader has seen the log at least up to this position, as `read` proved. */
   readonly floor: Position;
@@ -86,7 +86,7 @@ export class Seen extends Part {
       if (floor) floors.push(floor instanceof Unknown ? this.#floorOn(session, log) : floor);
       return false;
     });
-    // If the read fits several logs, the reader may be following the oldest log.
+    // If the read fits several logs, only the common ancestor of their floors is certain.
     const floor = floors.reduce((a, b) => b.branch.at(commonLsn(a, b)), floors[0]!);
     if (floor === undefined) return;
     const shownBy = session?.floor === floor ? session : { read, at };
@@ -105,7 +105,8 @@ export class Seen extends Part {
   }
 
   /**
-   * Whether a session is past a log: the log is older, or lacks a seen record that the leader kept.
+   * Whether a session can no longer follow a log: the log is older than the session's floor, or is
+   * outdated and lacks the floor although the leader's log has it.
    */
   #hasPassed({ floor }: Session, log: Branch): boolean {
     const { certainLeader } = this.context.facts.promises;
@@ -118,7 +119,7 @@ export class Seen extends Part {
     return log.at(session === undefined ? 0n : commonLsn(log.end, session.floor));
   }
 
-  /** The lowest point of a log that fits a read after a session; `undefined` if there is none. */
+  /** The session's floor after a read, if the reader follows `log`; `undefined` if none fits. */
   #floorAfter(session: Session | undefined, read: Read, log: Branch): Known<Position | undefined> {
     const { facts, facts: { pages }, clock } = this.context;
     if (session !== undefined && this.#hasPassed(session, log)) return undefined;
@@ -140,15 +141,15 @@ export class Seen extends Part {
     return floor;
   }
 
-  /** The earlier reads that a read of the latest value must be consistent with, if there are any. */
+  /** The earlier reads, if any, that a read of the latest value must be consistent with. */
   sessionOf(read: Read): Known<Session | undefined> {
     const key = this.#keyOf(read);
     return key === undefined ? undefined : this.#sessions.recorded(key);
   }
 
   /**
-   * Whether a read is consistent with what its session has seen. An unrecorded restart is an
-   * excuse.
+   * Whether a read is consistent with what its session has seen. An inconsistency is unknown if the
+   * instance may have restarted unrecorded, or if the reads may be concurrent.
    */
   continues(session: Session, read: Read): Truth {
     const { facts: { readers, pages }, clock } = this.context;
@@ -222,7 +223,7 @@ export class Seen extends Part {
     return isShown && !this.#isAsync(commit) ? commit : undefined;
   }
 
-  /** An asynchronous commit is visible before it is durable, by design. */
+  /** Whether a commit was acknowledged as `async`, and so may be visible before it is durable. */
   #isAsync(commit: Position): boolean {
     const txn = isRecord(commit) ? commit.write.txn : undefined;
     const answer = txn === undefined ? undefined : this.context.facts.transactions.get(txn)?.answer;
@@ -234,7 +235,7 @@ export class Seen extends Part {
     return this.#commit.preceding !== undefined && this.commit.preceding !== undefined;
   }
 
-  /** The highest commit that a client has read since the last backtrack. */
+  /** The highest commit that a client has read since the last backtrack, unless it is `async`. */
   get commit(): Watermark {
     const unlessAsync = (seen?: Promised) =>
       seen && !this.#isAsync(seen.position) ? seen : undefined;

@@ -1,6 +1,6 @@
 /**
- * Facts about the times of commit records, which restores and backtracks are requested by. A commit
- * counts as no earlier than the commits before it in the log, because a state is a prefix of the log.
+ * Facts about commit times, which restores and backtracks use as targets. A commit counts as no
+ * earlier than the commits before it in the log, because a state is a prefix of the log.
  *
  * @module
  */

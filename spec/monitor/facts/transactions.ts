@@ -1,6 +1,7 @@
 /**
  * Facts about client requests and their answers. Transaction names are per volume. A name starts a
- * new transaction on `begin`, on a request after a failure, and after a backtrack has undone it.
+ * new transaction on `begin`, on a request after a failure, and after a backtrack has undone the
+ * previous transaction of that name.
  *
  * @module
  */
@@ -127,7 +128,10 @@ export class Transactions extends Part {
     }
   }
 
-  /** Unknown if the clocks allow that a request follows a higher commit of another branch. */
+  /**
+   * Unknown if a request is concurrent with the ack of a commit on another branch whose LSN is at
+   * least that of `commit`; otherwise false.
+   */
   mayFollowRival({ at }: ClientRequest, commit: Position): Truth {
     const rival = this.context.facts.promises.acked.preceding?.position;
     if (!rival || rival.lsn < commit.lsn || contains(rival, commit) === true) return false;
@@ -161,7 +165,8 @@ export class Transactions extends Part {
   /** An earlier ack of another transaction with the same SCN, unless that commit was undone. */
   otherAckOf(name: string, scn: Lsn, { branch }: Position): Known<Answer | undefined> {
     const { index } = this.context.clock.now;
-    // Without `write` lines, nothing else shows that one of two terms has lost its commit.
+    // Without `write` lines, compare across branches: a repeated SCN is then the only evidence that
+    // one of two terms has lost a commit.
     const isAnyBranch = !this.#backtrack && this.gap("write") !== undefined;
     const other = this.#byScn.get(scn)?.find(({ event, at, position }) =>
       at.index < index && event.txn !== name && (position!.branch === branch || isAnyBranch)

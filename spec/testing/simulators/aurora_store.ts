@@ -190,7 +190,10 @@ class Segment extends Process {
   }
 }
 
-/** The LSN allocation limit, and the smaller lead at which a writer stops starting new work. */
+/**
+ * The LSN allocation limit (LAL), and how far above VDL a writer may get before it stops starting
+ * new work.
+ */
 const [LAL, MOST_AHEAD] = [50, 20];
 
 class Writer extends Process {
@@ -233,7 +236,7 @@ class Writer extends Process {
     for (const { txn } of this.#commits.splice(0)) client.say(`commit-unknown txn=${txn}`);
   }
 
-  /** Commits a transaction, or logs a mini-transaction of one or two records. */
+  /** Requests a commit, or logs a mini-transaction of one or two records. */
   work(): void {
     const [{ dice, client }, open] = [this.volume, this.#openTxns];
     if (this.#allocated - Math.max(this.#floor, this.vdl) >= MOST_AHEAD) return;
@@ -345,7 +348,7 @@ class Writer extends Process {
     }
   }
 
-  /** Keeps the gap-free prefix of the log that the responders have, and annuls the rest. */
+  /** Keeps the responders' gap-free prefix of the log up to its last CPL, and annuls the rest. */
   recover(log: readonly LogRecord[], responders: Segment[], fenced: Segment[]): void {
     const { volume, epoch } = this;
     // The segments first drop what earlier recoveries annulled. The new range is not known yet.
@@ -593,7 +596,7 @@ class Volume extends Run {
   }
 }
 
-/** Simulates one volume, or two volumes on shared or separate nodes. The second has no fault. */
+/** Simulates one volume, or two on shared or separate nodes. Only the first volume gets `fault`. */
 export function auroraRun(dice: Dice, steps: number, fault?: AuroraFault): Run {
   if (dice.chance(0.8)) return new Volume(dice, fault).play(steps);
   const areApart = dice.chance(0.5);

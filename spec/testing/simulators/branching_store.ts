@@ -30,7 +30,7 @@ function versionIn(state: State, page: string): Version {
   return state.pages.get(page) ?? UNWRITTEN;
 }
 
-/** The states from `first` to its descendant `last`, inclusive; empty if `last` is no descendant. */
+/** The states from `first` to `last`, inclusive; empty unless `last` descends from `first`. */
 function path(first: State, last: State): State[] {
   const states = [last];
   while (states[0] !== first && states[0]!.parent) states.unshift(states[0]!.parent);
@@ -169,7 +169,7 @@ export class BranchingStore {
     this.#record(volume, `snapshot name=${name} at=${state.lsn}`, state);
   }
 
-  /** Restores a snapshot, whose volume may be deleted by now, or a time of `volume`. */
+  /** Restores a snapshot, whose volume may have been deleted, or restores `volume` to a time. */
   restore(volume: Volume, dice: Dice): void {
     const snapshot = dice.chance(0.7) ? dice.pick(this.#snapshots) : undefined;
     const { of, state } = snapshot ?? { of: volume, state: this.#somePoint(volume, dice) };
@@ -182,7 +182,7 @@ export class BranchingStore {
     this.#add(new Volume(name, state, of.term + 1));
   }
 
-  /** Deletes a snapshot, or a volume other than the last. */
+  /** Deletes a snapshot or a volume, but never the only remaining volume. */
   delete(volume: Volume, dice: Dice): void {
     const [deleted] = this.#volumes.length > 1 && dice.chance(0.7)
       ? this.#volumes.splice(this.#volumes.indexOf(volume), 1)

@@ -116,7 +116,7 @@ abstract class ReplicatedLog extends Run {
     if (this.fault && dice.chance(0.5)) this.#electAtWorst();
   }
 
-  /** Repairs all faults and commits once more, which settles which entries survive. */
+  /** Restarts all servers and commits once more, then records which promises were broken. */
   #finish(): void {
     for (const server of this.servers) server.restart();
     if (!this.leader.isUp) this.elect();
@@ -252,7 +252,7 @@ abstract class ReplicatedLog extends Run {
 
   /**
    * Holds a worst-case election, in which no voter has the last commit. Such voters form a read
-   * quorum only under a fault, and usually too briefly for a random election to hit.
+   * quorum only with a planted fault, and usually too briefly for a random election to hit.
    */
   #electAtWorst(): void {
     const last = this.#acked.at(-1);
@@ -400,7 +400,7 @@ abstract class ReplicatedLog extends Run {
     return `${position}`;
   }
 
-  /** The next membership on the way to the wanted members; undefined if no change is safe now. */
+  /** The membership to change to, normally `wanted`; undefined if no change is safe now. */
   protected nextMembers(_wanted: Server[]): Server[] | undefined {
     return undefined;
   }

@@ -82,8 +82,8 @@ export class Run {
 }
 
 /**
- * Merges single-volume runs into one run. The failure of a node that serves only one volume is
- * recorded without a volume name.
+ * Interleaves single-volume runs into one run, adding `volume=` to their lines. If `areApart`, the
+ * volumes use separate nodes, and lines about a node get no `volume=`.
  */
 export function sideBySide(runs: readonly Run[], areApart: boolean): Run {
   const all = new Run(runs[0]!.dice);

@@ -88,7 +88,7 @@ export class Trial {
     return this.outcome instanceof TraceError ? [] : this.outcome;
   }
 
-  /** The verdicts on the invariant with this code, or on its parts: `D1` selects `D1a` and `D1b`. */
+  /** The verdicts on the invariant or family with this code: `D1` selects `D1a`, `D1b`, etc. */
   verdictsOn(code: string): Verdict["verdict"][] {
     return this.verdicts
       .filter(({ invariant }) =>
@@ -103,7 +103,8 @@ export class Trial {
   }
 
   /**
-   * The wrong verdicts. A planted fault may violate more invariants than the ground truth lists.
+   * The wrong verdicts: without a planted fault, every violation; with a fault, every broken
+   * invariant that is said to hold. A fault may break more invariants than the ground truth lists.
    */
   get falseVerdicts(): string[] {
     if (this.plan.fault !== undefined) {

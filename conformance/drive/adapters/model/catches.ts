@@ -12,7 +12,7 @@ export interface Catch {
   /** The first scenario that failed; absent if none failed. */
   readonly scenario?: string;
   readonly rule?: string;
-  /** The CPU time until the first failure. Unit: seconds. */
+  /** The CPU time until the first failure, or in total if none failed. Unit: seconds. */
   readonly seconds: number;
 }
 
@@ -38,7 +38,7 @@ export const HARMLESS: Readonly<Record<string, string>> = {
   "clone-rewound-to-before-its-birth": "it allows a backtrack that Aurora rejects, to a true state",
 };
 
-/** The row of a mutant: `caught`, `harmless` or `missed`, then the scenario and time, or the reason. */
+/** Returns `caught` with the time and scenario, or `harmless` or `missed` with the reason. */
 export function resultOf({ name, rule }: Mutant): readonly [result: string, detail: string] {
   const { scenario, rule: broken, seconds } = CATCHES[name] ?? {};
   if (scenario) return ["caught", `after ${seconds} s, in ${scenario}: ${broken}`];

@@ -1,7 +1,7 @@
 /**
  * A small database engine on one volume of the simulated cluster. A key is a page, and an append is
  * a redo record. The storage machines know only LSNs, so a block comes back as a list of LSNs, and
- * the engine looks up what each record said.
+ * the engine looks up the payload of each record.
  *
  * @module
  */
@@ -63,7 +63,7 @@ export class Engine {
     this.#payloads = new Map(source ? source.#payloads : []);
   }
 
-  /** The instance of the latest volume epoch, whether or not it is open. */
+  /** The name of the latest volume epoch's writer, whether or not it is open. */
   get writer(): string {
     return `w${this.volume.context<VolumeContext>("volume").epoch}`;
   }
@@ -106,7 +106,8 @@ export class Engine {
         for (const record of records) this.#note(writer, record, { undoes: record.undoes! });
       }
       const { log, vdl } = this.volume.writer(writer)!;
-      // The allocation limit may have stopped the undo, unless all records are durable.
+      // The LSN allocation limit can interrupt undo, so undo is done only if all records are
+      // durable.
       if ((log.at(-1)?.lsn ?? vdl) <= vdl) this.#undone.set(writer, vdl);
     }
   }
@@ -123,7 +124,10 @@ export class Engine {
     return `${groups[key % groups.length]}.${key + 1}`;
   }
 
-  /** The values of a page: those of a block, then those that a writer has added since. */
+  /**
+   * Returns a page's values: those in the block, then those that `writer` added later, up to
+   * `upto`.
+   */
   #valuesOf(page: PageId, { block, at }: Fetched, writer: string, upto: Lsn | number = Infinity) {
     const later = this.#written.get(`${writer} ${page}`)?.filter((lsn) => lsn > at && lsn <= upto);
     let values: { lsn: Lsn; value: number; scn: Lsn }[] = [];
@@ -151,8 +155,8 @@ export class Engine {
   }
 
   /**
-   * Runs a transaction on a writer. It always writes a commit record, so that a writer which has been
-   * replaced answers no read. `onWrite` is called before its first record is written.
+   * Runs a transaction on a writer. It always writes a commit record, so that a replaced writer
+   * answers no read. `onWrite` is called before its first record is written.
    */
   *transact(
     writer: string,

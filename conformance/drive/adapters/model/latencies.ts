@@ -50,7 +50,7 @@ export class Latencies {
     inFlight.splice(0, Infinity, ...flying);
   }
 
-  /** Returns the held messages that are now due to `inFlight`. */
+  /** Moves the held messages that are now due back into `inFlight`. */
   release(inFlight: Envelope[], now: number): void {
     for (const [name, message] of this.#held) {
       if (this.#due.get(name)! > now) continue;
@@ -66,7 +66,7 @@ export class Latencies {
     // Delay messages between storage nodes, because gossip would otherwise fill the gaps.
     if (row.flat().includes(from)) return FAR;
     if (!(type in NEAR)) return 0;
-    // A recovery may read from the opposite end of the row to the end that it fenced.
+    // A recovery sometimes fences one end of the row and reads from the other end.
     const turns = type === "report" && this.#draw(`${from} turns`, [false, false, true]);
     const isReversed = this.#draw(instanceOf(from), [false, true]) !== turns;
     const rank = isReversed ? row.length - 1 - index : index;

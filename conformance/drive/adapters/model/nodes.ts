@@ -97,8 +97,9 @@ export class Nodes {
 
   /**
    * May the scheduler take this step? It must not end a fault that `drive` requested or repair a
-   * node that is off. A repair of several members needs every new member, so it begins only when
-   * necessary.
+   * node that is off. Replacing several members at once needs all the new members, so it is allowed
+   * only if a member is lost. Each call that allows a healthy member's replacement counts towards
+   * the limit.
    */
   allows([verb, name, pg, list]: readonly string[]): boolean {
     if (verb === "heal") return this.#faultOfActor(name!) === undefined;
@@ -109,7 +110,7 @@ export class Nodes {
     return suspects.length === 1 && this.#replacements++ < MAX_REPLACEMENTS;
   }
 
-  /** Puts the newcomers of a `replace` step on the nodes of the segments that they replace. */
+  /** Puts the new segments of a `replace` step on the nodes of the segments that they replace. */
   placeNewcomers(volume: SimulatedVolume, suspects: readonly SegmentId[]): void {
     const newcomers = [...volume.segments.keys()].slice(-suspects.length);
     for (const [i, newcomer] of newcomers.entries()) {
@@ -128,7 +129,7 @@ export class Nodes {
     );
   }
 
-  /** Is a clone or a membership change in progress? No design survives AZ+1 during either. */
+  /** Is a clone or a membership change in progress? Losing AZ+1 is not survivable during either. */
   get isChanging(): boolean {
     return this.#cluster.volumes.values().some((volume) =>
       volume.origin?.waiting.size ||

@@ -28,7 +28,7 @@ const failed = (error: string): Reply => ({ outcome: "failed", error });
 /** How long a transaction, and how long an action of the operator may take. Unit: milliseconds. */
 export const [TRANSACTION_MS, ACTION_MS] = [800, 5000];
 
-/** The cluster's own faults pause once a commit or a repair is this late. Unit: milliseconds. */
+/** Background faults pause once a commit or a repair is this late. Unit: milliseconds. */
 const LONGEST_STORM_MS = 600;
 
 /** The number of disabled steps in a row after which the scheduler considers the cluster idle. */
@@ -50,7 +50,7 @@ interface Running {
   readonly resolve: (reply: Reply) => void;
 }
 
-/** The simulated cluster, with an engine on each volume. One step of the cluster is a millisecond. */
+/** The simulated cluster, with an engine on each volume. A volume gets a step per millisecond. */
 export class SimulatedStore {
   /** The trace of the run, if `drive` requested events. */
   readonly events: string[] = [];
@@ -109,7 +109,8 @@ export class SimulatedStore {
   }
 
   /**
-   * May the scheduler take this step? It must not commit, drop a mark's window, or delay a wipe.
+   * May the scheduler take this step? It must not commit, narrow the backtrack window, add a
+   * replica before undo has finished, or delay a wipe by replacing a member.
    */
   #allows(words: readonly string[]): boolean {
     const [verb, name, writer] = words;
@@ -138,7 +139,7 @@ export class SimulatedStore {
   }
 
   #step(steps: number): void {
-    // A newcomer is filled by gossip, so there are no latencies during a repair.
+    // Disable latencies during a repair, because a new segment is filled by gossip.
     const [{ inFlight }, row] = [this.#first.volume, this.#nodes.inService];
     const isRepairing = this.#wipesDue + this.#repairs.size > 0;
     const delay = () => isRepairing || this.#latencies?.hold(inFlight, row, this.#now);
@@ -155,7 +156,8 @@ export class SimulatedStore {
   }
 
   /**
-   * Runs a task for one tick; true if unfinished. A timed-out task continues if it may take effect.
+   * Runs a task for one tick, and returns whether to keep it. A task that timed out with an unknown
+   * outcome keeps running, because it may still take effect.
    */
   #advance({ task, deadline, onTimeout, resolve }: Running): boolean {
     if (this.#now > deadline) {
@@ -169,7 +171,8 @@ export class SimulatedStore {
   }
 
   /**
-   * Runs undo, and advances the backtrack window to the oldest mark, so that segments can collect.
+   * Does an engine's upkeep for one tick: applies faults to messages, runs undo, and narrows the
+   * backtrack window towards the oldest mark, so that segments can collect garbage.
    */
   #tend(engine: Engine): void {
     const { volume, writer } = engine;
@@ -196,7 +199,10 @@ export class SimulatedStore {
     return this.start(task, TRANSACTION_MS, () => ({ outcome, error: "timed out" }));
   }
 
-  /** Runs a task on an instance while the instance is up. Waits for a new instance to open. */
+  /**
+   * Runs a task on the writer `node` until the task ends or the writer stops. Without `node`, waits
+   * for the latest writer to be ready. `outcome` gives the outcome to report if the writer stops.
+   */
   *#onWriter(
     engine: Engine,
     node: string | undefined,
@@ -247,7 +253,7 @@ export class SimulatedStore {
       .finally(() => this.#wipesDue--);
   }
 
-  /** Ends any fault of a node. */
+  /** Ends any fault of a node. Replies `failed` until the node's lost segments are replaced. */
   restore(node: string): Reply {
     this.#nodes.set(node);
     if (this.#nodes.isRepaired(node)) return this.#repairs.delete(node), OK;
@@ -262,7 +268,10 @@ export class SimulatedStore {
 
   // Volumes.
 
-  /** A mark is the commit of an empty transaction, or the commit before it, which has the same state. */
+  /**
+   * Sets a mark at the commit of an empty transaction, or at a commit directly before that one,
+   * which has the same state.
+   */
   *mark({ volume, mark }: Requests["mark"]): Task {
     const engine = this.#named.get(volume)!;
     const [marks, { pick }] = [this.#marks, this.#site];
@@ -313,7 +322,7 @@ export class SimulatedStore {
   delete(name: string): Reply {
     const { volume } = this.#named.get(name)!;
     if (!this.#cluster.delete(volume)) {
-      // A node that is down has not made its segment of a clone, and asking again does not help.
+      // A node that is down cannot create its segment of a clone, so a retry would not help.
       const outcome = this.#nodes.down > 0 ? "unsupported" : "failed";
       return { outcome, error: "it is still being cloned" };
     }

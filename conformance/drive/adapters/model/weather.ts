@@ -13,7 +13,7 @@ export interface Weather extends Plan {
   readonly hasQueues: boolean;
   /** Whether the changes of a transaction precede its commit record, so that undo is needed. */
   readonly hasUndo: boolean;
-  /** Whether writers read from the copy-on-write page table after a clone, and not from segments. */
+  /** Whether writers read from the copy-on-write page table after a clone, not from segments. */
   readonly hasPageTable: boolean;
   /** Whether some nodes are far from each sender. See `latencies.ts`. */
   readonly hasLatencies: boolean;

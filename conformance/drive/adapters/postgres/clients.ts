@@ -7,10 +7,10 @@ import { connect, type ConnectOptions, type Session } from "../../../postgres/co
 import type { ListOperation, Reply } from "../../protocol.ts";
 
 /**
- * `transact` locks all keys in sorted order, so transactions are serializable and never deadlock.
- * It always writes a WAL record, because PostgreSQL lets a read-only commit skip the wait for the
- * standbys. Without the record, a former primary would answer with stale lists, and a restarted
- * primary with commits that a failover can still lose.
+ * The table and its SQL functions. `transact` locks all keys in sorted order, so transactions are
+ * serializable and never deadlock. It always writes a WAL record, because PostgreSQL lets a
+ * read-only commit skip the wait for the standbys. Without the record, a former primary would
+ * answer with stale lists, and a restarted primary with commits that a failover can still lose.
  */
 export const SCHEMA = `
   CREATE TABLE list (key bigint PRIMARY KEY, items jsonb NOT NULL);
@@ -37,7 +37,7 @@ export const SCHEMA = `
     RETURN reads;
   END $$ LANGUAGE plpgsql`;
 
-/** One statement reads from one snapshot. */
+/** Reads all keys in a single statement, so that all reads use the same snapshot. */
 const SNAPSHOT_READ = `SELECT coalesce(jsonb_agg(read_list(value[1]::bigint) ORDER BY n), '[]')
   AS result FROM jsonb_array_elements($1) WITH ORDINALITY AS operation(value, n)`;
 

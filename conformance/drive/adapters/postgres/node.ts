@@ -36,7 +36,7 @@ export const SETTINGS: Settings = {
   fsync: "off",
   shared_buffers: "1MB",
   wal_recycle: "off",
-  // A paused node stays connected.
+  // Disable replication timeouts, so that a paused node stays connected.
   wal_sender_timeout: "0",
   wal_receiver_timeout: "0",
   wal_retrieve_retry_interval: "20ms",
@@ -55,7 +55,10 @@ export class Node {
   readonly name: string;
   /** The node's data folder. */
   readonly data: string;
-  /** The number of failovers and backtracks that precede the node's data. Zero means no data. */
+  /**
+   * The term of the node's data: 1 at first, and higher after each failover or backtrack. Zero
+   * means no data.
+   */
   term = 0;
   /** True if the node was started or promoted as a primary. */
   isPrimary = false;
@@ -169,7 +172,7 @@ class Relay {
     this.#listener.listen(socketFile(folder), () => chmodSync(socketFile(folder), 0o777));
   }
 
-  /** Breaks all connections if the target changes. `target` is the folder of a socket. */
+  /** Sets the target, the folder of a server's socket. A change breaks all connections. */
   leadTo(target: string | undefined): void {
     if (target === this.#target) return;
     this.#target = target;

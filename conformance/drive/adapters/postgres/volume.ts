@@ -26,7 +26,7 @@ export interface Configuration {
   readonly timeline: "of the mark" | "latest";
 }
 
-/** An LSN alone does not name a point: every timeline has the same LSNs. */
+/** A point in the WAL. An LSN alone is ambiguous, because timelines reuse LSNs. */
 interface Mark {
   readonly timeline: number;
   readonly lsn: string;
@@ -44,7 +44,9 @@ const READ_QUORUM = 3;
 const MARK = `SELECT pg_logical_emit_message(true, 'mark', '') || ' ' ||
   left(pg_walfile_name(pg_current_wal_lsn()), 8) AS result`;
 
-/** A standby has no received LSN until it has replayed all the WAL on its own disk. */
+/**
+ * Selects the end of a standby's WAL. Returns no row until the standby has replayed its local WAL.
+ */
 const END_OF_WAL = `SELECT greatest(received, pg_last_wal_replay_lsn()) AS lsn
   FROM pg_last_wal_receive_lsn() AS received WHERE received IS NOT NULL`;
 
@@ -114,7 +116,10 @@ export class Volume {
     await this.#rebuildOutdated();
   }
 
-  /** Fences a read quorum, which leaves the old primary no write quorum, and promotes a member. */
+  /**
+   * Fences a read quorum, which leaves the old primary no write quorum, and promotes one of its
+   * nodes.
+   */
   async failover(): Promise<void> {
     const voters = this.nodes.filter((node) => node.isReachable && node !== this.writer);
     if (voters.length < READ_QUORUM) throw new NotNow(`only ${voters.length} standbys answer`);
@@ -182,7 +187,7 @@ export class Volume {
     }
   }
 
-  /** Gives a base backup of the writer to the reachable nodes of older terms, and to `restarted`. */
+  /** Rebuilds outdated nodes from a backup of the writer, if they are reachable or `restarted`. */
   async #rebuildOutdated(restarted?: Node): Promise<void> {
     const outdated = this.nodes.filter((node) =>
       node.term < this.#term && (node.isReachable || node === restarted)
@@ -255,7 +260,7 @@ export class Volume {
     return data;
   }
 
-  /** Unlike `archive_command`, this also copies the segment that is being written. */
+  /** Archives the writer's WAL. Unlike `archive_command`, this includes the current WAL segment. */
   async #archiveWal(): Promise<void> {
     await this.#copyFiles(this.writer.server.wal, /^[\dA-F]+(\.history)?$/, this.#archive);
   }
@@ -283,8 +288,8 @@ export class Volume {
         recovery_target_action: "promote",
         hot_standby: "off",
       }).catch(rethrowUnlessTargetIsMissing);
-      // In a new segment, the new timeline soon passes the LSNs of the abandoned one. Recovery along
-      // the wrong timeline then gives wrong data instead of an error.
+      // Switch WAL segments, so that the new timeline soon passes the LSNs of the abandoned one.
+      // Recovery along the wrong timeline then gives wrong data instead of an error.
       await spare.server.admin.query("SELECT pg_switch_wal()");
       await spare.server.shutDown();
       return spare.data;
@@ -294,7 +299,10 @@ export class Volume {
   }
 }
 
-/** A misconfigured volume may have lost a mark, which must not be reported as an adapter error. */
+/**
+ * Rethrows an error, as {@link NotNow} if the recovery target is missing: a misconfigured volume
+ * may have lost the mark, which is not the adapter's fault.
+ */
 function rethrowUnlessTargetIsMissing(error: Error): never {
   const refusal = /recovery ended before.*|requested timeline.*/.exec(error.message);
   throw refusal === null ? error : new NotNow(refusal[0]);
