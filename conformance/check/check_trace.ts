@@ -95,7 +95,7 @@ const OPTIONS: readonly (keyof CheckOptions)[] = [
 /** Throws a `TypeError` for options that are misspelled or of the wrong type. */
 export function assertOptions(options: CheckOptions): void {
   if (typeof options !== "object" || options === null || Array.isArray(options)) {
-    throw new TypeError('Expected the options as an object, such as { only: ["D1"] }');
+    throw new TypeError("Expected the options as an object, such as { allowUnknown: true }");
   }
   const unknown = Object.keys(options).find((name) => !OPTIONS.includes(name as never));
   if (unknown !== undefined) {
