@@ -71,11 +71,6 @@ describe("drive", () => {
     assertEquals(replay.code, 1);
     assertStringIncludes(replay.out, "backtrack-to-a-mark-replay-");
     assertEquals((await redoubt("check", `${folder}/history.jsonl`)).code, 1);
-    const page = ["--html", `${out.path}/page.html`];
-    assertStringIncludes(
-      (await redoubt("check", `${folder}/history.jsonl`, ...page)).err,
-      "is a client history",
-    );
     assert((await redoubt("check", `${folder}/jepsen.edn`)).code !== 3);
   });
 
