@@ -78,7 +78,7 @@ export async function launchExplorer(more: Opening["traces"] = []) {
         reducedMotion: "reduce",
         ...options,
       });
-      page.setDefaultTimeout(Number(Deno.env.get("PATIENCE") ?? 60_000));
+      page.setDefaultTimeout(60_000);
       page.on("pageerror", ({ message }) => mishaps.push(message));
       page.on("console", (entry) => entry.type() === "error" && mishaps.push(entry.text()));
       page.context().on("request", (request) => {
