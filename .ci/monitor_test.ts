@@ -1,6 +1,6 @@
 import { assert, assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import { allInvariants } from "../spec/catalogue/invariants.ts";
+import { allInvariants } from "../spec/invariants/catalogue.ts";
 import { type SourceFile, sourceFiles } from "./text_rules.ts";
 
 // Tests of the source code rules that keep special cases out of the monitor.
@@ -11,15 +11,15 @@ const code = ["spec/", "conformance/", "package/"].flatMap((folder) => sourceFil
 const definesInvariants = ({ text }: SourceFile) => /= defineInvariant\(/.test(text);
 
 /** Files that may name invariants, because they list which invariant must catch each bug. */
-const EXPECTATIONS = /\/(\w*mutants|stories|allowed)\.ts$|^spec\/claims\//;
+const EXPECTATIONS = /\/(\w*mutants|stories|allowed)\.ts$|^spec\/(claims|mutants)\//;
 
 const CODES = allInvariants.map(({ code }) => code.replace(/[a-z]$/, ""));
 const CODE_IN_A_STRING = new RegExp(`["'\`](${CODES.join("|")})[a-z]?["'\`]`);
 
-const DEFINITION = /(invariants|liveness_properties)\.ts:\d+: code: "\w+",$/;
+const DEFINITION = /(\/invariants\/.*|liveness_properties)\.ts:\d+: code: "\w+",$/;
 
 /** The model names its transactions T1, T2 and T3, which are also invariant codes. */
-const TRANSACTION_NAME = /\/(witnesses|contenders)\.ts:\d+: .*"T[1-3]"/;
+const TRANSACTION_NAME = /\/(witnesses\/\w+|contenders)\.ts:\d+: .*"T[1-3]"/;
 
 /** Adya's names of isolation anomalies, such as G1c, look like invariant codes. */
 const ANOMALY_NAME = /^spec\/history\/anomalies\.ts:\d+: .*"G1c"/;

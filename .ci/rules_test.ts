@@ -273,11 +273,11 @@ function findCircle(graph: ImportGraph): string[] | undefined {
 }
 
 Deno.test("every file of invariants is imported by the list of them", () => {
-  const list = repository.filter(({ path }) => path === "spec/catalogue/invariants.ts");
+  const list = repository.filter(({ path }) => path === "spec/invariants/catalogue.ts");
   const imported = importGraph(list.map(({ path, text }) => [path, text])).get(list[0]!.path)!;
-  const files = repository.map(({ path }) => path).filter((path) =>
-    /^spec\/.*\/(\w+_)?invariants\.ts$/.test(path) && path !== list[0]!.path
-  );
+  const files = repository.filter(({ path, text }) =>
+    path.startsWith("spec/invariants/") && text.includes("= defineInvariant(")
+  ).map(({ path }) => path);
   assert(files.length > 0);
   assertEquals(files.filter((path) => !imported.includes(path)), []);
 });

@@ -4,7 +4,7 @@
  * @module
  */
 
-export { allInvariants, invariants, invariantsFor } from "./catalogue/invariants.ts";
+export { allInvariants, invariants, invariantsFor } from "./invariants/catalogue.ts";
 export * from "./monitor/mod.ts";
-export type { Mutant } from "./catalogue/mutant.ts";
-export type { ObservableSystem } from "./search/observable_system.ts";
+export type { Mutant } from "./mutants/mutant.ts";
+export type { ObservableSystem } from "./refinement/observable_system.ts";

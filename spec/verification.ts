@@ -19,9 +19,9 @@ export {
   livenessMutants,
   mutants,
   mutantsOfFiveMechanisms,
-} from "./catalogue/mutants.ts";
-export { allInvariants as checkableInvariants } from "./catalogue/invariants.ts";
-export { headerOf } from "./search/observable_system.ts";
+} from "./mutants/catalogue.ts";
+export { allInvariants as checkableInvariants } from "./invariants/catalogue.ts";
+export { headerOf } from "./refinement/observable_system.ts";
 export { modelProperties } from "./search/properties.ts";
 export {
   largeScopes,
@@ -32,7 +32,7 @@ export {
   smallScopes,
   systemOfScope,
 } from "./search/scopes.ts";
-export { refutedClaims, witnesses, witnessesOf } from "./catalogue/witnesses.ts";
+export { refutedClaims, witnesses, witnessesOf } from "./witnesses/catalogue.ts";
 export {
   type LivenessFinding,
   type LivenessVerification,
@@ -49,4 +49,4 @@ export {
   type VerifyOptions,
   verifyPath,
 } from "./search/verify.ts";
-export { OBSERVER } from "./neighbours/refinement.ts";
+export { OBSERVER } from "./refinement/neighbours.ts";

@@ -75,13 +75,13 @@ Deno.test("an invariant and its mutant are added as the how-to says", async () =
       Deno.mkdirSync(dirname(`${copy}/${path}`), { recursive: true });
       Deno.writeTextFileSync(`${copy}/${path}`, text);
     }
-    insert("spec/writer/log_invariants.ts", /$/, invariant!);
+    insert("spec/invariants/writer/log.ts", /$/, invariant!);
     const [satisfying, violating] = inLanguage("trace");
     for (const [folder, lines] of Object.entries({ satisfying, violating })) {
       const path = `${copy}/traces/${folder}/l99_vcl_stays_below_the_end.trace`;
       Deno.writeTextFileSync(path, `${lines!.join("\n")}\n`);
     }
-    insert("spec/writer/mutants.ts", /writerMutants.*= \[/, mutant!);
+    insert("spec/mutants/writer.ts", /writerMutants.*= \[/, mutant!);
     for (const command of inLanguage("text").flat()) {
       const { status, out, err } = await runDeno(command.split(" ").slice(1), copy);
       assertEquals(status, command.includes("--mutant") ? 1 : 0, `${command}\n${out}${err}`);

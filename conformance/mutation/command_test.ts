@@ -105,8 +105,8 @@ describe("a scope is skipped", () => {
       .filter((file) => !/^(model\/neighbours|spec\/comparison)\/|_test\.ts$/.test(file));
     assertEquals(others.filter(usesThem), [
       "model/mod.ts",
-      "spec/neighbours/mutants.ts",
-      "spec/neighbours/scopes.ts",
+      "spec/mutants/neighbours.ts",
+      "spec/search/neighbour_scopes.ts",
     ]);
   });
 });

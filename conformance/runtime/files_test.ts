@@ -54,7 +54,7 @@ Deno.test("a file of another kind is never written over", () =>
   inTempFolder(async (folder) => {
     const others: [OutputKind, string][] = [
       ["ledger of mutants", '{\n  "port": 80,\n  "workers": 2\n}'],
-      ["ledger of scopes", await Deno.readTextFile("spec/catalogue/caught.json")],
+      ["ledger of scopes", await Deno.readTextFile("spec/mutants/caught.json")],
       ["state chart", '{ "name": "my-project" }'],
       ["state chart", "<svg><circle/></svg>"],
       ["diagram", "---\ntitle: My post\n---\n"],

@@ -7,7 +7,7 @@
 import type { EventKind, EventOf } from "../../traces/mod.ts";
 import type { Figures } from "../comparison/compare.ts";
 import type { Facts, Finding } from "../monitor/mod.ts";
-import type { Witness } from "../catalogue/witness.ts";
+import type { Witness } from "../witnesses/witness.ts";
 
 /** A situation to search for: the id of a witness, or an inline witness definition. */
 export type Situation = string | Pick<Witness, "on" | "seen">;

@@ -4,7 +4,7 @@
  * @module
  */
 import { type Workload, workloadOf } from "../../model/mod.ts";
-import { invariantsFor } from "../catalogue/invariants.ts";
+import { invariantsFor } from "../invariants/catalogue.ts";
 import { verifyPath } from "../search/verify.ts";
 import { type Contender, contenders, ONE_ROW } from "./contenders.ts";
 import { BYTES, type Cost, Meter, type Wait, waitIn } from "./meter.ts";

@@ -1,8 +1,8 @@
 import { assertEquals, assertThrows } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { postgres, type Workload } from "../../model/mod.ts";
-import { mutants } from "../catalogue/mutants.ts";
-import { observed } from "../neighbours/refinement.ts";
+import { mutants } from "../mutants/catalogue.ts";
+import { observed } from "../refinement/neighbours.ts";
 import { compare, measure } from "./compare.ts";
 import { classicPostgres } from "./contenders.ts";
 import { BYTES } from "./meter.ts";

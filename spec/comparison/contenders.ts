@@ -5,9 +5,9 @@
  * @module
  */
 import * as model from "../../model/mod.ts";
-import { observed } from "../neighbours/refinement.ts";
-import type { ObservableSystem } from "../search/observable_system.ts";
-import { observableStorage } from "../search/refinement.ts";
+import { observed } from "../refinement/neighbours.ts";
+import type { ObservableSystem } from "../refinement/observable_system.ts";
+import { observableStorage } from "../refinement/storage.ts";
 
 type Updates = readonly model.Update[];
 

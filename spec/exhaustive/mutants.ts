@@ -3,10 +3,10 @@ import { describe, it } from "@std/testing/bdd";
 import { explore } from "../../checker/mod.ts";
 import { storageScopes } from "../../model/basics.ts";
 import { recovery, storageMachines, storageSystem, writerConfig } from "../../model/mod.ts";
-import { allInvariants } from "../catalogue/invariants.ts";
+import { allInvariants } from "../invariants/catalogue.ts";
 import { livenessRequirements } from "../search/liveness_properties.ts";
-import { counterexampleLengths, livenessMutants, mutants } from "../catalogue/mutants.ts";
-import { observableStorage } from "../search/refinement.ts";
+import { counterexampleLengths, livenessMutants, mutants } from "../mutants/catalogue.ts";
+import { observableStorage } from "../refinement/storage.ts";
 import { modelProperties } from "../search/properties.ts";
 import { recordedRuns } from "../search/scopes.ts";
 import {
@@ -16,7 +16,7 @@ import {
   quickMutants,
 } from "../testing/searches.ts";
 import { verify, verifyLiveness } from "../search/verify.ts";
-import { refutedClaims } from "../catalogue/witnesses.ts";
+import { refutedClaims } from "../witnesses/catalogue.ts";
 
 describe("mutants", () => {
   for (const mutant of mutants.filter((mutant) => !quickMutants.has(mutant))) {

@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import { mutants } from "../catalogue/mutants.ts";
+import { mutants } from "../mutants/catalogue.ts";
 import { scopes, systemOfScope } from "../search/scopes.ts";
 import { agreedAlarmsOnWalks } from "../testing/refinement.ts";
 

@@ -3,7 +3,7 @@
  */
 import { assert } from "@std/assert";
 import { it } from "@std/testing/bdd";
-import { mutants } from "../catalogue/mutants.ts";
+import { mutants } from "../mutants/catalogue.ts";
 import { runSeed } from "../simulation/swarm.ts";
 
 /** The default number of seeds of `simulate --swarm`, which takes less than a minute. */

@@ -1,6 +1,6 @@
 import { assertEquals, assertNotEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import { mutants } from "../catalogue/mutants.ts";
+import { mutants } from "../mutants/catalogue.ts";
 import { scopes } from "../search/scopes.ts";
 import { simulateScope } from "../search/verify.ts";
 

@@ -17,7 +17,7 @@ import { Layout } from "./facts/layout.ts";
 import { Lifecycle } from "./facts/lifecycle.ts";
 import { Log } from "./facts/log.ts";
 import { Promises } from "./facts/promises.ts";
-import { NeighbourFacts } from "../neighbours/facts.ts";
+import { NeighbourFacts } from "./facts/neighbours.ts";
 import { Times } from "./facts/times.ts";
 import { Recoveries } from "./facts/recoveries.ts";
 import { Points, Scl } from "./facts/points.ts";

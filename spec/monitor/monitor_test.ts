@@ -2,7 +2,7 @@ import { assertEquals, assertStringIncludes, assertThrows } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { TraceError } from "../../traces/mod.ts";
 import { THREE_COPIES, TWO_GROUPS } from "../testing/example_lines.ts";
-import { invariants } from "../catalogue/invariants.ts";
+import { invariants } from "../invariants/catalogue.ts";
 import { alarmsOn, monitorAfter, traceOf, verdictOn, verdictsOn } from "../testing/verdicts.ts";
 
 const commit = (lsn: number, more = "", prev = lsn - 1) =>

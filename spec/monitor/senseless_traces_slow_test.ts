@@ -1,7 +1,7 @@
 import { assertGreater, fail } from "@std/assert";
 import { it } from "@std/testing/bdd";
 import { locate, TraceError } from "../../traces/mod.ts";
-import { invariants } from "../catalogue/invariants.ts";
+import { invariants } from "../invariants/catalogue.ts";
 import { Monitor } from "./mod.ts";
 import { Dice } from "../testing/simulators/run.ts";
 

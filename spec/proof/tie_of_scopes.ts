@@ -11,8 +11,8 @@ import {
   type System,
 } from "../../checker/mod.ts";
 import type { StorageSystem } from "../../model/mod.ts";
-import type { Mutant } from "../catalogue/mutant.ts";
-import type { ObservableStorage } from "../search/refinement.ts";
+import type { Mutant } from "../mutants/mutant.ts";
+import type { ObservableStorage } from "../refinement/storage.ts";
 import { systemOfScope } from "../search/scopes.ts";
 import { checkStart, checkStep, COUNTED, COVERED, type StepResult, UNCOVERED } from "./tie.ts";
 import { DECISIONS_OF, VolumeHistory } from "./volume_history.ts";

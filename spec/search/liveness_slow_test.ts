@@ -8,8 +8,8 @@ import {
   type LivenessRequirement,
   livenessRequirements,
 } from "./liveness_properties.ts";
-import { livenessMutants, mutants } from "../catalogue/mutants.ts";
-import { observableStorage } from "./refinement.ts";
+import { livenessMutants, mutants } from "../mutants/catalogue.ts";
+import { observableStorage } from "../refinement/storage.ts";
 import { assertHappensEventually, quickLivenessScopes, smallestOf } from "../testing/searches.ts";
 import { checkLivenessOf, verifyLiveness } from "./verify.ts";
 

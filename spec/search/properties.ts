@@ -17,8 +17,8 @@ import type { TraceEvent } from "../../traces/mod.ts";
 import type { Check } from "../monitor/invariant.ts";
 import { each, type Finding, type Invariant, isFalse, Unknown } from "../monitor/mod.ts";
 import { StateFacts } from "../monitor/state_facts.ts";
-import { headerOf, type ObservableSystem } from "./observable_system.ts";
-import type { Witness } from "../catalogue/witness.ts";
+import { headerOf, type ObservableSystem } from "../refinement/observable_system.ts";
+import type { Witness } from "../witnesses/witness.ts";
 
 /** The part of an invariant that a search needs. */
 export type CheckedInvariant = Pick<Invariant, "code" | "statement" | "checks">;

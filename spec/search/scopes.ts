@@ -18,20 +18,20 @@ import {
   storageMachines,
   storageSystem,
 } from "../../model/mod.ts";
-import { backupKind } from "../backup/refinement.ts";
-import { observableClones } from "../clones/refinement.ts";
-import { growthKind } from "../growth/refinement.ts";
-import { lifecycleKind } from "../lifecycle/refinement.ts";
-import type { Mutant } from "../catalogue/mutant.ts";
-import { neighbourScopes } from "../neighbours/scopes.ts";
+import { backupKind } from "../refinement/backup.ts";
+import { observableClones } from "../refinement/clones.ts";
+import { growthKind } from "../refinement/growth.ts";
+import { lifecycleKind } from "../refinement/lifecycle.ts";
+import type { Mutant } from "../mutants/mutant.ts";
+import { neighbourScopes } from "./neighbour_scopes.ts";
 import {
   buildSystem,
   type ObservableSystem,
   type Scope,
   scopesOf,
   type SystemKind,
-} from "./observable_system.ts";
-import { type ObservableStorage, observableStorage } from "./refinement.ts";
+} from "../refinement/observable_system.ts";
+import { type ObservableStorage, observableStorage } from "../refinement/storage.ts";
 
 const storageKind: SystemKind<Bounds, StorageMachines, ObservableStorage> = {
   kind: "storage",

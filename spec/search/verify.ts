@@ -22,19 +22,19 @@ import {
   walkPath,
 } from "../../checker/mod.ts";
 import { print, type TraceEvent } from "../../traces/mod.ts";
-import { invariantsFor } from "../catalogue/invariants.ts";
+import { invariantsFor } from "../invariants/catalogue.ts";
 import { type FirstViolation, type Invariant, Monitor } from "../monitor/mod.ts";
 import {
   type EventualGoal,
   type LivenessRequirement,
   livenessRequirements,
 } from "./liveness_properties.ts";
-import type { Mutant } from "../catalogue/mutant.ts";
-import { headerOf, type ObservableSystem, stateFactsOf } from "./observable_system.ts";
-import type { ObservableStorage } from "./refinement.ts";
+import type { Mutant } from "../mutants/mutant.ts";
+import { headerOf, type ObservableSystem, stateFactsOf } from "../refinement/observable_system.ts";
+import type { ObservableStorage } from "../refinement/storage.ts";
 import { modelProperties } from "./properties.ts";
 import { storageSystemOfScope, systemOfScope } from "./scopes.ts";
-import { witnessesOf } from "../catalogue/witnesses.ts";
+import { witnessesOf } from "../witnesses/catalogue.ts";
 
 /** What the results of all kinds of searches have in common. */
 export interface ScopeRun {

@@ -1,11 +1,11 @@
 import { assert, assertEquals, AssertionError, assertMatch, assertThrows } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { walkPath } from "../../checker/mod.ts";
-import { allInvariants } from "../catalogue/invariants.ts";
-import { counterexampleLengths, livenessMutants, mutants } from "../catalogue/mutants.ts";
-import { stateFactsOf } from "./observable_system.ts";
+import { allInvariants } from "../invariants/catalogue.ts";
+import { counterexampleLengths, livenessMutants, mutants } from "../mutants/catalogue.ts";
+import { stateFactsOf } from "../refinement/observable_system.ts";
 import { modelProperties } from "./properties.ts";
-import { recoveryWitnesses } from "../recovery/witnesses.ts";
+import { recoveryWitnesses } from "../witnesses/recovery.ts";
 import { largeScopes, recordedRuns, recordedSmallRuns, scopes, systemOfScope } from "./scopes.ts";
 import {
   assertMutantIsCaught,
@@ -17,7 +17,7 @@ import {
 } from "../testing/searches.ts";
 import { agreedAlarms, agreedAlarmsOnWalks } from "../testing/refinement.ts";
 import { simulateScope, verify } from "./verify.ts";
-import { refutedClaims, witnesses } from "../catalogue/witnesses.ts";
+import { refutedClaims, witnesses } from "../witnesses/catalogue.ts";
 
 describe("every invariant holds in every state of", () => {
   for (const scope of quickScopes) {
@@ -179,7 +179,7 @@ describe("mutants", () => {
   it("have names of their own, and each a number of steps on record", () => {
     const names = all.map(({ name }) => name);
     assertEquals(new Set(names).size, names.length);
-    const hint = "they are recorded by deno task mutants --ledger spec/catalogue/caught.json";
+    const hint = "they are recorded by deno task mutants --ledger spec/mutants/caught.json";
     assertEquals(Object.keys(counterexampleLengths).sort(), names.sort(), hint);
   });
 });

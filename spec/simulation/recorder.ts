@@ -28,7 +28,7 @@ import {
   type SimulatedVolume,
 } from "../../model/simulation/mod.ts";
 import { type EventKind, type TraceEvent, VERSION } from "../../traces/mod.ts";
-import { writeEvent } from "../search/storage_summary.ts";
+import { writeEvent } from "../refinement/storage_summary.ts";
 
 const KINDS = `write store gossip baseline ack scl pgcl vcl vdl coalesce stage collect
   commit-requested commit-acked volume-epoch membership-epoch truncate start recovery open discard

@@ -22,9 +22,9 @@ import {
   takeStep,
 } from "../../model/simulation/mod.ts";
 import { print, type TraceEvent } from "../../traces/mod.ts";
-import { invariants as allOfStorage } from "../catalogue/invariants.ts";
+import { invariants as allOfStorage } from "../invariants/catalogue.ts";
 import { type Invariant, Monitor, type Verdict } from "../monitor/mod.ts";
-import { type Mutant, withMutant } from "../catalogue/mutant.ts";
+import { type Mutant, withMutant } from "../mutants/mutant.ts";
 import { ClusterTie } from "../proof/tie_of_clusters.ts";
 import { Recorder } from "./recorder.ts";
 

@@ -2,7 +2,7 @@ import { assert, assertEquals, assertMatch, assertThrows } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { FULL } from "../../model/simulation/mod.ts";
 import { print } from "../../traces/mod.ts";
-import { mutants } from "../catalogue/mutants.ts";
+import { mutants } from "../mutants/catalogue.ts";
 import { examples } from "../testing/runs.ts";
 import { verdictOn } from "../testing/verdicts.ts";
 import { overlapsInFullSystem } from "./overlaps.ts";

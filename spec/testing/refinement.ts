@@ -8,11 +8,11 @@ import { assertEquals } from "@std/assert";
 import fc from "fast-check";
 import { randomWalk, type Transition } from "../../checker/mod.ts";
 import type { EventOf, TraceEvent } from "../../traces/mod.ts";
-import { invariantsFor } from "../catalogue/invariants.ts";
+import { invariantsFor } from "../invariants/catalogue.ts";
 import type { Check } from "../monitor/invariant.ts";
 import { type Finding, isFalse, Monitor, Unknown } from "../monitor/mod.ts";
 import { StateFacts } from "../monitor/state_facts.ts";
-import { headerOf, type ObservableSystem } from "../search/observable_system.ts";
+import { headerOf, type ObservableSystem } from "../refinement/observable_system.ts";
 
 /** The invariant's code and finding, if the finding is a violation or unknown. */
 function alarmOf(code: string, finding: Finding): string[] {

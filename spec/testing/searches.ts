@@ -8,15 +8,15 @@ import { assert, assertEquals } from "@std/assert";
 import { explore } from "../../checker/mod.ts";
 import { print } from "../../traces/mod.ts";
 import { recordedCoverage, verifyWithCoverage } from "../search/coverage.ts";
-import { allInvariants } from "../catalogue/invariants.ts";
+import { allInvariants } from "../invariants/catalogue.ts";
 import { livenessRequirements } from "../search/liveness_properties.ts";
-import { counterexampleLengths, mutants } from "../catalogue/mutants.ts";
-import type { Mutant } from "../catalogue/mutant.ts";
-import { stateFactsOf } from "../search/observable_system.ts";
-import { refutedClaims } from "../catalogue/witnesses.ts";
+import { counterexampleLengths, mutants } from "../mutants/catalogue.ts";
+import type { Mutant } from "../mutants/mutant.ts";
+import { stateFactsOf } from "../refinement/observable_system.ts";
+import { refutedClaims } from "../witnesses/catalogue.ts";
 import { recordedSmallRuns, systemOfScope } from "../search/scopes.ts";
 import { type Verification, verify, verifyLiveness, verifyPath } from "../search/verify.ts";
-import type { RefutedClaim } from "../catalogue/witness.ts";
+import type { RefutedClaim } from "../witnesses/witness.ts";
 import { verdictsOn } from "./verdicts.ts";
 
 /** The scopes that are explored by default, sorted by their number of transitions. */

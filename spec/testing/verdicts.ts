@@ -4,7 +4,7 @@
  * @module
  */
 import { locate, TraceValidator } from "../../traces/mod.ts";
-import { invariants } from "../catalogue/invariants.ts";
+import { invariants } from "../invariants/catalogue.ts";
 import { type Invariant, Monitor, type MonitorOptions, type Verdict } from "../monitor/mod.ts";
 
 /**

@@ -14,7 +14,7 @@ import {
   type TraceEvent,
   TraceValidator,
 } from "../../traces/mod.ts";
-import { invariants } from "../catalogue/invariants.ts";
+import { invariants } from "../invariants/catalogue.ts";
 import { and, type Finding, isFalse, Monitor, Violation } from "../monitor/mod.ts";
 
 /** A way to record less. Each remaining line keeps its number. */

@@ -1,0 +1,206 @@
+/**
+ * Invariants about fencing: a newer volume epoch shuts out older writers and their records.
+ *
+ * @module
+ */
+import type { Lsn } from "../../../model/basics.ts";
+import type { EventOf } from "../../../traces/mod.ts";
+import {
+  and,
+  type Annulment,
+  contains,
+  defineInvariant,
+  each,
+  type EpochUse,
+  type Facts,
+  type Finding,
+  given,
+  type GroupConfig,
+  must,
+  not,
+  onEach,
+  onlySegments,
+  some,
+  type Truth,
+  Unknown,
+  unless,
+  violation,
+  when,
+} from "../../monitor/mod.ts";
+
+/** Does the node of the current line know of a recovery? */
+type Knows = (facts: Facts, recovery: Annulment) => Truth;
+
+/**
+ * Checks that `lsn`, the value of `field` in the current line, was not annulled by a recovery that
+ * the line's node knows of.
+ */
+function checkNotAnnulled(facts: Facts, field: string, lsn: Lsn = 0n, knows: Knows): Finding {
+  if (!facts.recoveries.hasAnnulled) return undefined;
+  const annulling = facts.recoveries.annulling(lsn);
+  return !annulling ||
+    given(annulling, (recovery) =>
+      !recovery || when(knows(facts, recovery), () =>
+        violation(field)`
+        This \`${facts.line.event.kind}\` uses LSN ${lsn}, which the recovery of volume epoch
+          ${recovery.vepoch} annulled
+        given: that recovery annulled the LSNs above ${recovery.from} up to ${recovery.to}
+        so: a record that is no longer part of the volume is treated as one`));
+}
+
+/**
+ * Whether a segment knows of a recovery. A segment that was down during the recovery may still hold
+ * annulled records, and receive more.
+ */
+const segmentKnows: Knows = (facts, { vepoch }) => {
+  const { seg, vepoch: stated = 0 } = facts.line.event as EventOf<"store">;
+  return stated >= vepoch || given(facts.epochs(seg).current(), (installed) => installed >= vepoch);
+};
+
+const WHICH_WRITER = new Unknown(
+  "a replaced writer may have recorded this line: name the writer with `by=` or `vepoch=`",
+);
+
+/**
+ * Whether a writer knows of a recovery. A replaced writer may still receive acks, and advance its
+ * own PGCL and VCL.
+ */
+const writerKnows: Knows = ({ line: { writer, event } }, { vepoch, branch }) => {
+  const { by, vepoch: stated } = event as EventOf<"ack">;
+  if (stated !== undefined) return stated >= vepoch;
+  return writer.rank >= branch.rank && (by !== undefined && by === writer.writer || WHICH_WRITER);
+};
+
+/**
+ * Garbage collection makes a record permanent, so even a segment that missed the recovery must not
+ * collect an annulled record.
+ */
+export const annulledRecordsAreNotUsed = defineInvariant({
+  id: "annulled-records-are-not-used",
+  code: "R1",
+  statement: "A record that a recovery annulled is not stored, applied, staged or counted in " +
+    "that volume epoch or a later one, and is never garbage-collected.",
+  source: "S17 §4.2.3, §4.3; S18 §2.4 (Figure 4)",
+}, {
+  ...onEach(
+    ["store", "gossip", "coalesce", "scl"],
+    (facts, { lsn }) => checkNotAnnulled(facts, "lsn", lsn, segmentKnows),
+  ),
+  ...onEach(
+    ["baseline", "stage"],
+    (facts, { upto }) => checkNotAnnulled(facts, "upto", upto, segmentKnows),
+  ),
+  ...onEach(["pgcl", "vcl"], (facts, { lsn }) => checkNotAnnulled(facts, "lsn", lsn, writerKnows)),
+  ack: (facts, { lsn, scl }) =>
+    and(
+      checkNotAnnulled(facts, "lsn", lsn, writerKnows),
+      checkNotAnnulled(facts, "scl", scl, writerKnows),
+    ),
+  collect: (facts, { upto }) => checkNotAnnulled(facts, "upto", upto, () => true),
+  recovery: (facts, event) =>
+    each(
+      ["vdl", "vcl", "from"] as const,
+      (field) =>
+        checkNotAnnulled(facts, field, event[field], (_, { vepoch }) => vepoch < event.vepoch),
+    ),
+});
+
+const WHICH_TERM = new Unknown(
+  "`vepoch` may be the term of the record or of its sender: give the record's term as `term=`",
+);
+
+/** Fencing needs no lease: the segments reject the requests of the old writer. */
+export const newerEpochsFenceOlderOnes = defineInvariant({
+  id: "newer-epochs-fence-older-ones",
+  code: "R3",
+  statement: "A segment that has installed a volume epoch takes no record and serves no read on " +
+    "a request of an older epoch.",
+  source: "S18 §2.4",
+}, {
+  ...onEach(["receive", "store", "gossip", "baseline", "read"], (facts, event) => {
+    const { kind, seg, vepoch } = event;
+    if (seg === undefined || vepoch === undefined) return undefined;
+    return given(facts.epochs(seg).current(), (installed) => {
+      if (installed <= vepoch) return installed > 0 || undefined;
+      return unless(
+        () => kind !== "read" && isForwarded(facts, vepoch, installed),
+        violation("vepoch")`
+        ${seg} accepts a \`${kind}\` of volume epoch ${vepoch}, after it installed epoch ${installed}
+        given: ${seg} has installed volume epoch ${installed}
+        so: the writer of epoch ${installed} has already asked ${seg} what it holds
+        so: the older writer can still use ${seg} without the newer one knowing`,
+      );
+    });
+  }),
+  fence: (facts, { seg, vepoch }) =>
+    given(facts.epochs(seg).current(), (installed) => installed > vepoch || undefined),
+});
+
+/**
+ * Whether a request with an old `vepoch` may come from the current leader. In a log with terms, a
+ * line without `term` may use `vepoch` for the term of an old record that the leader forwards.
+ */
+function isForwarded({ log, line }: Facts, vepoch: number, installed: number): Truth {
+  const record = line.position!;
+  if (!log.hasTerms || line.event.term !== undefined || record.branch.term !== vepoch) return false;
+  return given(log.newest(), ({ term = 0, end }) => {
+    if (term === installed) return contains(end, record);
+    return term > installed && contains(end, record) === true || WHICH_TERM;
+  });
+}
+
+/**
+ * Aurora must install the new epoch on a write quorum. Other stores need only enough segments to
+ * block every write quorum: one segment, if writes need every member.
+ */
+export const writerTakesOverInANewEpoch = defineInvariant({
+  id: "writer-takes-over-in-a-new-epoch",
+  code: "R4",
+  statement: "A writer takes over in a volume epoch of its own, which so many segments of every " +
+    "group have installed that no older writer can reach a write quorum.",
+  source: "S18 §2.4",
+}, onEach(["recovery", "open"], checkTakeover));
+
+function checkTakeover(facts: Facts, event: EpochUse): Finding {
+  const { kind, vepoch } = event;
+  if (vepoch === undefined || kind === "open" && event.role === "replica") return undefined;
+  const hasPredecessor = kind === "recovery" || given(facts.recoveries.epoch(), Boolean);
+  return and(
+    checkEpochIsFree(facts, event, vepoch),
+    when(hasPredecessor, () => facts.groups.each((group) => checkFenced(facts, group, vepoch))),
+  );
+}
+
+/**
+ * Checks that an epoch is unused. A restarted writer may keep its epoch, as in PostgreSQL, unless
+ * ranges are annulled by epoch.
+ */
+function checkEpochIsFree({ recoveries }: Facts, event: EpochUse, vepoch: number): Finding {
+  const { areRangesStored: isSingleUse } = recoveries;
+  const earlier = recoveries.earlierUse(event.kind, vepoch) ??
+    (isSingleUse ? recoveries.earlierUse("open", vepoch) : undefined);
+  if (earlier === undefined) return true;
+  const [one, other] = [earlier, event].map((use) => use.kind === "open" ? use.instance : use.by);
+  const isSameWriter = one === undefined || other === undefined || one === other;
+  return !isSingleUse && isSameWriter || violation("vepoch")`
+    Volume epoch ${vepoch} is taken a second time
+    given: an earlier \`${earlier.kind}\` line has volume epoch ${vepoch}
+    so: a segment in epoch ${vepoch} accepts the requests of both writers, and neither is fenced`;
+}
+
+function checkFenced(facts: Facts, group: GroupConfig, vepoch: number): Finding {
+  const hasInstalled = (segment: string) => facts.epochs(segment).hasReached(vepoch);
+  const isFenced = facts.log.isAurora
+    ? group.writeQuorum(hasInstalled)
+    : not(group.writeQuorum((segment) => not(hasInstalled(segment))));
+  // A store whose segments install no epochs fences its writers in some other way.
+  const usesEpochs = facts.log.isAurora ||
+    some(group.segments, (segment) => facts.epochs(segment).hasReached(1));
+  const installed = () => onlySegments(group.segments.filter((one) => hasInstalled(one) === true));
+  return when(usesEpochs, () =>
+    must(isFenced, () =>
+      violation("vepoch")`
+        A writer takes over in volume epoch ${vepoch}, but ${installed()} of group ${group.pg} installed it
+        given: the other members of ${group.pg} accept the requests of an older writer
+        so: that writer may have a commit acknowledged that the new one does not know`));
+}

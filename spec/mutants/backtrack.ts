@@ -1,0 +1,91 @@
+/**
+ * Mutants of a backtrack: bugs in the truncation point, the annulled range, and retention.
+ *
+ * @module
+ */
+import { assign, emit } from "xstate";
+import {
+  annulmentsAfter,
+  type Lsn,
+  maxLsn,
+  NO_LSN,
+  pgmrplOf,
+  type RedoRecord,
+  rewound,
+} from "../../model/basics.ts";
+import type { Replacement, StorageMutant } from "./mutant.ts";
+
+/** Builds a rule that truncates the log at a point other than the target. */
+const cutAt = (
+  pointFor: (records: readonly RedoRecord[], target: Lsn) => Lsn,
+): Replacement<StorageMutant, "recovery.cutAtTarget"> =>
+  assign(({ context }) => {
+    const { rewind } = context.order;
+    if (rewind === undefined) return {};
+    const target = pointFor(context.recovered.records, rewind.target);
+    return { recovered: rewound({ ...context, order: { rewind: { ...rewind, target } } }) };
+  });
+
+const commitsIn = (records: readonly RedoRecord[]): Lsn[] =>
+  records.filter(({ commits }) => commits).map(({ lsn }) => lsn);
+
+export const backtrackMutants: readonly StorageMutant[] = [
+  {
+    name: "backtrack-window-is-collected",
+    number: 52,
+    summary: "The writer leaves the backtrack window out of PGMRPL, so segments collect it.",
+    scope: "backtrack-collected",
+    caughtBy: "G1",
+    rule: "writer.sendPgmrpl",
+    replacement: emit(({ context, event }) => {
+      const { pg, readPoint } = event as Extract<typeof event, { type: "tellPgmrpl" }>;
+      const { keepFrom: _, ...start } = context.start;
+      const pgmrpl = pgmrplOf({ ...context, start }, pg, readPoint);
+      return { type: "collect", pgmrpl, epoch: start.epoch } as const;
+    }),
+  },
+  {
+    name: "backtrack-loses-its-target",
+    number: 84,
+    summary: "A backtrack leads to the last commit before the one that is asked for.",
+    scope: "backtrack-far",
+    caughtBy: "B1",
+    rule: "recovery.cutAtTarget",
+    replacement: cutAt((records, target) =>
+      maxLsn(NO_LSN, ...commitsIn(records).filter((lsn) => lsn < target))
+    ),
+  },
+  {
+    name: "backtrack-keeps-one-commit-too-many",
+    number: 85,
+    summary: "A backtrack leads to the first commit after the one that is asked for.",
+    scope: "backtrack-recovery",
+    caughtBy: "B1",
+    rule: "recovery.cutAtTarget",
+    replacement: cutAt((records, target) =>
+      commitsIn(records).find((lsn) => lsn > target) ?? target
+    ),
+  },
+  {
+    name: "backtrack-into-an-mtr",
+    number: 86,
+    summary: "A backtrack keeps the first record above its target, amid a mini-transaction.",
+    scope: "backtrack-collected",
+    caughtBy: "K2a",
+    rule: "recovery.cutAtTarget",
+    replacement: cutAt((records, target) => records.find(({ lsn }) => lsn > target)?.lsn ?? target),
+  },
+  {
+    name: "undone-lsns-given-again",
+    number: 89,
+    summary: "A backtrack annuls LAL beyond its target, and not beyond the VDL that it undoes.",
+    scope: "backtrack-far",
+    caughtBy: "L1",
+    rule: "recovery.decideTruncation",
+    replacementFor: ({ lal }) =>
+      assign(({ context: { sentTruncations, epoch, recovered } }) => {
+        const ranges = annulmentsAfter({ ...recovered, rewoundFrom: recovered.vdl }, lal);
+        return { sentTruncations: [...sentTruncations, { epoch, ranges }] };
+      }),
+  },
+];

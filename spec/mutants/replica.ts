@@ -1,0 +1,147 @@
+/**
+ * Mutants of a replica: bugs in applying records to the cache, and in what reads return.
+ *
+ * @module
+ */
+import { assign, emit } from "xstate";
+import { pageOfRecord } from "../../model/basics.ts";
+import {
+  applicableRecords,
+  NEW_REPLICA,
+  readPointOf,
+  withRecordsInCache,
+} from "../../model/mod.ts";
+import type { StorageMutant } from "./mutant.ts";
+
+export const replicaMutants: readonly StorageMutant[] = [
+  {
+    name: "sixteenth-replica",
+    summary: "More than 15 replicas open a volume.",
+    scope: "replica-sixteen",
+    caughtBy: "V5b",
+    rule: "writer.hasRoom",
+    replacement: () => true,
+  },
+  {
+    name: "vdl-of-the-stream",
+    number: 73,
+    summary: "A replica takes the last LSN that it received for VDL.",
+    scope: "replica",
+    caughtBy: "V1a",
+    rule: "replica.takeChunk",
+    replacement: assign(({ context, event }) => {
+      if (event.type !== "stream") return {};
+      const received = event.records.at(-1)!.lsn;
+      return { pending: [...context.pending, ...event.records], received, vdl: received };
+    }),
+  },
+  {
+    name: "dropped-while-fetched",
+    number: 74,
+    summary: "A replica drops the records of a page that is on its way from storage.",
+    scope: "replica",
+    caughtBy: "V3",
+    rule: "replica.holdForFetch",
+    replacement: () => {},
+  },
+  {
+    name: "half-an-mtr-applied",
+    number: 71,
+    summary: "A replica applies the records of an MTR but for its last one.",
+    scope: "replica",
+    caughtBy: "V2",
+    rule: "replica.applyToCache",
+    replacement: assign(({ context }) =>
+      withRecordsInCache(context, applicableRecords(context).filter(({ cpl }) => !cpl))
+    ),
+  },
+  {
+    name: "applied-above-vdl",
+    number: 72,
+    summary: "A replica applies records as they come, durable or not.",
+    scope: "replica",
+    caughtBy: "V1b",
+    rule: "replica.applyToCache",
+    replacement: assign(({ context }) => withRecordsInCache(context, context.pending)),
+  },
+  {
+    name: "page-from-nothing",
+    number: 75,
+    summary: "A replica applies records to pages that are not in its cache, starting from nothing.",
+    scope: "replica",
+    caughtBy: "V3",
+    rule: "replica.applyToCache",
+    replacement: assign(({ context }) => {
+      const records = applicableRecords(context);
+      const blank = Object.fromEntries(
+        records.map((one) => [pageOfRecord(one), context.vdl]),
+      );
+      return withRecordsInCache(
+        { ...context, pages: { ...blank, ...context.pages } },
+        records,
+      );
+    }),
+  },
+  {
+    name: "promoted-with-all-it-received",
+    number: 79,
+    summary: "A replica that takes over applies all records that came, be they annulled or not.",
+    scope: "failover-narrow",
+    caughtBy: "E4",
+    rule: "replica.applyRecovered",
+    replacement: assign(({ context }) => withRecordsInCache(context, context.pending)),
+  },
+  {
+    name: "read-point-of-the-newest-view",
+    summary: "A replica reports the read point of its newest read view, not of its oldest.",
+    scope: "replica-two-views",
+    caughtBy: "G1",
+    rule: "replica.sendReadPoint",
+    replacement: emit(({ context }) => {
+      const newest = Object.entries(context.views).sort(([, a], [, b]) => Number(a - b)).slice(-1);
+      const readPoint = readPointOf({ ...context, views: Object.fromEntries(newest) });
+      return { type: "hear", readPoint } as const;
+    }),
+  },
+  {
+    name: "one-group-for-each-mtr",
+    summary: "A replica notes the end of only that group in which an MTR ends.",
+    scope: "replica-two-groups",
+    caughtBy: "P3a",
+    rule: "replica.advanceGroupEnds",
+    replacement: assign(({ context }) => {
+      const ends = applicableRecords(context).filter(({ cpl }) => cpl).map((
+        { pg, lsn },
+      ) => [pg, lsn]);
+      return { groupEnds: { ...context.groupEnds, ...Object.fromEntries(ends) } };
+    }),
+  },
+  {
+    name: "view-above-vdl",
+    summary: "A replica anchors a read view to what it received, not to VDL.",
+    scope: "replica",
+    caughtBy: "V1b",
+    rule: "replica.anchorView",
+    replacement: assign(({ context: { views, received }, event }) =>
+      event.type === "openView" ? { views: { ...views, [event.view]: received } } : {}
+    ),
+  },
+  {
+    name: "commit-shown-too-soon",
+    number: 76,
+    summary: "A replica shows a commit when it hears of it, its records applied or not.",
+    scope: "replica-narrow",
+    caughtBy: "V1b",
+    rule: "replica.isVisible",
+    replacement: () => true,
+  },
+  {
+    name: "old-view-kept-over-a-crash",
+    number: 49,
+    summary: "A replica that comes back after a crash goes on with the read views of before.",
+    scope: "replica-collect",
+    caughtBy: "L8",
+    rule: "replica.loseMemory",
+    replacement: assign(({ context: { views } }) => ({ ...NEW_REPLICA, views })),
+  },
+];

@@ -1,0 +1,183 @@
+/**
+ * The instances and endpoints of the model's cluster as trace events: those that describe a state,
+ * and those of its steps.
+ *
+ * @module
+ */
+import { type GlobalState, keyOf, type LocalState } from "../../checker/mod.ts";
+import {
+  type ClusterActionLabel,
+  type ClusterContext,
+  type Epoch,
+  FIRST_EPOCH,
+  type InstanceId,
+} from "../../model/basics.ts";
+import { clusterIn, replicasOf, type StorageSystem, type WriterRole } from "../../model/mod.ts";
+import type { EventOf, TraceEvent } from "../../traces/mod.ts";
+import type { StorageStep } from "./observable_system.ts";
+import { cacheAfterPromotionEvents, replicaAttachEvents } from "./replica.ts";
+
+/** The name of the instance that writes or recovers: a cluster instance, or else a default name. */
+export function instanceNameOf(
+  { bounds }: StorageSystem,
+  state: GlobalState,
+  role: WriterRole,
+): InstanceId {
+  if (bounds.cluster === undefined) return role;
+  if (role === "writer") return bounds.cluster.writer;
+  const { targets, writer } = clusterIn(state);
+  return targets[0] ?? writer;
+}
+
+/** The `open` lines of a state, for the first writer, its successor and the readers. */
+export function clusterInstanceEvents(
+  { bounds }: StorageSystem,
+  state: GlobalState,
+  isRecovered: boolean,
+): TraceEvent[] {
+  if (state.part("cluster", isCreating)) return [];
+  const first = bounds.cluster!.writer;
+  const { writer, epoch, targets, readers } = clusterIn(state);
+  const isReplaced = writer !== first || isRecovered && targets.length === 0;
+  return [
+    writerOpenEvent(first, FIRST_EPOCH),
+    ...isReplaced ? [writerOpenEvent(writer, epoch)] : [],
+    ...targets.includes(writer) ? [{ kind: "crash", node: writer } as const] : [],
+    ...Object.keys(readers).map(replicaOpenEvent),
+  ];
+}
+
+/** The `instance` lines of a state, and a `start` line if a failover is under way. */
+export function failoverEvents({ bounds }: StorageSystem, state: GlobalState): TraceEvent[] {
+  if (bounds.cluster === undefined || state.part("cluster", isCreating)) return [];
+  const { tiers, targets } = clusterIn(state);
+  return [
+    ...Object.entries(bounds.cluster.instances)
+      .map(([name, shape]) => ({ kind: "instance", name, ...shape, tier: tiers[name]! }) as const),
+    ...targets.length > 0 ? [{ kind: "start", op: "failover" } as const] : [],
+  ];
+}
+
+/** The lines that define the endpoints of a state, and route them. */
+export function endpointEvents(system: StorageSystem, state: GlobalState): TraceEvent[] {
+  const custom = Object.entries(system.bounds.cluster?.custom ?? {});
+  return [
+    ...custom.map(([name, endpoint]) => ({ kind: "custom-endpoint", name, ...endpoint }) as const),
+    ...routesIn(system, state),
+  ];
+}
+
+function routesIn({ bounds }: StorageSystem, state: GlobalState): EventOf<"endpoint">[] {
+  if (bounds.cluster === undefined || state.part("cluster", isCreating)) return [];
+  const context = clusterIn(state);
+  const routes = (role: EventOf<"endpoint">["role"], targets: ClusterContext["customEndpoints"]) =>
+    Object.entries(targets).map(([name, instances]) =>
+      ({ kind: "endpoint", name, role, ...instances.length > 0 && { instances } }) as const
+    );
+  return [
+    ...routes("writer", { cluster: context.writerEndpoint }),
+    ...routes("reader", { "cluster-ro": context.readerEndpoint }),
+    ...routes("custom", context.customEndpoints),
+    ...routes("instance", context.instanceEndpoints),
+  ];
+}
+
+/** The instances that are down or partitioned. A writer that may still be alive is partitioned. */
+export function unreachableInstances(
+  { bounds: { cluster, recovery } }: StorageSystem,
+  state: GlobalState,
+): { readonly crashed: readonly InstanceId[]; readonly cut: readonly InstanceId[] } {
+  if (cluster === undefined) return { crashed: [], cut: [] };
+  const missing = Object.keys(clusterIn(state).missing);
+  const isCut = (name: InstanceId) => name === cluster.writer && recovery!.writer === "alive";
+  return { crashed: missing.filter((name) => !isCut(name)), cut: missing.filter(isCut) };
+}
+
+const isCreating = (cluster: LocalState): boolean => cluster.matches("creating");
+
+// The events of a cluster's steps: instance properties, failures, restarts, promotions and routing.
+
+/** The instances that open a new volume, with their tiers and sizes. */
+export function firstOpenEvents(step: StorageStep): TraceEvent[] {
+  const { system, after } = step;
+  const first = writerOpenEvent(instanceNameOf(system, after, "writer"), FIRST_EPOCH);
+  if (system.bounds.cluster === undefined) return [first];
+  return [
+    ...instanceEvents(step),
+    first,
+    ...Object.keys(clusterIn(after).readers).flatMap((name) =>
+      replicasOf(system.bounds).includes(name)
+        ? replicaAttachEvents(step, name)
+        : [replicaOpenEvent(name)]
+    ),
+    ...endpointEvents(system, after),
+  ];
+}
+
+/** The events of the instance that takes over after a recovery. A former reader is promoted. */
+export function takeoverEvents(step: StorageStep, vepoch: Epoch): TraceEvent[] {
+  const { system, before } = step;
+  if (system.bounds.cluster === undefined) return [writerOpenEvent("newWriter", vepoch)];
+  const { targets, readers } = clusterIn(before);
+  return [
+    ...targets.flatMap((name) => cacheAfterPromotionEvents(step, name)),
+    ...targets.filter((name) => name in readers)
+      .map((instance) => ({ kind: "promote", instance }) as const),
+    ...targets.map((instance) => writerOpenEvent(instance, vepoch)),
+    ...routesIn(system, step.after).filter(({ role }) => role === "instance"),
+  ];
+}
+
+/** The events of a step of the cluster machine itself. */
+export function clusterEvents(
+  step: StorageStep,
+  { step: did, instance = "" }: ClusterActionLabel,
+): TraceEvent[] {
+  switch (did) {
+    case "lose":
+      return [
+        isPartitioned(step, step.after, instance)
+          ? { kind: "partition", nodes: [instance] }
+          : { kind: "crash", node: instance },
+      ];
+    case "attach":
+      return [
+        isPartitioned(step, step.before, instance)
+          ? { kind: "heal" }
+          : { kind: "restart", node: instance },
+        replicaOpenEvent(instance),
+      ];
+    case "retier":
+      return instanceEvents(step, instance);
+    case "choose":
+      return [];
+    case "recreate":
+      return [{ kind: "restart", node: instance }];
+    case "promote":
+      return takeoverEvents(step, clusterIn(step.before).epoch);
+    default:
+      return changedRoutes(step);
+  }
+}
+
+function isPartitioned({ system }: StorageStep, state: GlobalState, instance: InstanceId): boolean {
+  return unreachableInstances(system, state).cut.includes(instance);
+}
+
+function writerOpenEvent(instance: InstanceId, vepoch: Epoch): TraceEvent {
+  return { kind: "open", instance, role: "writer", vepoch };
+}
+
+function replicaOpenEvent(instance: InstanceId): TraceEvent {
+  return { kind: "open", instance, role: "replica" };
+}
+
+function instanceEvents({ system, after }: StorageStep, only?: InstanceId): TraceEvent[] {
+  return failoverEvents(system, after)
+    .filter((event) => event.kind === "instance" && (only ?? event.name) === event.name);
+}
+
+function changedRoutes({ system, before, after }: StorageStep): TraceEvent[] {
+  const old = new Set(routesIn(system, before).map((route) => keyOf(route)));
+  return routesIn(system, after).filter((route) => !old.has(keyOf(route)));
+}

@@ -1,0 +1,220 @@
+/**
+ * Observable systems: models whose steps and states can be described as trace events.
+ *
+ * @module
+ */
+import {
+  emittedBy,
+  type Event,
+  type GlobalState,
+  keyOf,
+  type LocalState,
+  type Machine,
+  routed,
+  type System,
+  type Transition,
+} from "../../checker/mod.ts";
+import {
+  type ActionLabel,
+  FIRST_EPOCH,
+  type Group,
+  type Lsn,
+  NO_LSN,
+  type PageAnswer,
+  type PgId,
+  type SegmentId,
+  type StorageMove,
+  type VolumeId,
+} from "../../model/basics.ts";
+import { groupOf, layoutOf, type Scopes, type StorageSystem } from "../../model/mod.ts";
+import { type Epochs, type EventKind, type TraceEvent, VERSION } from "../../traces/mod.ts";
+import { type Mutant, withMutant } from "../mutants/mutant.ts";
+import type { Facts } from "../monitor/mod.ts";
+import { StateFacts, type Summary } from "../monitor/state_facts.ts";
+
+/** A system whose steps and states can be described as trace events. */
+export interface ObservableSystem extends System {
+  /** The bounds of the system, in one line. */
+  readonly size: string;
+  /** The event kinds that the system's steps can produce. */
+  readonly eventKinds: readonly EventKind[];
+  /** The profile of the system's traces. Default: `aurora`. */
+  readonly profile?: "aurora" | "neighbours";
+  /** The lines that follow `declares` in the system's traces. Default: one empty volume. */
+  readonly header?: readonly TraceEvent[];
+  /** The events of a step, in the order in which they become true. */
+  eventsOf(step: Transition): TraceEvent[];
+  /** The events that describe a state. Each part is computed lazily. */
+  summary(state: GlobalState): Summary;
+}
+
+/** The header lines of a system's traces. */
+export function headerOf(system: ObservableSystem): TraceEvent[] {
+  const { name, eventKinds, profile = "aurora", header = [{ kind: "initial", lsn: NO_LSN }] } =
+    system;
+  return [
+    {
+      kind: "trace",
+      version: VERSION,
+      clock: "order",
+      system: `the model, scope ${name}`,
+      profile,
+    },
+    { kind: "declares", kinds: eventKinds },
+    ...header,
+  ];
+}
+
+/**
+ * Returns a function from a state to the facts about a volume. Each call invalidates the facts that
+ * the previous call returned.
+ */
+export function stateFactsOf(
+  system: ObservableSystem,
+): (state: GlobalState, volume?: VolumeId) => Facts {
+  const facts = new StateFacts(headerOf(system));
+  return (state, volume) => facts.of(system.summary(state), volume);
+}
+
+/** The kinds of systems: each has its own machines and its own refinement mapping. */
+export type SystemKindName =
+  | "storage"
+  | "backups"
+  | "clones"
+  | "growth"
+  | "lifecycle"
+  | `neighbour ${string}`;
+
+/** A scope of any kind of system. */
+export interface Scope {
+  readonly summary: string;
+  readonly kind: SystemKindName;
+  /** True if the scope is explored only on request, because a search takes minutes or hours. */
+  readonly isLarge: boolean;
+  /** The unmutated machines of the scope, by name. */
+  machines(): Readonly<Record<string, Machine>>;
+  /** Builds the system of the scope, with a mutant applied if one is given. */
+  system(mutant?: Mutant): ObservableSystem;
+}
+
+/** How to build the systems of one kind from their bounds. */
+export interface SystemKind<
+  Bounds,
+  Machines extends object,
+  Made extends ObservableSystem = ObservableSystem,
+> {
+  readonly kind: SystemKindName;
+  /** The unmutated machines for these bounds. */
+  machinesFor(bounds: Bounds): Machines;
+  /** Composes machines into an observable system. */
+  system(name: string, bounds: Bounds, machines: Machines): Made;
+}
+
+/** Builds the system of a scope, with a mutant applied if one is given. */
+export function buildSystem<Bounds, Machines extends object, Made extends ObservableSystem>(
+  { machinesFor, system }: SystemKind<Bounds, Machines, Made>,
+  name: string,
+  bounds: Bounds,
+  mutant?: Mutant,
+): Made {
+  const machines = machinesFor(bounds);
+  return system(name, bounds, mutant ? withMutant(machines, bounds, mutant) : machines);
+}
+
+/** Wraps the scopes of one kind of system in the common {@link Scope} interface. */
+export function scopesOf<Bounds, Machines extends object, Made extends ObservableSystem>(
+  scopes: Scopes<Bounds>,
+  kind: SystemKind<Bounds, Machines, Made>,
+): Record<string, Scope> {
+  const named = Object.entries(scopes).map(([name, { summary, bounds, large = false }]) => {
+    const scope: Scope = {
+      summary,
+      kind: kind.kind,
+      isLarge: large,
+      machines: () => kind.machinesFor(bounds) as Record<string, Machine>,
+      system: (mutant) => buildSystem(kind, name, bounds, mutant),
+    };
+    return [name, scope] as const;
+  });
+  return Object.fromEntries(named);
+}
+
+// Helpers shared by several refinement mappings.
+
+/**
+ * The messages that the actors send in a step, in order. Each message is computed from the sender's
+ * state before the step.
+ */
+export function* messagesOf(
+  { move, before }: Pick<Transition, "move" | "before">,
+): Generator<Event> {
+  const waiting = [...move.plan(before)!];
+  for (const delivery of waiting) {
+    const { to, event } = delivery;
+    const key = keyOf(event);
+    if (!emitters.has(key)) emitters.set(key, (state) => emittedBy(state, event));
+    for (const sent of before.part(to, emitters.get(key)!)) {
+      yield sent;
+      waiting.push(...routed(delivery, sent));
+    }
+  }
+}
+
+/**
+ * The page with which a step answers a read. The trace records exactly what the client receives.
+ */
+export function pageAnswerOf<Answer = PageAnswer>(step: Transition): Answer {
+  return messagesOf(step).find(({ type }) => type === "page") as Answer;
+}
+
+/**
+ * The function that computes the messages sent in response to an event, by event key. Functions are
+ * reused because `GlobalState.part` caches its results by function identity.
+ */
+const emitters = new Map<string, (state: LocalState) => Event[]>();
+
+/** Protection groups of three segments each, one in every AZ. */
+export function threeCopyGroups(names: readonly PgId[]): Readonly<Record<PgId, Group>> {
+  return Object.fromEntries(
+    names.map((pg, nth) => [
+      pg,
+      groupOf(layoutOf("threeCopies", nth)),
+    ]),
+  );
+}
+
+/** The events that describe groups. */
+export function groupEvents(groups: Readonly<Record<PgId, Group>>): TraceEvent[] {
+  return Object.entries(groups).map(([pg, group]) => ({ kind: "group", pg, ...group }));
+}
+
+// Steps of the storage model, as input to its refinement mappings.
+
+/** A step between two states of the model. */
+export interface StorageTransition {
+  readonly move: StorageMove;
+  readonly before: GlobalState;
+  readonly after: GlobalState;
+}
+
+/** A step of the storage model, together with its system. */
+export interface StorageStep extends StorageTransition {
+  readonly system: StorageSystem;
+}
+
+/** An action that concerns one record on one segment. */
+export type RecordAction = Extract<ActionLabel, { readonly lsn: Lsn; readonly segment: SegmentId }>;
+
+/** The epochs carried by the message of a step, in scopes that have more than one epoch. */
+export function requestEpochs({ system, move, before }: StorageStep): Epochs {
+  const { recovery, membership } = system.bounds;
+  if (recovery === undefined && membership === undefined) return {};
+  // A move without routes delivers a message from an earlier step, such as an acknowledgement.
+  const { event, routes } = move.plan(before)![0]!;
+  const [request = event] = routes ? messagesOf({ move, before }) : [];
+  const { epoch: vepoch, membership: mepoch = FIRST_EPOCH } = request;
+  return {
+    ...recovery && typeof vepoch === "number" && { vepoch },
+    ...membership && { mepoch: mepoch as number },
+  };
+}

@@ -1,0 +1,110 @@
+/**
+ * The refinement mapping of the model's readers: read views, page reads and cache evictions.
+ *
+ * @module
+ */
+import type { GlobalState } from "../../checker/mod.ts";
+import { type Block, type Lsn, type PageId, pageLsn, type SegmentId } from "../../model/basics.ts";
+import {
+  type ReaderContext,
+  readerIn,
+  readingWriter,
+  type ReadView,
+  type ReplicaContext,
+  type StorageSystem,
+} from "../../model/mod.ts";
+import type { EventOf, TraceEvent } from "../../traces/mod.ts";
+import { requestEpochs, type StorageStep } from "./observable_system.ts";
+import { attachedReplicas } from "./replica.ts";
+
+const readerViewPart = ({ context }: { readonly context: ReaderContext }): ReadView | null =>
+  context.view;
+
+const replicaViewsPart = ({ context }: { readonly context: ReplicaContext }) => context.views;
+
+/** The events that open the read views of a state. */
+export function viewsSummary(system: StorageSystem, state: GlobalState): TraceEvent[] {
+  const { bounds } = system;
+  const own = bounds.reads ? state.part("reader", readerViewPart) : null;
+  const opened = (instance: string, view: string, at: Lsn) =>
+    ({ kind: "read-view", instance, view, at }) as const;
+  return [
+    ...own ? [opened(readingWriter(state, bounds), READ_VIEW, own.at)] : [],
+    ...attachedReplicas(system, state).flatMap((id) =>
+      Object.entries(state.part(id, replicaViewsPart)).map(([view, at]) => opened(id, view, at))
+    ),
+  ];
+}
+
+// The events of a reader's steps: read views, page reads and evictions.
+
+/** The name of a reader's only read view. */
+const READ_VIEW = "v";
+
+/** The events of opening or closing a read view. */
+export function readViewEvents(step: StorageStep): TraceEvent[] {
+  const [old, now] = [readerIn(step.before).view, readerIn(step.after).view];
+  const instance = readerInstance(step);
+  if (now !== null) return [{ kind: "read-view", instance, view: READ_VIEW, at: now.at }];
+  return [{ kind: "read-view", instance, view: READ_VIEW, at: old!.at, closed: true }];
+}
+
+/** The events of a segment answering a page read. */
+export function storageReadEvents(
+  step: StorageStep,
+  { segment: seg, page }: { readonly segment: SegmentId; readonly page: PageId },
+): TraceEvent[] {
+  const { at, later } = readerIn(step.before).request!;
+  const cached = readerIn(step.after).cache[page]!;
+  // Strip the records that the instance wrote after its request, to get the segment's answer.
+  const block = cached.slice(0, cached.length - later.length);
+  const instance = readerInstance(step);
+  const read: EventOf<"read"> = { kind: "read", page, at, seg, instance };
+  return [{ ...read, ...blockFields(block), ...requestEpochs(step) }];
+}
+
+/** The events of reading a cached page through the read view. */
+export function cacheReadEvents(step: StorageStep, page: PageId): TraceEvent[] {
+  const { at, block } = readerIn(step.after).view!.seen[page]!;
+  const instance = readerInstance(step);
+  return [{ kind: "read", page, at, instance, view: READ_VIEW, ...blockFields(block) }];
+}
+
+/** The events of evicting a page from the cache. */
+export function evictionEvents(step: StorageStep, page: PageId): TraceEvent[] {
+  const lsn = pageLsn(readerIn(step.before).cache[page]!);
+  return [{ kind: "cache", instance: readerInstance(step), page, lsn, result: "dropped" }];
+}
+
+/**
+ * The events for the cache after a recovery: which pages were cached, and which remain. If another
+ * instance takes over, only its initial pages are recorded.
+ */
+export function cacheAfterRecoveryEvents(
+  { system, before, after }: StorageStep,
+  instance: string,
+): TraceEvent[] {
+  if (system.bounds.reads === undefined) return [];
+  const kept = readerIn(after).cache;
+  const had = isEngineDown(before) ? readerIn(before).cache : kept;
+  return Object.entries(had).map(([page, block]) => ({
+    kind: "cache",
+    instance,
+    page,
+    lsn: pageLsn(block),
+    result: kept[page] === undefined ? "dropped" : "kept",
+  }));
+}
+
+/** Whether the engine has crashed, and the cache is waiting for a new engine. */
+function isEngineDown(state: GlobalState): boolean {
+  return state.local("reader").matches("closed");
+}
+
+function blockFields(block: Block): Pick<EventOf<"read">, "lsn" | "value"> {
+  return { lsn: pageLsn(block), value: block.join("+") };
+}
+
+function readerInstance({ system, before }: StorageStep): string {
+  return readingWriter(before, system.bounds);
+}

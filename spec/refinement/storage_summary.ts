@@ -1,0 +1,281 @@
+/**
+ * A state of the storage model, described by the events that would lead to it: one list for each
+ * part of the facts.
+ *
+ * @module
+ */
+import { type GlobalState, type LocalState, memoizeByName } from "../../checker/mod.ts";
+import {
+  durableRecords,
+  faultsIn,
+  type FinishedRecovery,
+  FIRST_EPOCH,
+  groupFor,
+  type MembershipContext,
+  NO_LSN,
+  pageOfRecord,
+  type RedoRecord,
+  type SegmentContext,
+  type WriterContext,
+} from "../../model/basics.ts";
+import {
+  groupOf,
+  hasLostDisks,
+  placementOf,
+  type StorageSystem,
+  type VolumeContext,
+} from "../../model/mod.ts";
+import type { EventOf, TraceEvent } from "../../traces/mod.ts";
+import {
+  clusterInstanceEvents,
+  endpointEvents,
+  failoverEvents,
+  instanceNameOf,
+  unreachableInstances,
+} from "./cluster.ts";
+import { changingGroup, countedAckEvents, layoutEvents } from "./membership.ts";
+import type { Summary } from "../monitor/state_facts.ts";
+import { finishedRecoveries, isNewWriterDown, lastRecovery } from "./recovery.ts";
+import { viewsSummary } from "./reads.ts";
+import { attachedReplicas, crashedReplicas, replicaSummary } from "./replica.ts";
+import { blocksSummary, epochsSummary } from "./segment.ts";
+import {
+  availabilitySummary,
+  isClosed,
+  isDeposed,
+  pointsSummary,
+  readPointsSummary,
+  sclSummary,
+  transactionsSummary,
+} from "./writer.ts";
+
+type WriterState = { readonly context: WriterContext };
+
+/**
+ * Event kinds whose checks do not depend on later records. Omitting those records from the summary
+ * lets more states share a memoized check.
+ */
+const ABOUT_A_PREFIX: ReadonlySet<string> = new Set(["pgcl", "vcl", "vdl", "commit-acked"]);
+
+/** The events that describe a state of the storage model. */
+export function storageSummary(system: StorageSystem, state: GlobalState): Summary {
+  return {
+    history: () => historyOf(system, state),
+    groups: () => groupEvents(system, state),
+    layout: () => layoutEvents(system, state),
+    acks: (_key, _volume, { event }) => countedAckEvents(system, state, event),
+    faults: () => faultEvents(system, state),
+    instances: () => instanceEvents(system, state),
+    disk: (segment, _volume, { event, position }) => {
+      const upto = position && ABOUT_A_PREFIX.has(event.kind) ? position.lsn : "";
+      return segment in system.actors ? state.part(segment, diskEvents(`${segment} ${upto}`)) : [];
+    },
+    endpoints: () => endpointEvents(system, state),
+    lifecycle: () => [],
+    blocks: (segment) => blocksSummary(system, state, segment),
+    epochs: (segment) => epochsSummary(system, state, segment),
+    recoveries: () => recoveriesSummary(system, state),
+    views: () => viewsSummary(system, state),
+    replica: (instance) => replicaSummary(system, state, instance),
+    pages: () => [],
+    readers: () => [],
+    seen: () => [],
+    promises: () => promiseEvents(system, state),
+    points: () => pointsSummary(system, state),
+    scl: (segment) => sclSummary(system, state, segment),
+    readPoints: () => readPointsSummary(system, state),
+    transactions: () => transactionsSummary(system, state),
+    failures: () => [],
+    // The model's traces record no `start` of a recovery, so the summary must not excuse a falling
+    // SCL with a recovery in progress.
+    availability: (_key, _volume, { event }) =>
+      event.kind === "scl" ? [] : availabilitySummary(system, state),
+  };
+}
+
+/** Memoizes a function of immutable values by object identity. */
+function memoizeByIdentity<K extends object, V>(compute: (key: K) => V): (key: K) => V {
+  const known = new WeakMap<K, V>();
+  return (key) => known.get(key) ?? known.set(key, compute(key)).get(key)!;
+}
+
+const NO_RECORDS: readonly RedoRecord[] = [];
+
+/** Every record that a writer has written or started from, in any of its incarnations. */
+const recordsOf = (
+  { context: { previousIncarnations, log } }: WriterState,
+): readonly RedoRecord[] => [...previousIncarnations.flatMap(({ records }) => records), ...log];
+
+function historyOf(system: StorageSystem, state: GlobalState): readonly TraceEvent[] {
+  const recoveries = finishedRecoveries(system, state);
+  const later = recoveries.length === 0 ? NO_RECORDS : state.part("newWriter", recordsOf);
+  return history(recoveries)(state.part("writer", recordsOf))(later);
+}
+
+/**
+ * The records of all writers and the recoveries, in order. Each record precedes the first recovery
+ * whose annulled range ends above that record.
+ */
+const history = memoizeByIdentity((recoveries: readonly FinishedRecovery[]) =>
+  memoizeByIdentity((first: readonly RedoRecord[]) =>
+    memoizeByIdentity((later: readonly RedoRecord[]) => {
+      const records = [...new Map([...first, ...later].map((one) => [one.lsn, one])).values()]
+        .sort((a, b) => Number(a.lsn - b.lsn));
+      const writesUpTo = (last: bigint) =>
+        writeEventsOf(records.splice(0, records.filter(({ lsn }) => lsn <= last).length));
+      return [
+        ...recoveries.map(recoveryEvent).flatMap((event) => [...writesUpTo(event.to!), event]),
+        ...writeEventsOf(records),
+      ];
+    })
+  )
+);
+
+/** The `write` events of consecutive records. A mini-transaction is named by its first LSN. */
+function writeEventsOf(records: readonly RedoRecord[]): TraceEvent[] {
+  let mtr = "";
+  return records.map((record, i) => {
+    if (i === 0 || records[i - 1]!.cpl) mtr = `m${record.lsn}`;
+    return writeEvent(record, mtr);
+  });
+}
+
+/** The `write` event of a record. */
+export function writeEvent(record: RedoRecord, mtr: string): TraceEvent {
+  const { lsn, pg, prev, cpl, commits, txn = commits, undoes } = record;
+  const names = { ...txn && { txn }, ...undoes !== undefined && { undoes } };
+  const flags = { ...cpl && { cpl }, ...commits && { commit: true } };
+  return { kind: "write", lsn, pg, prev, page: pageOfRecord(record), mtr, ...names, ...flags };
+}
+
+function recoveryEvent({ epoch: vepoch, vdl, ranges }: FinishedRecovery): EventOf<"recovery"> {
+  return { kind: "recovery", vepoch, vdl, ...ranges.at(-1)! };
+}
+
+/** The events of the finished recoveries, each of which has also opened the volume. */
+function recoveriesSummary(system: StorageSystem, state: GlobalState): TraceEvent[] {
+  const { recovery, lal } = system.bounds;
+  if (recovery === undefined || state.part("writer", isClosed)) {
+    return [{ kind: "lal", records: lal }];
+  }
+  const open = (role: "writer" | "newWriter", vepoch: number) =>
+    ({
+      kind: "open",
+      instance: instanceNameOf(system, state, role),
+      role: "writer",
+      vepoch,
+    }) as const;
+  return [
+    { kind: "lal", records: lal },
+    open("writer", FIRST_EPOCH),
+    ...finishedRecoveries(system, state).flatMap((
+      one,
+    ) => [recoveryEvent(one), open("newWriter", one.epoch)]),
+  ];
+}
+
+const placedGroups = ({ context }: { readonly context: VolumeContext }): TraceEvent[] =>
+  Object.entries(context.groups).map(([pg, group]) => ({ kind: "group", pg, ...groupOf(group) }));
+
+/** Every membership that the changing group has had, oldest first. */
+const membershipsOf = memoizeByIdentity(
+  (system: StorageSystem) =>
+  ({ context: { past, configuration } }: { readonly context: MembershipContext }): TraceEvent[] =>
+    [...past, configuration].map((one) => ({
+      kind: "group",
+      pg: changingGroup(system)!,
+      ...groupFor(one, placementOf(system.locations)),
+    })),
+);
+
+function groupEvents(system: StorageSystem, state: GlobalState): readonly TraceEvent[] {
+  const placed = state.part("volume", placedGroups);
+  if (changingGroup(system) === undefined || placed.length === 0) return placed;
+  return [...state.part("membership", membershipsOf(system)), ...placed.slice(1)];
+}
+
+function faultEvents(system: StorageSystem, state: GlobalState): TraceEvent[] {
+  const { bounds } = system;
+  const { azs, copies } = "faults" in system.actors ? faultsIn(state) : { azs: {}, copies: {} };
+  const { crashed, cut } = unreachableInstances(system, state);
+  const isWriterDead = !bounds.cluster && bounds.recovery?.writer === "dead" &&
+    state.part("writer", isDeposed);
+  const nodes = [
+    ...Object.keys(copies),
+    ...hasLostDisks(state, bounds) ? bounds.destroyed ?? [] : [],
+    ...crashed,
+    ...isWriterDead ? ["writer"] : [],
+    ...crashedReplicas(system, state),
+    ...isNewWriterDown(system, state) ? ["newWriter"] : [],
+  ];
+  return [
+    ...nodes.map((node) => ({ kind: "crash", node }) as const),
+    ...Object.keys(azs).map((az) => ({ kind: "az-down", az }) as const),
+    ...cut.length > 0 ? [{ kind: "partition", nodes: cut } as const] : [],
+  ];
+}
+
+function instanceEvents(system: StorageSystem, state: GlobalState): TraceEvent[] {
+  const open = (role: "writer" | "newWriter", vepoch: number): TraceEvent => ({
+    kind: "open",
+    instance: instanceNameOf(system, state, role),
+    role: "writer",
+    vepoch,
+  });
+  const recovery = lastRecovery(system, state);
+  if (system.bounds.cluster) {
+    const opens = clusterInstanceEvents(system, state, recovery !== undefined);
+    return [...opens, ...faultEvents(system, state), ...failoverEvents(system, state)];
+  }
+  return [
+    ...system.bounds.recovery && !state.part("writer", isClosed)
+      ? [open("writer", FIRST_EPOCH)]
+      : [],
+    ...recovery ? [open("newWriter", recovery.epoch)] : [],
+    ...(system.bounds.replicas ? attachedReplicas(system, state) : [])
+      .map((instance) => ({ kind: "open", instance, role: "replica" }) as const),
+    ...faultEvents(system, state),
+  ];
+}
+
+/**
+ * The events for the records that a segment has dropped, then for the records that it holds. The
+ * memoization key is `SEGMENT [LAST_LSN]`.
+ */
+const diskEvents = memoizeByName((name) => ({ context }: LocalState): TraceEvent[] => {
+  const [seg, upto] = name.split(" ") as [string, string];
+  const { annulledRecords: dropped, collected } = context as SegmentContext;
+  const stores = (lsns: readonly bigint[]) =>
+    lsns.filter((lsn) => upto === "" || lsn <= BigInt(upto)).sort((a, b) => Number(a - b)).map((
+      lsn,
+    ) => ({ kind: "store", seg, lsn }) as const);
+  return [
+    ...dropped.length > 0 ? [...stores(dropped), { kind: "disk-loss", node: seg } as const] : [],
+    ...collected > NO_LSN ? [{ kind: "baseline", seg, from: seg, upto: collected } as const] : [],
+    ...stores(durableRecords(context).map(({ lsn }) => lsn)),
+  ];
+});
+
+/** The last VDL of each incarnation of a writer, and the last commit that it acknowledged. */
+const promisesOf = (writer: WriterState): TraceEvent[] => {
+  const { previousIncarnations, vdl, acknowledged } = writer.context;
+  const commit = recordsOf(writer).findLast(({ commits }) => acknowledged.includes(commits!));
+  return [
+    ...[...previousIncarnations, { vdl }].flatMap(({ vdl: lsn }) =>
+      lsn > NO_LSN ? [{ kind: "vdl", lsn } as const] : []
+    ),
+    ...commit ? [{ kind: "commit-acked", txn: commit.commits!, scn: commit.lsn } as const] : [],
+  ];
+};
+
+function promiseEvents(system: StorageSystem, state: GlobalState): TraceEvent[] {
+  const recoveries = finishedRecoveries(system, state);
+  return [
+    ...recoveries.flatMap((recovery): TraceEvent[] => [
+      recoveryEvent(recovery),
+      { kind: "open", instance: "newWriter", role: "writer", vepoch: recovery.epoch },
+    ]),
+    ...state.part("writer", promisesOf),
+    ...recoveries.length > 0 ? state.part("newWriter", promisesOf) : [],
+  ];
+}

@@ -1,0 +1,211 @@
+/**
+ * The refinement mapping of the model's writers: the events for their points and commits, in states
+ * and in steps.
+ *
+ * @module
+ */
+import { type GlobalState, type LocalState, memoizeByName } from "../../checker/mod.ts";
+import {
+  FIRST_EPOCH,
+  lastLsnOf,
+  type Lsn,
+  minLsn,
+  NO_LSN,
+  pageOfRecord,
+  type PgId,
+  pgmrplOf,
+  type SegmentContext,
+  type SegmentId,
+  type TxnId,
+  type WriterContext,
+} from "../../model/basics.ts";
+import { lowestReadPoint, type StorageSystem } from "../../model/mod.ts";
+import type { TraceEvent } from "../../traces/mod.ts";
+import { instanceNameOf, unreachableInstances } from "./cluster.ts";
+import { type RecordAction, requestEpochs, type StorageStep } from "./observable_system.ts";
+import { currentWriter, lastRecovery, withoutAnnulledRecords, writerLog } from "./recovery.ts";
+import { replicaReadPoints } from "./replica.ts";
+
+/** A writer, for functions that read one part of its state. */
+type WriterPart = { readonly context: WriterContext };
+
+/** The points that a writer has announced. A PGCL or PGMRPL that it only inherited is left out. */
+const announcedPoints = ({ context }: WriterPart) => {
+  const { vcl, vdl, start } = context;
+  const pgcl: Record<PgId, Lsn> = {};
+  const pgmrpl: Record<PgId, Lsn> = {};
+  for (const [pg, complete] of Object.entries(context.pgcl)) {
+    const inherited = lastLsnOf(start.records, pg, start.collected);
+    const readPoint = pgmrplOf(context, pg);
+    pgcl[pg] = complete > inherited ? complete : NO_LSN;
+    pgmrpl[pg] = readPoint > inherited ? readPoint : readPointBeforeCrash(context, pg);
+  }
+  return { pgcl, vcl, vdl, pgmrpl };
+};
+
+/** The last read point of a group that the same instance announced before it crashed. */
+function readPointBeforeCrash({ previousIncarnations }: WriterContext, pg: PgId): Lsn {
+  return previousIncarnations
+    .map(({ records, vdl }) => lastLsnOf(records, pg, {}, vdl))
+    .findLast((lsn) => lsn > NO_LSN) ?? NO_LSN;
+}
+
+const pgmrplPart = memoizeByName((pg) => ({ context }: WriterPart): Lsn => pgmrplOf(context, pg));
+
+const pgmrplsPart = (writer: WriterPart) => announcedPoints(writer).pgmrpl;
+
+/** The PGMRPL of each group. A new writer that has announced none keeps the previous writer's. */
+function currentPgmrpls(system: StorageSystem, state: GlobalState): [PgId, Lsn][] {
+  const writer = currentWriter(system, state);
+  const before = writer === "writer" ? {} : state.part("writer", pgmrplsPart);
+  const { reads, background, replicas } = system.bounds;
+  return Object.entries(state.part(writer, pgmrplsPart)).map(([pg, announced]) => {
+    const own = reads
+      ? lowestReadPoint(state, system.bounds, pg)
+      // Where segments collect garbage, a new writer announces its PGMRPL at once.
+      : background
+      ? state.part(writer, pgmrplPart(pg))
+      : announced || (before[pg] ?? NO_LSN);
+    // The writer's announced PGMRPL also covers its replicas.
+    return [pg, reads && replicas ? minLsn(own, state.part(writer, pgmrplPart(pg))) : own];
+  });
+}
+
+/** The PGMRPLs of a state. */
+export function readPointsSummary(system: StorageSystem, state: GlobalState): TraceEvent[] {
+  return currentPgmrpls(system, state).flatMap(([pg, lsn]): TraceEvent[] => [
+    { kind: "pgmrpl", pg, lsn },
+    ...Object.entries(system.bounds.replicas ? replicaReadPoints(system, state, pg) : {})
+      .map(([instance, lsn]) => ({ kind: "pgmrpl", pg, lsn, instance }) as const),
+  ]);
+}
+
+const pointsPart = (writer: WriterPart): TraceEvent[] => {
+  const { pgcl, vcl, vdl } = announcedPoints(writer);
+  return [
+    ...Object.entries(pgcl).map(([pg, lsn]) => ({ kind: "pgcl", pg, lsn }) as const),
+    { kind: "vcl", lsn: vcl } as const,
+    { kind: "vdl", lsn: vdl } as const,
+  ].filter(({ lsn }) => lsn > NO_LSN);
+};
+
+/** The points of the current writer, and the range that its recovery annulled. */
+export function pointsSummary(system: StorageSystem, state: GlobalState): TraceEvent[] {
+  const points = state.part(currentWriter(system, state), pointsPart);
+  const last = lastRecovery(system, state);
+  return last
+    ? [{ kind: "recovery", vepoch: last.epoch, ...last.ranges.at(-1)! }, ...points]
+    : points;
+}
+
+const sclPart = ({ context }: { readonly context: SegmentContext }): Lsn => context.scl;
+const contextPart = ({ context }: { readonly context: SegmentContext }) => context;
+
+/** The SCL of a segment, excluding annulled records that the segment has not yet dropped. */
+export function sclSummary(
+  system: StorageSystem,
+  state: GlobalState,
+  seg: SegmentId,
+): TraceEvent[] {
+  if (!system.locations.some(({ segment }) => segment === seg)) return [];
+  const last = lastRecovery(system, state);
+  const segment = last && state.part(seg, contextPart);
+  const lsn = segment === undefined || segment.truncationEpoch === last!.epoch
+    ? state.part(seg, sclPart)
+    : withoutAnnulledRecords(segment, last).scl;
+  return [{ kind: "scl", seg, lsn }];
+}
+
+const ackedPart = ({ context }: WriterPart): readonly TxnId[] => context.acknowledged;
+const queuedPart = ({ context }: WriterPart): TxnId[] => context.commitQueue.map(({ txn }) => txn);
+
+/**
+ * The commits that wait at the current writer, and the commits that any writer has acknowledged.
+ */
+export function transactionsSummary(system: StorageSystem, state: GlobalState): TraceEvent[] {
+  const acked = [
+    ...state.part("writer", ackedPart),
+    ...system.bounds.recovery ? state.part("newWriter", ackedPart) : [],
+  ];
+  return [
+    ...[...acked, ...state.part(currentWriter(system, state), queuedPart)]
+      .map((txn) => ({ kind: "commit-requested", txn }) as const),
+    ...acked.map((txn) => ({ kind: "commit-acked", txn }) as const),
+  ];
+}
+
+/** The start event of a recovery, if the current writer has failed or is being replaced. */
+export function availabilitySummary(system: StorageSystem, state: GlobalState): TraceEvent[] {
+  if (system.bounds.recovery === undefined) return [];
+  const writer = currentWriter(system, state);
+  const { crashed, cut } = unreachableInstances(system, state);
+  const isInCharge = state.part("recovery", writer === "writer" ? isUnstarted : isOpen) &&
+    !state.part(writer, isDeposed) &&
+    ![...crashed, ...cut].includes(instanceNameOf(system, state, writer));
+  return isInCharge ? [] : [{ kind: "start", op: "recovery" }];
+}
+
+const isUnstarted = ({ context }: LocalState): boolean => context.lastEpochAsked <= FIRST_EPOCH;
+const isOpen = (recovery: LocalState): boolean => recovery.matches("open");
+
+/** Whether a writer has yet to open the volume. */
+export const isClosed = (writer: LocalState): boolean => writer.matches("closed");
+
+/** Whether another writer has replaced this writer. */
+export const isDeposed = (writer: LocalState): boolean => writer.matches("deposed");
+
+// The events of a writer's steps: its records, the acks that it receives, and its points.
+
+/**
+ * The events of an allocation. A writer allocates one mini-transaction at a time, named by its
+ * first LSN. A client's commit request precedes the commit record.
+ */
+export function writeEvents({ system, before, after }: StorageStep): TraceEvent[] {
+  const writer = currentWriter(system, before);
+  const fresh = after.part(writer, writerLog).slice(before.part(writer, writerLog).length);
+  const mtr = `m${fresh[0]?.lsn}`;
+  return fresh.flatMap((record) => {
+    const { lsn, pg, prev, cpl, commits, txn = commits, undoes } = record;
+    const names = { ...txn && { txn }, ...undoes !== undefined && { undoes } };
+    const flags = { ...cpl && { cpl }, ...commits && { commit: true } };
+    const place = { lsn, pg, prev, page: pageOfRecord(record), mtr };
+    const write: TraceEvent = { kind: "write", ...place, ...names, ...flags };
+    return commits ? [{ kind: "commit-requested", txn: commits }, write] : [write];
+  });
+}
+
+/** The event of the writer receiving an ack. */
+export function ackEvent(step: StorageStep, { segment: seg, lsn }: RecordAction): TraceEvent {
+  const scl = step.move.plan(step.before)![0]!.event["scl"] as Lsn;
+  return { kind: "ack", seg, lsn, scl, ...requestEpochs(step) };
+}
+
+/** The events for the points that a step advances, and for the commits acknowledged as a result. */
+export function pointEvents({ system, before, after }: StorageStep): TraceEvent[] {
+  const pointsIn = (state: GlobalState) =>
+    state.part(currentWriter(system, state), announcedPoints);
+  const [old, now] = [pointsIn(before), pointsIn(after)];
+  const events: TraceEvent[] = [];
+  for (const [pg, lsn] of Object.entries(now.pgcl)) {
+    if (lsn !== old.pgcl[pg]) events.push({ kind: "pgcl", pg, lsn });
+  }
+  if (now.vcl !== old.vcl) events.push({ kind: "vcl", lsn: now.vcl });
+  if (now.vdl !== old.vdl) events.push({ kind: "vdl", lsn: now.vdl });
+  const oldPgmrpls = new Map(currentPgmrpls(system, before));
+  for (const [pg, lsn] of currentPgmrpls(system, after)) {
+    if (lsn !== oldPgmrpls.get(pg)) events.push({ kind: "pgmrpl", pg, lsn });
+  }
+  const writer = currentWriter(system, after);
+  for (const txn of after.part(writer, ackedPart).slice(before.part(writer, ackedPart).length)) {
+    events.push({ kind: "commit-acked", txn });
+  }
+  return events;
+}
+
+/** Appends to `events` the points that advance when a writer learns the new members. */
+export function withPoints(step: StorageStep, events: readonly TraceEvent[]): TraceEvent[] {
+  const hasLearnedMembers = events.some((event) =>
+    event.kind === "membership-epoch" && event.instance !== undefined
+  );
+  return hasLearnedMembers ? [...events, ...pointEvents(step)] : [...events];
+}

@@ -1,0 +1,92 @@
+import { assertEquals } from "@std/assert";
+import { describe, it } from "@std/testing/bdd";
+import { explore } from "../../checker/mod.ts";
+import { type Bounds, storageScopes } from "../../model/basics.ts";
+import { storageSystem } from "../../model/mod.ts";
+import { invariantsFor } from "../invariants/catalogue.ts";
+import { mutants } from "../mutants/catalogue.ts";
+import type { ObservableSystem } from "../refinement/observable_system.ts";
+import { observableStorage } from "../refinement/storage.ts";
+import { systemOfScope } from "./scopes.ts";
+import { verifyPath } from "./verify.ts";
+
+/** The same move for several segments: `each("a1 b1", "answers")`. */
+const each = (segments: string, move: string) =>
+  segments.split(" ").map((segment) => `${segment}.${move}`);
+
+const commitsOn = (segments: string) => [
+  ...["volume.creates", "writer.allocates"],
+  ...each(segments, "stores.1"),
+  ...each(segments, "acks.1"),
+];
+
+const REPAIRED = "b1 b3 c3 c4";
+
+/**
+ * The moves from the loss of the disks, through a repair and a recovery, to a read of page x. The
+ * `hydration` moves copy the log to the new segments.
+ */
+const readBack = (hydration: readonly string[]) => [
+  ...["disks.are.destroyed", "membership.repairs.without.b2.c1.c2.at.epoch.1", ...hydration],
+  ...["membership.goes.on.without.b2.c1.c2.at.epoch.2", "recovery.starts"],
+  ...each(REPAIRED, "enters.epoch.2"),
+  ...each("b3 c3 c4", "answers"),
+  "recovery.computes",
+  ...hydration.length > 0 ? ["b1.takes.back.1"] : [],
+  ...each(REPAIRED, "truncates.at.epoch.2"),
+  ...["recovery.opens", "reader.asks.for.x", "c4.serves.x"],
+];
+
+/** The client-visible events of a path, and the codes of the invariants that the path violates. */
+function outcomeOf(system: ObservableSystem, path: readonly string[]) {
+  const { replay, steps, violations } = verifyPath(system, path, invariantsFor(system));
+  assertEquals(replay.impossible, undefined);
+  const seen = steps.flatMap(({ events }) => events).flatMap((event) => {
+    if (event.kind === "commit-acked") return [`${event.txn} acknowledged`];
+    return event.kind === "read" ? [`${event.page} read at LSN ${event.lsn}`] : [];
+  });
+  return { seen, violated: violations.map(({ invariant }) => invariant.code) };
+}
+
+describe("a commit on a write quorum", () => {
+  const committed = commitsOn("b1 b2 c1 c2");
+
+  it("is read back after the loss of an AZ and one more disk, and writes go on", () => {
+    const path = [
+      ...[...committed, "reader.drops.x", ...readBack(each("b3 c3 c4", "learns.1.from.b1"))],
+      ...["newWriter.allocates", ...each(REPAIRED, "stores.3"), ...each(REPAIRED, "acks.3")],
+    ];
+    assertEquals(outcomeOf(systemOfScope("az-plus-one"), path), {
+      seen: ["T1 acknowledged", "x read at LSN 1", "T2 acknowledged"],
+      violated: [],
+    });
+  });
+
+  describe("with the loss of an AZ and two more disks", () => {
+    const bounds: Bounds = {
+      ...storageScopes["az-plus-one"]!.bounds,
+      destroyed: ["b1", "b2", "c1", "c2"],
+    };
+    const system = observableStorage(storageSystem("az-plus-two", bounds));
+
+    it("is lost", () => {
+      assertEquals(outcomeOf(system, [...committed, "disks.are.destroyed"]).violated, ["D1c"]);
+    });
+
+    it("is never read back: no repair begins, and no recovery opens the volume", () => {
+      const { complete, charts } = explore(system);
+      const unreached = charts.flatMap(({ machine, unreached }) =>
+        unreached.map((state) => `${machine} ${state}`)
+      );
+      const awaited = ["membership repairing", "recovery collecting"];
+      assertEquals([complete, awaited.filter((state) => !unreached.includes(state))], [true, []]);
+    });
+  });
+});
+
+Deno.test("a commit that three segments acknowledged is missing when its page is read back", () => {
+  const system = systemOfScope("az-plus-one", mutants.find(({ name }) => name === "ack-at-three"));
+  const { seen, violated } = outcomeOf(system, [...commitsOn("b2 c1 c2"), ...readBack([])]);
+  assertEquals(seen, ["T1 acknowledged", "x read at LSN 0"]);
+  assertEquals(violated.includes("D1a"), true);
+});

@@ -1,0 +1,285 @@
+import { assert, assertEquals, assertMatch } from "@std/assert";
+import { describe, it } from "@std/testing/bdd";
+import {
+  type GlobalState,
+  leadsTo,
+  livenessChecker,
+  walkPath,
+  weakEach,
+} from "../../checker/mod.ts";
+import { type Bounds, meets, storageScopes } from "../../model/basics.ts";
+import {
+  membership,
+  membershipConfig,
+  membershipIn,
+  recoveryIn,
+  storageMachines,
+  type StorageSystem,
+  storageSystem,
+} from "../../model/mod.ts";
+import { print } from "../../traces/mod.ts";
+import { writesGoOnWhileMembersChange } from "./liveness_properties.ts";
+import { observableStorage } from "../refinement/storage.ts";
+import { storageSystemOfScope, systemOfScope } from "./scopes.ts";
+import { alarmsOn } from "../testing/verdicts.ts";
+import { checkLivenessOf, traceOfPath } from "./verify.ts";
+import { membershipMutants } from "../mutants/membership.ts";
+import { currentGroup } from "../refinement/membership.ts";
+
+/**
+ * The verdict on whether every started change from c1 to c2 ends with `copy` as the member, once
+ * the moves that would end the change the other way are removed.
+ */
+function endsWith(copy: "c1" | "c2", mutant?: typeof membershipMutants[number]): string {
+  const other = copy === "c2" ? ".takes.back." : ".replaces.";
+  const { moves, ...system } = systemOfScope("repair", mutant, false);
+  const check = livenessChecker({
+    ...system,
+    moves: moves.filter(({ name }) => !name.includes(other)),
+  });
+  const isJoint = (state: GlobalState) => state.local("membership").matches("joint");
+  const isOver = (state: GlobalState) => {
+    const { configuration: { memberships: [only, ...others] } } = membershipIn(state);
+    return others.length === 0 && only![copy] === true;
+  };
+  const properties = [leadsTo(`the end with ${copy}`, isJoint, isOver)];
+  return check({ properties, fairness: [weakEach(() => true)] }).verdicts[0]!.verdict;
+}
+
+describe("M4: a change that is under way, wherever it stands", () => {
+  it("can be completed: where nobody takes it back, it is", () => {
+    assertEquals(endsWith("c2"), "holds");
+  });
+
+  it("can be taken back: where nobody completes it, it is", () => {
+    assertEquals(endsWith("c1"), "holds");
+  });
+
+  it("cannot be taken back where the suspect is thrown away at once", () => {
+    const mutant = membershipMutants.find(({ name }) => name === "no-way-back")!;
+    assertEquals(endsWith("c1", mutant), "violated");
+  });
+});
+
+describe("M6: a commit that is written while members change is not sure to be acknowledged", () => {
+  const verdictOn = (scope: string, ...fair: readonly string[]) => {
+    const requirement = {
+      ...writesGoOnWhileMembersChange,
+      fairness: () => fair.map((move) => weakEach(move)),
+    };
+    return checkLivenessOf(storageSystemOfScope(scope), [requirement])[0]!.liveness.verdicts[0]!
+      .verdict;
+  };
+
+  it("where records or answers never arrive", () => {
+    assertEquals(verdictOn("repair", "*.stores.*"), "violated");
+    assertEquals(verdictOn("repair", "membership.*"), "violated");
+    assertEquals(verdictOn("repair", "*.stores.*", "*.acks.*"), "holds");
+  });
+
+  it("where a transition stops halfway: copies of its epoch refuse the writer", () => {
+    assertEquals(verdictOn("replacement", "*.stores.*", "*.acks.*"), "violated");
+  });
+});
+
+describe("an AZ and one copy more", () => {
+  const six = storageScopes["az-given-up"]!.bounds;
+  const system = storageSystem("az-plus-one", { ...six, faults: { azs: 1, copies: 1 } });
+  /** Whether the segments that are up after these moves can still complete a write. */
+  const isWritable = (...path: readonly string[]) => {
+    const { after } = walkPath(system, ["volume.creates", ...path]).at(-1)!;
+    const group = currentGroup(system, after);
+    const up = group.members.map(({ segment }) => segment)
+      .filter((segment) => after.local(segment).matches("online"));
+    return meets(group.write, up, group.members);
+  };
+  const givesUp = ["membership.suspects.C.at.epoch.1", "membership.gives.up.C.at.epoch.2"];
+
+  it("leave no write quorum of six", () => {
+    assert(isWritable("C.goes.down"));
+    assert(!isWritable("C.goes.down", "a1.crashes"));
+  });
+
+  it("leave one if the AZ was given up between the two, and only if that was done", () => {
+    assert(isWritable("C.goes.down", ...givesUp, "a1.crashes"));
+    assert(!isWritable("C.goes.down", givesUp[0]!, "a1.crashes"), "half of it is not enough");
+    assert(!isWritable("C.goes.down", "a1.crashes"));
+  });
+});
+
+const { bounds } = storageScopes["recovery-joint"]!;
+const each = (action: string, copies: string) =>
+  copies.split(" ").map((copy) => `${copy}.${action}`);
+
+describe("A4: a recovery while c3 is to take the place of c2", () => {
+  const system = storageSystem("joint", {
+    ...bounds,
+    volume: { groups: { p1: "sixCopies" } },
+    membership: { ...bounds.membership!, replacements: [{ suspect: "c2", newcomer: "c3" }] },
+    recovery: { ...bounds.recovery!, absent: [] },
+  });
+  const asked = [
+    "volume.creates",
+    "writer.allocates",
+    ...each("stores.1", "b1 b2 c1 c2"),
+    "membership.suspects.c2.at.epoch.1",
+    "recovery.starts",
+    ...each("enters.epoch.2", "a1 a2 b1 b2 c3"),
+  ];
+  const goesOn = (path: readonly string[]) => {
+    const moves = [...asked, ...path, "recovery.computes"];
+    const refused = attempt(() => walkPath(system, moves));
+    if (refused === undefined) {
+      return recoveryIn(walkPath(system, moves).at(-1)!.after).recovered.vdl;
+    }
+    assertMatch(`${refused}`, /"recovery.computes", cannot happen there/);
+    return undefined;
+  };
+
+  it("does not go on with a1, a2 and c3, which know nothing of the record", () => {
+    assertEquals(goesOn(each("answers", "a1 a2 c3")), undefined);
+    assertEquals(goesOn(each("answers", "a1 a2 c3 b1")), 1n);
+  });
+
+  it("goes on with them once c3 has the record", () => {
+    const hydrated = [...asked.slice(0, -1), "c3.learns.1.from.c1", "c3.enters.epoch.2"];
+    const path = [...hydrated, ...each("answers", "a1 a2 c3"), "recovery.computes"];
+    assertEquals(recoveryIn(walkPath(system, path).at(-1)!.after).recovered.vdl, 1n);
+  });
+});
+
+describe("a change of members that meets a recovery", () => {
+  const twice: Bounds = { ...bounds, membership: { ...bounds.membership!, transitions: 2 } };
+
+  it("waits for no record that the recovery has annulled", () => {
+    const path = [
+      "volume.creates",
+      "writer.allocates",
+      "b1.stores.1",
+      "membership.suspects.c1.at.epoch.1",
+      "recovery.starts",
+      ...each("enters.epoch.2", "a1 c1 c2"),
+      ...each("answers", "a1 c1"),
+      "recovery.computes",
+      ...each("truncates.at.epoch.2", "a1 c1 c2"),
+      "recovery.opens",
+      "membership.replaces.c1.at.epoch.2",
+    ];
+    const steps = walkPath(storageSystem("annulled", twice), path);
+    assertEquals(membershipIn(steps.at(-2)!.after).requiredLsns, [1n]);
+    assert(steps.at(-1)!.after.local("membership").matches("stable"));
+  });
+
+  const alive: Bounds = { ...twice, recovery: { ...twice.recovery!, writer: "alive" } };
+  const fenced = [
+    "volume.creates",
+    "recovery.starts",
+    ...each("enters.epoch.2", "a1 c1"),
+    ...each("answers", "a1 c1"),
+    "recovery.computes",
+    "a1.truncates.at.epoch.2",
+    "membership.suspects.c1.at.epoch.1",
+    "membership.replaces.c1.at.epoch.2",
+  ];
+
+  it("waits until a write quorum of the new members knows the volume epoch", () => {
+    const system = storageSystem("fenced", alive);
+    assertMatch(
+      `${attempt(() => walkPath(system, fenced))}`,
+      /Step 10 of the path, .* cannot happen/,
+    );
+    assert(walkPath(system, fenced.toSpliced(-1, 0, "c2.truncates.at.epoch.2")).length > 0);
+  });
+
+  // No scope covers this case. Without the wait, b1 and c2 would give the old writer a quorum for
+  // annulled records.
+  it("waits for the fence alone, while no segment knows the truncation yet", () => {
+    const system = storageSystem("fenced", alive);
+    const untold = fenced.filter((move) => !move.includes(".truncates."));
+    assertMatch(`${attempt(() => walkPath(system, untold))}`, /Step 9 of the path, .* cannot/);
+    assert(walkPath(system, untold.toSpliced(-1, 0, "c2.enters.epoch.2")).length > 0);
+  });
+
+  it("lets the old writer acknowledge what is annulled, if it does not wait for that", () => {
+    const hasty = membership(membershipConfig(alive)).provide({ guards: { isFenced: () => true } });
+    const machines = { ...storageMachines(alive), membership: hasty };
+    const path = [
+      ...fenced,
+      "writer.allocates",
+      ...each("stores.1", "b1 c2"),
+      ...each("acks.1", "b1 c2"),
+      ...each("enters.epoch.2", "a1 c2"),
+      ...each("answers", "a1 c2"),
+      "recovery.computes",
+      ...each("truncates.at.epoch.2", "a1 c2"),
+      "recovery.opens",
+    ];
+    assertMatch(alarmsAlong(storageSystem("hasty", alive, machines), path).join(), /D1a violated/);
+  });
+});
+
+describe("the trace of a membership change that overlaps a recovery raises no alarm", () => {
+  const both: Bounds = {
+    ...bounds,
+    membership: { ...bounds.membership!, transitions: 2 },
+    recovery: {
+      ...bounds.recovery!,
+      absent: [],
+      workload: [[{ pg: "p1", commits: "T2" }]],
+    },
+  };
+  const recovering = (...segments: string[]) => [
+    "recovery.starts",
+    ...segments.map((copy) => `${copy}.enters.epoch.2`),
+    ...segments.map((copy) => `${copy}.answers`),
+    "recovery.computes",
+    ...segments.map((copy) => `${copy}.truncates.at.epoch.2`),
+    "recovery.opens",
+  ];
+  const paths: Readonly<Record<string, readonly string[]>> = {
+    "when a segment leaves an epoch with an annulled record": [
+      "volume.creates",
+      "writer.allocates",
+      ...recovering("a1", "c1"),
+      "b1.stores.1",
+      "membership.suspects.c1.at.epoch.1",
+      "b1.truncates.like.a1",
+      "newWriter.allocates",
+      "b1.stores.2",
+    ],
+    "when a replaced segment has acknowledged a record to the old writer": [
+      "volume.creates",
+      "writer.allocates",
+      "membership.suspects.c1.at.epoch.1",
+      ...each("stores.1", "a1 c1 c2"),
+      "c1.acks.1",
+      "membership.replaces.c1.at.epoch.2",
+      ...recovering("a1", "c2"),
+    ],
+    "when only a replaced segment has an annulled record": [
+      "volume.creates",
+      "membership.suspects.c1.at.epoch.1",
+      "writer.allocates",
+      "c1.stores.1",
+      "membership.replaces.c1.at.epoch.2",
+      ...recovering("b1", "c2"),
+    ],
+  };
+  for (const [says, path] of Object.entries(paths)) {
+    it(says, () => assertEquals(alarmsAlong(storageSystem("both", both), path), []));
+  }
+});
+
+function alarmsAlong(system: StorageSystem, path: readonly string[]): string[] {
+  const trace = traceOfPath(observableStorage(system), path);
+  return alarmsOn(trace.map((event) => `${print(event)}\n`).join(""));
+}
+
+function attempt(act: () => void): unknown {
+  try {
+    act();
+  } catch (error) {
+    return error;
+  }
+  return undefined;
+}

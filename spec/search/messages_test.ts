@@ -1,0 +1,136 @@
+import { assertEquals } from "@std/assert";
+import type { AnyStateMachine } from "xstate";
+import { type Delivery, keyOf, type Move, randomWalk, type System } from "../../checker/mod.ts";
+import { ONLY_SIMULATED, storageScopes, unexercised } from "../../model/basics.ts";
+import { CLUSTER_TASKS, storageSystem } from "../../model/mod.ts";
+import { messagesOf } from "../refinement/observable_system.ts";
+import { systemOfScope } from "./scopes.ts";
+
+/**
+ * The events that a move may inject into each machine: client and operator requests, faults, and
+ * timers. Events that only make a machine send a message (`tell…`, `askFor…`) are not listed.
+ */
+const ENVIRONMENT: Readonly<Record<string, string>> = {
+  volume: "create raiseEpoch backtrack",
+  // `ack` and `gossip` messages are queued in the state of the sending segment: see `network.ts`.
+  writer: "open allocate undo depose miss ack",
+  segment: "persist sort coalesce stage damage scrub crash restart destroy gossip",
+  recovery: "compute open crash",
+  membership: "suspect complete reverse giveUp takeBack repair discard",
+  faults: "crash restart loseAz regainAz",
+  reader: "open reopen close apply openView closeView ask look evict announce",
+  replica: "open fetch evict openView read closeView report crash",
+  cluster: "create lose attach retier choose recreate promote abandon " +
+    "pointWriter pointReader pointCustom",
+  lifecycle: "make settle fail protect snapshot delete loseKey stop start sevenDays " +
+    `add remove attend write takeOver halt run ${CLUSTER_TASKS.join(" ")}`,
+  instance: "settle",
+  clock: "tick mark",
+  database: "create write stop start snapshot",
+  node: "stage collect",
+  archive: "restoreTo restoreSnapshot",
+  branch: "create allocate complete apply read clone rewind delete",
+  pages: "free",
+  geometry: "create",
+  engine: "write read crash",
+};
+
+const SCOPES = "undo-alone failover-narrow replica reads scrub hydration repair pipeline " +
+  "recovery-joint backup-retention clone-rewound " +
+  "life-stops life-deletion life-instances life-statuses growth backup " +
+  "failover-endpoints small undo-reads az-given-up az-plus-one";
+
+/** The events that occur in no scope, because only the simulated cluster sends them. */
+const SIMULATED_ONLY = unexercised.filter(({ why }) => why === ONLY_SIMULATED)
+  .map(({ machine, part }) => `${machine}.${part.match(/--(\w+)/)![1]}`);
+
+/** The event fields that a move may read from the global state. All other fields are constants. */
+const READ_FROM_STATE = [
+  // Memory that the machines of one instance share.
+  /^(reader\.\w+\.(vdl|needs|epoch|records)|writer\.tellPgmrpl\.readPoint)$/,
+  // The receiver's own state: its epoch, or its place in the workload.
+  /^(engine\.askForGroup\.seenEpoch|database\.write\.batch|branch\.allocate\.pages)$/,
+  // The network: a queued message, or how much of a stream has arrived.
+  /^(writer\.ack\.|segment\.gossip\.|writer\.tell(Mtr|Commit)\.after$)/,
+  // The failure monitor is not a machine: it requests a change based on the members that it saw.
+  /^membership\.\w+\.(to|awaited)$/,
+  // The time, and a history variable that only the spec reads.
+  /^(database\.\w+\.now|archive\.restore\w+\.since)$/,
+];
+
+/** The messages observed on random walks through the scopes. Events are named `machine.type`. */
+class Traffic {
+  readonly charted = new Set<string>();
+  readonly given = new Set<string>();
+  readonly routed = new Set<string>();
+  readonly sentTypes = new Set<string>();
+  /** Fields to which one move gives different values in different states. */
+  readonly varying = new Set<string>();
+  readonly #lastValues = new Map<string, string>();
+
+  walk(system: System): void {
+    for (const { id, events } of Object.values(system.actors) as AnyStateMachine[]) {
+      for (const type of events) this.charted.add(`${id}.${type}`);
+    }
+    // Also record the moves that a walk tries but does not take.
+    const moves = system.moves.map(({ name, plan }): Move => ({
+      name,
+      plan: (state) => {
+        const deliveries = plan(state);
+        deliveries?.forEach((delivery, nth) => this.#note(system, `${name} ${nth}`, delivery));
+        return deliveries;
+      },
+    }));
+    const choices = Array.from({ length: 80 }, (_, nth) => nth ** 3 % 101);
+    // A walk ends early once everything is deleted, so start new walks until the choices run out.
+    for (let steps = 0; steps < choices.length;) {
+      for (const step of randomWalk({ ...system, moves }, choices.slice(steps))) {
+        for (const { type } of messagesOf(step)) this.sentTypes.add(type);
+        steps++;
+      }
+    }
+  }
+
+  #note({ name, actors }: System, move: string, { to, event, routes = {} }: Delivery): void {
+    const given = `${actors[to]!.id}.${event.type}`;
+    this.given.add(given);
+    for (const [type, receivers] of Object.entries(routes)) {
+      for (const to of [receivers].flat()) this.routed.add(`${actors[to]!.id}.${type}`);
+    }
+    for (const [field, value] of Object.entries(event)) {
+      const [place, key] = [`${name} ${move} ${given}.${field}`, keyOf(value)];
+      if ((this.#lastValues.get(place) ?? key) !== key) this.varying.add(`${given}.${field}`);
+      this.#lastValues.set(place, key);
+    }
+  }
+}
+
+function isMessage(event: string): boolean {
+  const [id, type] = event.split(".") as [string, string];
+  return !/^(tell|askFor)[A-Z]/.test(type) && !ENVIRONMENT[id]?.split(" ").includes(type);
+}
+
+/**
+ * A system that backtracks to the start of the log, since short walks rarely reach later targets.
+ */
+function earlyBacktrack(): System {
+  const { bounds } = storageScopes["backtrack-recovery"]!;
+  return storageSystem("early", { ...bounds, recovery: { ...bounds.recovery!, backtrackTo: 0n } });
+}
+
+Deno.test("every event has a sender, every message a receiver, and no move carries data across", () => {
+  const traffic = new Traffic();
+  for (const scope of SCOPES.split(" ")) traffic.walk(systemOfScope(scope));
+  traffic.walk(earlyBacktrack());
+  const { charted, given, routed, sentTypes, varying } = traffic;
+  const routedTypes = new Set([...routed].map((event) => event.split(".")[1]));
+  assertEquals({
+    madeUpByAMove: [...given].filter(isMessage),
+    sentByNobody: [
+      ...charted.difference(given).difference(routed).difference(new Set(SIMULATED_ONLY)),
+    ],
+    // A `page` message answers a client, and clients are not modelled as machines.
+    receivedByNobody: [...sentTypes.difference(routedTypes)].filter((type) => type !== "page"),
+    carriedByAMove: [...varying].filter((field) => !READ_FROM_STATE.some((is) => is.test(field))),
+  }, { madeUpByAMove: [], sentByNobody: [], receivedByNobody: [], carriedByAMove: [] });
+});
