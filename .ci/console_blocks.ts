@@ -70,7 +70,8 @@ export function consoleBlocks(markdown: string): ConsoleBlock[] {
   return blocks.map(({ at, words: [, ...words], lines }) => {
     const unknown = words.find((word) => word !== "slow" && word !== "live");
     if (unknown !== undefined) throw new Error(`line ${at}: unknown word ${unknown}`);
-    const [slow, live] = [words.includes("slow"), words.includes("live")];
+    const slow = words.includes("slow");
+    const live = words.includes("live");
     return { at, slow, live, commands: commandsOf(lines, at) };
   });
 }
@@ -113,7 +114,8 @@ export function taskOf(line: string): string {
 
 /** Describes how the output differs from the expected lines. Returns undefined if it matches. */
 export function outputMismatch(promised: readonly string[], printed: string): string | undefined {
-  const [wanted, lines] = [trimmed(promised), trimmed(printed.split("\n"))];
+  const wanted = trimmed(promised);
+  const lines = trimmed(printed.split("\n"));
   if (wanted.length > 0) return matchFrom(wanted, lines);
   return lines.length === 0 ? undefined : "the block shows no output: write ... for any";
 }

@@ -297,7 +297,8 @@ describe("a circle of imports", () => {
     const graph = importGraph(files.map(({ path, text }) => [path, text]));
     assert([...graph.values()].flat().length > files.length);
     // // Allow one cycle: each part of the monitor's facts imports the type of all facts.
-    const [part, facts] = ["spec/monitor/part.ts", "spec/monitor/facts.ts"];
+    const part = "spec/monitor/part.ts";
+    const facts = "spec/monitor/facts.ts";
     const rest = new Map(graph).set(part, graph.get(part)!.filter((file) => file !== facts));
     assertEquals(findCircle(rest), undefined);
   });

@@ -13,7 +13,9 @@ import { formatUsages, HERE, measureCheck } from "./revisions.ts";
 const COMMITS = 20_000;
 const SEGMENTS = ["a1", "a2", "b1", "b2", "c1", "c2"];
 /** In microseconds. Commits are closer together than the clock error, so their lines interleave. */
-const [CLOCK_ERROR, COMMIT_INTERVAL, MAX_DELAY] = [2000, 1000, 400];
+const CLOCK_ERROR = 2000;
+const COMMIT_INTERVAL = 1000;
+const MAX_DELAY = 400;
 
 /** A correct run of 14 events a commit, sorted by the times that the nodes' own clocks gave. */
 function mergedLines(): string[] {

@@ -13,7 +13,9 @@ import { Connection } from "../conformance/drive/connection.ts";
 import { Run } from "../conformance/drive/run.ts";
 import { checkHistory, History, readEvents } from "../spec/history/mod.ts";
 
-const [ROUNDS, CLIENTS, COMMITS] = [5, 8, 40_000];
+const ROUNDS = 5;
+const CLIENTS = 8;
+const COMMITS = 40_000;
 
 /**
  * Generates a client history in JSON Lines: transactions of one to four reads or appends on 16
@@ -32,10 +34,8 @@ function historyText(transactions: number): string {
       if (list.push(++values) === 32) Object.assign(slot, { key: keys++, list: [] });
       return ["append", key, values];
     });
-    const [process, invoked] = [
-      i % CLIENTS,
-      value.map((one) => one[0] === "r" ? ["r", one[1], null] : one),
-    ];
+    const process = i % CLIENTS;
+    const invoked = value.map((one) => one[0] === "r" ? ["r", one[1], null] : one);
     lines.push(JSON.stringify({ type: "invoke", process, value: invoked }));
     if (open.push(JSON.stringify({ type: "ok", process, value })) === CLIENTS) {
       lines.push(open.shift()!);
@@ -68,7 +68,8 @@ function check(text: string): void {
 }
 
 async function timeCheck(transactions: number): Promise<void> {
-  const [text, longText] = [historyText(transactions), historyText(3 * transactions)];
+  const text = historyText(transactions);
+  const longText = historyText(3 * transactions);
   const lines = text.trimEnd().split("\n");
   const [parsing, checking, checkingLong] = await best(
     () => lines.forEach((line) => JSON.parse(line)),
@@ -104,7 +105,8 @@ const ADAPTER = [
  */
 async function bareLoop(requests: readonly object[]): Promise<void> {
   const child = spawn(ADAPTER[0]!, ADAPTER.slice(1));
-  let [sent, answered] = [0, 0];
+  let sent = 0;
+  let answered = 0;
   const send = () => child.stdin.write(`${JSON.stringify({ id: sent, ...requests[sent++] })}\n`);
   await new Promise<void>((done) => {
     createInterface({ input: child.stdout }).on("line", (line) => {
@@ -128,7 +130,8 @@ async function timeDrive(): Promise<void> {
   const requests = run.history.filter(({ type }) => type === "invoke")
     .map(({ volume, value }) => ({ op: "transact", volume, operations: value }));
   const [driving, looping] = await best(drive, () => bareLoop(requests));
-  const [share, rate] = [looping / driving, Math.round(1000 * requests.length / driving)];
+  const share = looping / driving;
+  const rate = Math.round(1000 * requests.length / driving);
   console.log(`drive, with its check: ${share.toFixed(2)} of the rate of a bare loop, ${rate}/s`);
 }
 

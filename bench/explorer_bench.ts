@@ -12,7 +12,8 @@ import type { Page } from "playwright-core";
 import { click, launchExplorer, pathOf } from "../conformance/explorer/testing/chromium.ts";
 
 const [REVISION = "7b83566"] = Deno.args;
-const [ROUNDS, SECONDS] = [7, 8];
+const ROUNDS = 7;
+const SECONDS = 8;
 const MOVING = { reducedMotion: "no-preference" } as const;
 
 const EMPTY = `<body data-questions="0"><p>●</p><script>
@@ -46,12 +47,14 @@ async function timeToReady(file: string): Promise<number> {
   return await page.evaluate(() => performance.now());
 }
 
-const [older, starts] = [olderPage(), { now: [] as number[], older: [] as number[] }];
+const older = olderPage();
+const starts = { now: [] as number[], older: [] as number[] };
 for (let round = 0; round < ROUNDS; round++) {
   starts.older.push(await timeToReady(older));
   starts.now.push(await timeToReady(explorer.file));
 }
-const [now, before] = [median(starts.now), median(starts.older)];
+const now = median(starts.now);
+const before = median(starts.older);
 console.log(
   `ready: ${now.toFixed()} ms, ${REVISION} ${before.toFixed()} ms, ratio ${
     (now / before).toFixed(2)
@@ -94,7 +97,8 @@ for (let round = 0; round < 3; round++) {
   rates.empty.push(await emptyRate());
   rates.live.push(await liveRate());
 }
-const [live, empty] = [median(rates.live), median(rates.empty)];
+const live = median(rates.live);
+const empty = median(rates.empty);
 console.log(
   `frames a second: live ${live.toFixed(1)}, empty ${empty.toFixed(1)}, ratio ${
     (live / empty).toFixed(2)

@@ -35,7 +35,9 @@ class Volume {
    * `time` to the `write` line. `answer` is what the client learns: "acked", "unknown" or "none".
    */
   commit({ epoch = "", page = "", time = "", answer = "acked" } = {}): void {
-    const [txn, lsn, prev] = [`t${++this.#transactions}`, ++this.highest, this.last];
+    const txn = `t${++this.#transactions}`;
+    const lsn = ++this.highest;
+    const prev = this.last;
     this.last = lsn;
     this.#emit(`commit-requested txn=${txn}`);
     this.#emit(`write lsn=${lsn} pg=p0 prev=${prev}${page} txn=${txn} cpl commit${time}`);
@@ -48,7 +50,9 @@ class Volume {
 
   /** Writes a record of the next transaction, to a new page. */
   change(epoch: string): void {
-    const [txn, lsn, prev] = [`t${this.#transactions + 1}`, ++this.highest, this.last];
+    const txn = `t${this.#transactions + 1}`;
+    const lsn = ++this.highest;
+    const prev = this.last;
     this.last = lsn;
     this.#emit(`write lsn=${lsn} pg=p0 prev=${prev} page=${lsn} txn=${txn} cpl`);
     for (const copy of this.#copies) this.#emit(`store seg=${copy} lsn=${lsn}${epoch}`);
@@ -88,7 +92,8 @@ function recoveries(
       },
       round(nth) {
         for (let i = 0; i < commits; i++) commit(volume, ` vepoch=${nth}`);
-        const [vdl, next] = [volume.last, nth + 1];
+        const vdl = volume.last;
+        const next = nth + 1;
         emit(`crash node=w${nth}`);
         for (const copy of copies) {
           emit(`volume-epoch vepoch=${next} seg=${copy} instance=w${next}`);
@@ -105,13 +110,16 @@ function recoveries(
 /** Raft: each leader is deposed with a record that it alone has. LSNs are a term and an index. */
 const elections: History = (emit) => {
   const up = ["m1", "m2", "m3", "m4"];
-  let [last, index] = ["0/0", 0];
+  let last = "0/0";
+  let index = 0;
   return {
     kinds: `${STORES},recovery,truncate`,
     header: "",
     begin: () => emit(`group pg=p0 members=${up},m5 write=3/all read=3/all`),
     round(nth) {
-      const [term, leader, deposed] = [nth + 1, up[nth % 4], up[(nth + 3) % 4]];
+      const term = nth + 1;
+      const leader = up[nth % 4];
+      const deposed = up[(nth + 3) % 4];
       const lsn = (index: number, of = term) => `${of.toString(16)}/${index.toString(16)}`;
       const voters = up.filter((member) => member !== deposed);
       const range = `vcl=${last} vdl=${last} from=${last} to=${lsn(0)}`;
@@ -159,7 +167,8 @@ function lostDisks(copies: readonly string[], commits: number, kinds = COMMITS):
       begin: () => emit(GROUP),
       round(nth) {
         for (let i = 0; i < commits; i++) volume.commit();
-        const [lost, peer] = [copies[nth % copies.length], copies[(nth + 1) % copies.length]];
+        const lost = copies[nth % copies.length];
+        const peer = copies[(nth + 1) % copies.length];
         for (const what of ["crash", "disk-loss", "restart"]) emit(`${what} node=${lost}`);
         emit(`baseline seg=${lost} from=${peer} upto=${volume.last}`);
       },
@@ -218,7 +227,8 @@ const snapshots: History = (emit) => {
       for (let i = 0; i < 16; i++) {
         volume.commit({ page: ` page=${volume.last + 1}`, time: ` time=${volume.last + 1}` });
       }
-      const [last, earliest] = [volume.last, Math.max(1, volume.last - 10_000)];
+      const last = volume.last;
+      const earliest = Math.max(1, volume.last - 10_000);
       emit(`restorable earliest=${earliest} latest=${last}`);
       emit(`snapshot name=s${nth} at=${last}`);
       for (const [at, how] of [[last, `snapshot=s${nth}`], [earliest, `time=${earliest}`]]) {
@@ -287,7 +297,8 @@ const histories: Readonly<Record<string, History>> = {
 
   "far back and forth, an AZ lags": backAndForth,
   "far backtracks, ever more pages"(emit) {
-    let [last, highest] = [0, 0];
+    let last = 0;
+    let highest = 0;
     return {
       kinds: "write,backtrack",
       begin: () => emit("backtrack-window keeps=259200000000"),
@@ -350,7 +361,8 @@ const histories: Readonly<Record<string, History>> = {
       },
       round(nth) {
         volume.commit({ epoch: ` mepoch=${2 * nth - 1}` });
-        const [old, newcomer] = [`c${nth}`, `c${nth + 1}`];
+        const old = `c${nth}`;
+        const newcomer = `c${nth + 1}`;
         enter(2 * nth, newcomer, bothMembers(old, newcomer));
         emit(`baseline seg=${newcomer} from=a upto=${volume.last} mepoch=${2 * nth}`);
         enter(2 * nth + 1, newcomer, `${newcomer}@C write=2/all read=2/all`);
@@ -366,7 +378,8 @@ const histories: Readonly<Record<string, History>> = {
       begin: () => emit("group pg=p0 members=a@A,b@B,c1@C write=2/all read=2/all"),
       round(nth) {
         volume.commit();
-        const [old, newcomer] = [`c${nth}`, `c${nth + 1}`];
+        const old = `c${nth}`;
+        const newcomer = `c${nth + 1}`;
         emit(`group pg=p0 members=a@A,b@B,${bothMembers(old, newcomer)}`);
         emit(`baseline seg=${newcomer} from=a upto=${volume.last}`);
         emit(`group pg=p0 members=a@A,b@B,${newcomer}@C write=2/all read=2/all`);

@@ -84,7 +84,8 @@ function commitCosts(seed: number): number[] {
   });
 }
 
-const [own, other] = [ownRate(), Deno.args[0] && otherRate(Deno.args[0])];
+const own = ownRate();
+const other = Deno.args[0] && otherRate(Deno.args[0]);
 const beside = other
   ? `; other revision ${other.toFixed(0)}; ${(own / other).toFixed(1)} x its rate`
   : "";

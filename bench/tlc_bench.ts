@@ -55,7 +55,8 @@ const [classPath] = Deno.args;
 if (classPath === undefined) console.log("TLC is not measured: give the path of tla2tools.jar");
 else {
   for (let round = 0; round < 3; round++) {
-    const [ours, theirs] = [secondsOf(runOurs), secondsOf(() => runTlc(classPath))];
+    const ours = secondsOf(runOurs);
+    const theirs = secondsOf(() => runTlc(classPath));
     console.log(
       `ours ${ours.toFixed(2)} s, TLC ${theirs.toFixed(1)} s: 1/${(theirs / ours).toFixed(1)}`,
     );

@@ -137,7 +137,8 @@ describe("the coverage of a system", () => {
   });
 
   it("tells once of actors that share a machine, and names those of another with its id", () => {
-    const [shared, other] = [door("door"), door("door")];
+    const shared = door("door");
+    const other = door("door");
     const charts = (right: AnyStateMachine, third: AnyStateMachine) =>
       explore({ name: "doors", actors: { left: shared, right, third }, moves: [openBoth] }).charts
         .map(({ machine, taken }) => [machine, taken.length]);

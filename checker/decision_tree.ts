@@ -476,7 +476,8 @@ export class DecisionTree {
       this.#sparse[this.#sparsePairs.intern(test, value)] = answer;
       return;
     }
-    const [old, capacity] = [this.#words[test + ANSWERS]!, this.#words[test + CAPACITY]!];
+    const old = this.#words[test + ANSWERS]!;
+    const capacity = this.#words[test + CAPACITY]!;
     if (value >= capacity) {
       const more = 1 << 32 - Math.clz32(value | 3);
       const answers = this.#allocate(more);

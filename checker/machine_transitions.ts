@@ -339,7 +339,8 @@ class PureMachine {
     if (after.status === "error") throw after.error;
     this.#assertNoActors(after);
     this.#matches = after.matches;
-    const [outputs, marks] = [actions.flatMap(outputsOf), actions.flatMap(coverageMarksOf)];
+    const outputs = actions.flatMap(outputsOf);
+    const marks = actions.flatMap(coverageMarksOf);
     return { after, isTaken: true, outputs, marks };
   }
 

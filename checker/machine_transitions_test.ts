@@ -248,7 +248,9 @@ describe("an event", () => {
 
   // Cases for two parallel regions: the transitions of each region and of their parent.
   const region = (on: object) => ({ initial: "a", states: { a: { on }, b: {} } });
-  const [ignores, goes, leaves] = [{ go: {} }, { go: "b" }, { go: "out" }];
+  const ignores = { go: {} };
+  const goes = { go: "b" };
+  const leaves = { go: "out" };
   for (
     const [one, other, around, after] of [
       [goes, goes, {}, { both: { one: "b", other: "b" } }],

@@ -65,7 +65,8 @@ describe("a key, and a number in a table of values,", () => {
     const values = new ValueTable();
     fc.assert(
       fc.property(anyPlainValue, (value) => {
-        const [key, number] = [keyOf(value), values.of(value)];
+        const key = keyOf(value);
+        const number = values.of(value);
         for (const same of [turned(value), deepFreeze(structuredClone(value)), value]) {
           assertEquals([keyOf(same), values.of(same)], [key, number]);
         }

@@ -103,7 +103,8 @@ export function memoizedReplay(system: System): (path: readonly string[]) => Rep
     start: initialSnapshots(system),
     respond(local, event) {
       if (!known.has(local)) known.set(local, new Map());
-      const [responses, key] = [known.get(local)!, keyOf(event)];
+      const responses = known.get(local)!;
+      const key = keyOf(event);
       if (!responses.has(key)) responses.set(key, respond(local, event));
       return responses.get(key);
     },

@@ -85,7 +85,8 @@ type IdOf = (name: string) => string;
 function participantLines(participants: readonly Participant[], of: IdOf): string[] {
   const lines: string[] = [];
   participants.forEach(({ name, group }, at) => {
-    const [before, after] = [participants[at - 1]?.group, participants[at + 1]?.group];
+    const before = participants[at - 1]?.group;
+    const after = participants[at + 1]?.group;
     const line = of(name) === name ? of(name) : `${of(name)} as ${escaped(name)}`;
     if (group === undefined) return lines.push(`  participant ${line}`);
     if (group !== before) lines.push(`  box transparent ${escaped(group)}`);
@@ -236,7 +237,8 @@ function eventText({ type, ...rest }: Event): string {
 }
 
 function changes({ before, after }: ReplayedTransition, actor: string): Note[] {
-  const [old, now] = [before.local(actor), after.local(actor)];
+  const old = before.local(actor);
+  const now = after.local(actor);
   if (old === now) return [];
   const facts = [...valueChange(old, now), ...contextChanges(old.context ?? {}, now.context ?? {})];
   return facts.length > 0 ? [{ over: [actor], text: facts.join(", ") }] : [];

@@ -330,7 +330,8 @@ class WalkStatistics {
       const { to, event } = next;
       const variable = this.#model.actors.indexOf(to);
       const machine = this.#model.machines[variable]!;
-      const [local, eventId] = [locals[variable]!, machine.eventId(event)];
+      const local = locals[variable]!;
+      const eventId = machine.eventId(event);
       // On a lossy route, a rejected event is dropped.
       if (machine.next(local, eventId) === REFUSED) continue;
       locals[variable] = machine.next(local, eventId);

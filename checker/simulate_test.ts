@@ -123,7 +123,8 @@ describe("a simulation", () => {
     assertEquals([walks, longest], [20, 5]);
     const still = simulate({ name: "still", actors: {}, moves: [] });
     assertEquals([still.ended, still.walks, still.terminalStates], ["nowhere", 1, 1]);
-    let [asked, told] = [0, 0];
+    let asked = 0;
+    let told = 0;
     const { ended, steps } = simulate(counters(3, 4), {
       keepGoing: () => ++asked < 3,
       onProgress: ({ steps }) => told = steps,
@@ -314,7 +315,10 @@ describe("Random", () => {
   /** A reference implementation of the random generator, using bigints. */
   function plainly(seed: bigint, count: number): number[] {
     const cut = (n: bigint) => n & 0xffff_ffffn;
-    let [a, b, c, counter] = [0n, cut(seed), seed >> 32n, 1n];
+    let a = 0n;
+    let b = cut(seed);
+    let c = seed >> 32n;
+    let counter = 1n;
     const all = Array.from({ length: count + 12 }, () => {
       const sum = cut(a + b + counter++);
       a = b ^ (b >> 9n);

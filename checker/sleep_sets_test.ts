@@ -127,7 +127,8 @@ function search(system: System, sleeps: boolean, most?: number) {
 describe("a search with sleep sets", () => {
   let fewer = 0;
   const compare = (system: System) => {
-    const [whole, withSleepSets] = [search(system, false), search(system, true)];
+    const whole = search(system, false);
+    const withSleepSets = search(system, true);
     assertEquals(withSleepSets.found, whole.found);
     if (withSleepSets.looks < whole.looks) fewer++;
   };
@@ -152,7 +153,8 @@ describe("a search with sleep sets", () => {
   });
 
   it("looks up more where sleep sets may take few words only, and finds the same", () => {
-    const [whole, few] = [search(counters(4, 3), false), search(counters(4, 3), true, 40)];
+    const whole = search(counters(4, 3), false);
+    const few = search(counters(4, 3), true, 40);
     assertEquals(few.found, whole.found);
     assert(255 < few.looks && few.looks < whole.looks, `${few.looks}`);
   });
@@ -166,7 +168,8 @@ describe("a transition that another one does not disturb", () => {
     const model = new TransitionSystem({ ...system, symmetry: [] });
     const store = new StateStore(model);
     const dependence = new Dependence(model);
-    const [vector, after] = [new Int32Array(model.width), new Int32Array(model.width)];
+    const vector = new Int32Array(model.width);
+    const after = new Int32Array(model.width);
     for (let at = 0; at < store.size && at < 200; at++) {
       store.read(at, vector);
       const all = Array.from({ length: model.moves }, (_, move) => model.ruleOf(move).ask(vector))

@@ -76,7 +76,8 @@ export function estimateByLevels(levels: readonly number[]): number | undefined 
   );
   const { start, slope } = lineThrough(growth);
   const known = levels.reduce((sum, size) => sum + size);
-  let [total, level] = [known, levels.at(-1)!];
+  let total = known;
+  let level = levels.at(-1)!;
   for (let next = FITTED_RATIOS; level >= 0.5; next++) {
     level *= Math.exp(start + slope * next);
     total += level;

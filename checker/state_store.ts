@@ -65,7 +65,8 @@ export class ParentLinks {
 
   /** The last index mark whose first child is at most state `at`. */
   #lastMarkUpTo(at: number): number {
-    let [low, high] = [0, this.#marks.length - 1];
+    let low = 0;
+    let high = this.#marks.length - 1;
     while (low < high) {
       const middle = (low + high + 1) >> 1;
       if (this.#marks[middle]! <= at) low = middle;
@@ -346,10 +347,8 @@ function splitVariables(
   const isAlike = (variable: number) =>
     variable < actors.length &&
     (exchanged.size > 0 ? exchanged.has(actors[variable]!) : isShared(machines[variable]!));
-  const [symmetric, rest] = [
-    variables.filter(isAlike),
-    variables.filter((variable) => !isAlike(variable)),
-  ];
+  const symmetric = variables.filter(isAlike);
+  const rest = variables.filter((variable) => !isAlike(variable));
   if (rest.length > 1 || exchanged.size > 0) return { rest, symmetric };
   // Every actor shares its machine, so `rest` holds only the messages. Balance the halves.
   return { rest: [...symmetric.splice(symmetric.length >> 1), ...rest], symmetric };

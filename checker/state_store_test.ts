@@ -10,7 +10,8 @@ describe("a table of pairs", () => {
   it("numbers them as a map of strings does", () => {
     fc.assert(
       fc.property(fc.array(fc.tuple(number, number), { maxLength: 3000, size: "max" }), (given) => {
-        const [pairs, plain] = [new PairTable(), new Map<string, number>()];
+        const pairs = new PairTable();
+        const plain = new Map<string, number>();
         for (const [left, right] of given) {
           const known = plain.get(`${left} ${right}`);
           assertEquals(pairs.find(left, right), known ?? -1);
@@ -46,7 +47,8 @@ it("a state vector has one id, however it came about and whether or not its valu
   fc.assert(
     fc.property(changes, fc.constantFrom(0, 2, undefined), (changes, bits) => {
       const compression = compressionOf([3, 0, 4, 1, 2], bits);
-      const [vector, read] = [new Int32Array(5), new Int32Array(5)];
+      const vector = new Int32Array(5);
+      const read = new Int32Array(5);
       let id = compression.intern(vector);
       for (const [variable, value] of changes) {
         id = compression.with(id, variable, vector[variable] = value);
@@ -65,7 +67,8 @@ it("the parents of states are told as they were given, for any numbers of childr
   });
   fc.assert(
     fc.property(families, (told) => {
-      const [parents, plain] = [new ParentLinks(), [-1]];
+      const parents = new ParentLinks();
+      const plain = [-1];
       let parent = 0;
       for (const [skipped, children] of told) {
         parent += skipped;

@@ -45,7 +45,8 @@ export class MoveOrder {
 
   /** Adds the delivery of a message, given the message's `keyOf`. */
   deliver(move: number, key: string): void {
-    let [low, high] = [0, this.#keys.length];
+    let low = 0;
+    let high = this.#keys.length;
     while (low < high) {
       const middle = (low + high) >> 1;
       if (this.#keys[middle]! < key) low = middle + 1;

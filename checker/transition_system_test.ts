@@ -139,7 +139,8 @@ describe("a message", () => {
     const names = new Map<string, string>();
     fc.assert(
       fc.property(message, (message) => {
-        const [name, key] = [messageName(message), keyOf(message)];
+        const name = messageName(message);
+        const key = keyOf(message);
         assertEquals(names.get(name) ?? key, key);
         names.set(name, key);
       }),

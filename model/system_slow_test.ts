@@ -146,7 +146,8 @@ describe("an exploration of a storage system", () => {
 const boundsOf = (scope: string): Bounds => storageScopes[scope]!.bounds;
 const { recovery: _, ...unrecovered } = boundsOf("failover");
 const { cluster: _cluster, ...alone } = boundsOf("failover-narrow");
-const [alive, warm] = [boundsOf("failover"), boundsOf("failover-narrow")];
+const alive = boundsOf("failover");
+const warm = boundsOf("failover-narrow");
 const reads = boundsOf("reads-takeover");
 const twoGroups = boundsOf("two-groups").volume;
 

@@ -88,7 +88,8 @@ function forProjects(page: string): string {
 }
 
 await using temporary = await temporaryFolder();
-const [archive, folder] = [join(temporary.path, "types.tgz"), join(temporary.path, "package")];
+const archive = join(temporary.path, "types.tgz");
+const folder = join(temporary.path, "package");
 const run = (program: string, args: string[], cwd = ".") =>
   execFileSync(program, args, { cwd, encoding: "utf8", stdio: "pipe" }).trim();
 const filesLike = (pattern: string) =>

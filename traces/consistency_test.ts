@@ -231,7 +231,8 @@ describe("the clock of a node", () => {
   });
 
   it("is on every line but `end` and the header before the first time", () => {
-    const [timed, header] = ["vdl lsn=1 t=1", "lal records=9"];
+    const timed = "vdl lsn=1 t=1";
+    const header = "lal records=9";
     check(" error=1", header, timed, "end");
     for (const lines of [["vdl lsn=1"], [timed, header]]) {
       assertThrows(() => check(" error=1", ...lines), TraceError, 'Expected "t=" with clock=wall');

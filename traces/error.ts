@@ -103,7 +103,9 @@ function spotOf(text: string, field: string | undefined): Spot {
 }
 
 function spotInJson(text: string, field: string | undefined): Spot {
-  let [depth, previous, from] = [0, "", -1];
+  let depth = 0;
+  let previous = "";
+  let from = -1;
   for (const { 0: token, index } of text.matchAll(JSON_TOKEN)) {
     if (depth === 1 && token === ":" && JSON.parse(previous) === field) from = index + 1;
     else if (depth === 1 && from >= 0 && (token === "," || token === "}")) {

@@ -251,7 +251,8 @@ const VALUES: ohm.ActionDict<Build> = {
     return buildOf(rule, this);
   },
   operand_count(number, _slash, segments) {
-    const [count, of] = [buildOf(number, this), buildOf(segments, this)];
+    const count = buildOf(number, this);
+    const of = buildOf(segments, this);
     return (tokens) => ({ count: count(tokens), of: of(tokens) });
   },
   segments_kind({ sourceString }) {

@@ -28,7 +28,8 @@ let last: CountedName = { name: "", stem: "", number: 0 };
 
 function split(name: string): CountedName {
   if (name === last.name) return last;
-  let [start, number] = [name.length, 0];
+  let start = name.length;
+  let number = 0;
   for (let at = start - 1, unit = 1; at >= 0 && unit < MAX_NUMBER; at--, unit *= 10) {
     const digit = name.charCodeAt(at) - ZERO;
     if (digit < 0 || digit > 9) break;
@@ -40,7 +41,8 @@ function split(name: string): CountedName {
 
 /** Counts the sorted `bounds` that are at most `number`. The count is odd inside a range. */
 function countUpto(bounds: readonly number[], number: number): number {
-  let [low, high] = [0, bounds.length];
+  let low = 0;
+  let high = bounds.length;
   while (low < high) {
     const middle = (low + high) >> 1;
     if (bounds[middle]! <= number) low = middle + 1;
@@ -100,7 +102,8 @@ export class Names {
     const at = countUpto(bounds, number);
     if (at < bounds.length - 2 * OPEN_RANGES) return false;
     const { length } = bounds;
-    const [extendsLower, extendsHigher] = [bounds[at - 1] === number, bounds[at] === number + 1];
+    const extendsLower = bounds[at - 1] === number;
+    const extendsHigher = bounds[at] === number + 1;
     if (extendsLower && extendsHigher) bounds.splice(at - 1, 2);
     else if (extendsLower) bounds[at - 1]!++;
     else if (extendsHigher) bounds[at]!--;

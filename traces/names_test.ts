@@ -15,7 +15,8 @@ Deno.test("ranges have the names that were added, and no other (property)", () =
   const first = Array.from({ length: 64 }, (_, i) => `first-${i}`);
   fc.assert(
     fc.property(fc.array(name, { minLength: 300, maxLength: 300 }), (added) => {
-      const [names, listed] = [new Names(), new Set<string>()];
+      const names = new Names();
+      const listed = new Set<string>();
       for (const name of [...first, ...added]) {
         assertEquals(names.has(name), listed.has(name), name);
         names.add(name);

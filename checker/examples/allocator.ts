@@ -101,7 +101,8 @@ export function schedulingAllocator(clientCount: number, resourceCount: number):
     {
       name: [self, "obtains", ...some].join("."),
       plan(state) {
-        const [needs, line] = [needsOf(state, self), lineIn(state)];
+        const needs = needsOf(state, self);
+        const line = lineIn(state);
         if (!line.includes(self) || !includesAll(needs.wanted, some)) return undefined;
         const before = line.slice(0, line.indexOf(self));
         const isTaken = (resource: string) =>

@@ -46,7 +46,8 @@ function movesOf(self: string, first: string, second: string): Move[] {
 
 /** Philosophers who all take the left fork first. The system is symmetric under rotation. */
 export function diningPhilosophers(count: number): System {
-  const [all, forks] = [numberedNames("philosopher", count), numberedNames("fork", count)];
+  const all = numberedNames("philosopher", count);
+  const forks = numberedNames("fork", count);
   const seats = all.map((self, i) => [self, forks[i]!, forks[(i + 1) % count]!] as const);
   return {
     name: `${count} dining philosophers`,
@@ -97,7 +98,8 @@ export function chandyMisra(count: number): System {
 }
 
 function movesOfHander(name: string, self: number, count: number): Move[] {
-  const [right, left] = [self % count + 1, (self + count - 2) % count + 1];
+  const right = self % count + 1;
+  const left = (self + count - 2) % count + 1;
   const neighbours = { [`fork${self}`]: left, [`fork${right}`]: right };
   const forks = Object.keys(neighbours);
   const forkIn = (state: GlobalState, fork: string): Fork => state.local(fork).context;

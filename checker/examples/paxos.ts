@@ -17,11 +17,9 @@ interface Acceptor {
 
 const acceptorIn = (state: GlobalState, name: string): Acceptor => state.local(name).context;
 
-const [ACCEPTORS, VALUES, BALLOTS] = [
-  numberedNames("acceptor", 3),
-  numberedNames("value", 2),
-  [0, 1],
-];
+const ACCEPTORS = numberedNames("acceptor", 3);
+const VALUES = numberedNames("value", 2);
+const BALLOTS = [0, 1];
 const MAJORITIES = ACCEPTORS.map((out) => ACCEPTORS.filter((name) => name !== out));
 
 /** True when at most one value has a majority in any ballot. */

@@ -185,7 +185,8 @@ const serverNames = (count: number) => Array.from({ length: count }, (_, n) => `
 
 /** The name of server `self`, the majority size, and a function to address all its peers. */
 export function peersOf(self: number, count: number) {
-  const [name, majority] = [`server${self}`, Math.floor(count / 2) + 1];
+  const name = `server${self}`;
+  const majority = Math.floor(count / 2) + 1;
   const peers = serverNames(count).filter((other) => other !== name);
   return { name, majority, toPeers: (event: Event) => peers.map((to): Mail => ({ to, event })) };
 }

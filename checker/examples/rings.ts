@@ -101,7 +101,8 @@ export function changRoberts(count: number): System {
         : undefined,
   });
   const movesOf = (self: string, index: number): Move[] => {
-    const [own, next] = [index + 1, nodes[(index + 1) % count]!];
+    const own = index + 1;
+    const next = nodes[(index + 1) % count]!;
     return [
       {
         name: `${self}.starts`,

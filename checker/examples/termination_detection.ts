@@ -165,7 +165,8 @@ function passTokenOfEwd840(n: number, count: number): Move[] {
   return Object.entries(reasons).map(([reason, holds]) => ({
     name: `${nameOf(n)}.passes.${reason}`,
     plan(state) {
-      const [token, node] = [tokenIn(state), nodeIn(state, n)];
+      const token = tokenIn(state);
+      const node = nodeIn(state, n);
       if (token.at !== n || !holds(node, token)) return undefined;
       const isBlack = n > 0 && (node.isBlack || token.isBlack);
       return [
@@ -178,7 +179,8 @@ function passTokenOfEwd840(n: number, count: number): Move[] {
 
 /** True when node 0 of EWD840 knows that all are inactive. */
 export function isDetectedByEwd840(state: GlobalState): boolean {
-  const [token, node] = [tokenIn(state), nodeIn(state, 0)];
+  const token = tokenIn(state);
+  const node = nodeIn(state, 0);
   return token.at === 0 && !token.isBlack && !node.isBlack && !node.isActive;
 }
 
@@ -220,7 +222,8 @@ export function ewd998(count: number): System {
 
 /** The send moves of EWD998. Past the bound, a send is a no-op, which matches TLC's count. */
 function sendInEwd998(from: number, to: number): Move[] {
-  const [sender, what] = [nameOf(from), `sends.to.${nameOf(to)}`];
+  const sender = nameOf(from);
+  const what = `sends.to.${nameOf(to)}`;
   return [
     moveOf(
       from,
@@ -260,7 +263,8 @@ function passTokenOfEwd998(n: number): Move {
   return {
     name: `${nameOf(n)}.passes.the.token`,
     plan(state) {
-      const [token, { isActive, isBlack, balance }] = [tokenIn(state), nodeIn(state, n)];
+      const token = tokenIn(state);
+      const { isActive, isBlack, balance } = nodeIn(state, n);
       if (token.at !== n || isActive) return undefined;
       const next = { at: n - 1, isBlack: isBlack || token.isBlack, sum: token.sum + balance };
       return [set(nameOf(n), { isBlack: false }), set("token", next)];
@@ -270,6 +274,7 @@ function passTokenOfEwd998(n: number): Move {
 
 /** True when node 0 of EWD998 knows that all nodes are inactive and no message is in flight. */
 export function isDetectedByEwd998(state: GlobalState): boolean {
-  const [token, node] = [tokenIn(state), nodeIn(state, 0)];
+  const token = tokenIn(state);
+  const node = nodeIn(state, 0);
   return isDetectedByEwd840(state) && node.pending === 0 && token.sum + node.balance === 0;
 }

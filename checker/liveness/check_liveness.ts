@@ -241,7 +241,9 @@ class PendingStates {
     const { order, distance } = this.#paths;
     const states = new Int32Array(size);
     const far = new Int32Array(size);
-    let [found, next, start] = [0, 0, 0];
+    let found = 0;
+    let next = 0;
+    let start = 0;
     const find = (state: number, before: number, steps: number) => {
       if (goal[state] === 1 || this.#before[state] !== NOT_PENDING) return;
       this.#before[state] = before;

@@ -57,7 +57,8 @@ describe("a system that is explored once", () => {
   it("can be asked again, under other assumptions", () => {
     const ask = livenessChecker(counters(1, 3));
     const stays = { properties: [eventuallyAlways("full", full)], fairness: [weakEach("*")] };
-    const [assumed, bare] = [stays, { properties: stays.properties }];
+    const assumed = stays;
+    const bare = { properties: stays.properties };
     for (const question of [assumed, bare, assumed]) {
       assertEquals(ask(question), checkLiveness(counters(1, 3), question));
     }

@@ -48,7 +48,8 @@ export function graphTransition(
 
 /** All steps from a state. */
 export function transitionsFrom(graph: StateGraph, from: number): GraphTransition[] {
-  const [start, end] = [graph.offsets[from]!, graph.offsets[from + 1]!];
+  const start = graph.offsets[from]!;
+  const end = graph.offsets[from + 1]!;
   return Array.from({ length: end - start }, (_, i) => graphTransition(graph, from, start + i));
 }
 
@@ -199,7 +200,8 @@ export interface ShortestPaths {
 
 export function shortestPaths(graph: StateGraph): ShortestPaths {
   const { size, offsets, targets } = graph;
-  const [order, distance] = [new Int32Array(size), new Int32Array(size)];
+  const order = new Int32Array(size);
+  const distance = new Int32Array(size);
   const before = new Int32Array(size).fill(-1);
   let found = 1;
   for (let next = 0; next < found; next++) {

@@ -136,7 +136,8 @@ export class CanonicalStates {
    */
   #leastBy(renamings: readonly VectorRenaming[], variables: readonly number[]): number[] {
     const { values } = this.#group;
-    const [vector, least] = [this.#vector, this.#least];
+    const vector = this.#vector;
+    const least = this.#least;
     const image = new Int32Array(variables.length);
     let by: number[] = [];
     for (let n = 0; n < renamings.length; n++) {
@@ -260,7 +261,8 @@ export class RenamingGroup {
 const MESSAGES = "\0messages";
 
 function assertPermutation(renaming: Renaming): void {
-  const [before, after] = [Object.keys(renaming), Object.values(renaming)];
+  const before = Object.keys(renaming);
+  const after = Object.values(renaming);
   if (new Set([...before, ...after]).size > new Set(after).size) {
     throw new ModelError("A renaming gives two actors the same name");
   }

@@ -63,7 +63,8 @@ class Talk {
   /** The canonical form of a state, as text. */
   least(said: Said): string {
     const vector = this.#vector(said);
-    const [rest, others] = [this.#rest.intern(vector), this.#others.intern(vector)];
+    const rest = this.#rest.intern(vector);
+    const others = this.#others.intern(vector);
     this.#rest.read(this.#symmetry.canonicalRest(rest), vector);
     this.#others.read(this.#symmetry.canonicalSymmetric(rest, others), vector);
     return this.#textOf(vector);

@@ -47,7 +47,8 @@ function plainOrbits(system: System): number {
 describe("a search up to symmetry visits one state of each orbit, and counts all", () => {
   for (const system of symmetricExamples) {
     it(`of ${system.name}`, () => {
-      const [reduced, full] = [explore(system), explore(withoutSymmetry(system))];
+      const reduced = explore(system);
+      const full = explore(withoutSymmetry(system));
       const orbits = plainOrbits(system);
       assertEquals(countOrbits(system), { orbits, areAlike: true });
       assertEquals(

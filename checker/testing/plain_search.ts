@@ -119,7 +119,9 @@ export function globalStateIn({ actors }: PlainState): GlobalState {
 export function plainExplore(system: System): PlainExploration {
   const start = plainStart(system);
   const states = new Map([[printState(start), { state: start, path: [] as string[] }]]);
-  let [transitions, depth, terminalStates] = [0, 0, 0];
+  let transitions = 0;
+  let depth = 0;
+  let terminalStates = 0;
   for (const [key, { state, path }] of states) {
     depth = path.length;
     let isTerminal = true;

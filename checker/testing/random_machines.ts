@@ -68,7 +68,8 @@ class Generator extends Random {
 
   #region(name: string, names: readonly string[]): object {
     const guard = (): Untyped => {
-      const [other, state] = [this.pick(...names), this.pick("p", "q")];
+      const other = this.pick(...names);
+      const state = this.pick("p", "q");
       const named = [`#${other}-${state}`, `all.${other}.${state}`, { all: { [other]: state } }];
       return this.pick<unknown>(...named.map(x.stateIn), ({ context }: Untyped) => context.n === 1);
     };
@@ -159,8 +160,10 @@ class Generator extends Random {
   }
 
   #action(): Untyped {
-    const [event, guard] = [{ type: this.pick("c", "d") }, this.#guard()];
-    const [src, delay] = [this.pick("job", "child"), this.pick({}, {}, { delay: 1 })];
+    const event = { type: this.pick("c", "d") };
+    const guard = this.#guard();
+    const src = this.pick("job", "child");
+    const delay = this.pick({}, {}, { delay: 1 });
     const enqueued = (collect: (args: Untyped) => void) => x.enqueueActions(collect);
     const sendTo = (find: (args: Untyped) => unknown) =>
       enqueued((args) => find(args) && args.enqueue.sendTo(find(args), event, delay));
@@ -198,7 +201,9 @@ function seenOf({ status, value, context, output, tags, children = {} }: Untyped
 
 /** Runs a machine from its start, with a clock and promises that are driven by hand. */
 async function plainRun(machine: x.AnyStateMachine, choices: readonly number[]) {
-  const [actors, log, timers] = [[] as Untyped[], [] as LoggedEvent[], new Set<() => void>()];
+  const actors = [] as Untyped[];
+  const log = [] as LoggedEvent[];
+  const timers = new Set<() => void>();
   let taken = 0;
   const root = x.createActor(machine, {
     clock: {
@@ -222,7 +227,8 @@ async function plainRun(machine: x.AnyStateMachine, choices: readonly number[]) 
         const promise = promises.get(actor);
         if (promise) return [() => promise.resolve(1), () => promise.reject(0)];
         return EVENTS.map((event) => () => {
-          const [{ length }, before] = [log, taken];
+          const { length } = log;
+          const before = taken;
           actor.send(event);
           // Omit an event that XState dropped, because log replay would report it.
           if (taken === before) log.length = length;

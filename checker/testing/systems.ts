@@ -132,7 +132,8 @@ export function friendsSystem({ rules, partial, favourite }: FriendsCase): Syste
     pairs.map(([me, other]): Move => ({
       name: `${me}.${other}.${index}`,
       plan(state) {
-        const [mine, theirs] = [state.local(me!).context, state.local(other!).context];
+        const mine = state.local(me!).context;
+        const theirs = state.local(other!).context;
         if (mine.at !== rule.mine || theirs.at !== rule.friends) return undefined;
         const isShy = partial === "a rule" && index === 0 && me === all[favourite];
         if (isShy && mine.friend !== other) return undefined;

@@ -146,7 +146,8 @@ type IdOf = (node: StateNode) => string;
 
 // Assigns a unique id to each state, because XState allows duplicate ids.
 function uniqueIds(prefix = ""): IdOf {
-  const [ids, taken] = [new Map<StateNode, string>(), new Set<string>()];
+  const ids = new Map<StateNode, string>();
+  const taken = new Set<string>();
   return (node) => {
     if (!ids.has(node)) ids.set(node, numbered(prefix + node.id, taken));
     return ids.get(node)!;

@@ -171,10 +171,12 @@ function transitionData(transitions: Wire["transitions"]): string {
 
 function pathData(points: readonly Point[]): string {
   const parts = points.map((at, n) => {
-    const [before, after] = [points[n - 1], points[n + 1]];
+    const before = points[n - 1];
+    const after = points[n + 1];
     if (before === undefined) return `M${at.x} ${at.y}`;
     if (after === undefined) return `L${at.x} ${at.y}`;
-    const [from, to] = [cornerStart(at, before), cornerStart(at, after)];
+    const from = cornerStart(at, before);
+    const to = cornerStart(at, after);
     return `L${from.x} ${from.y}Q${at.x} ${at.y} ${to.x} ${to.y}`;
   });
   return parts.join("");
@@ -182,14 +184,16 @@ function pathData(points: readonly Point[]): string {
 
 // Returns the point where a rounded corner begins, at most halfway along the segment.
 function cornerStart(corner: Point, other: Point): Point {
-  const [dx, dy] = [other.x - corner.x, other.y - corner.y];
+  const dx = other.x - corner.x;
+  const dy = other.y - corner.y;
   const length = Math.abs(dx) + Math.abs(dy);
   const share = length === 0 ? 0 : Math.min(CORNER, length / 2) / length;
   return { x: corner.x + dx * share, y: corner.y + dy * share };
 }
 
 function headShape(before: Point, tip: Point): string {
-  const [dx, dy] = [Math.sign(tip.x - before.x), Math.sign(tip.y - before.y)];
+  const dx = Math.sign(tip.x - before.x);
+  const dy = Math.sign(tip.y - before.y);
   const base = { x: tip.x - dx * HEAD.length, y: tip.y - dy * HEAD.length };
   const [left, right] = [-HEAD.half, HEAD.half].map((side) =>
     `${base.x - dy * side} ${base.y + dx * side}`

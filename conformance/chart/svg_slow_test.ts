@@ -216,7 +216,8 @@ function overlap(a: Area, b: Area): boolean {
 function crossings({ points, label }: Wire, solid: readonly Area[], labels: readonly Area[]) {
   return points.slice(1).flatMap((to, n) => {
     const from = points[n]!;
-    const [x, y] = [Math.min(from.x, to.x), Math.min(from.y, to.y)];
+    const x = Math.min(from.x, to.x);
+    const y = Math.min(from.y, to.y);
     const part = { x, y, width: Math.abs(from.x - to.x), height: Math.abs(from.y - to.y) };
     const straight = part.width === 0 || part.height === 0;
     return [

@@ -92,8 +92,13 @@ function ruleReport(
   const isUnknown = verdict === "unknown";
   const reason = "after this anomaly there is no commit order to check against";
   return {
-    ...{ id: rule, code: rule, ...RULES[rule] },
-    ...{ verdict, checks, violations, unknowns: isUnknown ? checks : 0 },
+    id: rule,
+    code: rule,
+    ...RULES[rule],
+    verdict,
+    checks,
+    violations,
+    unknowns: isUnknown ? checks : 0,
     ...anomaly && { violation: violationOf(anomaly, anomalies.indexOf(anomaly)) },
     ...isUnknown && { undecided: { line: anomalies[0]!.operations.at(-1)!.line, reason } },
   };

@@ -225,7 +225,8 @@ class TraceCheck {
     const verdicts = this.#monitor.finish();
     this.#collectViolations();
     const invariants = verdicts.map((verdict) => this.#reportOn(verdict));
-    const [worst, triggered] = [worstOf(invariants), this.#monitor.isTriggered];
+    const worst = worstOf(invariants);
+    const triggered = this.#monitor.isTriggered;
     const { clock, system } = this.#header ?? {};
     const unpromised = this.#unpromised;
     return {

@@ -69,7 +69,8 @@ async function checkEtcdRecording(
 
   await t.step("a key that is missing, or has the value of another key, is found", async () => {
     const [read, other] = eventsOf(events, "read");
-    const [missing, wrong] = [{ ...read!, value: "" }, { ...read!, value: other!.value! }];
+    const missing = { ...read!, value: "" };
+    const wrong = { ...read!, value: other!.value! };
     assertEquals(await firstViolation([...events, missing], "P1c"), missing);
     assertEquals(await firstViolation([...events, wrong], "P1a"), wrong);
   });

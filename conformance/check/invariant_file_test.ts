@@ -19,7 +19,8 @@ commit-acked txn=t1 scn=1 t=500
 `;
 
 describe("the invariant of the documentation", () => {
-  const [inA, inC] = ["store seg=a1 lsn=1 t=200", "store seg=c2 lsn=1 t=495"];
+  const inA = "store seg=a1 lsn=1 t=200";
+  const inC = "store seg=c2 lsn=1 t=495";
   for (
     const [verdict, situation, text] of [
       ["holds", "zone C has the record", trace("order", ",store", inC)],

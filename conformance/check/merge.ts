@@ -373,7 +373,9 @@ async function firstEvents({ name, size, open }: InputTrace): Promise<TraceEvent
 }
 
 function beginningOf(events: readonly TraceEvent[]): Beginning {
-  const [copies, shows, mentions] = [new Set<string>(), new Set<string>(), new Set<string>()];
+  const copies = new Set<string>();
+  const shows = new Set<string>();
+  const mentions = new Set<string>();
   const members = new Set<string>();
   for (const event of events) {
     if (event.kind === "group") {
@@ -397,7 +399,8 @@ function beginningOf(events: readonly TraceEvent[]): Beginning {
     }
   }
   const header = events[0]?.kind === "trace" ? events[0] : undefined;
-  const [isWall, hasTerms] = [header?.clock === "wall", header?.terms === true];
+  const isWall = header?.clock === "wall";
+  const hasTerms = header?.terms === true;
   const recorded = events.filter(({ kind }) => kind !== "end" && !HEADER_KINDS.has(kind));
   const nodes = new Set(recorded.map(recorderOf));
   const namesNodes = recorded.every(({ by }) => by !== undefined);

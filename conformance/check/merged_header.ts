@@ -47,7 +47,8 @@ export interface Survey {
 /** Reads a log to its end. `name` is its path below the folder that holds all logs. */
 export async function surveyOf(name: string, batches: Batches): Promise<Survey> {
   const node = name.replace(/(\.(trace|jsonl))?(\.gz)?$/, "");
-  const [members, owners] = [new Set<string>(), new Set([node, name.split(/[/.]/)[0]!])];
+  const members = new Set<string>();
+  const owners = new Set([node, name.split(/[/.]/)[0]!]);
   const log: Survey = { shownAs: printable(name), node, hasEvents: false, members, owners };
   for await (const batch of batches) {
     for (const located of batch) {
@@ -119,7 +120,9 @@ function clockError(logs: readonly Survey[]): bigint {
 function commonDeclaration(logs: readonly Survey[]) {
   const listed = (field: "kinds" | "polled" | "except", some = logs) =>
     new Set<string>(some.flatMap(({ declares }) => declares?.[field] ?? []));
-  const [kinds, polled, except] = [listed("kinds"), listed("polled"), listed("except")];
+  const kinds = listed("kinds");
+  const polled = listed("polled");
+  const except = listed("except");
   const own = OWN_KINDS.filter((kind) => kinds.has(kind));
   const notes: string[] = [];
   for (const member of new Set(logs.flatMap(({ members }) => [...members]))) {

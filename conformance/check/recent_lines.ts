@@ -12,7 +12,8 @@ const LINES_BEFORE = 2;
  * Buffer sizes for traces with wall clocks, in lines. The monitor checks a short trace only at its
  * end, and a longer trace with a lag, so more lines must be kept.
  */
-const [SHORT_TRACE, WALL_CLOCK_LAG] = [20_000, 2000];
+const SHORT_TRACE = 20_000;
+const WALL_CLOCK_LAG = 2000;
 
 /** A bounded buffer of the most recently read lines. */
 export class RecentLines {

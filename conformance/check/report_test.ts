@@ -79,7 +79,12 @@ Deno.test("a report on several traces has their worst verdict, and their sums", 
   const verdicts = files.map((_, i) => reportOf(files.slice(0, i + 1), true).verdict);
   assertEquals(verdicts, ["holds", "holds", "unknown", "violated", "unreadable"]);
   assertEquals(reportOf(files).totals, {
-    ...{ files: 5, events: 24, checks: 1 },
-    ...{ holds: 1, violated: 1, unknown: 1, unreadable: 1 },
+    files: 5,
+    events: 24,
+    checks: 1,
+    holds: 1,
+    violated: 1,
+    unknown: 1,
+    unreadable: 1,
   });
 });

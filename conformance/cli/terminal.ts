@@ -44,7 +44,8 @@ export interface Jobs<Job, Result> {
   readonly run: (some: readonly Job[]) => readonly Result[] | Promise<readonly Result[]>;
 }
 
-const [STDOUT, STDERR] = [1, 2];
+const STDOUT = 1;
+const STDERR = 2;
 
 /** The real terminal. Needs no permission. */
 export function realIo(): Io {

@@ -221,8 +221,13 @@ async function driveAll(
   const status = statusLine(io);
   const results: ScenarioResult[] = [];
   await using suite = await Suite.open(await adapter.open(), {
-    ...{ seed: values.seed ?? 1, seconds, replayOf, signal, valuesOnly: values["values-only"] },
-    ...{ out: values.out ?? "counterexamples", keep: values.keep },
+    seed: values.seed ?? 1,
+    seconds,
+    replayOf,
+    signal,
+    valuesOnly: values["values-only"],
+    out: values.out ?? "counterexamples",
+    keep: values.keep,
     shrinkSeconds: plan ? undefined : values.seconds ?? DEFAULT_SECONDS,
     onProgress: (text) => status.show(() => `${results.length + 1}/${scenarios.length}  ${text}`),
   });

@@ -400,7 +400,9 @@ If no log of this run has the column, declare it at the top of the mapping:
 
   it("to replace a hand-written trace, or to replace its own output with a partial trace", () =>
     inTempFolder(async (folder) => {
-      const [mapping, log, out] = [`${folder}/m.sql`, `${folder}/log.csv`, `${folder}/x.trace`];
+      const mapping = `${folder}/m.sql`;
+      const log = `${folder}/log.csv`;
+      const out = `${folder}/x.trace`;
       const importing = async (csv: string) => {
         await Deno.writeTextFile(log, csv);
         const { code } = await runCli("import", mapping, log, "--out", out);

@@ -127,13 +127,19 @@ async function prove(solver: Solver, json: boolean, io: Io): Promise<ExitCode> {
 /** Converts the proof to JSON. Theorems are listed only if every obligation is proved. */
 function proofToJson(verdict: Result["result"], obligations: readonly Result[], solver: string) {
   const plain = ({ name, says, source, formula }: Partial<Statement>) => ({
-    ...{ name, says, source },
+    name,
+    says,
+    source,
     formula: formula?.trim().replace(/\s+/g, " "),
   });
   return {
-    ...{ verdict, solver, obligations },
+    verdict,
+    solver,
+    obligations,
     theorems: verdict === "proved" ? THEOREMS.map(plain) : [],
-    ...{ assumptions: ASSUMED.map(plain), rules: RULES.map(plain), notProved: NOT_PROVED },
+    assumptions: ASSUMED.map(plain),
+    rules: RULES.map(plain),
+    notProved: NOT_PROVED,
   };
 }
 

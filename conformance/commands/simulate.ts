@@ -266,7 +266,8 @@ function statesText({ simulation }: TimedWalks): string {
 
 function movesText(run: TimedWalks): string {
   const { simulation } = run;
-  const [all, never] = [Object.keys(simulation.timesTaken).length, neverTaken(run)];
+  const all = Object.keys(simulation.timesTaken).length;
+  const never = neverTaken(run);
   const taken = `${formatCount(all - never.length)} of ${formatCount(all)} taken`;
   if (never.length === 0) return taken;
   const more = never.length > MAX_MOVES_NAMED ? ` and ${never.length - MAX_MOVES_NAMED} more` : "";

@@ -39,7 +39,8 @@ import { brokenRuleLines, isRule, obeyedLines, sumOfChecks } from "./proof_rules
 import { invariantsAsked, mutantNamed, titleOfCode } from "./scopes.ts";
 import { checkRows } from "./search.ts";
 
-const [DEFAULT_STEPS, DEFAULT_RUNS] = [100_000, 600];
+const DEFAULT_STEPS = 100_000;
+const DEFAULT_RUNS = 600;
 
 /** The maximum number of steps to print for a failing run. */
 const MAX_STEPS_SHOWN = 40;
@@ -119,7 +120,9 @@ function faultsText(path: readonly string[]): string {
 export async function simulateFull(values: ClusterValues, io: Io): Promise<ExitCode> {
   const { seed = 1, seconds = Infinity, steps = seconds < Infinity ? Infinity : DEFAULT_STEPS } =
     values;
-  const [options, progress, passed] = [optionsOf(values), statusLine(io), stopwatch()];
+  const options = optionsOf(values);
+  const progress = statusLine(io);
+  const passed = stopwatch();
   let [commits, taken]: [number, readonly string[]] = [0, []];
   const outcome = runPlan(FULL, seed, ({ path, cluster }) => {
     [commits, taken] = [cluster.commits, path];
@@ -158,7 +161,9 @@ export async function simulateSwarm(values: ClusterValues, io: Io): Promise<Exit
   if (io.distribute && seconds < Infinity) {
     throw new UsageError("--shard needs --runs, not --seconds");
   }
-  const [options, progress, passed] = [optionsOf(values), statusLine(io), stopwatch()];
+  const options = optionsOf(values);
+  const progress = statusLine(io);
+  const passed = stopwatch();
   const run = (seed: number) => {
     progress.show(() => `swarm  seed ${formatCount(seed)}  ${passed().toFixed(0)} s`);
     return runSeed(seed, options) ?? null;

@@ -16,7 +16,9 @@ describe("simulate full", () => {
   it("repeats the run of a seed exactly", async () => {
     const run = async (seed: number) =>
       (await simulate(`full --steps 300 --json --seed ${seed}`)).out;
-    const [one, again, other] = [await run(7), await run(7), await run(8)];
+    const one = await run(7);
+    const again = await run(7);
+    const other = await run(8);
     assertEquals([one === again, one === other], [true, false]);
   });
 });

@@ -35,7 +35,9 @@ describe("simulate", () => {
 
   it("says the same for the same seed, and something else for another", async () => {
     const walks = (seed: string) => timeless("simulate", "mtr", "--steps", "500", "--seed", seed);
-    const [one, again, other] = [await walks("7"), await walks("7"), await walks("8")];
+    const one = await walks("7");
+    const again = await walks("7");
+    const other = await walks("8");
     assertEquals(one, again);
     assertEquals([one[0].seed, other[0].seed, one[0].steps], [7, 8, 500]);
     assert(one[0].states !== other[0].states || one[0].terminalStates !== other[0].terminalStates);

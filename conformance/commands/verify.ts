@@ -349,15 +349,13 @@ async function recordsOf(runs: readonly TimedVerification[]): Promise<RecordedRu
   return runs.map(({ scope, size, exploration, seconds }): RecordedRun => {
     const { states, transitions: steps, depth, symmetry } = exploration;
     return {
-      ...{
-        scope,
-        bounds: size,
-        states,
-        statesWithoutSymmetry: exploration.statesWithoutSymmetry,
-        steps,
-        depth,
-        symmetry,
-      },
+      scope,
+      bounds: size,
+      states,
+      statesWithoutSymmetry: exploration.statesWithoutSymmetry,
+      steps,
+      depth,
+      symmetry,
       seconds: Number(seconds.toFixed(1)),
       revision,
     };

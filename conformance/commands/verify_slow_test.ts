@@ -331,7 +331,8 @@ describe("charts in words", () => {
   });
 
   it("say nothing of one scope, of a mutant, or of a search that was stopped", () => {
-    const [tiny, stopped] = [verify("tiny"), verify("tiny", { maxStates: 20 })];
+    const tiny = verify("tiny");
+    const stopped = verify("tiny", { maxStates: 20 });
     assertEquals(combinedChartsText([tiny], PLAIN), "");
     assertEquals(combinedChartsText([tiny, stopped], PLAIN), "");
   });

@@ -9,10 +9,12 @@ import type { Connection } from "./connection.ts";
 import type { ListOperation, Reply, Requests } from "./protocol.ts";
 
 /** The number of keys in use at once, and the number of appends after which a key is retired. */
-const [ACTIVE_KEYS, APPENDS_PER_KEY] = [4, 24];
+const ACTIVE_KEYS = 4;
+const APPENDS_PER_KEY = 24;
 
 /** The shares of reads among operations, and of replica reads among transactions. */
-const [READ_SHARE, REPLICA_SHARE] = [0.4, 0.2];
+const READ_SHARE = 0.4;
+const REPLICA_SHARE = 0.2;
 
 /** The maximum number of open transactions per client, however slow the store is. */
 const MAX_OPEN = 12;

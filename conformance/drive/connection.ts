@@ -43,7 +43,8 @@ const isReply = ajv.getSchema(`${schema.$id}#/definitions/reply`)!;
 const TICKS_PER_TIMEOUT = 50;
 
 /** How many characters of a line, and how many lines of standard error, an error message shows. */
-const [LINE_SHOWN, STDERR_SHOWN] = [300, 12];
+const LINE_SHOWN = 300;
+const STDERR_SHOWN = 12;
 
 /** How long to wait for standard error, which is a separate pipe and may lag behind a bad reply. */
 const STDERR_LAG_MS = 50;

@@ -199,7 +199,8 @@ export class Operator {
   async #actOn(nodes: readonly string[], actionFor: (node: string) => Action): Promise<Reply[]> {
     const replies = new Map<string, Reply>();
     for (const node of nodes) {
-      const [f, process] = [actionFor(node), `operator of ${node}`];
+      const f = actionFor(node);
+      const process = `operator of ${node}`;
       this.clients.record({ type: "invoke", process, f, node });
       this.#connection.send(f as NodeFault, { node }, (reply) => {
         replies.set(node, reply);
@@ -338,7 +339,9 @@ export class Operator {
   /** Reads every key of a volume. Returns false if `patience` passes without a successful read. */
   async #readAll(volume: string, patience: number): Promise<boolean> {
     const waiting = this.clients.readsOfAll(volume);
-    let [left, open, due] = [waiting.length, 0, -Infinity];
+    let left = waiting.length;
+    let open = 0;
+    let due = -Infinity;
     const offer = () => {
       while (waiting.length > 0 && open < this.#connection.store.clients) {
         if (this.#connection.now < due) return;

@@ -53,7 +53,8 @@ const PAUSES = [
 ];
 
 /** The maximum number of phrases in a schedule, and of simultaneous volumes in a run. */
-const [MAX_PHRASES, MAX_VOLUMES] = [12, 3];
+const MAX_PHRASES = 12;
+const MAX_VOLUMES = 3;
 
 function usable(phrases: readonly string[], store: Store): string[] {
   const isSupported = (step: string) => !whyUnsupported(step.replaceAll("#", "1"), store);

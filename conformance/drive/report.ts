@@ -146,7 +146,10 @@ export function testCaseOf(
   const message = verdict === "passed" ? "" : `${verdict}: ${detailOf(scenario)}`;
   const isFailure = verdict === "failed" || verdict === "unknown";
   return {
-    ...{ file, name, checks, message },
+    file,
+    name,
+    checks,
+    message,
     outcome: isFailure ? "failed" : verdict === "passed" ? verdict : "skipped",
     type: failure ? "violated" : verdict === "passed" ? "holds" : "unknown",
     text: failure ? failureLines(scenario, { style: PLAIN, width: 80 }, replayOf) : [message],

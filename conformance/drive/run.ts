@@ -18,7 +18,8 @@ export interface Plan {
 }
 
 /** The names of the files that the reports of a run refer to. */
-export const [HISTORY_FILE, TRACE_FILE] = ["history.jsonl", "events.trace"];
+export const HISTORY_FILE = "history.jsonl";
+export const TRACE_FILE = "events.trace";
 
 /** A run of a plan. Its history can be read even if {@link execute} throws. */
 export class Run {
@@ -93,8 +94,13 @@ function valuesReport({ clients, brokenClaims }: Operator): FileReport {
   clients.history.forEach((event, i) => history.add(event, i + 1));
   const report = historyReport(history, HISTORY_FILE);
   const broken = [...brokenClaims.values()].map((claim, i): InvariantReport => ({
-    ...{ id: claim.rule, code: claim.rule, ...CLAIMED_RULES[claim.rule] },
-    ...{ verdict: "violated", checks: 0, violations: 1, unknowns: 0 },
+    id: claim.rule,
+    code: claim.rule,
+    ...CLAIMED_RULES[claim.rule],
+    verdict: "violated",
+    checks: 0,
+    violations: 1,
+    unknowns: 0,
     violation: violationOf(claim, report.invariants.length + i),
   }));
   if (broken.length === 0) return report;

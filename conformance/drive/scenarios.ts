@@ -54,7 +54,8 @@ function scenario(
 /**
  * The number of seeds for a scenario that needs a rare race, and for one that needs a common race.
  */
-const [RACE, FEW] = [32, 6];
+const RACE = 32;
+const FEW = 6;
 
 const times = (count: number, steps: string) => Array(count).fill(steps).join("; ");
 

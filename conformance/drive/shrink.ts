@@ -39,7 +39,8 @@ export async function shrunk(
   const began = performance.now();
   const hasTime = (share: number) =>
     isVirtual || performance.now() < began + share * seconds * 1000;
-  let [best, isMinimal] = [first, false];
+  let best = first;
+  let isMinimal = false;
   const isSpared = async (start: number, size: number) => {
     for (let nth = 0; nth < (isVirtual ? SEEDS_IN_VIRTUAL_TIME : 1); nth++) {
       const plan = { seed: best.seed + nth, steps: best.steps.toSpliced(start, size) };
@@ -54,7 +55,8 @@ export async function shrunk(
     }
     isMinimal = size === 1 && end <= 0 && best === before;
   }
-  let [repeats, recurrences] = [0, 0];
+  let repeats = 0;
+  let recurrences = 0;
   do if (await fails(best, false)) recurrences++; while (
     ++repeats < (isVirtual ? 1 : REPEATS) && hasTime(1)
   );

@@ -23,7 +23,8 @@ export const SCENARIOS: readonly Scenario[] = [...NAMED, ...RANDOM];
 export const DEFAULT_SECONDS = 30;
 
 /** How many seeds a named and a random scenario try while the verdict is unknown. */
-const [ATTEMPTS, RANDOM_ATTEMPTS] = [3, 12];
+const ATTEMPTS = 3;
+const RANDOM_ATTEMPTS = 12;
 
 /** How scenarios are run. */
 export interface SuiteOptions {
@@ -168,7 +169,8 @@ export class Suite implements AsyncDisposable {
     const { steps } = scenario;
     const least = this.#connection.can("tick") ? scenario.seeds ?? 1 : 1;
     const schedules = !steps && schedulesOf(scenario, this.#connection.store);
-    const [seeds, deadline] = [new Random(first), performance.now() + (steps ? 0 : seconds * 1000)];
+    const seeds = new Random(first);
+    const deadline = performance.now() + (steps ? 0 : seconds * 1000);
     const attempts = steps ? ATTEMPTS : RANDOM_ATTEMPTS;
     const isOpen = (runs: number) => runs < (verdict() === "unknown" ? attempts : 0);
     for (let runs = 0; runs < least || isOpen(runs) || performance.now() < deadline; runs++) {

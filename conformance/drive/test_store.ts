@@ -46,7 +46,8 @@ export async function scenarioSteps(
   { only, seconds = DEFAULT_SECONDS, seed = 1, expectedFailures = [], out = "counterexamples" }:
     DriveOptions = {},
 ): Promise<ScenarioStep[]> {
-  const [scenarios, expected] = [selectScenarios(only), selectScenarios(expectedFailures)];
+  const scenarios = selectScenarios(only);
+  const expected = selectScenarios(expectedFailures);
   const options = { seed, out, seconds: secondsOfEach(scenarios, seconds), shrinkSeconds: seconds };
   const open = async () =>
     Suite.open(typeof adapter === "function" ? await adapter() : adapter, options);

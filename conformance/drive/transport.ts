@@ -58,17 +58,21 @@ export function objectTransport(adapter: Adapter, listener: Listener): Transport
 }
 
 /** The longest accepted reply line, and how much standard error is kept. Unit: characters. */
-const [MAX_LINE, STDERR_KEPT] = [64 * 2 ** 20, 2 ** 20];
+const MAX_LINE = 64 * 2 ** 20;
+const STDERR_KEPT = 2 ** 20;
 
 /** How long a program gets to stop its servers: at the end of its input, and after SIGTERM. */
-const [END_MS, TERMINATE_MS] = [5000, 2000];
+const END_MS = 5000;
+const TERMINATE_MS = 2000;
 
 /** Starts a program in its own process group, so that Ctrl-C reaches it only through `drive`. */
 export function programTransport(command: readonly string[], listener: Listener): Transport {
   const marker = randomUUID();
   const env = { ...process.env, REDOUBT_RUN: marker };
   const child = spawn(command[0]!, command.slice(1), { detached: true, env });
-  let [stderr, rest, unsent] = ["", "", ""];
+  let stderr = "";
+  let rest = "";
+  let unsent = "";
   const exited = new Promise<string>((resolve) => {
     child.on("error", (error) => resolve(`cannot be started: ${command[0]}: ${startError(error)}`));
     child.on("exit", (code, signal) => resolve(`ended with ${signal ?? `exit code ${code}`}`));

@@ -11,7 +11,8 @@ import { seededRandom } from "../runtime/random.ts";
 
 for (const system of Object.keys(scopes)) {
   Deno.test(`random walks through ${system} give frames without a violation`, () => {
-    const [engine, random] = [new Engine(), seededRandom(1)];
+    const engine = new Engine();
+    const random = seededRandom(1);
     let path: string[] = [];
     for (let step = 0; step < 40; step++) {
       const { lamps, choices, changes, actors } = structuredClone(engine.frame({ system, path }));
@@ -25,7 +26,9 @@ for (const system of Object.keys(scopes)) {
 
 Deno.test("random clicks in the live cluster lose nothing, while at most three disks are destroyed", () => {
   for (let seed = 1; seed <= 6; seed++) {
-    const [engine, random, path] = [new Engine(), seededRandom(seed), [] as string[]];
+    const engine = new Engine();
+    const random = seededRandom(seed);
+    const path = [] as string[];
     for (let step = 0; step < 150; step++) {
       const { lamps, choices, loss } = engine.frame({ system: LIVE, path });
       assertEquals([loss, ...lamps.filter(({ violation }) => violation)], [undefined], `${path}`);

@@ -18,7 +18,8 @@ Deno.test("the shared search kills the mutants that a search of their own kills"
   for (const run of searches.mutationScopes.filter(({ scope }) => SCOPES.includes(scope))) {
     const mutants = [...searches.reachedIn(run)].filter((number) => number % 3 === 0);
     for (const [number, outcome] of searches.runModelMutants(mutants, undefined, [run])) {
-      const [{ name }, plain] = [copy.mutants[number]!, searches.plainOutcome(number, run)];
+      const { name } = copy.mutants[number]!;
+      const plain = searches.plainOutcome(number, run);
       assertEquals(outcome.kind === "killed", plain === "killed", name);
       seen.add(`${outcome.kind}: ${plain}`);
       if (outcome.kind !== "killed" || outcome.path === undefined) continue;

@@ -16,7 +16,8 @@ import type { ClaimResult } from "../../spec/trial.ts";
 import { stepAt, stories, type Story, storyPath, tellingOf } from "./stories.ts";
 
 /** The names of the two systems that are not scopes: the stories' cluster and the live cluster. */
-export const [CLUSTER, LIVE] = ["cluster", "live"];
+export const CLUSTER = "cluster";
+export const LIVE = "live";
 
 /** The move that advances the live cluster by one time step. */
 export const TICK = "tick";

@@ -120,7 +120,9 @@ export async function bundledParts(): Promise<Parts> {
     name,
     await bundled({
       entryPoints: [fileURLToPath(new URL(entry, import.meta.url))],
-      ...{ jsx: "automatic", jsxImportSource: "preact", tsconfigRaw: {} },
+      jsx: "automatic",
+      jsxImportSource: "preact",
+      tsconfigRaw: {},
       minify: true,
       define: { "import.meta.url": '"file:///"' },
       plugins: [packages, unusedModules],
@@ -136,7 +138,11 @@ export async function bundledParts(): Promise<Parts> {
 /** Runs esbuild and removes its module path labels, which a shared page should not reveal. */
 async function bundled(options: BuildOptions): Promise<string> {
   const { outputFiles, metafile } = await build({
-    ...{ bundle: true, write: false, metafile: true, logLevel: "silent", plugins: [packages] },
+    bundle: true,
+    write: false,
+    metafile: true,
+    logLevel: "silent",
+    plugins: [packages],
     ...options,
   });
   return Object.keys(metafile!.inputs).filter((path) => path.startsWith("../") || isAbsolute(path))

@@ -5,7 +5,8 @@
  */
 
 /** The ids of the two nodes that every cluster has. Disks and instances have ids of their own. */
-export const [CLIENTS, METADATA] = ["clients", "metadata"];
+export const CLIENTS = "clients";
+export const METADATA = "metadata";
 
 /** A cluster at one moment. */
 export interface Stage {

@@ -26,8 +26,12 @@ for (const { id, weakening } of stories) {
 }
 
 const STATES = {
-  ...{ "is committed": "committed", "commits": "committed", "waits": "waits" },
-  ...{ "still waits": "waits", "is lost": "lost", "is undone": "undone" },
+  "is committed": "committed",
+  "commits": "committed",
+  "waits": "waits",
+  "still waits": "waits",
+  "is lost": "lost",
+  "is undone": "undone",
 };
 
 Deno.test("what a sentence says of a transaction is what the picture shows", () => {

@@ -95,7 +95,8 @@ export async function* traceOf(
     throw new UsageError(`${mapping.file}: expected a query for ${lacking}`);
   }
   const declares = await declaresLine(connection, declared, queries);
-  let [isFirst, hasEvents] = [true, false];
+  let isFirst = true;
+  let hasEvents = false;
   for await (const chunk of await connection.stream(linesInOrder(files))) {
     const lines: string[] = [];
     for (const [query, file, row, line] of chunk.getRows() as LineRow[]) {
@@ -267,7 +268,8 @@ async function firstFailingRow(
   sql: string,
 ): Promise<string | undefined> {
   const { rows: [[last] = []] } = await rowsOf(connection, "SELECT max(rowid) FROM log");
-  let [low, high] = [-1, Number(last)];
+  let low = -1;
+  let high = Number(last);
   while (low < high) {
     const middle = Math.floor((low + high) / 2);
     await connection.run(`BEGIN; DELETE FROM log WHERE rowid > ${middle}`);

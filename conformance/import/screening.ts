@@ -17,7 +17,10 @@ const bytesOf = async (file: string) => inflated(await openStream(file));
 
 /** The first line of a JSON file that is nested deeper than {@link MAX_JSON_DEPTH}. */
 export async function tooDeepLine(file: string): Promise<number | undefined> {
-  let [line, depth, isInString, isEscaped] = [1, 0, false, false];
+  let line = 1;
+  let depth = 0;
+  let isInString = false;
+  let isEscaped = false;
   for await (const bytes of await bytesOf(file)) {
     for (let i = 0; i < bytes.length; i++) {
       const byte = bytes[i];

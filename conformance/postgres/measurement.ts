@@ -208,7 +208,8 @@ async function crashAfter(workload: Workload, distance: number): Promise<void> {
 /** Restarts the server and returns the WAL records that it reports as replayed. */
 async function readReplayed(context: ServerContext): Promise<WalContents[]> {
   await using server = await startServer(context, PRIMARY, FOR_CRASHES);
-  const [{ binaries, timeouts }, { log, wal }] = [context, server];
+  const { binaries, timeouts } = context;
+  const { log, wal } = server;
   const redo = /redo starts at (\S+)\n.*redo done at (\S+)\s/s;
   await timeouts.until("PostgreSQL to say what it has redone", () => redo.test(log()));
   const [first, last] = redo.exec(log())!.slice(1).map((text) => lsnOf(text)!);
@@ -225,8 +226,10 @@ function walLines(records: readonly WalContents[], file: string): Line[] {
   const own = records.filter(({ kind, files }) => kind === "COMMIT" || files.includes(file));
   const ends = [0, ...own.flatMap(({ kind }, at) => kind === "COMMIT" ? [at + 1] : [])];
   return ["first", "later"].flatMap((which, round) => {
-    const [from, upto] = [round * CLIENTS, (round + 1) * CLIENTS];
-    const [before, after] = [modelAfter(from), modelAfter(upto)];
+    const from = round * CLIENTS;
+    const upto = (round + 1) * CLIENTS;
+    const before = modelAfter(from);
+    const after = modelAfter(upto);
     return (["images", "bytes"] as const).map((figure) => {
       const model = (after.cost[figure] - before.cost[figure]) / CLIENTS;
       const server = own.slice(ends[from], ends[upto])
@@ -241,7 +244,8 @@ function walLines(records: readonly WalContents[], file: string): Line[] {
 
 function flushLine(clients: number, delay: number, flushes: number): Line {
   const { writes, pageWrites } = measure(classicPostgres, clients).cost;
-  const [model, server] = [writes - pageWrites, flushes / INTERVAL];
+  const model = writes - pageWrites;
+  const server = flushes / INTERVAL;
   if (clients === 1) return { what: "1 client", model, server, agrees: model === server };
   const agrees = model <= server && (delay > 0 ? server < 1 : server <= 1);
   return { what: `${clients} clients, commit_delay ${delay / 1000} ms`, model, server, agrees };
@@ -251,7 +255,8 @@ function redoLine(distance: number, records: readonly WalContents[]): Line {
   const apart: Record<string, number> = {};
   const others = records.filter(({ kind }) => kind !== "HOT_UPDATE" && kind !== "COMMIT");
   for (const { kind } of others) apart[kind] = (apart[kind] ?? 0) + 1;
-  const [model, server] = [modelAfter(distance).replayed!, records.length - others.length];
+  const model = modelAfter(distance).replayed!;
+  const server = records.length - others.length;
   const what = `${countOf(distance, "commit")} after the checkpoint`;
   return { what, model, server, agrees: model === server, apart };
 }

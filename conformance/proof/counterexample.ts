@@ -106,7 +106,8 @@ function* segmentFacts(state: State, n: Value, epochs: readonly Value[]): Iterab
 }
 
 function recoveryText(state: State, e: Value): string {
-  const [[rewound], inherited] = [state.lsns("rewinds", e), state.lsns("inherits", e)];
+  const [rewound] = state.lsns("rewinds", e);
+  const inherited = state.lsns("inherits", e);
   return [
     `recovery ${e} annuls LSN ${list(state.lsns("annuls", e))}`.replace("LSN none", "nothing"),
     `lets its writer start at LSN ${state.lsns("reserves", e).length + 1}`,
@@ -149,10 +150,8 @@ function tableOf(world: World, sort: "Segment" | "Epoch", rowOf: typeof epochRow
 /** Converts a run to JSON. The tables show the step that breaks the invariant, else the theorem. */
 export function runToJson({ steps, invariant, theorem }: SmallRun) {
   const world = steps[(invariant ?? theorem).step - 1]!;
-  const [segments, epochs] = [
-    tableOf(world, "Segment", segmentRow),
-    tableOf(world, "Epoch", epochRow),
-  ];
+  const segments = tableOf(world, "Segment", segmentRow);
+  const epochs = tableOf(world, "Epoch", epochRow);
   return { steps: steps.map(eventsIn), invariant, segments, epochs, theorem };
 }
 

@@ -9,7 +9,9 @@ import { formatCount, wrap } from "../cli/terminal.ts";
 
 /** The widths of one bar chart, of its labels and of its longest bar. Unit: pixels. */
 const PANEL = { width: 216, names: 98, bar: 72 };
-const [MARGIN, LINE, ROW] = [16, 14, 17];
+const MARGIN = 16;
+const LINE = 14;
+const ROW = 17;
 /** An upper bound on the average letter width of a note in a sans-serif font. Unit: pixels. */
 const LETTER = 5.4;
 
@@ -67,7 +69,8 @@ export function comparisonSvg(comparison: Comparison, abreast = 5): string {
       y += top + ROW * Math.max(...row.map((column) => barsOf(comparison, column).length));
     }
   }
-  const [width, height] = [inner + 2 * MARGIN, y + 2 * MARGIN];
+  const width = inner + 2 * MARGIN;
+  const height = y + 2 * MARGIN;
   const inWords = COLUMNS.map((column) => {
     const bars = barsOf(comparison, column).map(({ name, value }) =>
       `${name} ${figureText(value)}`
@@ -100,7 +103,8 @@ function panel(comparison: Comparison, column: Column, top: number): string {
   const bars = barsOf(comparison, column);
   const most = Math.max(...bars.map(({ value }) => value)) || 1;
   const rows = bars.map(({ name, value }, nth) => {
-    const [y, length] = [top + nth * ROW, Math.round(PANEL.bar * value / most)];
+    const y = top + nth * ROW;
+    const length = Math.round(PANEL.bar * value / most);
     const isAurora = name === "Aurora";
     return `<g${isAurora ? ' class="aurora"' : ""}>` +
       text("name", PANEL.names - 6, y + 12, isAurora ? `► ${name}` : name) +

@@ -116,8 +116,13 @@ describe("TAP", () => {
 
   it("has no directive that a name or a reason brings along", () => {
     const sneaky: TestCase = {
-      ...{ file: "a # SKIP", name: "b\\", outcome: "passed", type: "holds" },
-      ...{ checks: 1, message: "", text: [] },
+      file: "a # SKIP",
+      name: "b\\",
+      outcome: "passed",
+      type: "holds",
+      checks: 1,
+      message: "",
+      text: [],
     };
     assertStringIncludes(toTap([[sneaky]]), "ok 1 - a \\# SKIP: b\\\\\n");
   });

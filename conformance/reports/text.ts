@@ -113,7 +113,8 @@ export function verdictLines(
   const list = listLines(listed, page, held);
   if (rows.every(({ required }) => required)) return list;
   const having = (wanted: Verdict) => rows.filter(({ verdict }) => verdict === wanted);
-  const [holding, violated] = [having("holds"), having("violated")];
+  const holding = having("holds");
+  const violated = having("violated");
   const checks = countOf(holding.reduce((sum, { checks }) => sum + checks, 0), "check");
   const count = (same: readonly InvariantRow[], more = "") =>
     same.length === 0 ? [] : `${countOf(same.length, "invariant")}${more}`;

@@ -29,7 +29,8 @@ export interface ChildProcessOptions extends Pick<ExecFileOptions, "uid" | "gid"
  * How many characters of standard error to keep and to show. A long stack trace may follow the
  * cause.
  */
-const [STDERR_KEPT, STDERR_SHOWN] = [200_000, 2000];
+const STDERR_KEPT = 200_000;
+const STDERR_SHOWN = 2000;
 const RESIGNAL_MS = 500;
 const GENTLE_ATTEMPTS = 20;
 

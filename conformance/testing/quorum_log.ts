@@ -116,7 +116,9 @@ class Log {
     yield { kind: "commit-requested", txn };
     for (let i = 1; i <= size; i++) {
       const group = chance(this.#last.length);
-      const [lsn, prev, cpl] = [this.#next++, this.#last[group]!, i === size];
+      const lsn = this.#next++;
+      const prev = this.#last[group]!;
+      const cpl = i === size;
       const held = { lsn, prev, group, cpl, copies: 0, ...(cpl ? { commits: txn } : {}) };
       this.#last[group] = lsn;
       this.#records.push(held);

@@ -10,7 +10,8 @@ const OK: Reply = { outcome: "ok" };
 
 /** A correct store of one volume on three nodes, in virtual time. It commits while two of them run. */
 export function majorityStore(hello: Partial<Hello> = {}): Adapter {
-  const [lists, down] = [new Map<number, number[]>(), new Set<string>()];
+  const lists = new Map<number, number[]>();
+  const down = new Set<string>();
   return {
     hello: () => ({
       name: "majority",

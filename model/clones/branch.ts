@@ -110,7 +110,9 @@ export const branch = setup({
         ? {
           log: log.filter(({ lsn }) => lsn <= event.to),
           rewound: { log, vdl, to: event.to },
-          ...{ vcl: event.to, vdl: event.to, applied: event.to },
+          vcl: event.to,
+          vdl: event.to,
+          applied: event.to,
         }
         : {}
     ),

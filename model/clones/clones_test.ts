@@ -57,7 +57,8 @@ describe("a clone", () => {
     });
     const path = ["v1.is.created", ...NEXT("v1"), "v1.allocates", "v1.completes", "v2.clones.v1"];
     const { after } = walkPath(system, path).at(-1)!;
-    const [source, { fork, log, vdl }] = [branchIn(after, "v1"), branchIn(after, "v2")];
+    const source = branchIn(after, "v1");
+    const { fork, log, vdl } = branchIn(after, "v2");
     assertEquals([source.vcl, source.vdl], [2n, 1n]);
     assertEquals([fork, log, vdl], [{ of: "v1", at: 1n, pages: { p1: 1n } }, [], 1n]);
     assertEquals(pagesAt(source, 3n), { p1: 2n, p2: 3n });

@@ -114,7 +114,8 @@ function withDeliveries(
   return {
     ...move,
     plan(state) {
-      const [some, others] = [move.plan(state), more(state)];
+      const some = move.plan(state);
+      const others = more(state);
       return some && others && [...some, ...others];
     },
   };

@@ -68,7 +68,8 @@ describe("the cache that follows that of the writer", () => {
       config,
     );
   };
-  const [first, second] = [shape(0, 2), shape(1, 2)];
+  const first = shape(0, 2);
+  const second = shape(1, 2);
 
   it("is that of the only reader of tier 0, if the writer is of tier 0 and as large", () => {
     assertEquals(follows({ w: first, r1: first, r2: second }), "r1");

@@ -147,7 +147,8 @@ describe("a change of members", () => {
   it("can be taken back, alone or when a second fault came", () => {
     const back = after(...joint, ...asks("reverse", 2, ABCDEF), ...enter(3, "a1 a2 b1 b2"));
     assertEquals([back.state, back.epoch, back.stands], ["stable", 3, 1]);
-    const [H, GH] = [of("a1 a2 b1 b3 c1 c2"), of("a1 a2 b1 b3 c1 c3")];
+    const H = of("a1 a2 b1 b3 c1 c2");
+    const GH = of("a1 a2 b1 b3 c1 c3");
     const twice = [
       ...joint,
       ...asks("suspect", 2, ABCDEF, ABCDEG, H, GH),
@@ -173,7 +174,8 @@ describe("a change of members", () => {
       ...enter(3, "a1 a2 b1 c1"),
     ];
     assertEquals([can("c2", ...done), can("c3", ...done)], [true, false]);
-    const [G, GH] = [ABCDEG, of("a1 a2 b1 b3 c1 c3")];
+    const G = ABCDEG;
+    const GH = of("a1 a2 b1 b3 c1 c3");
     const again = [...done, ...asks("suspect", 3, G, GH)];
     assertEquals([can("b3", ...done), can("b3", ...again)], [true, false], "it is asked for");
     const repaired = can("c2", ...again, ...enter(4, "a1 a2 b1 c1"));

@@ -223,7 +223,8 @@ export const CHAINS: Record<"mirrored" | "binlog", Record<string, readonly strin
 const isDisk = (name: string) => name !== "host" && name !== "standby";
 
 export function mysql({ updates, pages, inWords }: Workload, setUp: keyof typeof CHAINS): Design {
-  const [chain, hasReplica] = [CHAINS[setUp], setUp === "binlog"];
+  const chain = CHAINS[setUp];
+  const hasReplica = setUp === "binlog";
   const links = [...new Set(Object.entries(chain).flat(2))];
   const nodes = links.filter(isDisk);
   const toHost = { write: "host" };

@@ -311,8 +311,15 @@ export function newWriterStart(context: RecoveryContext): WriterStart {
   const members = Object.entries(context.members)
     .map(([pg, { membership, configuration }]) => [pg, { membership, configuration }]);
   return {
-    ...{ epoch, vdl, annulledUpto: annulled.at(-1)!.to, records, collected, inBlocks, inFlight },
-    ...{ annulled, members: Object.fromEntries(members) },
+    epoch,
+    vdl,
+    annulledUpto: annulled.at(-1)!.to,
+    records,
+    collected,
+    inBlocks,
+    inFlight,
+    annulled,
+    members: Object.fromEntries(members),
     ...keepFrom !== undefined && { keepFrom },
   };
 }

@@ -102,14 +102,12 @@ describe("a recovery", () => {
     const sentTruncations = [{ epoch: 3, ranges }];
     const start = newWriterStart({
       ...AFTER_CRASH,
-      ...{
-        epoch: 3,
-        lastEpochAsked: 3,
-        recovered: found,
-        sentTruncations,
-        members: {},
-        finished: [],
-      },
+      epoch: 3,
+      lastEpochAsked: 3,
+      recovered: found,
+      sentTruncations,
+      members: {},
+      finished: [],
     });
     assertEquals(start, { epoch: 3, inFlight: [], members: {}, annulled: ranges, ...next });
   });
@@ -262,7 +260,10 @@ describe("the writer after a recovery of a log that was collected", () => {
   it("takes back a change of which only the blocks tell", () => {
     const { pg, prev, cpl, lsn } = first;
     assertEquals(contextAfter({ type: "undo" }).log, [{
-      ...{ pg, prev, cpl, lsn },
+      pg,
+      prev,
+      cpl,
+      lsn,
       txn: "T2",
       undoes: 2n,
     }]);

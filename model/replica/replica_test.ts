@@ -102,7 +102,8 @@ function cacheOf(records: readonly RedoRecord[], ...before: readonly ReplicaEven
 }
 
 describe("the cache of a replica that takes over", () => {
-  const [one, two] = [record(1n, "x"), record(2n, "x")];
+  const one = record(1n, "x");
+  const two = record(2n, "x");
 
   it("takes what came and is durable, whether the replica was told so or not", () => {
     assertEquals(cacheOf([one], ...cached("x"), ...streamOneByOne(one)), { x: 1n });

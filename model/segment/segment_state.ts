@@ -418,8 +418,17 @@ export function sharedUpTo(
     ...withoutAnnulled(copy, { ranges: [...ranges, { from: at, to: last }] }),
   };
   return {
-    ...{ updateQueue, hotLog, scl, applied, blocks, staged, collected, inBlocks },
-    ...{ epoch, truncationEpoch: epoch, annulled: ranges },
+    updateQueue,
+    hotLog,
+    scl,
+    applied,
+    blocks,
+    staged,
+    collected,
+    inBlocks,
+    epoch,
+    truncationEpoch: epoch,
+    annulled: ranges,
   };
 }
 

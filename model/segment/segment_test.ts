@@ -15,7 +15,10 @@ import {
 } from "./segment_state.ts";
 
 const record = (lsn: Lsn, prev = lsn - 1n, page?: string): RedoRecord => ({
-  ...{ lsn, prev, pg: "1", cpl: true },
+  lsn,
+  prev,
+  pg: "1",
+  cpl: true,
   ...page !== undefined && { page },
 });
 /** The chain of one group. LSNs 2, 3 and 5 belong to other groups. */
@@ -207,7 +210,8 @@ describe("a segment: coalesce, stage, collect (facts 1.1, steps 5 to 7)", () => 
   });
 });
 
-const [two, next] = [record(2n), record(12n, 1n)];
+const two = record(2n);
+const next = record(12n, 1n);
 
 const fence = (epoch: number): SegmentEvent => ({ type: "fence", epoch });
 const report = (epoch: number): SegmentEvent => ({ type: "report", epoch, pg: "1" });

@@ -406,7 +406,8 @@ export class SimulatedCluster {
   /** Can a message arrive now? */
   isOpen({ from, to }: Envelope): boolean {
     if (this.cuts.size === 0) return true;
-    const [one, other] = [instanceOf(from), instanceOf(to)];
+    const one = instanceOf(from);
+    const other = instanceOf(to);
     return ![one, other, `${one}>${other}`].some((name) => this.cuts.has(name));
   }
 }

@@ -65,8 +65,17 @@ export const FULL: Plan = {
   replicas: 1,
   outage: 150,
   rates: {
-    ...{ loss: 100, duplicate: 50, crash: 10, az: 4, partition: 10, disk: 3 },
-    ...{ failover: 2, kill: 1, replacement: 2, backtrack: 2, clone: 2 },
+    loss: 100,
+    duplicate: 50,
+    crash: 10,
+    az: 4,
+    partition: 10,
+    disk: 3,
+    failover: 2,
+    kill: 1,
+    replacement: 2,
+    backtrack: 2,
+    clone: 2,
   },
 };
 

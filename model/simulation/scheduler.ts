@@ -28,7 +28,10 @@ const MAX_IN_FLIGHT = 300;
  * The number of targets kept in a backtrack window, and the limits on volumes, instances per
  * volume, and read views per replica.
  */
-const [WINDOW, MAX_VOLUMES, MAX_INSTANCES, MAX_VIEWS] = [6, 3, 5, 32];
+const WINDOW = 6;
+const MAX_VOLUMES = 3;
+const MAX_INSTANCES = 5;
+const MAX_VIEWS = 32;
 
 /** A proposed step, or a falsy value if there is nothing to propose. */
 type Proposal = string | false | undefined;
@@ -238,7 +241,8 @@ export class Scheduler {
       volume.is(one, "online")
     );
     const sclOf = (one: SegmentId) => volume.context<SegmentContext>(one).scl;
-    const [from, other] = [this.#pick(members), this.#pick(members)];
+    const from = this.#pick(members);
+    const other = this.#pick(members);
     if (other === undefined) return false;
     const last = members.reduce((a, b) => sclOf(b) < sclOf(a) ? b : a, other);
     return `gossip ${volume.name} ${from} ${this.#chance(0.5) ? last : other}`;
@@ -259,7 +263,8 @@ export class Scheduler {
       return (proposal !== null || this.#chance(0.3)) && this.#isQuiet(volume) &&
         `reconfigure ${name} ${pg}`;
     }
-    const [members, lost] = [volume.membersOf(pg), lostMembers(volume, pg)];
+    const members = volume.membersOf(pg);
+    const lost = lostMembers(volume, pg);
     if (lost.length === 0) {
       const left = [...volume.segments].find(([one, of]) => of === pg && !members.includes(one));
       return left && this.#chance(0.1) && `discard ${name} ${left[0]}`;
@@ -275,7 +280,8 @@ export class Scheduler {
 
   /** A replica follows its writer, or restarts after the writer is replaced. */
   #follow(volume: SimulatedVolume): Proposal {
-    const [replica, writer] = [this.#pick(volume.replicas), volume.writers.at(-1)];
+    const replica = this.#pick(volume.replicas);
+    const writer = volume.writers.at(-1);
     if (volume.replicas.length < this.#plan.replicas) {
       return writer && `add-replica ${volume.name} ${writer}`;
     }
@@ -294,7 +300,8 @@ export class Scheduler {
     const { name, inFlight, instances } = volume;
     const pg = this.#pick(volume.groups)!;
     const members = volume.membersOf(pg);
-    const [segment, instance] = [this.#pick(members)!, `w${this.#pick(instances) ?? 0}`];
+    const segment = this.#pick(members)!;
+    const instance = `w${this.#pick(instances) ?? 0}`;
     const mayRecover = this.#recoveries < (this.#plan.recoveries ?? Infinity);
     const { down, volumes } = this.#cluster;
     switch (fault) {
@@ -307,7 +314,8 @@ export class Scheduler {
       case "az":
         return [...down].every((one) => one in placement) && `crash ${placement[segment]!.az}`;
       case "partition": {
-        const [one, other] = [this.#pick([instance, instance, pg, this.#pick(members)]), segment];
+        const one = this.#pick([instance, instance, pg, this.#pick(members)]);
+        const other = segment;
         return `cut ${
           this.#pick([`${one}>${other}`, `${one}>${other}`, `${other}>${one}`, other, one])
         }`;

@@ -64,7 +64,8 @@ export function reachableSets(
     const from = project(vector);
     states.add(from);
     for (const { move, after } of model.successors(vector)) {
-      const [to, events] = [project(after), listen(vector, move)];
+      const to = project(after);
+      const events = listen(vector, move);
       if (events !== undefined || from !== to) steps.add(`${from} > ${events ?? ""} > ${to}`);
       if (known.size < known.add(after.join()).size) vectors.push(after);
     }

@@ -281,7 +281,8 @@ export function trimmed(context: WriterContext): Pick<WriterContext, "log" | "st
   const upto = lowestNeeded(context, vdl) - 1n;
   const isKept = ({ lsn }: RedoRecord) => lsn > upto;
   const changes = transactionRecords(log.filter((record) => !isKept(record)));
-  const [records, collected] = [start.records.filter(isKept), groupEndsAt(context, upto)];
+  const records = start.records.filter(isKept);
+  const collected = groupEndsAt(context, upto);
   const inBlocks = [...start.inBlocks, ...changes];
   return { log: log.filter(isKept), start: { ...start, records, collected, inBlocks } };
 }

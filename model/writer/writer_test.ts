@@ -103,7 +103,9 @@ describe("a writer keeps within LAL (facts 4.3)", () => {
 });
 
 describe("a writer learns (facts 2.4, 2.5)", () => {
-  const [T1, T2, T3] = [commit("1", "T1"), commit("1", "T2"), commit("2", "T3")];
+  const T1 = commit("1", "T1");
+  const T2 = commit("1", "T2");
+  const T3 = commit("2", "T3");
 
   it("counts records, each on a quorum of its own (PGCL by Rule B)", () => {
     const events = [...acks("1", 1n, 1n, four), ...acks("1", 2n, 0n, "b1 b2 c1 c2")];
@@ -256,7 +258,8 @@ describe("what a crash leaves to undo (facts 6.1, 6.4)", () => {
 
   it("is taken back one by one, each in the block that it changed", () => {
     const inFlight = inFlightTransactions(LOG);
-    const [one, two] = [nextToUndo(inFlight, LOG), { txn: "T1", undoes: 4n }];
+    const one = nextToUndo(inFlight, LOG);
+    const two = { txn: "T1", undoes: 4n };
     assertEquals(one, { pg: "1", page: "7", cpl: true, ...two });
     const after = [...LOG, record(8n, two)];
     assertEquals(nextToUndo(inFlight, after)?.undoes, 1n);

@@ -12,7 +12,8 @@ import manifest from "../../deno.json" with { type: "json" };
 /** The test project's dependencies. Its XState is deliberately older than the package's. */
 const TOOLS = "xstate@5.19.4 typescript@5.9.3 @types/node@22 vitest@5.1.2";
 const INSTALLED = `node_modules/${manifest.name}`;
-const [NPX, DENO_RUN] = ["npx redoubt", `deno run -A npm:${manifest.name}`];
+const NPX = "npx redoubt";
+const DENO_RUN = `deno run -A npm:${manifest.name}`;
 
 const examples = ["monitor", "checker", "model", "traces", "charts"].flatMap((page) => {
   const example = codeBlocks(Deno.readTextFileSync(`docs/library/${page}.md`))[0]!.lines.join("\n");

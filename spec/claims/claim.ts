@@ -92,7 +92,8 @@ export const that = (says: string) => ({
   /** True if a measured figure is lower for design `one` than for design `other`. */
   less(one: string, other: string, figure: (of: Required<Figures>) => number): Reading {
     return this.measured((of) => {
-      const [ours, theirs] = [figure(of(one)), figure(of(other))];
+      const ours = figure(of(one));
+      const theirs = figure(of(other));
       return [ours < theirs, `${ours} for ${one}, ${theirs} for ${other}`];
     });
   },

@@ -173,7 +173,8 @@ const onTheLogAsDatabase = claimsOf("a course lesson on Aurora PostgreSQL storag
   "1-12 Full-page writes are the biggest source of write amplification in PostgreSQL.": [
     that("Images take more bytes than all the rest of the WAL.").measured((of) => {
       const { bytes, images, pageWrites } = of("PostgreSQL").together;
-      const [ofImages, rest] = [images * BYTES.page, bytes - (images + pageWrites) * BYTES.page];
+      const ofImages = images * BYTES.page;
+      const rest = bytes - (images + pageWrites) * BYTES.page;
       return [ofImages > rest, `${ofImages} bytes against ${rest} for each transaction`];
     }),
     that("They are a bigger source than the writes of the pages themselves.").measured((of) => {

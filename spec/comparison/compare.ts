@@ -126,7 +126,8 @@ export interface Comparison {
 }
 
 const TABLE_1 = { source: "S17 Table 1", published: "0.95 against 7.4" };
-const [MIRRORED, WRITES] = ["MySQL, mirrored", "writes a transaction"];
+const MIRRORED = "MySQL, mirrored";
+const WRITES = "writes a transaction";
 
 /** A published claim that Aurora needs less than another design: the design, metric and unit. */
 type LessThan = [design: string, figure: (of: Required<Figures>) => number, unit: string];
@@ -183,7 +184,8 @@ export function compare(onProgress?: (design: string) => void): Comparison {
   const published = PUBLISHED.map(({ than, ...said }): Published => {
     if (than === undefined) return { ...said, isReproduced: false };
     const [other, figure, unit] = than;
-    const [ours, theirs] = [figure(of("Aurora")), figure(of(other))];
+    const ours = figure(of("Aurora"));
+    const theirs = figure(of(other));
     return { ...said, model: `${ours} against ${theirs} ${unit}`, isReproduced: ours < theirs };
   });
   return { workload: WORKLOAD, designs, published };

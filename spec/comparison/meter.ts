@@ -116,7 +116,8 @@ export class Meter {
 
   /** Counts the bytes that extend a log on a disk up to an LSN. */
   #countLog(node: string, what: string, upto: Lsn): void {
-    const [log, { disks }] = [`${what} ${node}`, this.#design];
+    const log = `${what} ${node}`;
+    const { disks } = this.#design;
     const records = Array.from({ length: Number(upto) }, (_, nth) => this.#records[nth] ?? ENTRY);
     const added = disks!.test(node) ? records.slice(this.#ends.get(log)) : [];
     for (const record of added) this.cost.bytes += sizeOf(record);
@@ -149,7 +150,8 @@ export function waitIn(steps: readonly ReplayedTransition[], { colocated = [] }:
     const { to, event: { type, segment, from = segment, lines } } = delivery;
     // Skip `begin`: a DSQL transaction reads its own clock, which the adjudicator only simulates.
     if (typeof from !== "string" || type === "begin" || nodeOf(from) === nodeOf(to)) continue;
-    const [sender, receiver] = [pastOf(from), pastOf(to)];
+    const sender = pastOf(from);
+    const receiver = pastOf(to);
     if (to !== OBSERVER) {
       pasts.set(nodeOf(to), {
         messages: new Set([...receiver.messages, ...sender.messages, delivery]),

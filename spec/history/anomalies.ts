@@ -188,7 +188,8 @@ export function reordered(sighting: Sighting): Finding {
 /** Anomaly: a read contains a value that was appended on another branch, after the fork point. */
 export function foreign(sighting: Sighting): Finding {
   const [list, , value] = sighting;
-  const [{ volume, origin }, other] = [list.branch, list.writers.get(value)!.branch];
+  const { volume, origin } = list.branch;
+  const other = list.writers.get(value)!.branch;
   const isUndone = other.volume === volume || origin?.kind !== "clone" && origin !== undefined &&
       other.volume === origin.fork.branch.volume;
   return ofValue(sighting, isUndone ? "backtrack-restores-mark" : "clones-are-isolated", () => ({
@@ -265,7 +266,8 @@ function evidenceOf({ from, to, kind, list }: Edge): Sighting | undefined {
 }
 
 function edgeText(edge: Edge): string {
-  const [from, to] = [nameOf(edge.from), nameOf(edge.to)];
+  const from = nameOf(edge.from);
+  const to = nameOf(edge.to);
   const order = `${from} is before ${to} (${edge.kind}):`;
   if (edge.kind === "realtime") return `${order} ${from} ended before ${to} began`;
   if (edge.kind === "ww") return `${order} key ${edge.list!.key} has the value of ${from} first`;

@@ -63,7 +63,8 @@ class Check {
 
   verdicts(): RuleVerdict[] {
     return (Object.keys(RULES) as RuleName[]).map((rule) => {
-      const [found, checks] = [this.#findings.get(rule), this.#checks[rule]];
+      const found = this.#findings.get(rule);
+      const checks = this.#checks[rule];
       if (found !== undefined) {
         const anomaly = { rule, ...found.best.explain() };
         return { rule, verdict: "violated", checks, violations: found.count, anomaly };
@@ -94,7 +95,8 @@ class Check {
     const checks = this.#checks;
     checks["values-appear-once"] += longest.length;
     checks["failed-never-appears"] += longest.length;
-    let [onWriter, onReplica] = [0, 0];
+    let onWriter = 0;
+    let onReplica = 0;
     for (const { by: { kind }, length, shownBy } of reads) {
       if (kind === "transaction" && length > 0) onWriter++;
       if (kind === "replica read" && length > 0) onReplica++;

@@ -11,7 +11,8 @@ function read(text: string): unknown[] {
 
 describe("the reader of histories", () => {
   const event = { type: "ok", value: [["r", 1, null]] };
-  const [edn, json] = ["{:type :ok, :value [[:r 1 nil]]}", JSON.stringify(event)];
+  const edn = "{:type :ok, :value [[:r 1 nil]]}";
+  const json = JSON.stringify(event);
   const forms = {
     "one EDN map a line": `${edn}\n\n${edn}`,
     "tagged maps with comments": `#jepsen.history.Op${edn} ; one\n;\n#jepsen.history.Op ${edn}\n`,

@@ -42,7 +42,8 @@ class Integers {
 }
 
 /** Limits on the search for short cycles: the components searched, and the start nodes in each. */
-const [MAX_COMPONENTS, MAX_STARTS] = [40, 25];
+const MAX_COMPONENTS = 40;
+const MAX_STARTS = 25;
 
 /**
  * The dependency graph. Nodes are operations and junctions. A junction, such as a point in time,
@@ -96,7 +97,8 @@ export class Graph {
   /** The components of more than one node, by Tarjan's algorithm with an explicit stack. */
   #components(): number[][] {
     const { size } = this;
-    const [order, lowest] = [new Int32Array(size), new Int32Array(size)];
+    const order = new Int32Array(size);
+    const lowest = new Int32Array(size);
     const unvisited = this.#latest.items.slice(0, size);
     const [path, open, found]: [number[], number[], number[][]] = [[], [], []];
     let count = 0;
@@ -152,7 +154,8 @@ export class Graph {
             continue;
           }
           const reason = this.#reasons.items[edge]!;
-          const [kind, list] = [DEPENDENCIES[reason % 4]!, this.#lists[Math.floor(reason / 4)]];
+          const kind = DEPENDENCIES[reason % 4]!;
+          const list = this.#lists[Math.floor(reason / 4)];
           reachedBy.set(target, { from, to, kind, list });
           queue.push(target);
         }

@@ -187,7 +187,8 @@ export class History {
   #read(transaction: Operation, steps: readonly Step[], index: number): void {
     const step = steps[index]!;
     if (step[0] === "append") return;
-    const [list, values] = [transaction.branch.list(step[1]), step[2] ?? []];
+    const list = transaction.branch.list(step[1]);
+    const values = step[2] ?? [];
     const read = list.observe(transaction, values);
     const own: Scalar[] = [];
     let isConsistent = true;

@@ -19,7 +19,8 @@ function stepText([kind, key, operand]: Step): string {
  */
 export function* toJepsen(events: Iterable<HistoryEvent>): Iterable<string> {
   const running = new Set<Scalar>();
-  let [index, isOnFirstBranch] = [0, true];
+  let index = 0;
+  let isOnFirstBranch = true;
   for (const { type, process, f = "txn", value, volume, replica, node, time = 0 } of events) {
     const isOnFirstVolume = (volume ?? FIRST_VOLUME) === FIRST_VOLUME;
     if (f === "backtrack" && isOnFirstVolume) isOnFirstBranch = false;

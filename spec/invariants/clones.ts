@@ -115,7 +115,8 @@ export const targetStateIsConsistent = defineInvariant({
 }, onEach(OPERATIONS, checkConsistent));
 
 function checkConsistent({ log, past, line }: Facts, event: Operation): Finding {
-  const [[field, lsn], position] = [targetOf(event), line.position!];
+  const [field, lsn] = targetOf(event);
+  const position = line.position!;
   const exists = must(past.hasReached(lsn), () =>
     violation(field)`
       The ${event.kind} goes to LSN ${lsn}, which the log has not reached
@@ -142,7 +143,8 @@ export const targetStateCanBeBuilt = defineInvariant({
 
 function checkUncollected({ catalog, past, line }: Facts, event: Operation): Finding {
   if (event.kind === "restore" && event.snapshot !== undefined) return undefined;
-  const [[field], position] = [targetOf(event), line.position!];
+  const [field] = targetOf(event);
+  const position = line.position!;
   const finding = each(
     past.groups,
     (pg) =>

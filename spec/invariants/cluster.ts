@@ -91,7 +91,8 @@ function checkPriority({ instances }: Facts, promoted: string, rival: string): F
       given: ${rival} has been serving since the failover began
       so: ${rival} comes first: the lowest tier is preferred, and then the largest size`;
   };
-  const [own, other] = [instances.attributesOf(promoted), instances.attributesOf(rival)];
+  const own = instances.attributesOf(promoted);
+  const other = instances.attributesOf(rival);
   const finding = given(own, (own) => given(other, (other) => compare(own, other)));
   return unless(() => or(instances.isLate(rival), instances.isLate(promoted)), finding);
 }

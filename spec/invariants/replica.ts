@@ -180,7 +180,8 @@ export const replicaViewIsAViewOfTheWriter = defineInvariant({
 }, {
   "read-view": (facts, { instance, view, closed }) =>
     closed ? undefined : given(facts.replica(instance).noted(), (noted) => {
-      const [point, highest] = [facts.line.position!, noted?.highest];
+      const point = facts.line.position!;
+      const highest = noted?.highest;
       if (highest === undefined) return undefined;
       const hidden = highest.branch.first("commit", "", noted!.prefix);
       const finding = and(

@@ -169,7 +169,8 @@ function countsIn(rule: QuorumRule, member: Member): boolean {
  */
 function membershipsOf({ members, write, read }: Group): readonly (readonly Member[])[] {
   if ("count" in write) return [members];
-  const [written, answering] = [setsNamedIn(write), setsNamedIn(read)];
+  const written = setsNamedIn(write);
+  const answering = setsNamedIn(read);
   const [first, ...others] = written.values();
   const isJoint = others.length > 0 && others.every((set) => !set.isDisjointFrom(first!)) &&
     answering.size === written.size && written.keys().every((key) => answering.has(key));

@@ -63,7 +63,8 @@ it("a value that only annulled records have is violated, whichever of them a rep
 });
 
 it("a trace that starts with the record of a replaced writer is rejected", () => {
-  const [record, ack] = [write(3, 2), "commit-acked txn=u scn=52"];
+  const record = write(3, 2);
+  const ack = "commit-acked txn=u scn=52";
   for (const lines of [[record, ack], [ack, record]]) {
     assertThrows(() => alarmsOn(traceOf("write,commit-acked", ...lines)), TraceError, "`initial`");
   }

@@ -34,7 +34,8 @@ export type Summary =
   };
 
 /** First line indexes. Lines are ordered: the history, a part's own events, the checked step. */
-const [PART_INDEX, STEP_INDEX] = [2 ** 20, 2 ** 21];
+const PART_INDEX = 2 ** 20;
+const STEP_INDEX = 2 ** 21;
 
 interface Tree {
   readonly volumes: Volumes;

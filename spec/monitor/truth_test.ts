@@ -18,7 +18,9 @@ import {
 } from "./truth.ts";
 import { Violation } from "./violation.ts";
 
-const [unknown, missing, violated] = [new Unknown("?"), undeclared("`store`"), new Violation("no")];
+const unknown = new Unknown("?");
+const missing = undeclared("`store`");
+const violated = new Violation("no");
 
 /** Abbreviates a finding: `T`, `F`, `?` unknown, `m` undeclared events, `-` not triggered. */
 function letter(finding: Finding): string {

@@ -106,7 +106,8 @@ export class Volumes implements NamingContext {
   /** The snapshot that an event restores. A snapshot outlives its volume, and the volume's name. */
   #snapshotOf(event: TraceEvent): Line | undefined {
     if (event.kind !== "restore" || event.snapshot === undefined) return undefined;
-    const [snapshot, source] = [this.#snapshots.get(event.snapshot), this.find(event.of)];
+    const snapshot = this.#snapshots.get(event.snapshot);
+    const source = this.find(event.of);
     const isMeant = !source || source === snapshot?.volume || snapshot?.volume.name === event.of;
     return isMeant ? snapshot : undefined;
   }

@@ -35,7 +35,8 @@ describe("fewer kinds of events, a later start or a larger clock error reverse n
   for (const [name, store] of Object.entries(STORES)) {
     it(`on correct and faulty runs of a store like ${name}`, () => {
       for (let seed = 1; seed <= examples(200, 20); seed++) {
-        const [dice, clock] = [new Dice(seed), seed % 4 === 0 ? "wall" as const : "order" as const];
+        const dice = new Dice(seed);
+        const clock = seed % 4 === 0 ? "wall" as const : "order" as const;
         for (const fault of [undefined, dice.pick(store.faults)]) {
           const { trace } = new Trial({ store, seed, clock, fault });
           assertSomeKeepVerdicts(trace, dice, `seed ${seed}, ${fault ?? "no fault"}`);

@@ -92,7 +92,8 @@ export class ActorFacts extends FactSet {
       this.add("voted", [n, contents.epoch], durableRecords(contents).map(({ lsn }) => lsn));
     }
     for (const { contents } of event.type === "fork" ? sent : []) {
-      const [e, isShared] = [event["epoch"] as Epoch, heldIn(logOf(contents as SegmentContext))];
+      const e = event["epoch"] as Epoch;
+      const isShared = heldIn(logOf(contents as SegmentContext));
       const fork = range(1, Number(event["at"])).filter((x) => !this.#history.annuls(e, x));
       this.add("leftOut", [n, e], fork.filter((x) => this.#history.stores(n, x) && !isShared(x)));
     }

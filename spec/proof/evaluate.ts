@@ -62,10 +62,8 @@ function atomTest(atom: Atom): Test {
   if (relation === "<=") return (_, binding) => binding[left]! <= binding[right]!;
   if (relation === "=") return (_, binding) => binding[left] === binding[right];
   if (time === "new") {
-    const [before, then] = [
-      atomTest({ ...atom, time: "before" }),
-      atomTest({ ...atom, time: "after" }),
-    ];
+    const before = atomTest({ ...atom, time: "before" });
+    const then = atomTest({ ...atom, time: "after" });
     return (world, binding) => then(world, binding) && !before(world, binding);
   }
   const isAfter = time === "after";
@@ -85,7 +83,8 @@ function search(variables: readonly string[], conditions: readonly Formula[]): T
   if (first === undefined) return () => true;
   const open = freeVariables(first).filter(isOpen);
   if (open.length === 0) {
-    const [test, rest] = [compile(first), search(variables, others)];
+    const test = compile(first);
+    const rest = search(variables, others);
     return (world, binding) => test(world, binding) && rest(world, binding);
   }
   if (first.kind === "atom" && first.time === "new" && open.length === first.args.length) {
@@ -96,7 +95,8 @@ function search(variables: readonly string[], conditions: readonly Formula[]): T
         return rest(world, binding);
       });
   }
-  const [next, sort] = [open[0]!, sortOf(open[0]!)];
+  const next = open[0]!;
+  const sort = sortOf(open[0]!);
   const rest = search(variables.filter((name) => name !== next), conditions);
   return (world, binding) =>
     world.domains[sort].some((value) => {
@@ -125,15 +125,14 @@ function compile(formula: Formula): Test {
       return (world, binding) => !body(world, binding);
     }
     case "implies": {
-      const [premise, conclusion] = [compile(formula.premise), compile(formula.conclusion)];
+      const premise = compile(formula.premise);
+      const conclusion = compile(formula.conclusion);
       return (world, binding) => !premise(world, binding) || conclusion(world, binding);
     }
     case "and":
     case "or": {
-      const [parts, method] = [
-        formula.parts.map(compile),
-        formula.kind === "and" ? "every" : "some",
-      ];
+      const parts = formula.parts.map(compile);
+      const method = formula.kind === "and" ? "every" : "some";
       return (world, binding) => parts[method as "some"]((part) => part(world, binding));
     }
     case "exists": {

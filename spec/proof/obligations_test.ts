@@ -42,8 +42,11 @@ describe("the obligations", () => {
 
   it("reject a circular proof", () => {
     const make = (kind: Proposition["kind"], name: string, ...uses: string[]) => ({
-      ...{ kind, name, uses },
-      ...{ says: "", formula: "" },
+      kind,
+      name,
+      uses,
+      says: "",
+      formula: "",
     });
     const check = (...all: Proposition[]) => all.forEach((one) => assertNotCircular(one, all));
     const refused = (...all: Proposition[]) => assertThrows(() => check(...all), RangeError);

@@ -48,7 +48,8 @@ export const CHECKED: readonly Pick<Statement, "name" | "says">[] = [
 ];
 
 /** The counter names for the steps that the proof covers, and for the steps that it does not. */
-export const [COVERED, UNCOVERED] = ["covered", "uncovered"];
+export const COVERED = "covered";
+export const UNCOVERED = "uncovered";
 
 /** The names under which steps are counted. */
 export const COUNTED: readonly string[] = [COVERED, UNCOVERED, ...CHECKED.map(({ name }) => name)];
@@ -121,8 +122,11 @@ function worldOf(history: VolumeHistory, before: Side, after: Side): World {
   const added = after.facts.without(history.facts, before.facts);
   return {
     domains: {
-      ...{ Segment: [...groupOfSegment.keys()], Epoch: epochs, Lsn: lsns },
-      ...{ WriteQuorum: [...write.keys()], ReadQuorum: [...read.keys()] },
+      Segment: [...groupOfSegment.keys()],
+      Epoch: epochs,
+      Lsn: lsns,
+      WriteQuorum: [...write.keys()],
+      ReadQuorum: [...read.keys()],
     },
     isTrue(relation, values, isAfter) {
       const test = fixed[relation] ?? states[Number(isAfter)]![relation];
@@ -203,7 +207,8 @@ function sidesOf(step: ActorStep, history: VolumeHistory): [before: Side, after:
     facts.noteState(machine, actor, context);
     return { segments: machine === "segment" ? { [actor]: { context, isLost } } : {}, facts };
   });
-  const [before, after] = [sides[0]!, sides[1]!];
+  const before = sides[0]!;
+  const after = sides[1]!;
   before.facts.noteMessage((event["segment"] ?? event["from"]) as SegmentId, event);
   for (const message of sent) after.facts.noteMessage(actor, message);
   after.facts.noteStep(step);
@@ -218,7 +223,8 @@ export function checkStep(history: VolumeHistory, step: ActorStep): StepResult {
   const [before, after] = sidesOf(step, history);
   after.facts.addAll(decided);
   const world = worldOf(history, before, after);
-  const [assumed, rules] = [checkQuorums(step, world, history), evaluateAll(RULES, world, history)];
+  const assumed = checkQuorums(step, world, history);
+  const rules = evaluateAll(RULES, world, history);
   const triggered = [...ON_EVERY_STEP, ...assumed.triggered, ...rules.triggered];
   history.compare(recordsIn(step.machine, step.after.context));
   const { conflict } = history;

@@ -21,8 +21,12 @@ const named = (name: string) => mutants.find((mutant) => mutant.name === name)!;
 
 /** Creates a mutant that replaces one rule of a machine. */
 const planted = (rule: string, replacement: unknown): Mutant => ({
-  ...{ name: rule, summary: "", scope: "recovery-mid-mtr", caughtBy: "" },
-  ...{ rule, replacement },
+  name: rule,
+  summary: "",
+  scope: "recovery-mid-mtr",
+  caughtBy: "",
+  rule,
+  replacement,
 });
 
 describe("the tie in a scope", () => {

@@ -139,7 +139,11 @@ function writeEvents(fresh: DatabaseContext["log"]): TraceEvent[] {
   const commits = fresh.flatMap(({ commits: txn, lsn }) => txn === undefined ? [] : [{ txn, lsn }]);
   return [
     ...fresh.map(({ lsn, pg, prev, page, cpl, commits: txn, time }): TraceEvent => ({
-      ...{ kind: "write", lsn, pg, prev, page },
+      kind: "write",
+      lsn,
+      pg,
+      prev,
+      page,
       ...txn !== undefined && { txn },
       ...cpl && { cpl },
       ...txn !== undefined && { commit: true, time: BigInt(time) },
@@ -150,14 +154,16 @@ function writeEvents(fresh: DatabaseContext["log"]): TraceEvent[] {
 }
 
 function restoreWindowEvents(before: GlobalState, after: GlobalState): TraceEvent[] {
-  const [old, now] = [restoreWindow(before), restoreWindow(after)];
+  const old = restoreWindow(before);
+  const now = restoreWindow(after);
   const isSame = old?.earliest === now?.earliest && old?.latest === now?.latest;
   return isSame ? [] : [{ kind: "restorable", ...now }];
 }
 
 /** The events of a restore: the new volume, then reads from the new volume and from the source. */
 function restoreEvents(after: GlobalState, as: string, wanted: RestoreTarget): TraceEvent[] {
-  const [source, restored] = [databaseIn(after, SOURCE)!, databaseIn(after, as)!];
+  const source = databaseIn(after, SOURCE)!;
+  const restored = databaseIn(after, as)!;
   const { at } = restored;
   const pages = Object.keys(replayLog({}, source.log, databaseVdl(source)));
   return [

@@ -120,7 +120,8 @@ function cloneEventKinds(bounds: CloneBounds): readonly EventKind[] {
 function cloneEvents({ bounds }: CloneSystem, step: Transition): TraceEvent[] {
   const { move, before, after } = step;
   const { label } = move as CloneMove;
-  const [old, now] = [pageTableIn(before), pageTableIn(after)];
+  const old = pageTableIn(before);
+  const now = pageTableIn(after);
   switch (label.action) {
     case "create":
       return [{ kind: "clone-limit", clones: bounds.sharing }];
@@ -170,7 +171,8 @@ function writeEvents(records: BranchContext["log"], volume: VolumeId): TraceEven
 }
 
 function pointEvents({ before, after }: Transition, volume: VolumeId): TraceEvent[] {
-  const [old, { vcl, vdl }] = [branchIn(before, volume), branchIn(after, volume)];
+  const old = branchIn(before, volume);
+  const { vcl, vdl } = branchIn(after, volume);
   return [
     { kind: "vcl", lsn: vcl, volume },
     ...vdl === old.vdl ? [] : [{ kind: "vdl", lsn: vdl, volume } as const],

@@ -220,7 +220,8 @@ function placementEvents({ before, after }: LifecycleStep): TraceEvent[] {
 
 /** The events for the segments that lost their disks in a step. */
 function diskLossEvents({ before, after }: LifecycleStep): TraceEvent[] {
-  const [old, now] = [storeIn(before).lost, storeIn(after).lost];
+  const old = storeIn(before).lost;
+  const now = storeIn(after).lost;
   return Object.keys(now).filter((node) => now[node] !== old[node])
     .map((node) => ({ kind: "disk-loss", node }));
 }
@@ -239,14 +240,16 @@ function commitEvents({ places }: StoreContext, end: Lsn): TraceEvent[] {
 /** The events for the instances that changed status, or became the writer, in a step. */
 function instanceStatusEvents({ system, before, after }: LifecycleStep): TraceEvent[] {
   return Object.keys(system.bounds.instances).flatMap((name): TraceEvent[] => {
-    const [old, now] = [instanceStatusIn(before, name), instanceStatusIn(after, name)];
+    const old = instanceStatusIn(before, name);
+    const now = instanceStatusIn(after, name);
     return now === undefined || keyOf(old ?? null) === keyOf(now) ? [] : [now];
   });
 }
 
 /** The `cluster` event, if the step created the cluster or changed its settings. */
 function clusterEvents({ before, after }: LifecycleStep): TraceEvent[] {
-  const [old, now] = [lifecycleIn(before), lifecycleIn(after)];
+  const old = lifecycleIn(before);
+  const now = lifecycleIn(after);
   const isNew = clusterStatusIn(before) === undefined && clusterStatusIn(after) !== undefined;
   const isSame = old.isProtected === now.isProtected &&
     old.relations.length === now.relations.length;
@@ -258,7 +261,8 @@ function clusterStatusEvents(
   { before, after }: LifecycleStep,
   { action }: LifecycleActionLabel,
 ): TraceEvent[] {
-  const [old, status] = [clusterStatusIn(before), clusterStatusIn(after)];
+  const old = clusterStatusIn(before);
+  const status = clusterStatusIn(after);
   if (status === undefined || status === old && action !== "sevenDays") return [];
   return [{ kind: "cluster-status", status, t: clusterTime(after) }];
 }

@@ -79,7 +79,8 @@ export function countedAckEvents(
   state: GlobalState,
   checked: TraceEvent,
 ): TraceEvent[] {
-  const [pg, writer] = [changingGroup(system), currentWriter(system, state)];
+  const pg = changingGroup(system);
+  const writer = currentWriter(system, state);
   const counted = checked.kind === "pgcl"
     ? state.part(writer, acksTowards(`${checked.pg} ${checked.lsn}`))
     : state.part(writer, ackEventsPart);
@@ -128,7 +129,8 @@ const memberEpochPart = (state: LocalState): Epoch =>
 export function membershipChangeEvents(step: StorageStep): TraceEvent[] {
   const { system, before, after } = step;
   const pg = changingGroup(system)!;
-  const [old, now] = [membershipIn(before), membershipIn(after)];
+  const old = membershipIn(before);
+  const now = membershipIn(after);
   const group = currentGroup(system, after);
   const isRaised = now.past.length > old.past.length && now.epoch === requestedEpoch(step);
   const raised: TraceEvent[] = isRaised

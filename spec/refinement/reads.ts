@@ -43,7 +43,8 @@ const READ_VIEW = "v";
 
 /** The events of opening or closing a read view. */
 export function readViewEvents(step: StorageStep): TraceEvent[] {
-  const [old, now] = [readerIn(step.before).view, readerIn(step.after).view];
+  const old = readerIn(step.before).view;
+  const now = readerIn(step.after).view;
   const instance = readerInstance(step);
   if (now !== null) return [{ kind: "read-view", instance, view: READ_VIEW, at: now.at }];
   return [{ kind: "read-view", instance, view: READ_VIEW, at: old!.at, closed: true }];

@@ -119,10 +119,8 @@ export function replicaAttachEvents(step: StorageStep, instance: InstanceId): Tr
 /** The events for the cache of a replica that is promoted to writer. */
 export function cacheAfterPromotionEvents(step: StorageStep, instance: InstanceId): TraceEvent[] {
   if (!replicasOf(step.system.bounds).includes(instance)) return [];
-  const [old, now] = [
-    replicaIn(step.before, instance).pages,
-    replicaIn(step.after, instance).pages,
-  ];
+  const old = replicaIn(step.before, instance).pages;
+  const now = replicaIn(step.after, instance).pages;
   return Object.entries(old).map(([page, upto]): TraceEvent => {
     const result = page in now ? "kept" : "dropped";
     return {
@@ -137,7 +135,8 @@ export function cacheAfterPromotionEvents(step: StorageStep, instance: InstanceI
 
 function replicaStateEvents(step: StorageStep, label: ReplicaActionLabel): TraceEvent[] {
   const { replica: instance } = label;
-  const [old, now] = [replicaIn(step.before, instance), replicaIn(step.after, instance)];
+  const old = replicaIn(step.before, instance);
+  const now = replicaIn(step.after, instance);
   switch (label.step) {
     case "openView":
       return [{ kind: "read-view", instance, view: label.view, at: now.views[label.view]! }];
@@ -172,7 +171,8 @@ function replicaStateEvents(step: StorageStep, label: ReplicaActionLabel): Trace
 
 /** The events for the records that a step applied to cached pages, in log order. */
 function applyEvents({ before, after }: StorageStep, instance: InstanceId): TraceEvent[] {
-  const [old, now] = [replicaIn(before, instance), replicaIn(after, instance)];
+  const old = replicaIn(before, instance);
+  const now = replicaIn(after, instance);
   const hadUpto = (page: PageId) => old.pages[page] ?? old.vdl;
   return after.part("writer", writerLog).filter((record) => {
     const page = pageOfRecord(record);

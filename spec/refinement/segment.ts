@@ -101,7 +101,8 @@ function peerEpoch({ system, before }: StorageStep, from: SegmentId): { readonly
 
 /** The events of a pipeline step, found by comparing the segment before and after. */
 export function pipelineEvents(step: StorageStep, seg: SegmentId): TraceEvent[] {
-  const [old, now] = [segmentIn(step.before, seg), segmentIn(step.after, seg)];
+  const old = segmentIn(step.before, seg);
+  const now = segmentIn(step.after, seg);
   const epoch = requestEpochs(step);
   const events: TraceEvent[] = [];
   for (const lsn of newLsns(old.incoming, now.incoming)) {
@@ -151,7 +152,8 @@ const epochOf = ({ context }: SegmentState) => context.epoch;
  * SCL.
  */
 export function truncationEvents(step: StorageStep, seg: SegmentId): TraceEvent[] {
-  const [old, now] = [segmentIn(step.before, seg), segmentIn(step.after, seg)];
+  const old = segmentIn(step.before, seg);
+  const now = segmentIn(step.after, seg);
   const left = withoutAnnulled(old, { ranges: now.annulled });
   return [
     ...now.epoch === old.epoch ? [] : [volumeEpochEvent(step, seg)],
@@ -168,7 +170,8 @@ export function truncationEvents(step: StorageStep, seg: SegmentId): TraceEvent[
  */
 export function sclEvents({ system, before, after }: StorageStep, seg: SegmentId): TraceEvent[] {
   const sclIn = (state: GlobalState) => {
-    const [copy, recovery] = [segmentIn(state, seg), lastRecovery(system, state)];
+    const copy = segmentIn(state, seg);
+    const recovery = lastRecovery(system, state);
     if (recovery === undefined || copy.truncationEpoch === recovery.epoch) return copy.scl;
     return withoutAnnulledRecords(copy, recovery).scl;
   };

@@ -184,7 +184,8 @@ export function ackEvent(step: StorageStep, { segment: seg, lsn }: RecordAction)
 export function pointEvents({ system, before, after }: StorageStep): TraceEvent[] {
   const pointsIn = (state: GlobalState) =>
     state.part(currentWriter(system, state), announcedPoints);
-  const [old, now] = [pointsIn(before), pointsIn(after)];
+  const old = pointsIn(before);
+  const now = pointsIn(after);
   const events: TraceEvent[] = [];
   for (const [pg, lsn] of Object.entries(now.pgcl)) {
     if (lsn !== old.pgcl[pg]) events.push({ kind: "pgcl", pg, lsn });

@@ -98,7 +98,8 @@ class Traffic {
       for (const to of [receivers].flat()) this.routed.add(`${actors[to]!.id}.${type}`);
     }
     for (const [field, value] of Object.entries(event)) {
-      const [place, key] = [`${name} ${move} ${given}.${field}`, keyOf(value)];
+      const place = `${name} ${move} ${given}.${field}`;
+      const key = keyOf(value);
       if ((this.#lastValues.get(place) ?? key) !== key) this.varying.add(`${given}.${field}`);
       this.#lastValues.set(place, key);
     }

@@ -80,7 +80,8 @@ const BUSY: Plan = {
  * The number of runs, and the steps in each. Runs are short because disks are destroyed only in a
  * healthy cluster, and a cluster rarely stays healthy for long.
  */
-const [RUNS, STEPS] = [8, 1500];
+const RUNS = 8;
+const STEPS = 1500;
 
 /** Runs the full system under all invariants, and counts the overlaps. */
 export function overlapsInFullSystem(): Overlaps {

@@ -152,7 +152,8 @@ export class Recorder implements ClusterObserver {
     const fetched = this.#fetched.get(instance);
     if (type === "answer") fetched!.set(page, { at: event.at, lsn: pageLsn(event.block) });
     if (type !== "read") return;
-    const [{ lsn: noted }, { at, lsn }] = [sent[0]!, fetched!.get(page)!];
+    const { lsn: noted } = sent[0]!;
+    const { at, lsn } = fetched!.get(page)!;
     yield { kind: "read", page, instance, at: now.vdl, lsn: noted === at ? lsn : noted };
   }
 }

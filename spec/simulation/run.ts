@@ -85,7 +85,8 @@ export function mutating(
  */
 function onSubmission({ replacementFor, ...mutant }: Mutant, bounds: Bounds): Mutant {
   const replacement = enqueueActions(({ context, event, enqueue }) => {
-    const [{ log, start }, { mtr }] = [context as WriterContext, event as never];
+    const { log, start } = context as WriterContext;
+    const { mtr } = event as never;
     const done = log.slice(start.records.length).filter(({ undoes }) => undoes === undefined);
     const workload = [done.map(({ pg }) => ({ pg })), mtr];
     const isPlanted = mutant.rule.startsWith("writer.") || start.epoch > FIRST_EPOCH;

@@ -29,7 +29,9 @@ export interface Outcome {
 const STEPS = 1500;
 
 /** Limits on shrinking: systems tried, seeds for each system, and steps replayed. */
-const [MAX_DRAWS, SEEDS_PER_DRAW, MAX_REPLAYED] = [16, 4, 150_000];
+const MAX_DRAWS = 16;
+const SEEDS_PER_DRAW = 4;
+const MAX_REPLAYED = 150_000;
 
 /** Describes a generated system in one line. */
 export function describeDraw(draw: Draw): string {

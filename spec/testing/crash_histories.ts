@@ -187,8 +187,10 @@ class HistoryWriter {
   }
 
   recovery(): EventOf<"recovery"> {
-    const [vcl, vdl] = [BigInt(this.#points.vcl), BigInt(this.#points.vdl)];
-    const [from, to] = [BigInt(this.range!.from), BigInt(this.range!.to)];
+    const vcl = BigInt(this.#points.vcl);
+    const vdl = BigInt(this.#points.vdl);
+    const from = BigInt(this.range!.from);
+    const to = BigInt(this.range!.to);
     const responders = [...this.heard].sort();
     return { kind: "recovery", vepoch: this.epoch, responders, vcl, vdl, from, to };
   }
@@ -335,7 +337,8 @@ export class CrashHistory {
       const prev = writer.log.findLast((record) => record.pg === pg)?.lsn ?? 0;
       const record: HistoryRecord = { lsn: writer.next++, pg, prev, vprev, cpl };
       const txn = `t${record.lsn}-${writer.name}`;
-      const [lsn, by] = [BigInt(record.lsn), writer.name];
+      const lsn = BigInt(record.lsn);
+      const by = writer.name;
       const commit = { ...cpl && { txn, cpl, commit: true } };
       if (cpl) this.#says({ kind: "commit-requested", txn });
       const links = { prev: BigInt(prev), vprev: BigInt(vprev) };
@@ -384,7 +387,8 @@ export class CrashHistory {
     if (record === undefined || copy.isAnnulled(record.lsn) && !isCareless) return;
     yield () => {
       copy.held.set(record.lsn, record);
-      const [seg, from] = [copy.name, peer.name];
+      const seg = copy.name;
+      const from = peer.name;
       this.#says({ kind: "gossip", seg, from, lsn: BigInt(record.lsn), vepoch: copy.epoch });
     };
   }

@@ -24,7 +24,8 @@ export function unbreakable(
     changed: readonly TraceEvent[],
     some: readonly Invariant[],
   ) => {
-    const [validator, monitor] = [new TraceValidator("trace"), new Monitor(some)];
+    const validator = new TraceValidator("trace");
+    const monitor = new Monitor(some);
     try {
       changed.forEach((event, i) => {
         validator.take({ event, line: i + 1, text: "" });

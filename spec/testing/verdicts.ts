@@ -25,7 +25,8 @@ export function monitorAfter(
   asked: readonly Invariant[] = invariants,
   options: MonitorOptions = {},
 ): Monitor {
-  const [validator, monitor] = [new TraceValidator("trace"), new Monitor(asked, options)];
+  const validator = new TraceValidator("trace");
+  const monitor = new Monitor(asked, options);
   for (const line of locate(trace)) {
     validator.take(line);
     monitor.take(line);

@@ -186,7 +186,8 @@ export const refutedAboutReads: readonly RefutedClaim[] = [
         (pg) =>
           given(facts.groups.get(pg), ({ segments }) =>
             all(segments, (seg) => {
-              const [scl, vdl] = [sclOf(facts, seg), facts.promises.lastVdl];
+              const scl = sclOf(facts, seg);
+              const vdl = facts.promises.lastVdl;
               return !vdl || scl === 0n || scl >= vdl.lsn ||
                 given(facts.log.lastOfGroup(pg, vdl), (last) => last!.lsn > scl);
             })),

@@ -24,7 +24,8 @@ export const MISCONFIGURATIONS: Readonly<Record<string, string>> = {
 };
 
 const OK: Reply = { outcome: "ok" };
-const [START_SECONDS, OPERATOR_SECONDS] = [20, 3];
+const START_SECONDS = 20;
+const OPERATOR_SECONDS = 3;
 const RETRY_MS = 25;
 
 /** The parts of etcd's answers that the adapter reads. Keys and values are in Base64. */

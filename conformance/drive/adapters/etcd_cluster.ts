@@ -24,7 +24,9 @@ const FLAGS = {
 };
 
 /** A member listens for peers on `PEER_PORT`, but advertises `PROXY_PORT`. */
-const [CLIENT_PORT, PEER_PORT, PROXY_PORT] = [23790, 23800, 23801];
+const CLIENT_PORT = 23790;
+const PEER_PORT = 23800;
+const PROXY_PORT = 23801;
 const CALL_MS = 1000;
 
 /** The member processes of an etcd cluster, with fault injection. */

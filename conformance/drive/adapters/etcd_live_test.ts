@@ -16,7 +16,8 @@ Deno.test("etcd loses commits when a new cluster is forced on a member that lags
 Deno.test("an isolated member serves stale replica reads only, and closing ends a paused one", () =>
   inTempFolder(async (logs) => {
     await using temp = await emptyTempFolder();
-    const [adapter, volume] = [await open({}), "v1"];
+    const adapter = await open({});
+    const volume = "v1";
     try {
       await adapter.reset({ volume, seed: 1, logs, events: false });
       const node = (await adapter.writer!({ volume })).node!;

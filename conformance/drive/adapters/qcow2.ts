@@ -23,7 +23,8 @@ export const MISCONFIGURATIONS: Readonly<Record<string, string>> = {
 };
 
 /** A value is stored as text, and fills one line of a dump of `qemu-io`. */
-const [CLUSTER_BYTES, VALUE_BYTES] = [512, 16];
+const CLUSTER_BYTES = 512;
+const VALUE_BYTES = 16;
 const VALUES_PER_KEY = 40;
 const IMAGE_SIZE = "64M";
 const RECOVERY_SECONDS = 5;

@@ -41,7 +41,9 @@ export function actorFrameOf(
 ): ActorFrame {
   const snapshot = now as AnyMachineSnapshot;
   return {
-    ...{ name, chart: snapshot.machine.id, active: activeIn(now) },
+    name,
+    chart: snapshot.machine.id,
+    active: activeIn(now),
     before: activeIn(steps[0]?.before ?? now),
     events: steps.map(({ event }) => event.type),
     taken: steps.flatMap(takenIn),
@@ -56,7 +58,13 @@ export function lampOf(
   stepOf: (line: number) => number,
 ): Lamp {
   return {
-    ...{ id, code, statement, source, verdict, checks, note: undecided?.reason },
+    id,
+    code,
+    statement,
+    source,
+    verdict,
+    checks,
+    note: undecided?.reason,
     ...found && { violation: { ...found.violation, at: stepOf(found.line), rank: found.line } },
   };
 }

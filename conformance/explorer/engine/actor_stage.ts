@@ -53,17 +53,28 @@ export function nodeOf(volume: string, actor: string): string {
  * Labels for messages that are not labelled with their type. `#` is replaced by the record's name.
  */
 const LABELS: Readonly<Record<string, string>> = {
-  ...{ store: "#", receive: "#", gossip: "#", writeBack: "#", ack: "✓ #", writtenBack: "✓ #" },
-  ...{ fenced: "✓", truncated: "✓", entered: "✓", report: "log?", describe: "log?" },
-  ...{ answer: "log", reported: "log", truncate: "cut", enter: "members", learn: "members" },
-  ...{
-    serve: "read",
-    collect: "trim",
-    hydrate: "pages",
-    stream: "log",
-    hear: "read point",
-    narrowWindow: "window",
-  },
+  store: "#",
+  receive: "#",
+  gossip: "#",
+  writeBack: "#",
+  ack: "✓ #",
+  writtenBack: "✓ #",
+  fenced: "✓",
+  truncated: "✓",
+  entered: "✓",
+  report: "log?",
+  describe: "log?",
+  answer: "log",
+  reported: "log",
+  truncate: "cut",
+  enter: "members",
+  learn: "members",
+  serve: "read",
+  collect: "trim",
+  hydrate: "pages",
+  stream: "log",
+  hear: "read point",
+  narrowWindow: "window",
 };
 
 /** The types of garbage-collection messages, which are sent continuously. */
@@ -81,11 +92,14 @@ const contextOf = <Context>(cast: Cast, actor: string): Context => cast.local(ac
 function instancesOf(cast: Cast, hasNames: boolean): Instance[] {
   const { epoch: latest } = contextOf<VolumeContext>(cast, "volume");
   const shown = (name: string, role: Instance["role"], ...notes: (string | false)[]) => ({
-    ...{ id: nodeOf(cast.volume, name), name: hasNames ? `${name} of ${cast.volume}` : name, role },
+    id: nodeOf(cast.volume, name),
+    name: hasNames ? `${name} of ${cast.volume}` : name,
+    role,
     note: notes.filter(Boolean).join(", "),
   });
   const servers = cast.instances.flatMap(({ writer, recovery = "" }) => {
-    const [writing, recovering] = [cast.local(writer), cast.local(recovery)];
+    const writing = cast.local(writer);
+    const recovering = cast.local(recovery);
     const [, doing] = Object.entries(RECOVERY_NOTES).find(([one]) => recovering?.matches(one)) ??
       [];
     if (doing) return shown(writer, "recovery", `epoch ${recovering!.context.epoch}`, doing);
@@ -123,7 +137,8 @@ export class ActorStage {
       this.tree.find(volume, record?.lsn ?? lsn) ?? {};
     const isEpoch = type === "fence" || type === "start";
     const label = isEpoch ? `epoch ${epoch}` : (LABELS[type] ?? type).replace("#", name);
-    const [from, to] = [nodeOf(volume, sender), nodeOf(volume, receiver)];
+    const from = nodeOf(volume, sender);
+    const to = nodeOf(volume, receiver);
     return {
       id: `${volume} ${from}>${to} ${label}`,
       from,
@@ -166,14 +181,18 @@ export class ActorStage {
   /** Returns the current picture. A read appears in only one picture. */
   stage(casts: readonly Cast[], waiting: readonly Message[]): Stage {
     const hasNames = casts.length > 1;
-    const [lost, read] = [new Set(casts.flatMap((cast) => this.#lostIn(cast))), this.#read];
+    const lost = new Set(casts.flatMap((cast) => this.#lostIn(cast)));
+    const read = this.#read;
     this.#read = undefined;
     const commits = this.tree.records.flatMap((one) => {
       const cast = casts.find(({ volume }) => volume === one.volume);
       return cast && one.record.commits ? [this.#commitOf(one, cast, lost, hasNames)] : [];
     });
     return {
-      ...{ waiting, read, log: this.#log(casts, lost), disks: this.#disks(casts) },
+      waiting,
+      read,
+      log: this.#log(casts, lost),
+      disks: this.#disks(casts),
       commits: latestOf(commits),
       instances: casts.flatMap((cast) => instancesOf(cast, hasNames)),
     };
@@ -223,7 +242,10 @@ export class ActorStage {
       return one.isDurable ? "durable" : "pending";
     };
     return shown.map((one) => ({
-      ...{ label: one.label, hue: one.hue, lsn: `${one.record.lsn}`, state: stateOf(one) },
+      label: one.label,
+      hue: one.hue,
+      lsn: `${one.record.lsn}`,
+      state: stateOf(one),
       parent: shown.indexOf(one.parent!),
       tips: casts.map(({ volume }) => volume)
         .filter((volume) => casts.length > 1 && this.tree.tips.get(volume)?.record === one),
@@ -247,7 +269,9 @@ export class ActorStage {
         casts.length === 1 && epoch > 1 && `epoch ${epoch}`,
       ];
       return {
-        ...{ id, group, zone: placed?.az ?? id[0]!.toUpperCase() },
+        id,
+        group,
+        zone: placed?.az ?? id[0]!.toUpperCase(),
         state: state.matches("destroyed") ? "destroyed" : state.matches("crashed") ? "down" : "up",
         note: notes.filter(Boolean).join(", "),
         strips: segments.map((one) => ({
@@ -259,7 +283,8 @@ export class ActorStage {
   }
 
   #cells(cast: Cast, segment: string, group: string) {
-    const [context, live] = [contextOf<SegmentContext>(cast, segment), this.#liveIn(cast.volume)];
+    const context = contextOf<SegmentContext>(cast, segment);
+    const live = this.#liveIn(cast.volume);
     const records = this.tree.recordsOf(cast.volume).filter(({ record }) => record.pg === group);
     // Records that pile up without a quorum must not push the durable ones out of sight.
     const end = records.findLastIndex((one) => one.isDurable && live.has(one));
@@ -269,13 +294,12 @@ export class ActorStage {
       : records.indexOf(waiting[SHOWN.cells - 1]!);
     return cellsOf(
       records.slice(0, last).slice(-2 * SHOWN.cells).map((one) => ({
-        ...{
-          label: one.label,
-          hue: one.hue,
-          isLive: live.has(one),
-          isShared: one.volume !== cast.volume,
-        },
-        ...{ isHeld: holds(context, one.record.lsn), isComplete: one.record.lsn <= context.scl },
+        label: one.label,
+        hue: one.hue,
+        isLive: live.has(one),
+        isShared: one.volume !== cast.volume,
+        isHeld: holds(context, one.record.lsn),
+        isComplete: one.record.lsn <= context.scl,
       })),
     );
   }

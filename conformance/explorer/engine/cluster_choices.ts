@@ -10,7 +10,8 @@ import type { Stage } from "../stage.ts";
 import { nodeOf } from "./actor_stage.ts";
 
 /** The maximum number of volumes, and of instances per volume, that fit on the stage. */
-const [MAX_VOLUMES, MAX_INSTANCES] = [2, 3];
+const MAX_VOLUMES = 2;
+const MAX_INSTANCES = 3;
 
 /** The number of commits that a backtrack undoes, if the window has that many. */
 const UNDONE = 2;
@@ -19,14 +20,21 @@ function faultsIn({ down }: SimulatedCluster, { disks }: Stage): Choice[] {
   const intact = disks.filter(({ state }) => state !== "destroyed");
   const onNodes = intact.flatMap(({ id, zone }): Choice[] => {
     const fault = (verb: string, what: string): Choice => ({
-      ...{ move: `${verb} ${id}`, who: id, what, on: id },
-      ...{ isFault: verb !== "restart", events: [[id, verb]] },
+      move: `${verb} ${id}`,
+      who: id,
+      what,
+      on: id,
+      isFault: verb !== "restart",
+      events: [[id, verb]],
     });
     const power = down.has(id) ? fault("restart", "restarts") : fault("crash", "crashes");
     return [...down.has(zone) ? [] : [power], fault("destroy", "loses its disk")];
   });
   const onZones = ["A", "B", "C"].map((zone): Choice => ({
-    ...{ who: `AZ ${zone}`, on: zone, isFault: !down.has(zone), events: [] },
+    who: `AZ ${zone}`,
+    on: zone,
+    isFault: !down.has(zone),
+    events: [],
     ...down.has(zone)
       ? { move: `restart ${zone}`, what: "comes back" }
       : { move: `crash ${zone}`, what: "is cut off" },
@@ -41,7 +49,8 @@ function currentWriterOf(volume: SimulatedVolume): string | undefined {
 
 function operationsOn(volume: SimulatedVolume, { volumes }: SimulatedCluster): Choice[] {
   const { name, instances, marks, origin } = volume;
-  const [writer, target] = [currentWriterOf(volume), marks.at(-1 - UNDONE) ?? marks[0]];
+  const writer = currentWriterOf(volume);
+  const target = marks.at(-1 - UNDONE) ?? marks[0];
   const who = volumes.size > 1 ? `operator of ${name}` : "operator";
   const hasRoom = instances.length < MAX_INSTANCES && !origin?.waiting.size;
   const hasHeir = volumes.values().some((one) =>
@@ -61,7 +70,8 @@ function operationsOn(volume: SimulatedVolume, { volumes }: SimulatedCluster): C
 function movesOfInstances(volume: SimulatedVolume): Choice[] {
   const { name } = volume;
   return volume.instances.flatMap((epoch): Choice[] => {
-    const [who, recovery] = [`w${epoch}`, `recovery${epoch}`];
+    const who = `w${epoch}`;
+    const recovery = `recovery${epoch}`;
     const work: Choice = volume.is(who, "open")
       ? {
         move: `commit ${name} ${who} p1.0`,

@@ -40,7 +40,8 @@ const OF_THE_PAGE = /^(deliver|drop|commit|restart|heal) /;
 const PUNCTUAL = 85;
 
 /** The number of timers that fire per tick, and the number of ticks between commits. */
-const [TIMERS, COMMIT_EVERY] = [8, 3];
+const TIMERS = 8;
+const COMMIT_EVERY = 3;
 
 const WAVE = /^(lose )?([\w,*]+)>([\w,*]+)$/;
 
@@ -127,7 +128,8 @@ export class ClusterRun implements ClusterObserver {
   /** Delivers or drops a message. If no actor takes it, it was rejected or its receiver is down. */
   #carry(volume: SimulatedVolume, envelope: Envelope, isLost: boolean): void {
     const { from, to, name, event } = envelope;
-    const [steps, { length }] = [this.steps.at(-1)!, this.steps.at(-1)!];
+    const steps = this.steps.at(-1)!;
+    const { length } = this.steps.at(-1)!;
     const message = this.#picture.messageOf(volume.name, from, to, event);
     if (!this.checked.take(`${isLost ? "drop" : "deliver"} ${volume.name} ${name}`)) return;
     if (steps.length > length) return;
@@ -160,7 +162,9 @@ export class ClusterRun implements ClusterObserver {
     const isMissed = stopped &&
       writers.every((one) => Number(one.slice(1)) < Number(stopped.slice(1)));
     return {
-      ...{ volume: name, replicas, local: (actor) => volume.actors.local(actor) },
+      volume: name,
+      replicas,
+      local: (actor) => volume.actors.local(actor),
       segments: [...segments].map(([name, group]) => ({ name, group, membership: group })),
       instances: [
         ...isMissed ? [{ writer: stopped }] : [],
@@ -274,7 +278,9 @@ export class ClusterSubject {
       beats: run.beats.slice(first, path.length + 1).map((beat, nth) =>
         nth > 0 ? beat : { ...beat, messages: [] }
       ),
-      ...{ steps: [], changes: [], actors },
+      steps: [],
+      changes: [],
+      actors,
       ...this.#reports.get(path.length)!,
     };
   }

@@ -24,7 +24,10 @@ export function refusingGuards(
   const waiting = now._nodes.flatMap(({ always = [] }) => always).map((
     { guard, target, description },
   ) => ({
-    ...{ guard, description, state: now, event: { type: "" } },
+    guard,
+    description,
+    state: now,
+    event: { type: "" },
     move: target?.[0] ? `go on to ${target[0].key}` : "go on",
   }));
   const tried = refused.flatMap((one) =>
@@ -48,7 +51,9 @@ interface Combined {
 }
 
 /** The function names of combined guards. Identity would fail: a user's file has its own XState. */
-const [AND, OR, NOT] = ["checkAnd", "checkOr", "checkNot"];
+const AND = "checkAnd";
+const OR = "checkOr";
+const NOT = "checkNot";
 
 /**
  * Lists the parts of a guard that prevent the wanted value, following XState's short-circuiting.

@@ -46,7 +46,9 @@ function textOf({ f = "txn", value, node, mark, as }: HistoryEvent): string {
 }
 
 const OUTCOMES: Readonly<Record<string, HistoryBar["outcome"]>> = {
-  ...{ ok: "ok", failed: "failed", fail: "failed" },
+  ok: "ok",
+  failed: "failed",
+  fail: "failed",
 };
 
 /**
@@ -78,8 +80,12 @@ function viewOf(anomaly: Anomaly | undefined, all: readonly Span[]): HistoryView
     const free = [...busy, -1].findIndex((until) => until < first);
     if (!isFault(span)) busy[free] = last;
     return {
-      ...{ line, from: events.indexOf(first), to: events.indexOf(last), isFault: isFault(span) },
-      ...{ lane: isFault(span) ? 0 : free + 1, text: textOf(event) },
+      line,
+      from: events.indexOf(first),
+      to: events.indexOf(last),
+      isFault: isFault(span),
+      lane: isFault(span) ? 0 : free + 1,
+      text: textOf(event),
       outcome: OUTCOMES[event.type] ?? "unknown",
     };
   });
@@ -92,7 +98,9 @@ function viewOf(anomaly: Anomaly | undefined, all: readonly Span[]): HistoryView
 
 /** Checks a history for display. Throws an error with the location if it cannot be parsed. */
 export function historyOverview({ name, text }: TextFile): HistoryOverview {
-  const [history, spans, open] = [new History(), [] as Span[], new Map<unknown, Span>()];
+  const history = new History();
+  const spans = [] as Span[];
+  const open = new Map<unknown, Span>();
   let index = 0;
   try {
     readEvents(text, (event, line) => {

@@ -102,9 +102,15 @@ export class LogTree {
     let parent = this.find(volume, old.log.at(-1)?.lsn ?? now.start.vdl);
     const written = mtr.map((record, nth) =>
       parent = {
-        ...{ record, volume, writer, epoch: now.start.epoch, parent, hue },
+        record,
+        volume,
+        writer,
+        epoch: now.start.epoch,
+        parent,
+        hue,
         label: txn ? `${txn}${mtr.length > 1 ? "abcdefgh"[nth] : ""}` : `${record.lsn}`,
-        ...{ isDurable: false, isAcknowledged: false },
+        isDurable: false,
+        isAcknowledged: false,
       }
     );
     this.records.push(...written);

@@ -98,7 +98,8 @@ export class MachineSubject implements Subject {
     };
     const report = replayLog(this.#machine, lines, { ...specification, name: this.name });
     const walk = new MachineWalker(this.#machine, specification, this.name).walkLog(lines, report);
-    const [events, moves] = [rowsOf(lines, report), walk.run.path.length];
+    const events = rowsOf(lines, report);
+    const moves = walk.run.path.length;
     const left = lines.length - report.events - 1;
     const lamps = [logLamp(lines, report), ...walk.properties.map((one) => lampOf(one, moves + 1))];
     const warnings = left > 0
@@ -135,11 +136,13 @@ export class MachineSubject implements Subject {
     moves: number,
     refusedBy: (actor: string, state: AnyMachineSnapshot) => AnyEventObject[],
   ): ActorFrame[] {
-    const [from, to] = [Math.max(0, moves - 1), Math.min(moves, path.length)];
+    const from = Math.max(0, moves - 1);
+    const to = Math.min(moves, path.length);
     const before = snapshots(from);
     return Object.entries(snapshots(to) as Record<string, AnyMachineSnapshot>).map(
       ([actor, now]) => {
-        const [name, active] = [actor || this.name, activeIn(now)];
+        const name = actor || this.name;
+        const active = activeIn(now);
         if (!this.#plain.has(now.machine)) {
           const key = `${this.name} ${this.#plain.size}`;
           this.#plain.set(now.machine, { key, name, machine: now.machine.provide({}) });
@@ -152,7 +155,9 @@ export class MachineSubject implements Subject {
           move: event.type,
         }));
         return {
-          ...{ name, chart: key, active },
+          name,
+          chart: key,
+          active,
           before: before[actor] ? activeIn(before[actor]) : [],
           events: triggersOf(path.slice(from, to), actor, Object.keys(before)),
           refusing: now.status === "active" ? refusingGuards(state, refused) : [],

@@ -60,7 +60,9 @@ export class ModelSubject implements Subject {
     const taken = last ? actorStepsOf(last) : [];
     const actors = shownActors(system).map((name) => {
       const refused = refusals.filter(({ to }) => to === name).map(({ state, event, move }) => ({
-        ...{ state: state as AnyMachineSnapshot, event, move: sentenceOf(move) },
+        state: state as AnyMachineSnapshot,
+        event,
+        move: sentenceOf(move),
       }));
       const own = taken.filter(({ actor }) => actor === name);
       return actorFrameOf(name, (last?.after ?? start).local(name), own, refused);

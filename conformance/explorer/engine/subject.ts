@@ -90,7 +90,8 @@ function stateTest(actor: string, path: string): Term["isTrue"] {
 
 function fieldTest(actor: string, path: string, operator: string, text: string): Term["isTrue"] {
   const fields = path.split(".");
-  const [wanted, number] = [text.replace(/^["']|["']$/g, ""), Number(text)];
+  const wanted = text.replace(/^["']|["']$/g, "");
+  const number = Number(text);
   if (/[<>]/.test(operator) && Number.isNaN(number)) {
     throw new Error(`Expected a number after ${operator}, not ${text}`);
   }

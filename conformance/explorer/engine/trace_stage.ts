@@ -32,7 +32,8 @@ import {
 type CommitState = Commit["state"];
 
 /** The maximum number of groups and of writers to draw for a volume. */
-const [MAX_GROUPS, MAX_WRITERS] = [2, 3];
+const MAX_GROUPS = 2;
+const MAX_WRITERS = 3;
 
 /** The number of most recent commits that are watched for loss. */
 const KEPT_COMMITS = 40;
@@ -199,7 +200,9 @@ function stageOf(sources: Sources): Stage {
     return { ...commit, state: lost.has(one) ? "lost" : "undone" };
   });
   return {
-    ...{ commits: latestOf(commits), instances: instancesOf(sources), waiting: [] },
+    commits: latestOf(commits),
+    instances: instancesOf(sources),
+    waiting: [],
     disks: groups.flatMap((group) => disksOf(sources, group)),
     log: recent.records.map((one) => ({
       ...entryOf(sources, one),
@@ -238,7 +241,10 @@ function entryOf(sources: Sources, one: RecentRecord): LogEntry {
   const { record, parent, fate, hue } = one;
   const isDurable = hasDisks ? facts.durability.isDurable(record) : vdl && contains(vdl, record);
   return {
-    ...{ label: labelOf(sources, one), lsn: lsnText(record.lsn), hue, tips: [] },
+    label: labelOf(sources, one),
+    lsn: lsnText(record.lsn),
+    hue,
+    tips: [],
     parent: records.findIndex((other) => other.record === parent),
     state: fate ?? (isDurable === true ? "durable" : "pending"),
   };
@@ -247,15 +253,22 @@ function entryOf(sources: Sources, one: RecentRecord): LogEntry {
 function disksOf(sources: Sources, { pg, members }: GroupConfig): Disk[] {
   const { facts, recent: { records } } = sources;
   return members.map(({ segment, az = "" }) => {
-    const [disk, scl] = [facts.disk(segment), known(facts.scl(segment).recorded())?.lsn ?? -1n];
+    const disk = facts.disk(segment);
+    const scl = known(facts.scl(segment).recorded())?.lsn ?? -1n;
     const cells = cellsOf(
       records.filter(({ record }) => record.write.pg === pg).map((one) => ({
-        ...{ label: labelOf(sources, one), hue: one.hue, isLive: !one.fate },
-        ...{ isHeld: disk.holds(one.record) === true, isComplete: one.record.lsn <= scl },
+        label: labelOf(sources, one),
+        hue: one.hue,
+        isLive: !one.fate,
+        isHeld: disk.holds(one.record) === true,
+        isComplete: one.record.lsn <= scl,
       })),
     );
     return {
-      ...{ id: segment, zone: az, group: pg, strips: [{ volume: "", cells }] },
+      id: segment,
+      zone: az,
+      group: pg,
+      strips: [{ volume: "", cells }],
       state: facts.faults.isDown(segment, az || undefined) === true ? "down" : "up",
       note: facts.faults.isPartitioned(segment) === true ? "cut off" : "",
     };

@@ -82,7 +82,10 @@ function useZoom() {
 const READABLE = 0.9;
 
 const PANS: Readonly<Record<string, [x: number, y: number]>> = {
-  ...{ ArrowUp: [0, 60], ArrowDown: [0, -60], ArrowLeft: [60, 0], ArrowRight: [-60, 0] },
+  ArrowUp: [0, 60],
+  ArrowDown: [0, -60],
+  ArrowLeft: [60, 0],
+  ArrowRight: [-60, 0],
 };
 
 interface ChartsProps {
@@ -229,7 +232,8 @@ function light(chart: Element, { active, before, events, taken, refusing }: Acto
   mark("tspan.event", "taken", (text) => {
     const arrow = text.closest<SVGElement>("[data-to]");
     if (arrow) return isTaken(arrow, text.textContent);
-    const [state, event] = [sourceOf(text), text.textContent];
+    const state = sourceOf(text);
+    const event = text.textContent;
     const nth = [...text.closest("g")!.querySelectorAll(".event")].filter((one) =>
       one.textContent === event
     ).indexOf(text);

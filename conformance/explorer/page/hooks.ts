@@ -120,8 +120,13 @@ type Action = (() => void) | undefined;
 export function useStepKeys(back: Action, on: Action, onSpace: Action): void {
   useLayoutEffect(() => {
     const actions: Record<string, Action> = {
-      ...{ ArrowLeft: back, PageUp: back, k: back },
-      ...{ ArrowRight: on, PageDown: on, j: on, " ": onSpace },
+      ArrowLeft: back,
+      PageUp: back,
+      k: back,
+      ArrowRight: on,
+      PageDown: on,
+      j: on,
+      " ": onSpace,
     };
     const listener = (event: KeyboardEvent) => {
       const { key, altKey, ctrlKey, metaKey, target } = event;

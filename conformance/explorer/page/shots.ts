@@ -21,7 +21,8 @@ export interface Shot {
 }
 
 /** The positions on a wire at which a message waits, and at which a lost message stops. */
-export const [WAITS_AT, LOST_AT] = [0.5, 0.55];
+export const WAITS_AT = 0.5;
+export const LOST_AT = 0.55;
 
 const isAmong = (all: readonly Message[], { id }: Message) => all.some((one) => one.id === id);
 

@@ -37,7 +37,8 @@ const LOOK_AHEAD = 200;
 
 /** Returns the position of the first of the sorted `indices` that is at least `index`. */
 export function rankIn(indices: readonly number[], index: number): number {
-  let [low, high] = [0, indices.length];
+  let low = 0;
+  let high = indices.length;
   while (low < high) {
     const middle = (low + high) >> 1;
     if (indices[middle]! < index) low = middle + 1;
@@ -161,7 +162,9 @@ function draw(
     style.getPropertyValue(`--${name}`)
   );
   const y = (lane: number) => (Math.min(lane, MAX_LANES - 1) + 0.6) * LANE;
-  const [first, last, gap] = [x.invert(0) - 2, x.invert(width), x(1) - x(0)];
+  const first = x.invert(0) - 2;
+  const last = x.invert(width);
+  const gap = x(1) - x(0);
   pen.scale(devicePixelRatio, devicePixelRatio);
   Object.assign(pen, {
     font: "11px system-ui, sans-serif",
@@ -177,16 +180,20 @@ function draw(
       pen.fillText(events[tick - 1]?.place ?? "", x(tick), height - 4);
     }
   }
-  const [messages, dots, faults] = [new Path2D(), new Path2D(), new Path2D()];
+  const messages = new Path2D();
+  const dots = new Path2D();
+  const faults = new Path2D();
   /** For each lane, the number of events in each histogram bar. Used only when zoomed out. */
   const bars = lanes.slice(0, MAX_LANES).map((): number[] => []);
   for (const index of shown.slice(rankIn(shown, first), rankIn(shown, last + LOOK_AHEAD))) {
     const { lane, cause, text, isFault } = events[index]!;
     if (lane < 0) continue;
-    const [left, top] = [Math.round(x(index + 1)), y(lane)];
+    const left = Math.round(x(index + 1));
+    const top = y(lane);
     if (isFault) faults.addPath(new Path2D(`M${left} ${top - 7}l7 12h-14z`));
     if (gap < BAR) {
-      const [counts, bar] = [bars[lane] ?? bars.at(-1)!, Math.floor(left / BAR)];
+      const counts = bars[lane] ?? bars.at(-1)!;
+      const bar = Math.floor(left / BAR);
       counts[bar] = (counts[bar] ?? 0) + 1;
       continue;
     }

@@ -234,7 +234,8 @@ function DiskBox({ id, group, nthGroup, state, note, strips, children }: DiskPro
 }
 
 /** The distance between two records, and between two branches. Unit: pixels. */
-const [COLUMN, ROW] = [96, 36];
+const COLUMN = 96;
+const ROW = 36;
 
 /**
  * Positions the records. A first child continues its parent's row; other children start a new row.

@@ -9,7 +9,8 @@ import { Argument, Lamps } from "./lamps.tsx";
 import { count, explained, Panel } from "./parts.tsx";
 
 /** The height of a lane, and the least width of a column. Unit: pixels. */
-const [LANE, COLUMN] = [40, 18];
+const LANE = 40;
+const COLUMN = 18;
 
 export function HistoryPage(
   { history: { operations, lamps, views } }: { history: HistoryOverview },
@@ -108,7 +109,8 @@ function Timeline({ view, pointed }: { view: HistoryView; pointed: number | unde
           ))}
           <svg viewBox={`0 0 ${columns} ${height + 20}`} preserveAspectRatio="none" aria-hidden>
             {cited.slice(1).map((bar, nth) => {
-              const [[x1, y1], [x2, y2]] = [topOf(cited[nth]!), topOf(bar)];
+              const [x1, y1] = topOf(cited[nth]!);
+              const [x2, y2] = topOf(bar);
               const above = Math.min(y1, y2) - LANE / 2;
               return (
                 <path key={nth} d={`M${x1} ${y1}C${x1} ${above} ${x2} ${above} ${x2} ${y2}`} />

@@ -107,7 +107,8 @@ function usePosition(
   const [at, setAt] = useState(start);
   const [isPlaying, setPlaying] = useState(false);
   const toIndex = (index?: number) => index === undefined ? undefined : () => setAt(index + 1);
-  const [back, on] = [toIndex(shown[rankIn(shown, at - 1) - 1]), toIndex(shown[rankIn(shown, at)])];
+  const back = toIndex(shown[rankIn(shown, at - 1) - 1]);
+  const on = toIndex(shown[rankIn(shown, at)]);
   useLayoutEffect(() => setAt(start), [start, place.at]);
   useLayoutEffect(() => {
     const address = addressNow();

@@ -20,7 +20,8 @@ import { StageView } from "./stage.tsx";
 import { begins, useWalker, type Walker } from "./walker.ts";
 
 /** The duration of a shot, and the reading time per letter, at normal speed. Unit: milliseconds. */
-const [SHOT, LETTER] = [700, 45];
+const SHOT = 700;
+const LETTER = 45;
 
 const SPEEDS = { "½×": 0.5, "1×": 1, "2×": 2 };
 
@@ -92,7 +93,11 @@ function usePlayer(walker: Walker, shown: Shown | undefined) {
     setPlaying(!isPlaying);
   };
   return {
-    ...{ shot: filmed ?? still, isMoving: !!filmed, isPlaying, speed, setSpeed },
+    shot: filmed ?? still,
+    isMoving: !!filmed,
+    isPlaying,
+    speed,
+    setSpeed,
     toggle: isPlaying || canPlay ? toggle : undefined,
     back: walker.back && (() => (setPlaying(false), walker.back!())),
   };

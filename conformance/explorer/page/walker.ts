@@ -50,7 +50,10 @@ export function useWalker(place: WalkPlace) {
   const isEnding = told > 0 && told === steps.length;
   const onward = isEnding ? () => go(sequelOf(story!, !!variant)) : undefined;
   return {
-    ...{ ...place, steps, show, isEnding },
+    ...place,
+    steps,
+    show,
+    isEnding,
     /** The number of the story's step, from 1; 0 if the walk has left the story. */
     told,
     /** The length of the path before the last step. A story's step may consist of several moves. */

@@ -18,11 +18,13 @@ type Box =
 type Way = (fraction: number) => Point;
 
 /** Half the distance between the two directions of a wire, and the gap to a box. Unit: pixels. */
-const [LANE, GAP] = [5, 3];
+const LANE = 5;
+const GAP = 3;
 
 /** Computes a wire: straight between two rows, and an arc between boxes in the same row. */
 function wayBetween(from: Box, to: Box): Way {
-  const [isDown, isUp] = [to.top >= from.bottom, from.top >= to.bottom];
+  const isDown = to.top >= from.bottom;
+  const isUp = from.top >= to.bottom;
   const leavesBelow = isDown || !isUp && !from.isDisk;
   const arrivesBelow = isUp || !isDown && !from.isDisk;
   const end = (box: Box, other: Box, isBelow: boolean): Point => {
@@ -30,7 +32,8 @@ function wayBetween(from: Box, to: Box): Way {
     const x = box.x + (box.isDisk ? 0 : spread) + (isDown ? -LANE : LANE);
     return [x, isBelow ? box.bottom + GAP : box.top - GAP];
   };
-  const [[x0, y0], [x1, y1]] = [end(from, to, leavesBelow), end(to, from, arrivesBelow)];
+  const [x0, y0] = end(from, to, leavesBelow);
+  const [x1, y1] = end(to, from, arrivesBelow);
   const bulge = isDown || isUp ? 0 : (leavesBelow ? 1 : -1) * (24 + Math.abs(x1 - x0) / 9);
   return (at) => [x0 + (x1 - x0) * at, y0 + (y1 - y0) * at + 4 * bulge * at * (1 - at)];
 }
@@ -44,7 +47,8 @@ function withMiddleAt(middle: number, way: Way): Way {
  * Computes a message's curve. Labels rest near the disks, where wires fan out, one row per writer.
  */
 function wayOf({ from, to }: Message, boxes: ReadonlyMap<string, Box>): Way {
-  const [start, end] = [boxes.get(from)!, boxes.get(to)!];
+  const start = boxes.get(from)!;
+  const end = boxes.get(to)!;
   const way = wayBetween(start, end);
   if (start.isDisk === end.isDisk) return way;
   const writers = [...boxes.values()].filter(({ isWriter }) => isWriter);
@@ -61,8 +65,12 @@ function boxesIn(stage: Element): Map<string, Box> {
   return new Map([...stage.querySelectorAll<HTMLElement>("[data-node]")].map((node) => {
     const { left, top, bottom, width } = node.getBoundingClientRect();
     return [node.dataset.node!, {
-      ...{ x: left + width / 2 - origin.left, top: top - origin.top, bottom: bottom - origin.top },
-      ...{ width, isDisk: node.matches(".disk"), isWriter: node.matches(".writer, .recovery") },
+      x: left + width / 2 - origin.left,
+      top: top - origin.top,
+      bottom: bottom - origin.top,
+      width,
+      isDisk: node.matches(".disk"),
+      isWriter: node.matches(".writer, .recovery"),
     }];
   }));
 }
@@ -108,7 +116,8 @@ export function Wires({ shot: wanted, duration }: { shot: Shot; duration: number
   const { shot, boxes } = laid ?? { shot: wanted, boxes: new Map<string, Box>() };
   const drawn = <T extends Message>(all: readonly T[]) =>
     all.filter(({ from, to }) => boxes.has(from) && boxes.has(to));
-  const [flights, trails] = [drawn(shot.flights), drawn(shot.trails ?? [])];
+  const flights = drawn(shot.flights);
+  const trails = drawn(shot.trails ?? []);
   const wires = firstOfEach(
     [...trails.map((one) => ({ ...one, start: -1, end: -1 })), ...flights],
     directionOf,

@@ -127,7 +127,8 @@ export const STAGED: Tests = {
     await VIEWS.charts!(page);
     const boxOf = async (selector: string) => (await page.locator(selector).boundingBox())!;
     await click(page, "Fit");
-    const [sheet, fitted] = [await boxOf(".sheet"), await boxOf(".sheet svg")];
+    const sheet = await boxOf(".sheet");
+    const fitted = await boxOf(".sheet svg");
     assert(sheet.height > 500 && fitted.height <= sheet.height + 1, `${fitted.height}`);
     await click(page, "Zoom in");
     const zoomed = await boxOf(".sheet svg");

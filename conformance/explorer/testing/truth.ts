@@ -31,7 +31,8 @@ function factsIn(stage: Element): Facts {
   const nodeAt = ({ x, y }: DOMPoint) =>
     all("[data-node]").find((node) => {
       const { left, right, top, bottom } = node.getBoundingClientRect();
-      const [across, down] = [origin.x + x, origin.y + y];
+      const across = origin.x + x;
+      const down = origin.y + y;
       return across > left && across < right && down > top - 6 && down < bottom + 6;
     })?.dataset.node;
   const wires = [...stage.querySelectorAll("polyline")].map(({ points, dataset, classList }) => {
@@ -104,7 +105,10 @@ function factsOf({ story, trail: { variant, path } }: WalkPlace, drawn: readonly
 }
 
 const normalized = ({ wires, writers, acknowledged, isLost }: Facts) => ({
-  ...{ wires: sorted(wires), writers: sorted(writers), acknowledged: sorted(acknowledged), isLost },
+  wires: sorted(wires),
+  writers: sorted(writers),
+  acknowledged: sorted(acknowledged),
+  isLost,
 });
 
 export const TRUE: Tests = {

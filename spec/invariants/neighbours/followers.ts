@@ -93,7 +93,8 @@ export const forwardedWritesAreReadAsAsked = defineInvariant(
   onState(["query", "txn-replay", "log-append"], {
     "query-answered"(neighbours, { node, session }) {
       const { queries, commits } = neighbours;
-      const [needs, has] = [queries[session] ?? 0, commits.length - lagOf(neighbours, node)];
+      const needs = queries[session] ?? 0;
+      const has = commits.length - lagOf(neighbours, node);
       if (has >= needs) return needs > 0 || undefined;
       return violation("node")`
         ${node} answers the query of ${session} without ${namesOf(commits.slice(has, needs))}

@@ -166,7 +166,8 @@ export const firstCommitterWins = defineInvariant(
 
 /** The highest LSN (or `NO_LSN`) at or below `point` in an ascending list. */
 function lastUpTo(lsns: readonly Lsn[] = [], point: Lsn): Lsn {
-  let [low, high] = [0, lsns.length];
+  let low = 0;
+  let high = lsns.length;
   while (low < high) {
     const middle = (low + high) >>> 1;
     if (lsns[middle]! <= point) low = middle + 1;
@@ -189,7 +190,8 @@ export const snapshotSeesTheCommitsBeforeIt = defineInvariant(
       const { at, pages } = open[txn] ?? {};
       if (at === undefined || page in pages!) return undefined;
       if (neighbours.rival !== undefined) return secondLog(neighbours);
-      const [read, due] = [lsn ?? NO_LSN, lastUpTo(versions[page], at)];
+      const read = lsn ?? NO_LSN;
+      const due = lastUpTo(versions[page], at);
       if (read === due) return due > NO_LSN || isWhole(neighbours) || undefined;
       // Unless the LSN read is a recorded change, it may be the commit of a change that precedes
       // the trace.

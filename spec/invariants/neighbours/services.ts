@@ -44,7 +44,8 @@ export const capacityStaysInItsRange = defineInvariant(
           so: it is outside of what the user has asked for`;
       }
       // Two instances that scale together report in either order, so they may differ for one line.
-      const [before, writer] = [instances[instance], event.writer ? event : instances[name]];
+      const before = instances[instance];
+      const writer = event.writer ? event : instances[name];
       const small = event.writer
         ? Object.values(instances).find((one) => isBelow(one, before) && isBelow(one, event))
         : [event].find((one) => isBelow(before, writer) && isBelow(one, writer));

@@ -84,7 +84,8 @@ function checkAtPoint(facts: Facts, read: Read, point: Position): Finding {
       so: the read shows a state of the volume that was abandoned`;
   }
   const isOtherRecord = read.lsn !== undefined && read.lsn !== (expected as Version).lsn;
-  const [found, wanted] = [describe(read), describeVersion(expected)];
+  const found = describe(read);
+  const wanted = describeVersion(expected);
   return violation(isOtherRecord ? "lsn" : "value")`
     Page ${page} is read as of ${point} with ${found}, instead of ${wanted}
     given: a page as of a point is its last change among that point and its ancestors
@@ -96,7 +97,8 @@ function checkLatest({ readers, pages, line }: Facts, read: Read): Finding {
   const { page } = read;
   const fits = readers.onSomeLog(read, (log) => pages.fitsSince(read, log, log.at(0n)));
   if (fits !== false) return fits;
-  const [found, latest] = [describe(read), describeVersion(pages.versionAt(page, line.writer.end))];
+  const found = describe(read);
+  const latest = describeVersion(pages.versionAt(page, line.writer.end));
   return violation(read.value === undefined ? "lsn" : "value")`
     Page ${page} is read with ${found}, which is no version of it in the log of its reader
     given: the latest version of page ${page} has ${latest}
@@ -215,7 +217,8 @@ export const readsShowAConsistentPrefix = defineInvariant({
     const { page, view, txn } = read;
     const finding = given(seen.sessionOf(read), (session) => {
       if (session === undefined) return undefined;
-      const [reader, earlier] = [view ?? txn ?? readers.instanceOf(read), session.read];
+      const reader = view ?? txn ?? readers.instanceOf(read);
+      const earlier = session.read;
       return must(seen.continues(session, read), () =>
         violation("page")`
           ${reader} reads page ${page} with ${describe(read)}, which does not fit its earlier reads

@@ -129,7 +129,8 @@ function checkIsFull(facts: Facts, seg: SegmentId | undefined, action: string): 
 }
 
 function checkFullPeer(facts: Facts, seg: SegmentId, from: SegmentId): Finding {
-  const [home, other] = [facts.groups.homeOf(seg), facts.groups.homeOf(from)];
+  const home = facts.groups.homeOf(seg);
+  const other = facts.groups.homeOf(from);
   const isSameGroup = given(home, (home) => given(other, (other) => home === other));
   return must(and(seg !== from, isSameGroup, not(isTail(facts, from))), () =>
     violation("from")`
@@ -197,7 +198,8 @@ export const recordsAreAppliedInOrder = defineInvariant({
 }, {
   coalesce(facts, { seg, lsn }) {
     if (lsn <= facts.log.startLsn) return undefined;
-    const [position, disk] = [facts.line.position!, facts.disk(seg)];
+    const position = facts.line.position!;
+    const disk = facts.disk(seg);
     const isHeld = position.lsn === lsn && and(disk.stored(position), disk.holds(position));
     return and(
       must(isHeld, () =>

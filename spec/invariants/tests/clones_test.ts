@@ -12,7 +12,9 @@ const stored = (lsn: number, physical: string, volume = "v1") =>
   `write lsn=${lsn} pg=p0 prev=${lsn - 1} page=7 cpl commit time=${lsn}0 volume=${volume}
 page page=7 physical=${physical} lsn=${lsn} volume=${volume}`;
 
-const [A, B, C] = [stored(1, "A"), stored(2, "B"), stored(3, "C")];
+const A = stored(1, "A");
+const B = stored(2, "B");
+const C = stored(3, "C");
 const SNAPSHOT = "snapshot name=s at=1 volume=v1";
 const free = (physical: string) => `free physical=${physical}`;
 const drop = (name: string) => `delete-volume name=${name}`;

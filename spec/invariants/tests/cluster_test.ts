@@ -114,7 +114,8 @@ const RANKED = [
   reads("r2"),
   reads("r3"),
 ];
-const [START, PROMOTE] = ["start op=failover", "promote instance=r2"];
+const START = "start op=failover";
+const PROMOTE = "promote instance=r2";
 
 testCases(`${KINDS}; profile=aurora`, [THREE_COPIES, ...RANKED], [
   ["E2", "violated", "frozen, although requested", "freeze node=r2", `${PROMOTE} asked`],

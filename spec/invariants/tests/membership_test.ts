@@ -23,7 +23,8 @@ const epoch = (mepoch: number, who = "") => `membership-epoch pg=p0 mepoch=${mep
 const stores = (segments: string, lsn = 1) =>
   segments.split(" ").map((seg) => `store seg=${seg} lsn=${lsn}`).join("\n");
 const ack = (seg: string, mepoch: number) => `ack seg=${seg} lsn=1 scl=1 mepoch=${mepoch}`;
-const [VDL, PGCL] = ["vdl lsn=1", "pgcl pg=p0 lsn=1"];
+const VDL = "vdl lsn=1";
+const PGCL = "pgcl pg=p0 lsn=1";
 const FOUR = "group pg=p0 members=a1@A,a2@A,b1@B,b2@B write=3/all read=2/all";
 const REORDERED = "group pg=p0 members=c2@C,c1@C,b1@B,a1@A " +
   "write=2/{c2,b1,a1}&2/{c1,a1,b1} read=2/{b1,a1,c2}|2/{a1,c1,b1}";

@@ -85,7 +85,8 @@ describe("an announced point", () => {
   const START = [`${THREE_COPIES} learners=d1`, FIRST_RECORD, "write lsn=2 pg=p0 prev=1 cpl"];
   const ack = (seg: string, lsn = 1, scl = lsn) => `ack seg=${seg} lsn=${lsn} scl=${scl}`;
   const store = (seg: string) => `store seg=${seg} lsn=1`;
-  const [ACKS, PGCL] = ["write,ack,pgcl,recovery", "pgcl pg=p0 lsn=1"];
+  const ACKS = "write,ack,pgcl,recovery";
+  const PGCL = "pgcl pg=p0 lsn=1";
   const table: [name: string, code: string, verdict: string, kinds: string, ...lines: string[]][] =
     [
       ["may count the SCL of an ack", "Q3", "holds", ACKS, ack("a1", 2), ack("b1", 2), PGCL],

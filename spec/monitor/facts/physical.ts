@@ -149,7 +149,9 @@ export class PhysicalPages extends Part {
 
   /** The newest version of a page up to a position that a volume had stored at a moment. */
   #storedAt(of: Volume, page: PageId, upto: Position, at: Moment): Known<Placement | undefined> {
-    let [volume, lsn, until] = [of, upto.lsn, at];
+    let volume = of;
+    let lsn = upto.lsn;
+    let until = at;
     while (true) {
       const all = this.#tables.get(volume)?.get(page)?.all ?? [];
       for (let i = countWhile(all, ({ version }) => version.lsn <= lsn) - 1; i >= 0; i--) {
@@ -263,7 +265,8 @@ export class PhysicalPages extends Part {
   /** Whether the volumes of a family reference more than `limit` physical pages. */
   usesMoreThan(family: Family, limit: number): Truth {
     const { pages, count } = this.#allocationOf(family);
-    let [certain, possible] = [0, Math.max(pages.size, count.most)];
+    let certain = 0;
+    let possible = Math.max(pages.size, count.most);
     let doubt: Truth = this.#gap ?? false;
     for (const physical of pages) {
       if (certain > limit || possible <= limit) break;

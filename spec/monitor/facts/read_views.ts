@@ -46,7 +46,8 @@ export class ReadViews extends Part {
   }
 
   #take({ instance, view: name, at: lsn, closed }: EventOf<"read-view">, line: Line): void {
-    const [point, leader] = [line.position!, this.context.facts.promises.certainLeader];
+    const point = line.position!;
+    const leader = this.context.facts.promises.certainLeader;
     const view = { name, instance, lsn, point, opened: line.at, leader };
     this.#byName.set(keyOf(instance, name), closed ? undefined : view);
     if (closed) return;

@@ -56,7 +56,8 @@ export class Readers extends Part {
 
   /** Whether the reader is the current writer. A read that names no instance is the writer's. */
   isWriter(read: Read): Truth {
-    const [instance, own] = [this.instanceOf(read), this.#ownLog(read)];
+    const instance = this.instanceOf(read);
+    const own = this.#ownLog(read);
     const isReplaced = own !== undefined && own.rank < this.context.volume.newest.most.rank &&
       given(this.context.facts.promises.leader(), ({ rank }) => own.rank < rank);
     return and(not(isReplaced), instance === undefined || this.#hasRole(instance, "writer"));

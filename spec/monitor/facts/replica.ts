@@ -100,7 +100,8 @@ export class Replica extends Part {
     }
     const old = this.#current(this.#cache.latest.latest(page));
     if (event.seg === undefined) return this.#keep(page, old?.least ?? 0n, old?.most, true);
-    const [least, most] = [event.at ?? lsn ?? 0n, event.at ?? lsn ?? NO_LIMIT];
+    const least = event.at ?? lsn ?? 0n;
+    const most = event.at ?? lsn ?? NO_LIMIT;
     if (old === undefined) return this.#keep(page, least, most, false);
     const lowest = old.isCertain ? old.least : minLsn(old.least, least);
     this.#keep(page, lowest, maxLsn(old.most, most), old.isCertain);

@@ -46,7 +46,8 @@ export class Times extends Part {
   /** The last commit up to a time in the log that ends at `end`, or else the empty log. */
   positionAt(time: bigint, end: Position): Known<Position> {
     const { branch } = end;
-    let [low, high] = [0n, end.lsn];
+    let low = 0n;
+    let high = end.lsn;
     while (low < high) {
       const middle = (low + high + 1n) / 2n;
       const latest = this.latestCommit({ branch, lsn: middle });

@@ -70,7 +70,8 @@ class Group {
   /** Starts to replace a segment, or finishes the change once the new segment has caught up. */
   changeMembers(): void {
     const { writer, writeQuorum, dice } = this.volume;
-    const [old, next] = [this.members.sets[0]!, this.members.sets[1]];
+    const old = this.members.sets[0]!;
+    const next = this.members.sets[1];
     if (old.some((it) => it.isRefilling)) return;
     if (!this.members.hasQuorum(writeQuorum, (it) => it.isUp)) return;
     if (next === undefined) {
@@ -194,7 +195,8 @@ class Segment extends Process {
  * The LSN allocation limit (LAL), and how far above VDL a writer may get before it stops starting
  * new work.
  */
-const [LAL, MOST_AHEAD] = [50, 20];
+const LAL = 50;
+const MOST_AHEAD = 20;
 
 class Writer extends Process {
   readonly log: LogRecord[] = [];
@@ -238,7 +240,8 @@ class Writer extends Process {
 
   /** Requests a commit, or logs a mini-transaction of one or two records. */
   work(): void {
-    const [{ dice, client }, open] = [this.volume, this.#openTxns];
+    const { dice, client } = this.volume;
+    const open = this.#openTxns;
     if (this.#allocated - Math.max(this.#floor, this.vdl) >= MOST_AHEAD) return;
     if (open.length > 0 && dice.chance(0.55)) {
       client.say(`commit-requested txn=${open[0]}`);
@@ -258,7 +261,8 @@ class Writer extends Process {
     const { log, volume } = this;
     const { txn, undoes, ends, group = volume.dice.pick(volume.groups) } = change;
     const page = ends === "commit" ? undefined : change.page ?? group.somePage();
-    const [lsn, prev] = [++this.#allocated, lastLsn(log, (it) => it.group === group)];
+    const lsn = ++this.#allocated;
+    const prev = lastLsn(log, (it) => it.group === group);
     const fields = [
       `write lsn=${lsn} pg=${group.name} prev=${prev}`,
       volume.has("back-links") && `vprev=${lastLsn(log)}`,

@@ -109,7 +109,8 @@ export class BranchingStore {
   write(volume: Volume, dice: Dice): void {
     const { hasTerms, repeatsValues } = this.#options;
     const { tip: parent, term } = volume;
-    const [page, time] = [dice.pick(PAGES), ++this.#counter];
+    const page = dice.pick(PAGES);
+    const time = ++this.#counter;
     const lsn = hasTerms ? parent.lsn + 1 : ++volume.highestLsn;
     const version = { lsn, value: `a${repeatsValues ? dice.below(3) : time}` };
     volume.tip = { lsn, term, parent, time, pages: new Map(parent.pages).set(page, version) };
@@ -158,13 +159,15 @@ export class BranchingStore {
   }
 
   clone(source: Volume, dice: Dice): void {
-    const [name, state] = [`v${++this.#counter}`, this.#somePoint(source, dice)];
+    const name = `v${++this.#counter}`;
+    const state = this.#somePoint(source, dice);
     this.lines.push(`clone of=${source.name} as=${name} at=${state.lsn}${this.#termOf(state)}`);
     this.#add(new Volume(name, state, source.term + dice.below(2)));
   }
 
   snapshot(volume: Volume, dice: Dice): void {
-    const [name, state] = [`s${++this.#counter}`, this.#somePoint(volume, dice)];
+    const name = `s${++this.#counter}`;
+    const state = this.#somePoint(volume, dice);
     this.#snapshots.push({ name, of: volume, state });
     this.#record(volume, `snapshot name=${name} at=${state.lsn}`, state);
   }
@@ -214,7 +217,8 @@ export class BranchingStore {
    * the `possible` states. Returns the earliest possible state that fits the recorded line.
    */
   #read(volume: Volume, dice: Dice, instance: string, state: State, possible: State[]): State {
-    const [page, hasPoint] = [dice.pick(PAGES), dice.chance(0.3)];
+    const page = dice.pick(PAGES);
+    const hasPoint = dice.chance(0.3);
     const form = dice.pick<(keyof Version)[]>([["value"], ["value"], ["lsn"], ["lsn", "value"]]);
     const start = `read page=${page}${hasPoint ? ` at=${state.lsn}` : ""}${instance}`;
     const lineOf = (version: Version) => {

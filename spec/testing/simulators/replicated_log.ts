@@ -180,7 +180,8 @@ abstract class ReplicatedLog extends Run {
       if (isSnapshot) continue;
       server.say(`store seg=${server} lsn=${entry.lsn} vepoch=${epoch}${this.#termAt(log)}`);
     }
-    const [end, term] = [this.#lsnAt(log), this.#termAt(log)];
+    const end = this.#lsnAt(log);
+    const term = this.#termAt(log);
     if (isSnapshot) {
       server.say(`baseline seg=${server} from=${leader} upto=${end} vepoch=${epoch}${term}`);
     }
@@ -192,7 +193,8 @@ abstract class ReplicatedLog extends Run {
   #hearAcks(leader: Leader, most: number): void {
     if (!leader.isUp) return;
     for (const { server, length } of leader.acks.splice(0, most)) {
-      const [lsn, term] = [this.#lsnAt(leader.log, length), this.#termAt(leader.log, length)];
+      const lsn = this.#lsnAt(leader.log, length);
+      const term = this.#termAt(leader.log, length);
       leader.say(`ack seg=${server} lsn=${lsn} scl=${lsn} vepoch=${leader.epoch}${term}`);
       leader.matched.set(server, length);
       this.#commit(leader);

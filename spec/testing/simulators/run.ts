@@ -157,7 +157,8 @@ export function randomRecorder(run: Run, dice: Dice, clock: Clock): Recorder {
   if (!showsHolders([...kinds])) kinds.add(dice.pick(["scl", "ack"]));
   // Names are required to distinguish two clocks, or two concurrent writers.
   const names = dice.chance(0.8) || clock === "wall" || run.has("zombies");
-  const [seed, repeatsTerms] = [dice.next(), dice.chance(0.3)];
+  const seed = dice.next();
+  const repeatsTerms = dice.chance(0.3);
   if (dice.chance(0.5)) kinds.add("start");
   return { kinds: [...kinds], names, clock, seed, repeatsTerms };
 }
@@ -171,11 +172,13 @@ function withoutRedundantTerms(line: string, run: Run, kinds: ReadonlySet<string
 }
 
 /** The time between two events, and the bound on clock offsets. Unit: microseconds. */
-const [TICK, CLOCK_ERROR] = [100, 300];
+const TICK = 100;
+const CLOCK_ERROR = 300;
 
 /** The trace that a recorder writes of a run. */
 export function traceOf(run: Run, { kinds, names, repeatsTerms, clock, seed }: Recorder): string {
-  const [dice, skews] = [new Dice(seed), new Map<string, number>()];
+  const dice = new Dice(seed);
+  const skews = new Map<string, number>();
   const seen = new Set(["group", ...kinds.join().split(",")]);
   const isWall = clock === "wall";
   const lines = run.events.flatMap(({ by, line }, i) => {

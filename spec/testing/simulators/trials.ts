@@ -63,7 +63,8 @@ export class Trial {
 
   constructor(readonly plan: Plan) {
     const dice = new Dice(plan.seed);
-    const [steps, recorderDice] = [dice.pick([10, 20, 30, 50, 90]), new Dice(dice.next())];
+    const steps = dice.pick([10, 20, 30, 50, 90]);
+    const recorderDice = new Dice(dice.next());
     this.steps = plan.steps ?? steps;
     this.run = plan.store.simulate(dice, this.steps, plan.fault);
     this.recorder = plan.recorder ?? randomRecorder(this.run, recorderDice, plan.clock);

@@ -9,7 +9,8 @@
 import { type Envelope, instanceOf } from "../../../../model/simulation/mod.ts";
 
 /** The latency of the rest of a write quorum, and of all other nodes. Unit: milliseconds. */
-const [SLOW, FAR] = [120, 600];
+const SLOW = 120;
+const FAR = 600;
 
 const WRITE_QUORUM = 4;
 

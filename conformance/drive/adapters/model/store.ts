@@ -26,7 +26,8 @@ const OK: Reply = { outcome: "ok" };
 const failed = (error: string): Reply => ({ outcome: "failed", error });
 
 /** How long a transaction, and how long an action of the operator may take. Unit: milliseconds. */
-export const [TRANSACTION_MS, ACTION_MS] = [800, 5000];
+export const TRANSACTION_MS = 800;
+export const ACTION_MS = 5000;
 
 /** Background faults pause once a commit or a repair is this late. Unit: milliseconds. */
 const LONGEST_STORM_MS = 600;
@@ -140,7 +141,8 @@ export class SimulatedStore {
 
   #step(steps: number): void {
     // Disable latencies during a repair, because a new segment is filled by gossip.
-    const [{ inFlight }, row] = [this.#first.volume, this.#nodes.inService];
+    const { inFlight } = this.#first.volume;
+    const row = this.#nodes.inService;
     const isRepairing = this.#wipesDue + this.#repairs.size > 0;
     const delay = () => isRepairing || this.#latencies?.hold(inFlight, row, this.#now);
     this.#latencies?.release(inFlight, isRepairing ? Infinity : this.#now);
@@ -274,7 +276,8 @@ export class SimulatedStore {
    */
   *mark({ volume, mark }: Requests["mark"]): Task {
     const engine = this.#named.get(volume)!;
-    const [marks, { pick }] = [this.#marks, this.#site];
+    const marks = this.#marks;
+    const { pick } = this.#site;
     return yield* this.#onWriter(engine, undefined, function* (writer) {
       const { scn } = yield* engine.transact(writer, []);
       const previous = engine.volume.marks.filter((one) => one === scn - 1n);
@@ -291,7 +294,8 @@ export class SimulatedStore {
   }
 
   *backtrack({ volume: name, mark }: Requests["backtrack"]): Task {
-    const [engine, target] = [this.#named.get(name)!, this.#targetOf(mark)];
+    const engine = this.#named.get(name)!;
+    const target = this.#targetOf(mark);
     if (typeof target !== "bigint") return target;
     if (!this.#cluster.backtrack(engine.volume, target)) return failed("it is outside the window");
     this.#site.pageTable?.rewind(engine.volume.name, target);

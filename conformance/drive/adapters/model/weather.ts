@@ -53,7 +53,9 @@ export function weatherOf(seed: number): Weather {
       replacement: oneOf(0, 0, 0, 15, 100),
     },
     lossy: {
-      ...{ store: stores, receive: stores, gossip: oneOf(0, 100, 100) },
+      store: stores,
+      receive: stores,
+      gossip: oneOf(0, 100, 100),
       ...Object.fromEntries(LOSSY.map((type) => [type, oneOf(0, 0, 50, 80)])),
     },
     trigger: oneOf(undefined, undefined, undefined, "fence", "truncate", "enter"),

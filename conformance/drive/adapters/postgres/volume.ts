@@ -219,7 +219,8 @@ export class Volume {
    * answered only after a later commit on the primary of the same term.
    */
   async #readReplica(operations: Requests["transact"]["operations"]): Promise<Reply> {
-    const [term, primary] = [this.#term, this.writer.running];
+    const term = this.#term;
+    const primary = this.writer.running;
     const standbys = this.nodes.filter((node) =>
       node !== this.writer && node.term === term && node.running !== undefined && !node.isPaused
     );
