@@ -183,7 +183,8 @@ const rulesAreNamed: Deno.lint.Rule = {
         if (node.callee.type === "Identifier" && RULE_MAKERS.has(node.callee.name)) refuse(node);
       },
       Property(node) {
-        const [name, key] = [keyOf(node), tableKeyOf(node)];
+        const name = keyOf(node);
+        const key = tableKeyOf(node);
         if (!MOVERS.has(name) || key === undefined || VALUES.has(key)) return;
         context.report({ node, message: `"${name}" moves a machine without an event` });
       },
@@ -310,6 +311,35 @@ function nameOf(specifier: Deno.lint.ImportDeclaration["specifiers"][number]): s
   return imported.type === "Identifier" ? imported.name : String(imported.value);
 }
 
+/** The places in which an expression is evaluated only for its effect. */
+const STATEMENT = ":matches(ExpressionStatement, ForStatement, ArrowFunctionExpression)";
+
+const MUTATION = "CallExpression[callee.property.name=/^(push|unshift|pop|shift|add|set|delete)$/]";
+
+/** Constructs that save a line at the reader's expense, each with its plain replacement. */
+const TRICKS: Readonly<Record<string, string>> = {
+  "UnaryExpression[operator=void]": "make the operand of void a statement",
+  "SequenceExpression": "write each expression of a sequence as a statement",
+  "ObjectExpression > SpreadElement > ObjectExpression": "write these properties in place",
+  "VariableDeclarator[id.type=ArrayPattern][init.type=ArrayExpression]":
+    "declare each variable on its own",
+  [`:not(${STATEMENT}) > AssignmentExpression`]: "make this assignment a statement",
+  [`ExpressionStatement > :matches(LogicalExpression, ConditionalExpression)`]: "use if",
+  [`:matches(LogicalExpression, BinaryExpression) > ${MUTATION}[callee.property.name=/push|unshift|add|set/]`]:
+    "make this change a statement",
+};
+
+/** Code has one effect in a statement, and no tricks to save a line. */
+const noTricks: Deno.lint.Rule = {
+  create: (context) =>
+    Object.fromEntries(
+      Object.entries(TRICKS).map(([selector, message]) => [
+        selector,
+        (node: Deno.lint.Node) => context.report({ node, message }),
+      ]),
+    ),
+};
+
 const plugin: Deno.lint.Plugin = {
   name: "redoubt",
   rules: {
@@ -318,6 +348,7 @@ const plugin: Deno.lint.Plugin = {
     "named-rules": rulesAreNamed,
     "short-functions": shortFunctions,
     "no-other-steps": noOtherSteps,
+    "no-tricks": noTricks,
   },
 };
 

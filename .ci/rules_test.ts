@@ -148,6 +148,22 @@ const EXAMPLES: Readonly<Record<string, { refuses: Example[]; accepts: Example[]
       ["bench/z.ts", `import { createActor } from "xstate";`],
     ],
   },
+  "no-tricks": {
+    refuses: [
+      ["model/z.ts", "function f() { return void g(); }"],
+      ["model/z.ts", "const f = () => (g(), true);"],
+      ["model/z.ts", "const record = { ...{ lsn, pg }, prev };"],
+      ["model/z.ts", "const [A, B] = [4, 24];"],
+      ["model/z.ts", "while ((next = queue.pop())) visit(next);"],
+      ["model/z.ts", "isNew && visit(state);"],
+      ["model/z.ts", "const isTaken = takeStep(step) && path.push(step) > 0;"],
+    ],
+    accepts: [
+      ["model/z.ts", "const [lsn, prev] = pair; [a, b] = [b, a];"],
+      ["model/z.ts", "const record = { ...isLast && { cpl: true } };"],
+      ["model/z.ts", "for (at = 0; at < end; at += 2) count += 1;"],
+    ],
+  },
   "short-functions": {
     refuses: [
       ["traces/z.ts", `function f() { a(); b();${"\n".repeat(60)}}`],
