@@ -9,8 +9,8 @@
 import { spawn } from "node:child_process";
 import { createInterface } from "node:readline";
 import { Random } from "../checker/mod.ts";
-import { Connection } from "../conformance/drive/connection.ts";
-import { Run } from "../conformance/drive/run.ts";
+import { Connection } from "../conformance/drive/protocol/connection.ts";
+import { Run } from "../conformance/drive/run/run.ts";
 import { checkHistory, History, readEvents } from "../spec/history/mod.ts";
 
 const ROUNDS = 5;

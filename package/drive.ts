@@ -13,7 +13,7 @@ export type {
   Requests,
   StorageNode,
   Tolerance,
-} from "../conformance/drive/protocol.ts";
+} from "../conformance/drive/protocol/protocol.ts";
 export {
   type DriveOptions,
   type ScenarioStep,

@@ -16,8 +16,8 @@ import {
   UsageError,
 } from "../cli/command.ts";
 import { ADAPTERS } from "../drive/adapters/mod.ts";
-import type { Target } from "../drive/connection.ts";
-import { readPlan } from "../drive/folder.ts";
+import type { Target } from "../drive/protocol/connection.ts";
+import { readPlan } from "../drive/run/folder.ts";
 import {
   type DriveReport,
   driveReport,
@@ -27,10 +27,10 @@ import {
   testCaseOf,
   withExpectation,
 } from "../drive/report.ts";
-import type { Plan } from "../drive/run.ts";
-import { MECHANISMS, type Scenario } from "../drive/scenarios.ts";
-import { secondsOfEach, selectScenarios } from "../drive/select.ts";
-import { DEFAULT_SECONDS, type ScenarioResult, SCENARIOS, Suite } from "../drive/suite.ts";
+import type { Plan } from "../drive/run/run.ts";
+import { MECHANISMS, type Scenario } from "../drive/scenarios/scenario.ts";
+import { SCENARIOS, secondsOfEach, selectScenarios } from "../drive/scenarios/select.ts";
+import { DEFAULT_SECONDS, type ScenarioResult, Suite } from "../drive/suite.ts";
 import { recordings, writePage } from "../explorer/write.ts";
 import {
   readable,

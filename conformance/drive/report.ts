@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { explain, titleOf } from "../reports/explain.ts";
 import type { TestCase } from "../reports/test_cases.ts";
 import { countOf, labelled, type Page, PLAIN, printable, type Style } from "../cli/terminal.ts";
-import { type Mechanism, MECHANISMS } from "./scenarios.ts";
+import { type Mechanism, MECHANISMS } from "./scenarios/scenario.ts";
 import type { Shrunk } from "./shrink.ts";
 import type { Failure, ScenarioResult } from "./suite.ts";
 

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { Plan } from "./run.ts";
+import type { Plan } from "./run/run.ts";
 
 /** The result of shrinking a failing schedule. */
 export interface Shrunk {

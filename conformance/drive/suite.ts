@@ -8,16 +8,13 @@ import { join } from "node:path";
 import { Random } from "../../checker/mod.ts";
 import type { FileReport } from "../check/report.ts";
 import { temporaryFolder } from "../runtime/file_system.ts";
-import { Connection, type Target } from "./connection.ts";
-import { keepRun } from "./folder.ts";
-import { AdapterError } from "./protocol.ts";
-import { draw, RANDOM, schedulesOf } from "./random.ts";
-import { type Plan, Run } from "./run.ts";
-import { type Mechanism, NAMED, type Scenario, whySkipped } from "./scenarios.ts";
+import { Connection, type Target } from "./protocol/connection.ts";
+import { keepRun } from "./run/folder.ts";
+import { AdapterError } from "./protocol/protocol.ts";
+import { draw, schedulesOf } from "./scenarios/random.ts";
+import { type Plan, Run } from "./run/run.ts";
+import { type Mechanism, type Scenario, whySkipped } from "./scenarios/scenario.ts";
 import { type Shrunk, shrunk } from "./shrink.ts";
-
-/** Every scenario, in the order in which they run. */
-export const SCENARIOS: readonly Scenario[] = [...NAMED, ...RANDOM];
 
 /** The default total duration of the random scenarios. Unit: seconds. */
 export const DEFAULT_SECONDS = 30;

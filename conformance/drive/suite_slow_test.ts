@@ -2,12 +2,12 @@ import { assert, assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { Ajv } from "ajv";
 import { temporaryFolder } from "../runtime/file_system.ts";
-import schema from "./adapter.schema.json" with { type: "json" };
-import { open } from "./adapters/model.ts";
+import schema from "./protocol/adapter.schema.json" with { type: "json" };
+import { open } from "./adapters/model/mod.ts";
 import { CATCHES } from "./adapters/model/catches.ts";
-import type { Adapter } from "./protocol.ts";
-import { NAMED } from "./scenarios.ts";
-import { selectScenarios } from "./select.ts";
+import type { Adapter } from "./protocol/protocol.ts";
+import { NAMED } from "./scenarios/named.ts";
+import { selectScenarios } from "./scenarios/select.ts";
 import { Suite, type SuiteOptions } from "./suite.ts";
 
 async function resultOf(adapter: Adapter, name: string, options: Partial<SuiteOptions> = {}) {

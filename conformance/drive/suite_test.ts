@@ -2,11 +2,12 @@ import { assert, assertEquals, assertRejects } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { temporaryFolder } from "../runtime/file_system.ts";
 import { majorityStore } from "../testing/stores.ts";
-import { Layout } from "./nodes.ts";
-import type { Adapter } from "./protocol.ts";
-import { isStep } from "./schedule.ts";
-import { MECHANISMS, NAMED } from "./scenarios.ts";
-import { selectScenarios } from "./select.ts";
+import { Layout } from "./scenarios/node_sets.ts";
+import type { Adapter } from "./protocol/protocol.ts";
+import { isStep } from "./scenarios/schedule.ts";
+import { NAMED } from "./scenarios/named.ts";
+import { MECHANISMS } from "./scenarios/scenario.ts";
+import { selectScenarios } from "./scenarios/select.ts";
 import { Suite, type SuiteOptions } from "./suite.ts";
 import { scenarioSteps } from "./test_store.ts";
 

@@ -4,8 +4,8 @@
  * @module
  */
 import { testCaseOf } from "./report.ts";
-import type { Adapter } from "./protocol.ts";
-import { secondsOfEach, selectScenarios } from "./select.ts";
+import type { Adapter } from "./protocol/protocol.ts";
+import { secondsOfEach, selectScenarios } from "./scenarios/select.ts";
 import { DEFAULT_SECONDS, Suite } from "./suite.ts";
 
 /** How a store is tested. */

@@ -5,7 +5,7 @@
  */
 import process from "node:process";
 import { EXIT } from "../cli/command.ts";
-import { AdapterError } from "../drive/protocol.ts";
+import { AdapterError } from "../drive/protocol/protocol.ts";
 import { Interrupted, ProcessError } from "./processes.ts";
 import { type Io, printableLines } from "../cli/terminal.ts";
 

@@ -5,8 +5,8 @@
  * @module
  */
 import { assert, assertEquals } from "@std/assert";
-import type { Target } from "../drive/connection.ts";
-import { selectScenarios } from "../drive/select.ts";
+import type { Target } from "../drive/protocol/connection.ts";
+import { selectScenarios } from "../drive/scenarios/select.ts";
 import { Suite } from "../drive/suite.ts";
 import { emptyTempFolder, leftovers } from "./commands.ts";
 

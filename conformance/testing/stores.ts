@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { Adapter, Hello, Reply } from "../drive/protocol.ts";
+import type { Adapter, Hello, Reply } from "../drive/protocol/protocol.ts";
 
 const OK: Reply = { outcome: "ok" };
 

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { Adapter } from "../protocol.ts";
+import type { Adapter } from "../protocol/protocol.ts";
 
 /** What the module of an adapter exports. */
 export interface AdapterModule {
@@ -19,15 +19,15 @@ export const ADAPTERS: Readonly<
 > = {
   model: {
     summary: "The simulated cluster of the model, in virtual time; needs nothing installed",
-    load: () => import("./model.ts"),
+    load: () => import("./model/mod.ts"),
   },
   postgres: {
     summary: "Six PostgreSQL servers with quorum commit (Debian's postgresql)",
-    load: () => import("./postgres.ts"),
+    load: () => import("./postgres/mod.ts"),
   },
   etcd: {
     summary: "Three etcd members (Debian's etcd-server)",
-    load: () => import("./etcd.ts"),
+    load: () => import("./etcd/mod.ts"),
   },
   qcow2: {
     summary: "Disk images with overlays and snapshots (Debian's qemu-utils)",

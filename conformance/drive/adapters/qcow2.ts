@@ -11,7 +11,7 @@ import { Buffer } from "node:buffer";
 import { appendFile, copyFile, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { runToEnd } from "../../runtime/processes.ts";
-import { type Adapter, AdapterError, type Reply, type Requests } from "../protocol.ts";
+import { type Adapter, AdapterError, type Reply, type Requests } from "../protocol/protocol.ts";
 
 /** The mistakes that `--misconfig` can make. */
 export const MISCONFIGURATIONS: Readonly<Record<string, string>> = {

@@ -4,7 +4,7 @@
  * @module
  */
 import type { Mutant } from "../../../../spec/mod.ts";
-import { MISCONFIGURATIONS } from "../model.ts";
+import { MISCONFIGURATIONS } from "./mod.ts";
 import recorded from "./catches.json" with { type: "json" };
 
 /** The result of driving a mutant with the default budget. */

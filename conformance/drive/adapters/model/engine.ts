@@ -13,7 +13,7 @@ import {
   type SimulatedCluster,
   type SimulatedVolume,
 } from "../../../../model/simulation/mod.ts";
-import type { ListOperation, Reply } from "../../protocol.ts";
+import type { ListOperation, Reply } from "../../protocol/protocol.ts";
 import type { PageTable } from "./page_table.ts";
 
 /** A coroutine that runs over several ticks, and yields whenever it has to wait. */

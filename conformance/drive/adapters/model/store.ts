@@ -15,7 +15,7 @@ import {
 import type { Mutant } from "../../../../spec/mod.ts";
 import { mutating, Recorder } from "../../../../spec/simulation/mod.ts";
 import { print } from "../../../../traces/mod.ts";
-import type { Reply, Requests } from "../../protocol.ts";
+import type { Reply, Requests } from "../../protocol/protocol.ts";
 import { Engine, type Site, type Task } from "./engine.ts";
 import { Latencies } from "./latencies.ts";
 import { Nodes } from "./nodes.ts";

@@ -4,7 +4,7 @@
  * @module
  */
 import { connect, type ConnectOptions, type Session } from "../../../postgres/connections.ts";
-import type { ListOperation, Reply } from "../../protocol.ts";
+import type { ListOperation, Reply } from "../../protocol/protocol.ts";
 
 /**
  * The table and its SQL functions. `transact` locks all keys in sorted order, so transactions are

@@ -16,7 +16,7 @@ import {
   startServer,
 } from "../../../postgres/server.ts";
 import { runToEnd, Timeouts } from "../../../runtime/processes.ts";
-import { AdapterError } from "../../protocol.ts";
+import { AdapterError } from "../../protocol/protocol.ts";
 import { Clients } from "./clients.ts";
 
 /** Settings of a server, by name. */

@@ -11,7 +11,7 @@ import { lsnOf } from "../../../../traces/mod.ts";
 import { PORT, USER } from "../../../postgres/connections.ts";
 import { makeServerFolder, runProgram } from "../../../postgres/server.ts";
 import { Timeouts } from "../../../runtime/processes.ts";
-import type { Reply, Requests } from "../../protocol.ts";
+import type { Reply, Requests } from "../../protocol/protocol.ts";
 import { copy, Node, type Settings, type Site } from "./node.ts";
 
 /** The choices on which the safety of a volume depends. */

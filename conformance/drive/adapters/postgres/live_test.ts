@@ -1,9 +1,9 @@
 /** Drives a live PostgreSQL. Needs PostgreSQL, so only `deno task test:postgres` runs it. */
 import { assert, assertEquals } from "@std/assert";
-import { emptyTempFolder, leftovers } from "../../testing/commands.ts";
-import { selectScenarios } from "../select.ts";
-import { SCENARIOS, Suite } from "../suite.ts";
-import { MISCONFIGURATIONS, open } from "./postgres.ts";
+import { emptyTempFolder, leftovers } from "../../../testing/commands.ts";
+import { selectScenarios } from "../../scenarios/select.ts";
+import { SCENARIOS, Suite } from "../../suite.ts";
+import { MISCONFIGURATIONS, open } from "./mod.ts";
 
 /** No time budget, so each random scenario stops at its first conclusive run. */
 const OPTIONS = { seed: 1, seconds: 0 };

@@ -3,13 +3,13 @@
  *
  * @module
  */
-import { FIRST_VOLUME, History, type HistoryEvent } from "../../spec/history/mod.ts";
-import { historyReport, violationOf } from "../check/check_history.ts";
-import { type FileReport, type InvariantReport, violatedIn } from "../check/report.ts";
-import type { Connection } from "./connection.ts";
+import { FIRST_VOLUME, History, type HistoryEvent } from "../../../spec/history/mod.ts";
+import { historyReport, violationOf } from "../../check/check_history.ts";
+import { type FileReport, type InvariantReport, violatedIn } from "../../check/report.ts";
+import type { Connection } from "../protocol/connection.ts";
 import { CLAIMED_RULES, type Miss, Operator } from "./operator.ts";
-import { type Mechanism, MECHANISMS } from "./scenarios.ts";
-import { NODE_FAULTS, type Schedule, whyUnsupported } from "./schedule.ts";
+import { type Mechanism, MECHANISMS } from "../scenarios/scenario.ts";
+import { NODE_FAULTS, type Schedule, whyUnsupported } from "../scenarios/schedule.ts";
 
 /** The inputs that fully determine a run in virtual time. */
 export interface Plan {
@@ -110,7 +110,7 @@ function valuesReport({ clients, brokenClaims }: Operator): FileReport {
 async function monitored(connection: Connection): Promise<Run["protocol"]> {
   const { events } = await connection.call("events", {});
   if (events === undefined) return undefined;
-  const { checkTrace } = await import("../check/check_trace.ts");
+  const { checkTrace } = await import("../../check/check_trace.ts");
   const trace = `${events.join("\n")}\n`;
   const report = (await checkTrace(trace, { file: TRACE_FILE })).files[0]!;
   if (report.error) {

@@ -5,11 +5,11 @@
  */
 import { cp, mkdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { toJepsen } from "../../spec/history/mod.ts";
-import { UsageError } from "../cli/command.ts";
-import { readable } from "../runtime/files.ts";
+import { toJepsen } from "../../../spec/history/mod.ts";
+import { UsageError } from "../../cli/command.ts";
+import { readable } from "../../runtime/files.ts";
 import { HISTORY_FILE, type Plan, type Run, TRACE_FILE } from "./run.ts";
-import { isStep } from "./schedule.ts";
+import { isStep } from "../scenarios/schedule.ts";
 
 const PLAN_FILE = "run.json";
 

@@ -5,19 +5,19 @@
  * @module
  */
 import { chmod } from "node:fs/promises";
-import { temporaryFolder } from "../../runtime/file_system.ts";
+import { temporaryFolder } from "../../../runtime/file_system.ts";
 import {
   type Binaries,
   findBinaries,
   makeServerFolder,
   PRIMARY,
   startCluster,
-} from "../../postgres/server.ts";
-import { Timeouts } from "../../runtime/processes.ts";
-import { type Adapter, AdapterError, type Hello, type Reply } from "../protocol.ts";
-import { SCHEMA } from "./postgres/clients.ts";
-import { type Node, SETTINGS } from "./postgres/node.ts";
-import { type Configuration, NotNow, Volume } from "./postgres/volume.ts";
+} from "../../../postgres/server.ts";
+import { Timeouts } from "../../../runtime/processes.ts";
+import { type Adapter, AdapterError, type Hello, type Reply } from "../../protocol/protocol.ts";
+import { SCHEMA } from "./clients.ts";
+import { type Node, SETTINGS } from "./node.ts";
+import { type Configuration, NotNow, Volume } from "./volume.ts";
 
 /** The unsafe configurations, by name. */
 export const MISCONFIGURATIONS: Readonly<Record<string, string>> = {

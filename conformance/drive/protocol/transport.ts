@@ -7,8 +7,8 @@ import { spawn } from "node:child_process";
 import { randomUUID } from "node:crypto";
 import process from "node:process";
 import { setTimeout as sleep } from "node:timers/promises";
-import { reasonOf } from "../cli/command.ts";
-import { runToEnd } from "../runtime/processes.ts";
+import { reasonOf } from "../../cli/command.ts";
+import { runToEnd } from "../../runtime/processes.ts";
 import type { Adapter, Reply } from "./protocol.ts";
 
 /** A request with its id and the name of its operation. */

@@ -5,8 +5,8 @@
  * @module
  */
 import fc from "fast-check";
-import type { Store } from "./connection.ts";
-import { type Mechanism, MECHANISMS, type Scenario } from "./scenarios.ts";
+import type { Store } from "../protocol/connection.ts";
+import { type Mechanism, MECHANISMS, type Scenario } from "./scenario.ts";
 import { type Schedule, whyUnsupported } from "./schedule.ts";
 
 const [QUORUM, ORDER, FAILOVER, BACKTRACK, CLONES] = MECHANISMS;

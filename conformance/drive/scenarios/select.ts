@@ -3,9 +3,13 @@
  *
  * @module
  */
-import { unknownName } from "../cli/command.ts";
-import { MECHANISMS, type Scenario } from "./scenarios.ts";
-import { SCENARIOS } from "./suite.ts";
+import { unknownName } from "../../cli/command.ts";
+import { NAMED } from "./named.ts";
+import { RANDOM } from "./random.ts";
+import { MECHANISMS, type Scenario } from "./scenario.ts";
+
+/** Every scenario, in the order in which they run. */
+export const SCENARIOS: readonly Scenario[] = [...NAMED, ...RANDOM];
 
 const hyphenated = (mechanism: string) => mechanism.replace(" ", "-");
 
@@ -23,11 +27,7 @@ export function selectScenarios(words: readonly string[] = GROUPS): Scenario[] {
   const wrong = words.find((word) => !names.includes(word));
   if (wrong !== undefined) throw unknownName("scenario", wrong, names);
   return SCENARIOS.filter(({ name, steps, mechanisms }) =>
-    [
-      name,
-      steps ? "named" : "random",
-      ...mechanisms.map(hyphenated),
-    ]
+    [name, steps ? "named" : "random", ...mechanisms.map(hyphenated)]
       .some((word) => words.includes(word))
   );
 }

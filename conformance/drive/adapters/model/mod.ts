@@ -3,12 +3,12 @@
  *
  * @module
  */
-import { placedGroups } from "../../../model/simulation/mod.ts";
-import { livenessMutants, mutants } from "../../../spec/verification.ts";
-import { mutating } from "../../../spec/simulation/mod.ts";
-import type { Adapter, Hello, Reply } from "../protocol.ts";
-import type { Task } from "./model/engine.ts";
-import { ACTION_MS, SimulatedStore } from "./model/store.ts";
+import { placedGroups } from "../../../../model/simulation/mod.ts";
+import { livenessMutants, mutants } from "../../../../spec/verification.ts";
+import { mutating } from "../../../../spec/simulation/mod.ts";
+import type { Adapter, Hello, Reply } from "../../protocol/protocol.ts";
+import type { Task } from "./engine.ts";
+import { ACTION_MS, SimulatedStore } from "./store.ts";
 
 /** Matches the rules of the machines that this adapter runs. Other mutants would have no effect. */
 const MACHINES = /^(volume|writer|newWriter|recovery|segment|membership|replica|pages)\./;

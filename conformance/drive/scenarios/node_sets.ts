@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { StorageNode, Tolerance } from "./protocol.ts";
+import type { StorageNode, Tolerance } from "../protocol/protocol.ts";
 
 /** The tolerances, from weakest to strongest. */
 export const TOLERANCES: readonly Tolerance[] = ["none", "node", "az", "az+1"];

@@ -6,7 +6,7 @@
  */
 import { Ajv, type ValidateFunction } from "ajv";
 import { setImmediate as yieldToEvents } from "node:timers/promises";
-import { Interrupted, sleep } from "../runtime/processes.ts";
+import { Interrupted, sleep } from "../../runtime/processes.ts";
 import schema from "./adapter.schema.json" with { type: "json" };
 import { type Adapter, AdapterError, type Hello, type Reply, type Requests } from "./protocol.ts";
 import { objectTransport, programTransport, type Request, type Transport } from "./transport.ts";

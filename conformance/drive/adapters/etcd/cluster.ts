@@ -9,7 +9,7 @@ import { type IncomingMessage, request } from "node:http";
 import { connect, createServer, type Server, type Socket } from "node:net";
 import { tmpdir } from "node:os";
 import { json } from "node:stream/consumers";
-import { ChildProcess, isStopped, Timeouts } from "../../runtime/processes.ts";
+import { ChildProcess, isStopped, Timeouts } from "../../../runtime/processes.ts";
 
 /** The names of the members. Each ends in the last number of its address. */
 export const MEMBERS: readonly string[] = ["m1", "m2", "m3"];

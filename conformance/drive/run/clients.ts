@@ -3,10 +3,10 @@
  *
  * @module
  */
-import { Random } from "../../checker/mod.ts";
-import { FIRST_VOLUME, type HistoryEvent, type Step } from "../../spec/history/mod.ts";
-import type { Connection } from "./connection.ts";
-import type { ListOperation, Reply, Requests } from "./protocol.ts";
+import { Random } from "../../../checker/mod.ts";
+import { FIRST_VOLUME, type HistoryEvent, type Step } from "../../../spec/history/mod.ts";
+import type { Connection } from "../protocol/connection.ts";
+import type { ListOperation, Reply, Requests } from "../protocol/protocol.ts";
 
 /** The number of keys in use at once, and the number of appends after which a key is retired. */
 const ACTIVE_KEYS = 4;

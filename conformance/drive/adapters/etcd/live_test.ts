@@ -1,8 +1,8 @@
 /** Drives a live etcd. Needs etcd, so only `deno task test:adapters` runs it. */
 import { assertEquals } from "@std/assert";
-import { assertCaught, assertPasses } from "../../testing/adapters.ts";
-import { emptyTempFolder, inTempFolder, leftovers } from "../../testing/commands.ts";
-import { open } from "./etcd.ts";
+import { assertCaught, assertPasses } from "../../../testing/adapters.ts";
+import { emptyTempFolder, inTempFolder, leftovers } from "../../../testing/commands.ts";
+import { open } from "./mod.ts";
 
 Deno.test("etcd passes when it is operated safely", (t) => assertPasses(t, () => open({})));
 

@@ -5,39 +5,7 @@
  *
  * @module
  */
-import type { RuleName } from "../../spec/history/mod.ts";
-import type { Store } from "./connection.ts";
-import { TOLERANCES } from "./nodes.ts";
-import type { Tolerance } from "./protocol.ts";
-import { type Schedule, whyUnsupported } from "./schedule.ts";
-
-/** The five mechanisms, as the report lists them. */
-export const MECHANISMS = [
-  "quorum writes",
-  "ordered commit",
-  "failover",
-  "backtrack",
-  "clones",
-] as const;
-
-/** One of the {@link MECHANISMS}. */
-export type Mechanism = typeof MECHANISMS[number];
-
-/** A test of a store. */
-export interface Scenario {
-  readonly name: string;
-  /** What the scenario tests, in one sentence. */
-  readonly summary: string;
-  readonly mechanisms: readonly Mechanism[];
-  /** The fixed schedule. A random scenario has none, and draws a schedule for each run. */
-  readonly steps?: Schedule;
-  /** The least `tolerates.down` that the store must claim for the scenario to apply. */
-  readonly down?: Tolerance;
-  /** The number of seeds to run on a store with virtual time. Default: 1. */
-  readonly seeds?: number;
-  /** The rule that the run must trigger, besides `commit-is-never-lost`. */
-  readonly triggers?: RuleName;
-}
+import { type Mechanism, MECHANISMS, type Scenario } from "./scenario.ts";
 
 const [QUORUM, ORDER, FAILOVER, BACKTRACK, CLONES] = MECHANISMS;
 
@@ -382,17 +350,3 @@ export const NAMED: readonly Scenario[] = [
     "commit 10; mark v1 m1; commit 10; clone v1 v2 m1; commit 10",
   ),
 ];
-
-/** Why a scenario does not apply to a store, if it does not. */
-export function whySkipped(
-  { steps = [], mechanisms, down = "none", triggers }: Scenario,
-  store: Store,
-): string | undefined {
-  const unsupported = steps.map((step) => whyUnsupported(step, store)).find(Boolean);
-  if (unsupported !== undefined) return unsupported;
-  if (triggers === "replica-shows-a-prefix" && !store.replicas) return "the store has no replicas";
-  const isWriterFixed = store.tolerates.down === "none" && !store.capabilities.includes("failover");
-  if (isWriterFixed && mechanisms.join() === FAILOVER) return "the store has no failover";
-  const isClaimed = TOLERANCES.indexOf(store.tolerates.down) >= TOLERANCES.indexOf(down);
-  return isClaimed ? undefined : `the store does not claim to commit with "${down}" down`;
-}

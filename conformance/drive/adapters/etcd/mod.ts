@@ -6,7 +6,7 @@
  *
  * @module
  */
-import { runToEnd, sleep } from "../../runtime/processes.ts";
+import { runToEnd, sleep } from "../../../runtime/processes.ts";
 import {
   type Adapter,
   AdapterError,
@@ -14,8 +14,8 @@ import {
   type ListOperation,
   type Reply,
   type Requests,
-} from "../protocol.ts";
-import { Cluster, MEMBERS } from "./etcd_cluster.ts";
+} from "../../protocol/protocol.ts";
+import { Cluster, MEMBERS } from "./cluster.ts";
 
 /** The unsafe settings that `--misconfig` can select. */
 export const MISCONFIGURATIONS: Readonly<Record<string, string>> = {

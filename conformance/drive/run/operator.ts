@@ -4,12 +4,12 @@
  *
  * @module
  */
-import { type Anomaly, FIRST_VOLUME } from "../../spec/history/mod.ts";
+import { type Anomaly, FIRST_VOLUME } from "../../../spec/history/mod.ts";
 import { Clients, type Transaction } from "./clients.ts";
-import type { Connection } from "./connection.ts";
-import { Layout } from "./nodes.ts";
-import type { Reply, Requests } from "./protocol.ts";
-import { NODE_FAULTS, type NodeFault, withLosableSets } from "./schedule.ts";
+import type { Connection } from "../protocol/connection.ts";
+import { Layout } from "../scenarios/node_sets.ts";
+import type { Reply, Requests } from "../protocol/protocol.ts";
+import { NODE_FAULTS, type NodeFault, withLosableSets } from "../scenarios/schedule.ts";
 
 /** The rules that follow from what a store claims to tolerate. */
 export const CLAIMED_RULES = {

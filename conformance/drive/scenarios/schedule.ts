@@ -4,8 +4,8 @@
  *
  * @module
  */
-import type { Store } from "./connection.ts";
-import { Layout, NODE_SET, TOLERANCES } from "./nodes.ts";
+import type { Store } from "../protocol/connection.ts";
+import { Layout, NODE_SET, TOLERANCES } from "./node_sets.ts";
 
 /** Steps such as `commit 10`, `crash az1` and `clone v1 v2`. */
 export type Schedule = readonly string[];
