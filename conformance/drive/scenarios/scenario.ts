@@ -47,7 +47,7 @@ export function whySkipped(
   if (unsupported !== undefined) return unsupported;
   if (triggers === "replica-shows-a-prefix" && !store.replicas) return "the store has no replicas";
   const isWriterFixed = store.tolerates.down === "none" && !store.capabilities.includes("failover");
-  if (isWriterFixed && mechanisms.join() === FAILOVER) return "the store has no failover";
+  if (isWriterFixed && mechanisms.join() === "failover") return "the store has no failover";
   const isClaimed = TOLERANCES.indexOf(store.tolerates.down) >= TOLERANCES.indexOf(down);
   return isClaimed ? undefined : `the store does not claim to commit with "${down}" down`;
 }

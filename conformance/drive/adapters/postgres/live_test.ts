@@ -1,8 +1,8 @@
 /** Drives a live PostgreSQL. Needs PostgreSQL, so only `deno task test:postgres` runs it. */
 import { assert, assertEquals } from "@std/assert";
 import { emptyTempFolder, leftovers } from "../../../testing/commands.ts";
-import { selectScenarios } from "../../scenarios/select.ts";
-import { SCENARIOS, Suite } from "../../suite.ts";
+import { SCENARIOS, selectScenarios } from "../../scenarios/select.ts";
+import { Suite } from "../../suite.ts";
 import { MISCONFIGURATIONS, open } from "./mod.ts";
 
 /** No time budget, so each random scenario stops at its first conclusive run. */
