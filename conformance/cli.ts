@@ -52,10 +52,8 @@ export const commands: readonly Command[] = [
   },
   {
     name: "simulate",
-    summary:
-      "Runs the model at random, and checks every invariant on every step: in a scope, as the " +
-      "full system, or as a swarm of systems.",
-    usage: "[SCOPE...|full|--swarm] [options]",
+    summary: "Runs the model at full size with random faults, and checks every invariant.",
+    usage: "[full|--swarm] [options]",
     example: "simulate full --seconds 5",
     load: () => import("./commands/simulate.ts"),
   },
@@ -70,7 +68,7 @@ export const commands: readonly Command[] = [
   {
     name: "mutants",
     summary: "Injects bugs into the model, one at a time, and shows which invariant catches each.",
-    usage: "[NAME...|PATH...] [options]",
+    usage: "[NAME...] [options]",
     example: "mutants",
     load: () => import("./commands/mutants.ts"),
   },
@@ -82,15 +80,6 @@ export const commands: readonly Command[] = [
     usage: "[DIR|FILE...] [options]",
     example: "merge shards",
     load: async () => (await import("./cli/shards.ts")).mergeCommand(commands),
-  },
-  {
-    name: "coverage",
-    summary:
-      "Shows in which scopes each rule of the model makes a difference, and which features no " +
-      "scope has together; with `full`, which mechanisms overlap in the simulated cluster.",
-    usage: "[SCOPE...|full] [options]",
-    example: "coverage",
-    load: () => import("./commands/coverage.ts"),
   },
   {
     name: "claims",

@@ -5,14 +5,6 @@
  * @module
  */
 
-export {
-  coverageLedgerText,
-  type CoverageReport,
-  coverageReport,
-  recordedCoverage,
-  type ScopeCoverage,
-  verifyWithCoverage,
-} from "./search/coverage.ts";
 export { type LivenessRequirement, livenessRequirements } from "./search/liveness_properties.ts";
 export {
   counterexampleLengths,
@@ -39,9 +31,6 @@ export {
   type PathStep,
   type PathVerdict,
   type ScopeRun,
-  simulateScope,
-  type SimulateScopeOptions,
-  type SimulationResult,
   traceOfPath,
   type Verification,
   verify,

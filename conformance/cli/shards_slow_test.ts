@@ -152,7 +152,7 @@ Deno.test("--shard rejects what it cannot split", () =>
         ["mutants --shard 3/2", /I from 1 to N/],
         ["mutants --shard 1/99999999999", /N up to/],
         ["mutants", /--results needs --shard/],
-        ["coverage --shard 1/2", /no option --shard/],
+        ["claims --shard 1/2", /no option --shard/],
         ["check - --shard 1/2", /standard input can be read only once/],
         ["check docs/examples/nodes --shard 1/2", /logs of one run/],
         [`check ${GOOD} --shrink --shard 1/2`, /cannot be given together/],

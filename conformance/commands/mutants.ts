@@ -3,8 +3,6 @@
  *
  * @module
  */
-import { existsSync } from "node:fs";
-import process from "node:process";
 import type { Progress } from "../../checker/mod.ts";
 import { allInvariants, type Mutant } from "../../spec/mod.ts";
 import {
@@ -17,15 +15,13 @@ import {
 import {
   EXIT,
   type ExitCode,
-  isFileName,
   type NamedArguments,
   type Options,
   readArguments,
   SHARD_OPTIONS,
-  UsageError,
 } from "../cli/command.ts";
 import { reportingBeside, reportWritten, tryOutput, writeOutput } from "../runtime/files.ts";
-import { redoubt, ROOT } from "../cli/installation.ts";
+import { redoubt } from "../cli/installation.ts";
 import { countOf, type Io, styleFor } from "../cli/terminal.ts";
 import { allMutants, mutantNamed } from "./scopes.ts";
 import { searchProgress } from "./search.ts";
@@ -33,19 +29,6 @@ import { searchProgress } from "./search.ts";
 export const options = {
   list: { type: "boolean", summary: "Lists the mutants that are caught, too" },
   ledger: { type: "string", value: "FILE", summary: "Records the counterexample lengths" },
-  all: {
-    type: "boolean",
-    summary:
-      "Runs all mutants generated from model/, resuming an interrupted run; a PATH selects some",
-    besides: ["list", "record", "json", "shard", "results"],
-  },
-  sample: { type: "number", value: "N", summary: "Runs N generated mutants, drawn at random" },
-  seed: { type: "number", value: "N", from: 0, summary: "The random seed of --sample" },
-  changed: {
-    type: "boolean",
-    summary: "Runs the mutants of files that changed since the last --record",
-  },
-  record: { type: "boolean", summary: "Records the outcomes of generated mutants" },
   json: { type: "boolean", summary: "Prints one JSON document" },
   ...SHARD_OPTIONS,
 } as const satisfies Options;
@@ -69,16 +52,11 @@ interface MutantSearch {
 
 /**
  * Searches the named mutants, or all, each in its scope and with the invariant that must catch it.
- * Exits with 2 if one survives. Options for generated mutants are passed on to `runGenerated`.
+ * Exits with 2 if one survives.
  */
 export async function run(args: string[], terminal: Io): Promise<ExitCode> {
   const { values, positionals } = readArguments(args, options);
-  const { ledger, all, sample, seed, changed, record } = values;
-  const hasPaths = positionals.some((word) => isFileName(word) || word === "model");
-  if (all || sample || seed !== undefined || changed || record || hasPaths) {
-    if (ledger !== undefined) throw new UsageError("generated mutants take --record, not --ledger");
-    return await (await loadGenerated()).runGenerated(positionals, values, terminal);
-  }
+  const { ledger } = values;
   const io = reportingBeside([ledger], terminal);
   if (ledger !== undefined) await tryOutput(ledger, "ledger of mutants");
   const chosen = positionals.length > 0 ? positionals.map(mutantNamed) : allMutants;
@@ -118,17 +96,6 @@ export async function run(args: string[], terminal: Io): Promise<ExitCode> {
     reportWritten([ledger], io);
   }
   return EXIT.holds;
-}
-
-/** Imports the generated-mutants command by a computed path, so that bundlers leave it out. */
-function loadGenerated() {
-  const url = new URL("conformance/mutation/command.ts", ROOT);
-  if (process.versions.deno && url.protocol === "file:" && existsSync(url)) {
-    return import(`file://${url.pathname}`);
-  }
-  throw new UsageError(
-    "mutants are generated from the sources: that needs a clone of Redoubt, and Deno",
-  );
 }
 
 function searchMutant(mutant: Mutant, io: Io): MutantFinding {

@@ -3,14 +3,7 @@
  *
  * @module
  */
-import {
-  type Counterexample,
-  explore,
-  type Properties,
-  simulate,
-  type SimulateOptions,
-  type System,
-} from "../../checker/mod.ts";
+import { type Counterexample, explore, type Properties, type System } from "../../checker/mod.ts";
 import { CHECKED, COVERED, RULES, tieOfScope, UNCOVERED } from "../../spec/proof/mod.ts";
 import { scopes } from "../../spec/verification.ts";
 import { EXIT, type ExitCode, resultsAsJson, UsageError } from "../cli/command.ts";
@@ -67,19 +60,6 @@ export function verifyRules(
     done();
     return found;
   });
-}
-
-/** Checks the proof's rules on random walks through the named storage scopes, or through all. */
-export function simulateRules(
-  names: readonly string[],
-  values: RuleValues,
-  walks: () => SimulateOptions,
-  io: Io,
-): ExitCode {
-  return checkScopes(names, values, io, (system, properties) => ({
-    ...simulate(system, { ...walks(), properties }),
-    complete: true,
-  }));
 }
 
 function checkScopes(

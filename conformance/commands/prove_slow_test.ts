@@ -39,10 +39,8 @@ describe("prove", () => {
 });
 
 describe("--rules", () => {
-  it("counts the steps of a search, and of walks", async () => {
+  it("counts the steps of a search", async () => {
     assertMatch((await run("verify tiny --rules")).out, /obeys +tiny +1,438 steps/);
-    const { code, out } = await run("simulate tiny --rules --steps 50 --json");
-    assertEquals([code, JSON.parse(out)[0].violation], [0, undefined]);
   });
 
   it("reports a broken rule with a path", async () => {

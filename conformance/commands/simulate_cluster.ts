@@ -90,7 +90,7 @@ function optionsOf(values: ClusterValues): RunOptions {
     ? [{ plan: FULL }, families]
     : [{ plan: FULL }];
   if (mutant && !systems.some((draw) => hasMachineOf(draw, mutant))) {
-    const instead = redoubt(`simulate --mutant ${mutant.name}`);
+    const instead = redoubt(`verify --mutant ${mutant.name}`);
     throw new UsageError(
       `${mutant.name} changes a machine that is not simulated here; try ${instead}`,
     );

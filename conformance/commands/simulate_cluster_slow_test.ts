@@ -49,10 +49,9 @@ describe("simulate --swarm", () => {
 
 describe("the simulated cluster rejects", () => {
   const CASES = [
-    ["full tiny", "each run alone, without a scope"],
-    ["full --depth 5", "--depth does not apply to `full`"],
+    ["full tiny", "takes one of `full`, --swarm and --replay"],
     ["--swarm --out failed.trace", "--out takes one .json file here"],
-    ["tiny --runs 5", "--runs and --shard need --swarm"],
+    ["full --runs 5", "--runs and --shard need --swarm"],
     ["--replay deno.json", "cannot replay deno.json: expected the file that a failed run"],
     ["full --mutant rewind-overlooks-clones-of-clones", "is not simulated here"],
     ["full --steps 50 --only G1", "nothing in these runs triggers"],

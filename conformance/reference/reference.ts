@@ -41,9 +41,6 @@ import { mutantNamed } from "../commands/scopes.ts";
 import { playPath } from "../commands/replay.ts";
 import { comparisonSvg, tablesOf } from "../reports/comparison_chart.ts";
 import { exportText } from "../reports/export_formats.ts";
-import { ALLOWED } from "../mutation/allowed.ts";
-import { modelFiles } from "../mutation/instrument.ts";
-import { allowanceOf, countsBy, readTable, rowsOf } from "../mutation/outcome_table.ts";
 import { formatCount, styleFor } from "../cli/terminal.ts";
 import { resultOf } from "../drive/adapters/model/catches.ts";
 
@@ -64,7 +61,6 @@ const PAGES: Readonly<Record<string, () => string | Promise<string>>> = {
   "scopes.md": scopesPage,
   "mutants.md": mutantsPage,
   "driven_mutants.md": drivenMutantsPage,
-  "generated_mutants.md": generatedMutantsPage,
   "witnesses.md": witnessesPage,
   "refuted_claims.md": refutedPage,
   "claims.md": claimsPage,
@@ -224,33 +220,6 @@ function drivenMutantsPage(): string {
     `Of ${caught + missed} mutants that may harm a client, ${caught} are caught ` +
       `(${Math.floor(100 * caught / (caught + missed))}%).`,
     table(["Mutant", "Result", "When, or why"], rows),
-  );
-}
-
-function generatedMutantsPage(): string {
-  const recorded = readTable();
-  const rows = rowsOf(recorded);
-  const counts = (paths: readonly string[]) => {
-    const [head, ...body] = countsBy(paths, rows);
-    return table(head!, body);
-  };
-  const missing = modelFiles().filter((file) => !recorded.has(file));
-  const allowances = rows.map((row) => allowanceOf(row));
-  return page(
-    "Generated mutants",
-    "How each small change to the model ended when it was last recorded. " +
-      "[Mutation testing](../mutation_testing.md) explains the columns.",
-    counts(["model"]),
-    ...missing.length > 0
-      ? [`Files that are not recorded, and not counted: ${missing.length}.`]
-      : [],
-    "## Survivors that are allowed",
-    table(
-      ["Why", "Survivors"],
-      ALLOWED.map((line) => [line.reason, `${allowances.filter((one) => one === line).length}`]),
-    ),
-    "## By file",
-    counts([...recorded.keys()]),
   );
 }
 

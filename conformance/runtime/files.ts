@@ -152,7 +152,6 @@ const BEGINNINGS = {
   "JUnit report": /^<\?xml[^>]*>\s*<testsuites name="redoubt"/,
   "ledger of scopes": /^\[\s*\{\s*"scope": .*\s*"bounds":/,
   "ledger of mutants": /^\{\n( {2}"[\w-]+": \d+,\n)* {2}"ack-at-three": \d/,
-  "ledger of coverage": /^\{\s*"[\w-]+": \{\s*"rules": "/,
   "ledger of claims": /^\[\s*\{\s*"id": .*\s*"says":/,
   "proof obligation": /^; (quorums|start|step|lemma|theorem) [\w-]+: /,
   "simulated run": /^\{\s*"simulation":/,

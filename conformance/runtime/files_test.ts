@@ -120,7 +120,6 @@ const MUTANT = ["tiny", "--mutant", "own-record-only", "--only", "C1"];
 const WRITERS: readonly (readonly [args: readonly string[], name: string])[] = [
   [["check", BROKEN, "--junit"], "x.xml"],
   [["verify", "--replay", "tiny/volume.creates", "--out"], "x.trace"],
-  [["simulate", ...MUTANT, "--out"], "x.trace"],
   [["chart", "segment", "--out"], "x.mmd"],
   [["chart", "segment", "--format", "json", "--out"], "x.json"],
 ];

@@ -187,9 +187,6 @@ async function testCommand(t: Deno.TestContext, sh: Shell, redoubt: string): Pro
   await t.step("tells its version", async () => {
     assertEquals(await sh(`${redoubt} --version`), `${manifest.version}\n`);
   });
-  await t.step("says that generated mutants need a clone", async () => {
-    assertStringIncludes(await sh(`${redoubt} mutants --all`, 3), "needs a clone");
-  });
   await t.step("advises commands and pages that the project has", async () => {
     await sh(/^Example +(.*)/m.exec(await sh(`${redoubt} --help`))![1]!);
     const found = await sh(`${redoubt} verify --mutant ack-at-three --only D1`, 1);

@@ -16,9 +16,6 @@ import {
   memoizeRule,
   type Replay,
   replay,
-  simulate,
-  type SimulateOptions,
-  type Simulation,
   walkPath,
 } from "../../checker/mod.ts";
 import { print, type TraceEvent } from "../../traces/mod.ts";
@@ -52,8 +49,6 @@ export interface VerifyOptions extends Omit<ExploreOptions, "properties"> {
   readonly invariants?: readonly Invariant[] | undefined;
   /** Whether to use symmetry reduction. Default: true. */
   readonly symmetry?: boolean;
-  /** Wraps the system in an equivalent system that takes measurements during the search. */
-  readonly instrument?: (system: ObservableSystem) => ObservableSystem;
 }
 
 /** The result of an exhaustive search of one scope. */
@@ -68,14 +63,14 @@ export interface Verification extends ScopeRun {
 
 /** Explores a scope to the end, or to the first violation. */
 export function verify(scope: string, options: VerifyOptions = {}): Verification {
-  const { mutant, invariants, symmetry, instrument, ...explored } = options;
+  const { mutant, invariants, symmetry, ...explored } = options;
   const system = systemOfScope(scope, mutant, symmetry);
   const properties = modelProperties(
     system,
     invariants ?? invariantsFor(system),
     witnessesOf(scope),
   );
-  const exploration = explore(instrument?.(system) ?? system, { ...explored, properties });
+  const exploration = explore(system, { ...explored, properties });
   const { violation } = exploration;
   return {
     scope,
@@ -110,42 +105,6 @@ export function traceOfPath(
     ...walkPath(system, path).flatMap((transition) => system.eventsOf(transition)),
     ...inTerminalState ? [{ kind: "end" } as const] : [],
   ];
-}
-
-// Random walks through one scope, with every invariant and every witness.
-
-export interface SimulateScopeOptions extends Omit<SimulateOptions, "properties"> {
-  /** A mutant to simulate instead of the correct machines. */
-  readonly mutant?: Mutant;
-  /** The invariants that are checked. Default: those of the scope's profile. */
-  readonly invariants?: readonly Invariant[];
-  /**
-   * If false, states that differ only in names are counted separately. The walks are unaffected.
-   */
-  readonly symmetry?: boolean;
-}
-
-/** The result of random walks through one scope. */
-export interface SimulationResult extends ScopeRun {
-  /** Counts, checks, and the violation if there is one. */
-  readonly simulation: Simulation;
-}
-
-/** Takes random walks through a scope, until the first violation or a limit. */
-export function simulateScope(scope: string, options: SimulateScopeOptions = {}): SimulationResult {
-  const { mutant, invariants, symmetry, ...walked } = options;
-  const system = systemOfScope(scope, mutant, symmetry);
-  const properties = modelProperties(
-    system,
-    invariants ?? invariantsFor(system),
-    witnessesOf(scope),
-  );
-  return {
-    scope,
-    size: system.size,
-    ...mutant && { mutant },
-    simulation: simulate(system, { ...walked, properties }),
-  };
 }
 
 // Replaying one path with plain XState, and checking its trace with the monitor.

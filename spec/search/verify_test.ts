@@ -16,7 +16,7 @@ import {
   quickScopes,
 } from "../testing/searches.ts";
 import { agreedAlarms, agreedAlarmsOnWalks } from "../testing/refinement.ts";
-import { simulateScope, verify } from "./verify.ts";
+import { verify } from "./verify.ts";
 import { refutedClaims, witnesses } from "../witnesses/catalogue.ts";
 
 describe("every invariant holds in every state of", () => {
@@ -83,28 +83,6 @@ describe("a scope that takes minutes, and is explored by hand", () => {
         onTransition(transition, () => true, () => true).witnessed.map((index) => sometimes[index])
       );
     assertEquals(seen.at(-1), "annulled-on-a-copy-and-alive-after-all");
-  });
-});
-
-describe("random walks", () => {
-  it("find no way that is shorter than the shortest", () => {
-    for (const mutant of mutants.filter(({ scope }) => scope === "tiny")) {
-      const asked = allInvariants.filter(({ code }) => code === mutant.caughtBy);
-      const { violation } = simulateScope("tiny", { mutant, invariants: asked }).simulation;
-      const shortest = verify("tiny", { mutant, invariants: asked }).exploration.violation!.path;
-      assert(violation!.path.length >= shortest.length, mutant.name);
-    }
-  });
-
-  it("through tiny meet nearly every state, and ask whatever an exploration asks", () => {
-    const { simulation } = simulateScope("tiny", { steps: 20_000 });
-    const { exploration } = verify("tiny");
-    const { states } = simulation;
-    assert(states > exploration.states * 0.95 && states <= exploration.states, `${states}`);
-    assertEquals(simulation.charts, exploration.charts);
-    for (const [code, met] of Object.entries(exploration.checks)) {
-      assertEquals(simulation.checks[code]! > 0, met > 0, code);
-    }
   });
 });
 

@@ -1,10 +1,9 @@
 /**
- * The simulated cluster, checked by the monitor: single runs, swarms, and their coverage.
+ * The simulated cluster, checked by the monitor: single runs and swarms.
  *
  * @module
  */
 export { type Draw } from "./draws.ts";
-export { type Overlaps, overlapsInFullSystem } from "./overlaps.ts";
 export { Recorder } from "./recorder.ts";
 export { CheckedRun, type Failure, mutating, type RunOptions, STALLED } from "./run.ts";
 export {

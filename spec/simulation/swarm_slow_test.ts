@@ -5,7 +5,7 @@ import { print } from "../../traces/mod.ts";
 import { mutants } from "../mutants/catalogue.ts";
 import { examples } from "../testing/runs.ts";
 import { verdictOn } from "../testing/verdicts.ts";
-import { overlapsInFullSystem } from "./overlaps.ts";
+import { overlapsInFullSystem } from "../testing/overlaps.ts";
 import { CheckedRun, STALLED } from "./run.ts";
 import { replayDraw, runPlan, runSeed, shrinkSeed } from "./swarm.ts";
 

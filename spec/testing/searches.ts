@@ -7,7 +7,6 @@
 import { assert, assertEquals } from "@std/assert";
 import { explore } from "../../checker/mod.ts";
 import { print } from "../../traces/mod.ts";
-import { recordedCoverage, verifyWithCoverage } from "../search/coverage.ts";
 import { allInvariants } from "../invariants/catalogue.ts";
 import { livenessRequirements } from "../search/liveness_properties.ts";
 import { counterexampleLengths, mutants } from "../mutants/catalogue.ts";
@@ -62,11 +61,9 @@ function lengthOf({ name }: Mutant): number {
 const RECORD_COUNTS =
   "new counts are recorded by deno task verify --ledger spec/search/ledger.json";
 
-/**
- * Asserts that no invariant is violated in a scope, and that counts and coverage are as recorded.
- */
+/** Asserts that no invariant is violated in a scope, and that its counts are as recorded. */
 export function assertScopeHolds(scope: string): Verification {
-  const run = verifyWithCoverage(scope);
+  const run = verify(scope);
   const { violation, complete, states, depth } = run.exploration;
   const { statesWithoutSymmetry, transitions: steps } = run.exploration;
   assertEquals([violation, complete, run.missing], [undefined, true, []]);
@@ -76,8 +73,6 @@ export function assertScopeHolds(scope: string): Verification {
     recorded,
     RECORD_COUNTS,
   );
-  const hint = `it is recorded by deno task coverage ${scope} --ledger spec/search/coverage.json`;
-  assertEquals(run.coverage, recordedCoverage[scope], hint);
   return run;
 }
 

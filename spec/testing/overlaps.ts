@@ -11,8 +11,8 @@ import {
   type SimulatedCluster,
   type SimulatedVolume,
 } from "../../model/simulation/mod.ts";
-import type { CheckedRun } from "./run.ts";
-import { runPlan } from "./swarm.ts";
+import type { CheckedRun } from "../simulation/run.ts";
+import { runPlan } from "../simulation/swarm.ts";
 
 type IsAtWork = (volume: SimulatedVolume, cluster: SimulatedCluster) => boolean;
 
@@ -58,10 +58,7 @@ const MECHANISMS: Readonly<Record<string, IsAtWork>> = {
 };
 
 /** How often each pair of mechanisms was active at the same time. */
-export interface Overlaps {
-  readonly plan: Plan;
-  readonly steps: number;
-  readonly mechanisms: readonly string[];
+interface Overlaps {
   /**
    * Each pair of mechanisms, with the number of steps after which both were active on one volume.
    */
@@ -101,5 +98,5 @@ export function overlapsInFullSystem(): Overlaps {
   };
   const outcomes = Array.from({ length: RUNS }, (_, nth) => runPlan(BUSY, nth + 1, count));
   const violated = outcomes.find(({ failure }) => failure)?.failure?.property;
-  return { plan: BUSY, steps: RUNS * STEPS, mechanisms, pairs, ...violated && { violated } };
+  return { pairs, ...violated && { violated } };
 }
