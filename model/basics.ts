@@ -11,8 +11,8 @@ export type {
   ClusterActionLabel,
   ReplicaActionLabel,
   StorageMove,
-} from "./actions.ts";
-export { type Bounds, type ClusterBounds, describeBounds } from "./bounds.ts";
+} from "./system/labels.ts";
+export { type Bounds, type ClusterBounds, describeBounds } from "./system/bounds.ts";
 export {
   candidates,
   type ClusterContext,
@@ -21,7 +21,7 @@ export {
   instanceEndpointsOf,
   mayServe,
 } from "./cluster/failover_candidates.ts";
-export { faultsIn } from "./faults/fault_moves.ts";
+export { faultsIn } from "./system/fault_moves.ts";
 export { completeUpto, pgclByRecord, vclOf, vdlOf } from "./log_points.ts";
 export {
   areHydrated,
@@ -62,14 +62,13 @@ export {
   recoveredPgcls,
   type RecoveredVolume,
   recoverFrom,
-  type RecoveryAnswer,
   type RecoveryContext,
   type RecoveryEvent,
   rewound,
   unionOfRecords,
 } from "./recovery/recovery_state.ts";
-export { storageScopes } from "./scopes.ts";
-export { blockReply, logReply, withLatestAcks } from "./segment/messages.ts";
+export { storageScopes } from "./scopes/scopes.ts";
+export { blockReply, logReply, type RecoveryAnswer, withLatestAcks } from "./segment/messages.ts";
 export {
   type Block,
   blockAt,
@@ -112,7 +111,7 @@ export {
   type VolumeId,
   withoutNames,
 } from "./terms.ts";
-export { ONLY_SIMULATED, unexercised } from "./unexercised.ts";
+export { ONLY_SIMULATED, unexercised } from "./scopes/unexercised.ts";
 export {
   acknowledgeCommitsWhere,
   changesToUndo,

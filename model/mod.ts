@@ -36,8 +36,8 @@ export {
 } from "./clones/pages.ts";
 export * from "./clones/system.ts";
 export { cluster } from "./cluster/cluster.ts";
-export { clusterIn } from "./cluster/cluster_moves.ts";
-export { hasLostDisks } from "./faults/fault_moves.ts";
+export { clusterIn } from "./system/cluster_moves.ts";
+export { hasLostDisks } from "./system/fault_moves.ts";
 export { faults } from "./faults/faults.ts";
 export { engine, groupName, lastLsnOfPage } from "./growth/engine.ts";
 export { geometry } from "./growth/geometry.ts";
@@ -52,9 +52,9 @@ export {
   membershipEpochOfNewWriter,
   membershipIn,
   placementOf,
-} from "./membership/membership_moves.ts";
+} from "./system/membership_moves.ts";
 export * from "./neighbours/mod.ts";
-export { segmentIn, type WriterRole } from "./network/network.ts";
+export { segmentIn, type WriterRole } from "./system/network.ts";
 export {
   type GroupLayout,
   groupOf,
@@ -71,9 +71,9 @@ export {
   type ReadView,
   withSeen,
 } from "./reads/reader.ts";
-export { lowestReadPoint, readerIn, readingWriter } from "./reads/reader_moves.ts";
+export { lowestReadPoint, readerIn, readingWriter } from "./system/reader_moves.ts";
 export { meetEveryQuorum, recovery } from "./recovery/recovery.ts";
-export { recoveryIn } from "./recovery/recovery_moves.ts";
+export { recoveryIn } from "./system/recovery_moves.ts";
 export {
   applicableRecords,
   NEW_REPLICA,
@@ -82,9 +82,9 @@ export {
   type ReplicaContext,
   withRecordsInCache,
 } from "./replica/replica.ts";
-export { isAttached, replicaIn, replicasOf } from "./replica/replica_moves.ts";
+export { isAttached, replicaIn, replicasOf } from "./system/replica_moves.ts";
 export { segment } from "./segment/segment.ts";
-export { segmentLocations } from "./segment/segment_locations.ts";
+export { segmentLocations } from "./system/segment_locations.ts";
 export {
   membershipConfig,
   newWriterConfig,
@@ -93,5 +93,5 @@ export {
   type StorageSystem,
   storageSystem,
   writerConfig,
-} from "./system.ts";
+} from "./system/system.ts";
 export { writer, type WriterEvent } from "./writer/writer.ts";

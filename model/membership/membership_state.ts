@@ -16,8 +16,8 @@ import {
   threeOfFour,
   twoOfThree,
 } from "../quorum/quorum.ts";
+import type { RecoveryKnowledge, SegmentReport, SegmentReportReply } from "../segment/messages.ts";
 import {
-  type Annulment,
   type AzId,
   type Epoch,
   FIRST_EPOCH,
@@ -195,35 +195,8 @@ export interface MembershipContext {
   readonly lastKnownRecovery: RecoveryKnowledge;
 }
 
-/** The volume epochs that a segment knows. */
-export interface RecoveryKnowledge {
-  /** The volume epoch that the segment has entered. */
-  readonly epoch: Epoch;
-  /** The volume epoch of the latest truncation that the segment knows. */
-  readonly truncationEpoch: Epoch;
-}
-
 /** No recovery is known. */
 export const NO_RECOVERY: RecoveryKnowledge = { epoch: FIRST_EPOCH, truncationEpoch: FIRST_EPOCH };
-
-/** A segment's report of its contents and of the recoveries that the segment knows. */
-export interface SegmentReport extends RecoveryKnowledge {
-  /**
-   * The segment's SCL. The segment has every record up to this LSN, in its log or in a baseline.
-   */
-  readonly scl: Lsn;
-  /** The records in the segment's log. */
-  readonly records: readonly Link[];
-  /** The segment's log is garbage-collected up to this LSN. */
-  readonly collected: Lsn;
-  /** The LSN ranges that the segment knows to be annulled. */
-  readonly annulled: readonly Annulment[];
-}
-
-/** The report that a segment sends on entering a membership epoch, or on request. */
-export type SegmentReportReply =
-  | { readonly type: "entered"; readonly membership: Epoch; readonly report: SegmentReport }
-  | { readonly type: "reported"; readonly report: SegmentReport };
 
 /**
  * Checks whether a segment reports a record as held or annulled. False until the segment knows the

@@ -2,7 +2,8 @@ import { assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { groupOf, layoutOf } from "../quorum/volume.ts";
 import { recovery } from "../recovery/recovery.ts";
-import type { RecoveryAnswer, RecoveryContext, RecoveryEvent } from "../recovery/recovery_state.ts";
+import type { RecoveryContext, RecoveryEvent } from "../recovery/recovery_state.ts";
+import type { RecoveryAnswer, SegmentReport } from "../segment/messages.ts";
 import { play } from "../testing/machines.ts";
 import { EIGHT_SEGMENTS } from "../testing/small_volumes.ts";
 import { membership } from "./membership.ts";
@@ -10,7 +11,6 @@ import {
   isReadable,
   type MembershipContext,
   type MembershipEvent,
-  type SegmentReport,
   segmentSet,
 } from "./membership_state.ts";
 

@@ -11,6 +11,7 @@ import {
   segmentSet,
 } from "../membership/membership_state.ts";
 import type { Rewind } from "../quorum/volume.ts";
+import type { RecoveryAnswer, RecoveryReply } from "../segment/messages.ts";
 import { sortedByLsn } from "../segment/segment_state.ts";
 import {
   type Annulment,
@@ -19,7 +20,6 @@ import {
   isAnnulled,
   type Lsn,
   maxLsn,
-  type MembershipStamp,
   NO_LSN,
   type PgId,
   type RedoRecord,
@@ -68,15 +68,6 @@ export interface FinishedRecovery extends Truncation {
   /** The VDL from which the log continued. */
   readonly vdl: Lsn;
 }
-
-/** An answer of a segment to a recovery. */
-export type RecoveryReply =
-  & { readonly epoch: Epoch }
-  & (
-    | { readonly type: "fenced" | "truncated" }
-    | { readonly type: "answer"; readonly answer: RecoveryAnswer } & MembershipStamp
-    | { readonly type: "writtenBack"; readonly lsn: Lsn }
-  );
 
 export type RecoveryEvent =
   | { readonly type: "start"; readonly epoch: Epoch } & RecoveryOrder
@@ -149,26 +140,6 @@ export function recoveredBefore({ recovered, answers }: RecoveryContext): Recove
 /** Inserts an LSN into a sorted list. */
 export function withLsn(lsns: readonly Lsn[], lsn: Lsn): Lsn[] {
   return [...new Set([...lsns, lsn])].sort((a, b) => Number(a - b));
-}
-
-// Computing the records, log points and annulled range from segment replies. Source: S17 §4.3, S18
-// §2.4.
-
-/** A segment's report of its contents to a recovery. */
-export interface RecoveryAnswer {
-  /** The segment's protection group. */
-  readonly pg: PgId;
-  /** The segment's durable records, in order. */
-  readonly records: readonly RedoRecord[];
-  readonly scl: Lsn;
-  /** The segment's GC point. All records up to this LSN were durable. */
-  readonly collected: Lsn;
-  /** The volume epoch of the latest truncation that the segment knows. */
-  readonly truncationEpoch: Epoch;
-  /** The LSN ranges that the segment's latest truncation annuls. */
-  readonly annulled: readonly Annulment[];
-  /** Changes and commits that were garbage-collected from its log, and remain in its blocks. */
-  readonly inBlocks: readonly RedoRecord[];
 }
 
 /** The volume state that a recovery computed. */

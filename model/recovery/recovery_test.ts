@@ -1,11 +1,12 @@
 import { assertEquals, assertThrows } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import type { Bounds } from "../bounds.ts";
 import { completeUpto } from "../log_points.ts";
-import { storageScopes } from "../scopes.ts";
+import { storageScopes } from "../scopes/scopes.ts";
+import type { RecoveryAnswer } from "../segment/messages.ts";
 import { segment } from "../segment/segment.ts";
 import { holds, type SegmentEvent } from "../segment/segment_state.ts";
-import { storageSystem } from "../system.ts";
+import type { Bounds } from "../system/bounds.ts";
+import { storageSystem } from "../system/system.ts";
 import type { Lsn, RedoRecord } from "../terms.ts";
 import { play } from "../testing/machines.ts";
 import { acks, commit, configOf } from "../testing/small_volumes.ts";
@@ -19,7 +20,6 @@ import {
   recordsHeldBySegment,
   recoveredPgcls,
   recoverFrom,
-  type RecoveryAnswer,
   unionOfRecords,
 } from "./recovery_state.ts";
 

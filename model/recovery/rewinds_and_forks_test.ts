@@ -1,6 +1,7 @@
 import { assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { groupOf, layoutOf, volume } from "../quorum/volume.ts";
+import type { RecoveryAnswer } from "../segment/messages.ts";
 import { segment } from "../segment/segment.ts";
 import type { SegmentContext, SegmentEvent } from "../segment/segment_state.ts";
 import type { Lsn, RedoRecord } from "../terms.ts";
@@ -9,7 +10,7 @@ import { acks, commit, configOf } from "../testing/small_volumes.ts";
 import { writer } from "../writer/writer.ts";
 import { NEW_VOLUME, type WriterContext } from "../writer/writer_state.ts";
 import { recovery } from "./recovery.ts";
-import type { RecoveryAnswer, RecoveryContext } from "./recovery_state.ts";
+import type { RecoveryContext } from "./recovery_state.ts";
 
 const record = (lsn: Lsn, prev = lsn - 1n): RedoRecord => ({
   lsn,

@@ -1,18 +1,21 @@
 /**
  * The messages of a segment: acknowledgements to writers, records to peers, and replies.
  * Unsolicited messages may be delayed, duplicated or lost, so they are stored in the segment's
- * state.
+ * state. Machines that receive a reply import its type from this module.
  *
  * @module
  */
-import type { SegmentReport, SegmentReportReply } from "../membership/membership_state.ts";
-import type { RecoveryReply } from "../recovery/recovery_state.ts";
+import type { Link } from "../log_points.ts";
 import {
+  type Annulment,
+  type Epoch,
   FIRST_EPOCH,
   type Lsn,
+  type MembershipStamp,
   membershipStamp,
   NO_LSN,
   type PageId,
+  type PgId,
   type RedoRecord,
 } from "../terms.ts";
 import {
@@ -113,6 +116,35 @@ export function repairReply(copy: SegmentContext, event: SegmentEvent): RepairRe
   return { type: "repair", page, block: blockAt(copy, page, at), isGood };
 }
 
+/** A reply of a segment to a recovery. */
+export type RecoveryReply =
+  & { readonly epoch: Epoch }
+  & (
+    | { readonly type: "fenced" | "truncated" }
+    | { readonly type: "answer"; readonly answer: RecoveryAnswer } & MembershipStamp
+    | { readonly type: "writtenBack"; readonly lsn: Lsn }
+  );
+
+// Computing the records, log points and annulled range from segment replies. Source: S17 §4.3, S18
+// §2.4.
+
+/** A segment's report of its contents to a recovery. */
+export interface RecoveryAnswer {
+  /** The segment's protection group. */
+  readonly pg: PgId;
+  /** The segment's durable records, in order. */
+  readonly records: readonly RedoRecord[];
+  readonly scl: Lsn;
+  /** The segment's GC point. All records up to this LSN were durable. */
+  readonly collected: Lsn;
+  /** The volume epoch of the latest truncation that the segment knows. */
+  readonly truncationEpoch: Epoch;
+  /** The LSN ranges that the segment's latest truncation annuls. */
+  readonly annulled: readonly Annulment[];
+  /** Changes and commits that were garbage-collected from its log, and remain in its blocks. */
+  readonly inBlocks: readonly RedoRecord[];
+}
+
 /** Replies to a recovery with the segment's contents. */
 export function logReply(copy: SegmentContext, event: SegmentEvent): RecoveryReply {
   const { scl, collected, truncationEpoch, annulled, inBlocks } = copy;
@@ -123,6 +155,33 @@ export function logReply(copy: SegmentContext, event: SegmentEvent): RecoveryRep
   const records = durableRecords(copy);
   const answer = { pg, records, scl, collected, truncationEpoch, annulled, inBlocks };
   return { type: "answer", epoch, answer, ...membershipStamp(membership) };
+}
+
+/** The report that a segment sends on entering a membership epoch, or on request. */
+export type SegmentReportReply =
+  | { readonly type: "entered"; readonly membership: Epoch; readonly report: SegmentReport }
+  | { readonly type: "reported"; readonly report: SegmentReport };
+
+/** A segment's report of its contents and of the recoveries that the segment knows. */
+export interface SegmentReport extends RecoveryKnowledge {
+  /**
+   * The segment's SCL. The segment has every record up to this LSN, in its log or in a baseline.
+   */
+  readonly scl: Lsn;
+  /** The records in the segment's log. */
+  readonly records: readonly Link[];
+  /** The segment's log is garbage-collected up to this LSN. */
+  readonly collected: Lsn;
+  /** The LSN ranges that the segment knows to be annulled. */
+  readonly annulled: readonly Annulment[];
+}
+
+/** The volume epochs that a segment knows. */
+export interface RecoveryKnowledge {
+  /** The volume epoch that the segment has entered. */
+  readonly epoch: Epoch;
+  /** The volume epoch of the latest truncation that the segment knows. */
+  readonly truncationEpoch: Epoch;
 }
 
 /** Reports the segment's contents to the group's membership machine. */

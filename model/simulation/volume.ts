@@ -20,7 +20,7 @@ import {
   type MembershipContext,
   type Placement,
 } from "../membership/membership_state.ts";
-import { ackEvent } from "../network/network.ts";
+import { ackEvent } from "../system/network.ts";
 import type { Group } from "../quorum/quorum.ts";
 import { recovery } from "../recovery/recovery.ts";
 import { replica } from "../replica/replica.ts";

@@ -7,9 +7,9 @@
 import { type AnyStateMachine, enqueueActions } from "xstate";
 import type { System } from "../../checker/mod.ts";
 import { segment } from "../segment/segment.ts";
-import { type SegmentLocation, segmentLocations } from "../segment/segment_locations.ts";
+import { type SegmentLocation, segmentLocations } from "../system/segment_locations.ts";
 import { durableRecords, type SegmentContext } from "../segment/segment_state.ts";
-import { type StorageSystem, writerConfig } from "../system.ts";
+import { type StorageSystem, writerConfig } from "../system/system.ts";
 import type { RedoRecord, SegmentId } from "../terms.ts";
 import { writer } from "../writer/writer.ts";
 

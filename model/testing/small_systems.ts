@@ -3,8 +3,8 @@
  *
  * @module
  */
-import type { Bounds } from "../bounds.ts";
-import { storageSystem } from "../system.ts";
+import type { Bounds } from "../system/bounds.ts";
+import { storageSystem } from "../system/system.ts";
 
 /** A workload of `count` transactions, each with one record. */
 export const commits = (count: number) =>

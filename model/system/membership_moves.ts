@@ -10,12 +10,12 @@ import {
   type LocalState,
   memoizeByName,
 } from "../../checker/mod.ts";
-import type { StorageMove } from "../actions.ts";
+import type { StorageMove } from "./labels.ts";
 import { lossy, move, to } from "../bounded_system.ts";
-import { type Bounds, type MembershipBounds, replacementsIn } from "../bounds.ts";
-import { hasLostDisks } from "../faults/fault_moves.ts";
+import { type Bounds, type MembershipBounds, replacementsIn } from "./bounds.ts";
+import { hasLostDisks } from "./fault_moves.ts";
 import { meets, type Replacement } from "../quorum/quorum.ts";
-import type { SegmentLocation } from "../segment/segment_locations.ts";
+import type { SegmentLocation } from "./segment_locations.ts";
 import {
   type AzId,
   type Epoch,
@@ -35,7 +35,7 @@ import {
   withoutAz,
   withRepair,
   withReplacement,
-} from "./membership_state.ts";
+} from "../membership/membership_state.ts";
 
 export function membershipIn(state: GlobalState): MembershipContext {
   return state.local("membership").context;

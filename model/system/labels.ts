@@ -3,8 +3,8 @@
  *
  * @module
  */
-import type { LabelledMove } from "./bounded_system.ts";
-import type { AzId, Epoch, InstanceId, Lsn, PageId, PgId, SegmentId } from "./terms.ts";
+import type { LabelledMove } from "../bounded_system.ts";
+import type { AzId, Epoch, InstanceId, Lsn, PageId, PgId, SegmentId } from "../terms.ts";
 
 export type ActionLabel =
   | { readonly action: "create"; readonly lal: Lsn }

@@ -5,8 +5,8 @@
  *
  * @module
  */
-import type { Scopes } from "./bounded_system.ts";
-import { type Bounds, ONCE, ONE_COMMIT, tiny } from "./bounds.ts";
+import type { Scopes } from "../bounded_system.ts";
+import { type Bounds, ONCE, ONE_COMMIT, tiny } from "../system/bounds.ts";
 
 const oneGroup: Bounds = { ...tiny, workload: ONE_COMMIT, silent: ["c1"] };
 const twoGroups: Bounds = {

@@ -4,7 +4,7 @@
  * @module
  */
 import type { Scopes } from "../bounded_system.ts";
-import { type Bounds, type ClusterBounds, ONCE, ONE_COMMIT, tiny } from "../bounds.ts";
+import { type Bounds, type ClusterBounds, ONCE, ONE_COMMIT, tiny } from "../system/bounds.ts";
 
 /** Cluster bounds in which only the writer is lost, and tiers do not change. */
 const quiet = { writer: "w1", readersLost: 0, retiers: [] };

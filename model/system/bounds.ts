@@ -4,12 +4,12 @@
  *
  * @module
  */
-import type { ClusterConfig, CustomEndpoint } from "./cluster/failover_candidates.ts";
-import type { FaultBudget } from "./faults/faults.ts";
-import type { Replacement } from "./quorum/quorum.ts";
-import type { VolumeLayout } from "./quorum/volume.ts";
-import type { AzId, InstanceId, Lsn, PageId, PgId, SegmentId } from "./terms.ts";
-import type { WorkloadRecord } from "./writer/writer_state.ts";
+import type { ClusterConfig, CustomEndpoint } from "../cluster/failover_candidates.ts";
+import type { FaultBudget } from "../faults/faults.ts";
+import type { Replacement } from "../quorum/quorum.ts";
+import type { VolumeLayout } from "../quorum/volume.ts";
+import type { AzId, InstanceId, Lsn, PageId, PgId, SegmentId } from "../terms.ts";
+import type { WorkloadRecord } from "../writer/writer_state.ts";
 
 export interface Bounds {
   /** The groups of the volume. */

@@ -6,7 +6,7 @@
  * @module
  */
 import type { Scopes } from "../bounded_system.ts";
-import { type Bounds, type MembershipBounds, ONCE, ONE_COMMIT, tiny } from "../bounds.ts";
+import { type Bounds, type MembershipBounds, ONCE, ONE_COMMIT, tiny } from "../system/bounds.ts";
 import type { SegmentId } from "../terms.ts";
 
 const replacedBy = (newcomers: Readonly<Record<SegmentId, SegmentId>>) =>

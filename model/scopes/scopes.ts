@@ -4,10 +4,10 @@
  *
  * @module
  */
-import type { Scopes } from "./bounded_system.ts";
-import { type Bounds, type MembershipBounds, ONCE, ONE_COMMIT, tiny } from "./bounds.ts";
-import { clusterScopes } from "./cluster/cluster_scopes.ts";
-import { lossScopes } from "./membership/loss_scopes.ts";
+import type { Scopes } from "../bounded_system.ts";
+import { type Bounds, type MembershipBounds, ONCE, ONE_COMMIT, tiny } from "../system/bounds.ts";
+import { clusterScopes } from "./cluster_scopes.ts";
+import { lossScopes } from "./loss_scopes.ts";
 import { narrowScopes } from "./narrow_scopes.ts";
 
 // Recovery scopes. Each scope targets one situation that a crash can leave behind.

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { type Bounds, replacementsIn } from "../bounds.ts";
+import { type Bounds, replacementsIn } from "./bounds.ts";
 import { layoutOf } from "../quorum/volume.ts";
 import type { AzId, PgId, SegmentId, SegmentKind } from "../terms.ts";
 

@@ -5,10 +5,10 @@
  * @module
  */
 import type { LocalState } from "../../checker/mod.ts";
-import type { StorageMove } from "../actions.ts";
+import type { StorageMove } from "./labels.ts";
 import { lossy, to } from "../bounded_system.ts";
-import type { Bounds } from "../bounds.ts";
-import { memberPipeline } from "../membership/member_messages.ts";
+import type { Bounds } from "./bounds.ts";
+import { memberPipeline } from "./member_network.ts";
 import {
   deliverAck,
   deliverGossip,
@@ -16,12 +16,12 @@ import {
   epochOfWriter,
   segmentIn,
   type WriterRole,
-} from "../network/network.ts";
-import { lowestOf, readingWriter } from "../reads/reader_moves.ts";
+} from "./network.ts";
+import { lowestOf, readingWriter } from "./reader_moves.ts";
 import { FIRST_EPOCH, type Lsn, type PageId, type PgId, type SegmentId } from "../terms.ts";
 import { pgmrplOf } from "../writer/writer_state.ts";
 import type { SegmentLocation } from "./segment_locations.ts";
-import { lastApplied, type SegmentContext } from "./segment_state.ts";
+import { lastApplied, type SegmentContext } from "../segment/segment_state.ts";
 
 /** Each record of the first writer arrives, from the writer or from a peer, and is acknowledged. */
 export function pipelineMoves(

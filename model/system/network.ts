@@ -9,14 +9,14 @@
  * @module
  */
 import { type Event, type GlobalState, type LocalState, memoizeByName } from "../../checker/mod.ts";
-import type { StorageMove } from "../actions.ts";
+import type { StorageMove } from "./labels.ts";
 import {
   holds,
   type SegmentContext,
   type SentAck,
   type SentRecord,
 } from "../segment/segment_state.ts";
-import type { SegmentLocation } from "../segment/segment_locations.ts";
+import type { SegmentLocation } from "./segment_locations.ts";
 import type { Lsn, PgId, SegmentId } from "../terms.ts";
 import type { WriterContext } from "../writer/writer_state.ts";
 

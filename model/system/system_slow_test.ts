@@ -10,20 +10,20 @@ import {
   replay,
   stateProperties,
   walkPath,
-} from "../checker/mod.ts";
+} from "../../checker/mod.ts";
 import type { Bounds } from "./bounds.ts";
-import { faultsIn } from "./faults/fault_moves.ts";
-import { segmentIn } from "./network/network.ts";
-import { layoutOf } from "./quorum/volume.ts";
-import { storageScopes } from "./scopes.ts";
-import { segmentLocations } from "./segment/segment_locations.ts";
+import { faultsIn } from "./fault_moves.ts";
+import { segmentIn } from "./network.ts";
+import { layoutOf } from "../quorum/volume.ts";
+import { storageScopes } from "../scopes/scopes.ts";
+import { segmentLocations } from "./segment_locations.ts";
 import {
   segmentSymmetries,
   storageSystem,
   unsupportedBounds,
   unsupportedCombinations,
 } from "./system.ts";
-import { commits, six, three, withoutSymmetry } from "./testing/small_systems.ts";
+import { commits, six, three, withoutSymmetry } from "../testing/small_systems.ts";
 
 /** Permutations of the segments 0 to 5, two in each AZ: exchanges in an AZ, and of whole AZs. */
 const exchanges: number[][] = [[0, 1, 2], [0, 2, 1], [1, 0, 2], [1, 2, 0], [2, 0, 1], [2, 1, 0]]

@@ -3,34 +3,30 @@
  *
  * @module
  */
-import { type Machine, ModelError, type Renaming, type System } from "../checker/mod.ts";
-import type { StorageMove } from "./actions.ts";
+import { type Machine, ModelError, type Renaming, type System } from "../../checker/mod.ts";
+import type { StorageMove } from "./labels.ts";
 import { type Bounds, replacementsIn } from "./bounds.ts";
-import { cluster } from "./cluster/cluster.ts";
-import { withCluster } from "./cluster/cluster_moves.ts";
-import { destroyDisks, faultMoves } from "./faults/fault_moves.ts";
-import { faults } from "./faults/faults.ts";
-import { hydrationMoves } from "./membership/member_messages.ts";
-import { membership, type MembershipConfig } from "./membership/membership.ts";
-import {
-  interchangeableSegments,
-  membershipMoves,
-  placementOf,
-} from "./membership/membership_moves.ts";
-import { groupOf, layoutOf, mapGroups, volume } from "./quorum/volume.ts";
-import { reader } from "./reads/reader.ts";
-import { readMoves, withReader } from "./reads/reader_moves.ts";
-import { recovery } from "./recovery/recovery.ts";
-import { recoveryMoves } from "./recovery/recovery_moves.ts";
-import { replica } from "./replica/replica.ts";
-import { replicaMoves, replicasOf } from "./replica/replica_moves.ts";
-import { segment } from "./segment/segment.ts";
-import { type SegmentLocation, segmentLocations } from "./segment/segment_locations.ts";
-import { backgroundMoves, pipelineMoves, scrubMoves } from "./segment/segment_moves.ts";
-import type { AzId } from "./terms.ts";
-import { writer } from "./writer/writer.ts";
-import { newWriterMoves, writerMoves } from "./writer/writer_moves.ts";
-import type { WriterConfig } from "./writer/writer_state.ts";
+import { cluster } from "../cluster/cluster.ts";
+import { withCluster } from "./cluster_moves.ts";
+import { destroyDisks, faultMoves } from "./fault_moves.ts";
+import { faults } from "../faults/faults.ts";
+import { hydrationMoves } from "./member_network.ts";
+import { membership, type MembershipConfig } from "../membership/membership.ts";
+import { interchangeableSegments, membershipMoves, placementOf } from "./membership_moves.ts";
+import { groupOf, layoutOf, mapGroups, volume } from "../quorum/volume.ts";
+import { reader } from "../reads/reader.ts";
+import { readMoves, withReader } from "./reader_moves.ts";
+import { recovery } from "../recovery/recovery.ts";
+import { recoveryMoves } from "./recovery_moves.ts";
+import { replica } from "../replica/replica.ts";
+import { replicaMoves, replicasOf } from "./replica_moves.ts";
+import { segment } from "../segment/segment.ts";
+import { type SegmentLocation, segmentLocations } from "./segment_locations.ts";
+import { backgroundMoves, pipelineMoves, scrubMoves } from "./segment_moves.ts";
+import type { AzId } from "../terms.ts";
+import { writer } from "../writer/writer.ts";
+import { newWriterMoves, writerMoves } from "./writer_moves.ts";
+import type { WriterConfig } from "../writer/writer_state.ts";
 
 /** The machines of a storage system. A mutant changes one of these machines. */
 export interface StorageMachines {
