@@ -79,7 +79,7 @@ export const commands: readonly Command[] = [
       "shards are missing.",
     usage: "[DIR|FILE...] [options]",
     example: "merge shards",
-    load: async () => (await import("./cli/shards.ts")).mergeCommand(commands),
+    load: () => import("./commands/merge.ts"),
   },
   {
     name: "claims",
@@ -179,9 +179,6 @@ async function runCommand([name, ...args]: readonly string[], io: Io): Promise<n
   if (ownArguments(args).includes("--help")) {
     io.out(await commandHelp(command, styleFor(io.color)));
     return EXIT.holds;
-  }
-  if (ownArguments(args).some((arg) => /^--(shard|results)(=|$)/.test(arg))) {
-    return await (await import("./cli/shards.ts")).runShard(command, args, io);
   }
   return await (await command.load()).run(args, io);
 }

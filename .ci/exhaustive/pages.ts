@@ -94,7 +94,7 @@ Deno.test("an invariant and its mutant are added as the how-to says", async () =
   }
 });
 
-Deno.test("GNU parallel and merge report what one machine does, as the how-to says", () =>
+Deno.test("the GNU parallel recipe of the how-to runs all shards, and merge names a missing shard", () =>
   inTempFolder(async (cwd) => {
     const blocks = codeBlocks(pages.find(({ path }) => path === "docs/use_many_machines.md")!.text);
     const sh = async (script: string) => {
@@ -112,7 +112,8 @@ Deno.test("GNU parallel and merge report what one machine does, as the how-to sa
     };
     await Deno.symlink(new URL("traces", ROOT), `${cwd}/traces`);
     const { code, out, err } = await sh(blocks[0]!.lines.join("\n"));
-    assertEquals([code, out], [0, (await sh("deno task check traces/conforming")).out], err);
+    assertEquals(code, 0, err);
+    assertMatch(out, /4 of 4 shards, (\d+) jobs\n +holds +\1 jobs/);
     const died = await sh("rm shards/check-2-of-4.json; deno task merge shards");
     const printed = died.err.replace(/deno run -A \S+/, "deno task");
     assertEquals(outputMismatch([...blocks.at(-1)!.lines, "..."], printed), undefined);

@@ -137,17 +137,17 @@ export interface Option {
 /** The options of a command by name. */
 export type Options = Readonly<Record<string, Option>>;
 
-/** The options of a command that hands its jobs to `io.distribute`. */
+/** The options of a command whose jobs can be split among machines. */
 export const SHARD_OPTIONS = {
   shard: {
     type: "string",
     value: "I/N",
-    summary: "Runs only part I of N and writes its results to a file, for merge to combine",
+    summary: "Runs only part I of N, and also saves its report for merge",
   },
   results: {
     type: "string",
     value: "DIR",
-    summary: "The folder for the results of --shard (default: shards)",
+    summary: "The folder for the report of --shard (default: shards)",
   },
 } as const satisfies Options;
 

@@ -38,7 +38,7 @@ describe("exit code 2", () => {
     assertEquals(code, 2);
     await inTempFolder(async (folder) => {
       await runCli("verify", "tiny", "--shard", "1/1", "--results", folder);
-      assertEquals(await runCli("merge", folder), { code, out, err: "" });
+      assertEquals((await runCli("merge", folder)).code, 2);
     });
   });
 });

@@ -26,22 +26,6 @@ export interface Io {
   readonly terminal: boolean;
   /** The width of the terminal, or 80 without a terminal. Unit: characters. */
   readonly columns: number;
-  /**
-   * Present only in sharded runs. Under `merge`, returns the result of each job. Under `--shard`,
-   * runs some jobs and ends the command. A command must call it once, before printing anything.
-   */
-  readonly distribute?: <Job, Result>(jobs: Jobs<Job, Result>) => Promise<Result[]>;
-}
-
-/** The work of a command, in parts that different machines can do. */
-export interface Jobs<Job, Result> {
-  /** All jobs, in the same order on every machine. */
-  readonly all: readonly Job[];
-  readonly name: (job: Job) => string;
-  /** The path of the file that a job reads. */
-  readonly file?: (job: Job) => string;
-  /** Runs some jobs. Each result must be plain JSON and independent of the other jobs. */
-  readonly run: (some: readonly Job[]) => readonly Result[] | Promise<readonly Result[]>;
 }
 
 const STDOUT = 1;
@@ -164,6 +148,9 @@ export const PLAIN: Style = {
   strong: unchanged,
   faint: unchanged,
 };
+
+/** The page for text that is saved, and not shown on a terminal. */
+export const PLAIN_PAGE: Page = { style: PLAIN, width: 80 };
 
 /** The style with terminal colours. */
 export const COLORED: Style = {

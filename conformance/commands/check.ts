@@ -30,6 +30,7 @@ import {
   writeOutput,
 } from "../runtime/files.ts";
 import { redoubt, shipped } from "../cli/installation.ts";
+import { type JobResult, openShard } from "../cli/shards.ts";
 import { shellQuoted, titleOf } from "../reports/explain.ts";
 import { fileRow, fileText, invariantListText, runText, violationsText } from "../reports/text.ts";
 import {
@@ -37,6 +38,7 @@ import {
   formatCount,
   type Io,
   pageFor,
+  PLAIN_PAGE,
   printable,
   printableLines,
   statusLine,
@@ -112,23 +114,26 @@ export async function run(args: string[], terminal: Io): Promise<ExitCode> {
     : await (await import("../explorer/write.ts")).tracePage(html, inputs);
   const traces = await mergedIfOneRun(page?.traces ?? inputs, values, io);
   if (values.shrink) return await printShrunk(traces, how, values, io);
-  const sharded = await io.distribute?.({
-    all: traces,
-    name: ({ name }) => name,
-    file: ({ name }) => name,
-    run: (some) => Array.fromAsync(some, (trace) => checkFile(trace, how, io)),
-  });
+  const shard = await openShard(["check", ...args], values, traces, ({ name }) => name);
   const files: FileReport[] = [];
-  for (const [i, trace] of traces.entries()) {
-    files.push(sharded?.[i] ?? await checkFile(trace, how, io));
-    if (!values.json && !values.tap) printFile(files[i]!, traces.length === 1, values, io);
+  for (const trace of shard?.jobs ?? traces) {
+    const file = await checkFile(trace, how, io);
+    files.push(file);
+    if (!values.json && !values.tap) printFile(file, traces.length === 1, values, io);
   }
   const report = reportOf(files, values["allow-unknown"]);
   if (values.json) io.out(`${JSON.stringify(report, null, 2)}\n`);
   else if (!values.quiet && !values.tap) printSummary(report, args, values, io);
   if (values.tap || junit !== undefined) await writeTestCases(report, values, io);
   await page?.write(files, io);
+  await shard?.save(files.map((file) => jobResultOf(file, values)), io);
   return EXIT[report.verdict];
+}
+
+function jobResultOf(file: FileReport, values: CheckValues): JobResult {
+  const { verdict } = reportOf([file], values["allow-unknown"]);
+  const text = file.error?.message ?? fileText(file, PLAIN_PAGE, values);
+  return { job: file.file, verdict, text, report: file };
 }
 
 async function ownInvariants(paths: readonly string[] = []) {
@@ -150,11 +155,6 @@ async function mergedIfOneRun(
 ): Promise<readonly InputTrace[]> {
   if (merge && separate) throw new UsageError("--merge and --separate cannot be given together");
   if (!merge && (separate || traces.length === 1 || !await areLogsOfOneRun(traces))) return traces;
-  if (io.distribute) {
-    throw new UsageError(
-      "the logs of one run are one trace, which --shard cannot split; --separate checks each on its own",
-    );
-  }
   return [mergedTrace(traces, (note) => io.err(`note: ${note}\n`))];
 }
 

@@ -22,6 +22,7 @@ import {
   type DriveReport,
   driveReport,
   failureLines,
+  type ReportedScenario,
   scenarioLine,
   tableText,
   testCaseOf,
@@ -42,9 +43,10 @@ import {
 } from "../runtime/files.ts";
 import { redoubt, shipped } from "../cli/installation.ts";
 import { untilInterrupted } from "../runtime/interrupts.ts";
+import { type JobResult, openShard } from "../cli/shards.ts";
 import { shellQuoted } from "../reports/explain.ts";
 import { toJunit } from "../reports/junit.ts";
-import { type Io, labelled, pageFor, statusLine, wrap } from "../cli/terminal.ts";
+import { type Io, labelled, pageFor, PLAIN_PAGE, statusLine, wrap } from "../cli/terminal.ts";
 
 export const options = {
   only: {
@@ -110,6 +112,7 @@ export async function run(args: string[], terminal: Io): Promise<number> {
   if (values.junit !== undefined) await tryOutput(values.junit, "JUnit report");
   if (values.html !== undefined) await tryOutput(values.html, "page of the explorer");
   if (values.out !== undefined) await tryFolder(values.out);
+  const shard = await openShard(["drive", ...args], values, scenarios, ({ name }) => name);
   const replayOf = (folder: string) =>
     redoubt(["drive", "--replay", folder, ...adapter.args].map(shellQuoted).join(" "));
   const print = (result: ScenarioResult) => {
@@ -120,23 +123,31 @@ export async function run(args: string[], terminal: Io): Promise<number> {
     io,
     "the store is stopped, and there is no verdict",
     async (signal) => {
-      const driving = { values, seconds, plan, replayOf, signal };
-      const drive = (some: readonly Scenario[], onResult?: typeof print) =>
-        driveAll(adapter, some, { ...driving, onResult }, io);
-      const merged = await io.distribute?.({
-        all: scenarios,
-        name: ({ name }) => name,
-        run: drive,
-      });
-      merged?.forEach(print);
-      const results = merged ?? await drive(scenarios, print);
+      const driving = { values, seconds, plan, replayOf, signal, onResult: print };
+      const results = await driveAll(adapter, shard?.jobs ?? scenarios, driving, io);
       const report = driveReport(results.map((result) => withExpectation(result, expected)));
       await printReport(report, { values, expected, replayOf }, io);
       if (values.html !== undefined) await writeTimelines(values.html, results, io);
+      await shard?.save(report.scenarios.map((one) => jobResultOf(one, replayOf)), io);
       return { failed: EXIT.violated, unknown: EXIT.unknown }[report.verdict as string] ??
         EXIT.holds;
     },
   );
+}
+
+const JOB_VERDICTS = {
+  failed: "violated",
+  unknown: "unknown",
+  expected: "holds",
+  passed: "holds",
+  skipped: "skipped",
+} as const;
+
+function jobResultOf(scenario: ReportedScenario, replayOf: Driving["replayOf"]): JobResult {
+  const { name, verdict, failure } = scenario;
+  const why = failure ? failureLines(scenario, PLAIN_PAGE, replayOf) : [];
+  const text = [scenarioLine(scenario, PLAIN_PAGE), ...why].join("\n");
+  return { job: name, verdict: JOB_VERDICTS[verdict], text, report: scenario };
 }
 
 function list(scenarios: readonly Scenario[], { json }: Values, io: Io): number {
@@ -208,7 +219,7 @@ interface Driving {
   readonly plan: Plan | undefined;
   readonly replayOf: (folder: string) => string;
   readonly signal: AbortSignal;
-  readonly onResult: ((result: ScenarioResult) => void) | undefined;
+  readonly onResult: (result: ScenarioResult) => void;
 }
 
 /** Starts the adapter, runs scenarios, and stops it. */
@@ -233,7 +244,7 @@ async function driveAll(
   });
   for (const scenario of scenarios) {
     results.push(await suite.test(scenario, plan).finally(status.done));
-    onResult?.(results.at(-1)!);
+    onResult(results.at(-1)!);
   }
   return results;
 }

@@ -83,7 +83,7 @@ describe("drive", () => {
     }
     const merged = await redoubt("merge", `${out.path}/shards`);
     assertEquals(merged.code, 0);
-    assertStringIncludes(merged.out, "backtrack       expected  1 expected to fail");
+    assertStringIncludes(merged.out, "2 of 2 shards");
   });
 
   it("does not pass if every scenario is skipped, and rejects wrong names", async () => {

@@ -23,6 +23,7 @@ import {
 import { reportingBeside, reportWritten, tryOutput, writeOutput } from "../runtime/files.ts";
 import { redoubt } from "../cli/installation.ts";
 import { countOf, type Io, styleFor } from "../cli/terminal.ts";
+import { type JobResult, openShard } from "../cli/shards.ts";
 import { allMutants, mutantNamed } from "./scopes.ts";
 import { searchProgress } from "./search.ts";
 
@@ -60,18 +61,14 @@ export async function run(args: string[], terminal: Io): Promise<ExitCode> {
   const io = reportingBeside([ledger], terminal);
   if (ledger !== undefined) await tryOutput(ledger, "ledger of mutants");
   const chosen = positionals.length > 0 ? positionals.map(mutantNamed) : allMutants;
-  const merged = await io.distribute?.({
-    all: chosen,
-    name: ({ name }) => name,
-    run: (some) => some.map((mutant) => searchMutant(mutant, io)),
-  });
+  const shard = await openShard(["mutants", ...args], values, chosen, ({ name }) => name);
   const isListed = !values.json && (values.list || positionals.length > 0);
   const { strong, good, bad } = styleFor(io.color);
   const heading = strong(`${cells(([title]) => title)}Steps`);
   if (isListed) io.out(`${heading}\n`);
   const searches: MutantSearch[] = [];
-  for (const [i, mutant] of chosen.entries()) {
-    const search = { mutant, ...merged?.[i] ?? searchMutant(mutant, io) };
+  for (const mutant of shard?.jobs ?? chosen) {
+    const search = { mutant, ...searchMutant(mutant, io) };
     searches.push(search);
     if (values.json || !isListed && search.path) continue;
     const steps = search.path ? good(`${search.path.length}`.padStart(5)) : bad("MISSED");
@@ -84,6 +81,7 @@ export async function run(args: string[], terminal: Io): Promise<ExitCode> {
     io.out(`${missed.length === 0 ? good("all caught") : bad(`${missed.length} missed`)}\n`);
     if (!isListed) io.out(`${strong("Next")}  ${redoubt("mutants")} --list\n`);
   }
+  await shard?.save(searches.map(jobResultOf), io);
   if (missed.length > 0) return EXIT.unknown;
   if (ledger) {
     // Mutants that were not named keep their recorded lengths.
@@ -141,6 +139,12 @@ function cells(cell: (column: typeof COLUMNS[number]) => string): string {
     const width = Math.max(title.length, ...allMutants.map((mutant) => of(mutant).length));
     return `${cell(column).padEnd(width)}  `;
   }).join("");
+}
+
+function jobResultOf(search: MutantSearch): JobResult {
+  const { mutant: { name, caughtBy, scope }, path } = search;
+  const text = path ? "" : `${name} was not caught by ${caughtBy} in scope ${scope}`;
+  return { job: name, verdict: path ? "holds" : "unknown", text, report: mutantToJson(search) };
 }
 
 function mutantToJson({ mutant, states, path }: MutantSearch): unknown {

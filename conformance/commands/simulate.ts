@@ -61,7 +61,9 @@ export async function run(args: string[], io: Io): Promise<ExitCode> {
     throw new UsageError("simulate takes one of `full`, --swarm and --replay");
   }
   if (values.replay !== undefined) return await replayRun(values.replay, values, io);
-  if (values.swarm) return await simulateSwarm(values, io);
-  if (values.runs || io.distribute) throw new UsageError("--runs and --shard need --swarm");
+  if (values.swarm) return await simulateSwarm(values, args, io);
+  if (values.runs || SHARDING.some((name) => name in values)) {
+    throw new UsageError("--runs and --shard need --swarm");
+  }
   return await simulateFull(values, io);
 }

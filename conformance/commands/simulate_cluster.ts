@@ -21,9 +21,18 @@ import {
 } from "../../spec/simulation/mod.ts";
 import { print } from "../../traces/mod.ts";
 import { checkTrace } from "../check/check_trace.ts";
-import { EXIT, type ExitCode, reasonOf, resultsAsJson, UsageError } from "../cli/command.ts";
+import {
+  EXIT,
+  type ExitCode,
+  type OptionValues,
+  reasonOf,
+  resultsAsJson,
+  type SHARD_OPTIONS,
+  UsageError,
+} from "../cli/command.ts";
 import { readable, reportWritten, writeOutput } from "../runtime/files.ts";
 import { redoubt } from "../cli/installation.ts";
+import { type JobResult, openShard } from "../cli/shards.ts";
 import { verdictLines, violationsText } from "../reports/text.ts";
 import {
   countOf,
@@ -46,7 +55,7 @@ const DEFAULT_RUNS = 600;
 const MAX_STEPS_SHOWN = 40;
 
 /** The options of `simulate` that apply to the simulated cluster. */
-interface ClusterValues {
+interface ClusterValues extends OptionValues<typeof SHARD_OPTIONS> {
   readonly seed?: number;
   readonly steps?: number;
   readonly seconds?: number;
@@ -145,50 +154,70 @@ export async function simulateFull(values: ClusterValues, io: Io): Promise<ExitC
   );
 }
 
-function runsText(first: number, seeds: number, outcomes: readonly Outcome[]): string {
-  const skipped = seeds - outcomes.length;
-  return `seeds ${first} to ${first + seeds - 1}, ${countOf(stepsOf(outcomes), "step")}` +
+function runsText(tried: readonly TriedSeed[], outcomes: readonly Outcome[]): string {
+  const skipped = tried.length - outcomes.length;
+  const seeds = `${countOf(tried.length, "seed")} from ${tried[0]!.seed} to ${tried.at(-1)!.seed}`;
+  return `${seeds}, ${countOf(stepsOf(outcomes), "step")}` +
     (skipped > 0 ? `; ${formatCount(skipped)} skipped, which lack the machines to check` : "");
 }
 
 /** Simulates many short runs, and stops at the first failure. */
-export async function simulateSwarm(values: ClusterValues, io: Io): Promise<ExitCode> {
+export async function simulateSwarm(
+  values: ClusterValues,
+  args: readonly string[],
+  io: Io,
+): Promise<ExitCode> {
   const {
     seed: first = 1,
     seconds = Infinity,
     runs = seconds < Infinity ? Infinity : DEFAULT_RUNS,
   } = values;
-  if (io.distribute && seconds < Infinity) {
+  if (values.shard !== undefined && seconds < Infinity) {
     throw new UsageError("--shard needs --runs, not --seconds");
   }
   const options = optionsOf(values);
+  const allSeeds = Array.from({ length: values.shard ? runs : 0 }, (_, nth) => first + nth);
+  const shard = await openShard(["simulate", ...args], values, allSeeds, String);
   const progress = statusLine(io);
   const passed = stopwatch();
-  const run = (seed: number) => {
+  const tried: TriedSeed[] = [];
+  while (tried.length < (shard?.jobs.length ?? runs)) {
+    const seed = shard?.jobs[tried.length] ?? first + tried.length;
     progress.show(() => `swarm  seed ${formatCount(seed)}  ${passed().toFixed(0)} s`);
-    return runSeed(seed, options) ?? null;
-  };
-  const all = io.distribute ? Array.from({ length: runs }, (_, nth) => first + nth) : [];
-  const results = await io.distribute?.({ all, name: String, run: (seeds) => seeds.map(run) }) ??
-    [];
-  while (results.length < runs && passed() < seconds && !results.at(-1)?.failure) {
-    results.push(run(first + results.length));
+    const outcome = runSeed(seed, options);
+    tried.push({ seed, outcome });
+    if (outcome?.failure || passed() >= seconds) break;
   }
-  const nth = results.findIndex((outcome) => outcome?.failure);
-  // Shards continue after a failure, so drop later runs to match the report on one machine.
-  const tried = nth < 0 ? results : results.slice(0, nth + 1);
-  const outcomes = tried.filter((outcome) => outcome !== null);
-  const rows = [["Runs", runsText(first, tried.length, outcomes)]] as const;
-  progress.show(() => `swarm  shrinking seed ${first + nth}`);
-  const failed = nth >= 0 &&
-    { ...shrinkSeed(first + nth, results[nth]!, options), seed: first + nth };
+  const outcomes = tried.flatMap(({ outcome }) => outcome ?? []);
+  const rows = [["Runs", runsText(tried, outcomes)]] as const;
+  const { seed, outcome } = tried.at(-1)!;
+  progress.show(() => `swarm  shrinking seed ${seed}`);
+  const failed = outcome?.failure && { ...shrinkSeed(seed, outcome, options), seed };
   progress.done();
+  await shard?.save(tried.map((one) => jobResultOf(one, values)), io);
   return await report(
     { name: "swarm", rows, outcomes, ...failed && { failed } },
     options.mutant,
     values,
     io,
   );
+}
+
+/** One seed of a swarm. It has no outcome if its system lacks the machines to check. */
+interface TriedSeed {
+  readonly seed: number;
+  readonly outcome: Outcome | undefined;
+}
+
+function jobResultOf({ seed, outcome }: TriedSeed, { mutant }: ClusterValues): JobResult {
+  const job = `seed ${seed}`;
+  if (outcome?.failure) {
+    const { property, why } = outcome.failure;
+    return { job, verdict: "violated", text: `${job} violates ${property}: ${why}` };
+  }
+  const isChecked = Object.values(outcome?.checks ?? {}).some((count) => count > 0);
+  if (!isChecked) return { job, verdict: "skipped", text: "" };
+  return { job, verdict: mutant === undefined ? "holds" : "unknown", text: "" };
 }
 
 const TITLES: Readonly<Record<string, string>> = {

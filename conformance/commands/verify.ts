@@ -30,9 +30,10 @@ import {
 import { tryExports } from "../reports/export_formats.ts";
 import { reportingBeside, reportWritten, tryOutput, writeOutput } from "../runtime/files.ts";
 import { redoubt } from "../cli/installation.ts";
+import { type JobResult, openShard } from "../cli/shards.ts";
 import { shellQuoted } from "../reports/explain.ts";
 import { violationsText } from "../reports/text.ts";
-import { countOf, type Io, pageFor } from "../cli/terminal.ts";
+import { countOf, type Io, pageFor, PLAIN_PAGE } from "../cli/terminal.ts";
 import { parseTrail, replayPath, writeCounterexamples } from "./replay.ts";
 import { invariantsAsked, mutantNamed, scopeNames, scopesNamed } from "./scopes.ts";
 import {
@@ -108,7 +109,7 @@ export const options = {
     type: "string",
     value: "FILE",
     summary: "Records the sizes of the explored scopes, and keeps the entries of other scopes",
-    besides: ["all", "json", "large", "out", "speed", ...SHARDING],
+    besides: ["all", "json", "large", "out", "speed"],
   },
   speed: {
     type: "boolean",
@@ -142,7 +143,7 @@ const FOR_BOTH = ["all", "json", "max-states", "replay"];
 export async function run(args: string[], io: Io): Promise<ExitCode> {
   const { values, positionals } = readArguments(args, options);
   const areFiles = positionals.some(isFileName);
-  for (const option of [...Object.keys(values), ...io.distribute ? ["shard"] : []]) {
+  for (const option of [...Object.keys(values)]) {
     if (FOR_BOTH.includes(option) || FOR_FILES.includes(option) === areFiles) continue;
     const what = areFiles
       ? "scopes of the storage model"
@@ -168,7 +169,7 @@ async function verifyScopes(
   const mutant = values.mutant === undefined ? undefined : mutantNamed(values.mutant);
   if (values.liveness) {
     const scopes = livenessScopes(positionals, mutant);
-    return await runLiveness({ ...values, scopes, mutant, limit: values["max-states"] }, io);
+    return await runLiveness({ ...values, scopes, mutant, limit: values["max-states"] }, args, io);
   }
   const names = values.large
     ? allLargeScopes(positionals, mutant)
@@ -183,11 +184,11 @@ async function verifyScopes(
   const { ledger, html } = values;
   if (html !== undefined) await tryOutput(html, "page of the explorer");
   if (ledger !== undefined) await tryOutput(ledger, "ledger of scopes");
-  const merged = await distributeScopes(names, search, io);
+  const shard = await openShard(["verify", ...args], values, names, String);
   const runs: TimedVerification[] = [];
   const written: string[] = [];
-  for (const [i, scope] of names.entries()) {
-    const run = merged?.[i] ?? exploreScope(scope, search, io);
+  for (const scope of shard?.jobs ?? names) {
+    const run = exploreScope(scope, search, io);
     runs.push(run);
     const counterexamples = await writeCounterexamples(run, values, io);
     written.push(...counterexamples.flatMap(({ files }) => files));
@@ -205,29 +206,22 @@ async function verifyScopes(
   if (values.json) io.out(resultsAsJson(runs.map((run) => verificationToJson(run, values))));
   else printSummary(runs, args, values, io);
   reportWritten(written, io);
+  await shard?.save(runs.map((run) => jobResultOf(run, values)), io);
   requireChecks(runs);
-  const code = verifyExitCode(runs);
+  const code = EXIT[verdictOf(runs)];
   if (html !== undefined) await writeExplorer(html, runs, io);
   if (ledger && code === EXIT.holds) await writeLedger(ledger, runs, io);
   return code;
 }
 
-/**
- * Distributes scopes over shards; returns undefined if the run is not sharded. Result files omit
- * mutants and traces, which JSON cannot represent.
- */
-async function distributeScopes(names: readonly string[], search: VerifyOptions, io: Io) {
-  const { mutant } = search;
-  const runs = await io.distribute?.({
-    all: names,
-    name: (scope) => scope,
-    run: (some) =>
-      some.map((scope) => {
-        const { size, exploration, missing, seconds } = exploreScope(scope, search, io);
-        return { scope, size, exploration, missing, seconds };
-      }),
-  });
-  return runs?.map((run): TimedVerification => ({ ...run, ...mutant && { mutant } }));
+function jobResultOf(run: TimedVerification, values: VerifyValues): JobResult {
+  const verdict = verdictOf([run]);
+  return {
+    job: run.scope,
+    verdict: verdict === "holds" && !hasChecks(run) ? "skipped" : verdict,
+    text: verificationText(run, PLAIN_PAGE, {}),
+    report: verificationToJson(run, values),
+  };
 }
 
 async function writeLedger(
@@ -280,15 +274,12 @@ function allLargeScopes(positionals: readonly string[], mutant: Mutant | undefin
   throw new UsageError("--large is for all large scopes: name none, and no mutant");
 }
 
-/**
- * Returns 1 for a violation, and 2 for an incomplete search, a missing witness or a surviving
- * mutant.
- */
-function verifyExitCode(runs: readonly Verification[]): ExitCode {
-  if (runs.some(({ exploration }) => exploration.violation)) return EXIT.violated;
+/** An incomplete search, a missing witness and a surviving mutant are each `unknown`. */
+function verdictOf(runs: readonly Verification[]): "holds" | "violated" | "unknown" {
+  if (runs.some(({ exploration }) => exploration.violation)) return "violated";
   const isConclusive = ({ exploration, mutant, missing }: Verification) =>
     exploration.complete && !mutant && missing.length === 0;
-  return runs.every(isConclusive) ? EXIT.holds : EXIT.unknown;
+  return runs.every(isConclusive) ? "holds" : "unknown";
 }
 
 /** Rejects a complete search that triggered no invariant, because it proves nothing. */

@@ -12,7 +12,14 @@ import {
   type LivenessVerification,
   verifyLiveness,
 } from "../../spec/verification.ts";
-import { EXIT, type ExitCode, resultsAsJson, UsageError } from "../cli/command.ts";
+import {
+  EXIT,
+  type ExitCode,
+  type OptionValues,
+  resultsAsJson,
+  type SHARD_OPTIONS,
+  UsageError,
+} from "../cli/command.ts";
 import { namedIn } from "../check/selection.ts";
 import { verdictWord } from "../reports/text.ts";
 import {
@@ -22,13 +29,15 @@ import {
   labelled,
   type Page,
   pageFor,
+  PLAIN_PAGE,
   statusLine,
   type Style,
   wrap,
 } from "../cli/terminal.ts";
+import { type JobResult, openShard } from "../cli/shards.ts";
 import { replayCommand, scopeTitle } from "./scopes.ts";
 
-export interface LivenessSearch {
+export interface LivenessSearch extends OptionValues<typeof SHARD_OPTIONS> {
   /** The scopes to search. If empty, the default scopes of the requirements or of the mutant. */
   readonly scopes: readonly string[];
   readonly mutant?: Mutant | undefined;
@@ -40,34 +49,44 @@ export interface LivenessSearch {
 }
 
 /** Checks the liveness requirements and returns the exit code. */
-export async function runLiveness(search: LivenessSearch, io: Io): Promise<ExitCode> {
+export async function runLiveness(
+  search: LivenessSearch,
+  args: readonly string[],
+  io: Io,
+): Promise<ExitCode> {
   const { mutant, json = false } = search;
   const requirements = livenessInvariantsNamed(search.only);
   const promised = [...new Set(requirements.flatMap(({ scopes }) => scopes))];
   const named = search.scopes.length > 0 ? search.scopes : mutant ? [mutant.scope] : promised;
   const check = (scope: string) => checkScope(scope, search.only && requirements, search, io);
-  // Requirements from shard files lose their functions in JSON, but reports need only their text.
-  const merged = await io.distribute?.({
-    all: named,
-    name: (scope) => scope,
-    run: (some) => some.map(check),
-  });
-  const runs = named.map((scope, i) => {
-    const run = { ...merged?.[i] ?? check(scope), ...mutant && { mutant } };
+  const shard = await openShard(["verify", ...args], search, named, String);
+  const runs = (shard?.jobs ?? named).map((scope) => {
+    const run = { ...check(scope), ...mutant && { mutant } };
     if (!json) io.out(livenessText(run, pageFor(io)));
     return run;
   });
   if (json) io.out(resultsAsJson(runs.map(livenessToJson)));
+  await shard?.save(runs.map(jobResultOf), io);
   requireChecks(runs, requirements);
-  return livenessExitCode(runs);
+  return EXIT[verdictOf(runs)];
 }
 
-/** Returns 1 for a violated requirement, and 2 for an incomplete search or a surviving mutant. */
-function livenessExitCode(runs: readonly TimedLiveness[]): ExitCode {
+function jobResultOf(run: TimedLiveness): JobResult {
+  const verdict = verdictOf([run]);
+  return {
+    job: run.scope,
+    verdict: verdict === "holds" && !run.findings.some(hasChecks) ? "skipped" : verdict,
+    text: livenessText(run, PLAIN_PAGE),
+    report: livenessToJson(run),
+  };
+}
+
+/** An incomplete search and a surviving mutant are each `unknown`. */
+function verdictOf(runs: readonly TimedLiveness[]): "holds" | "violated" | "unknown" {
   const findings = runs.flatMap((run) => run.findings.map((finding) => ({ ...finding, run })));
-  if (findings.some((finding) => livenessVerdict(finding) === "violated")) return EXIT.violated;
+  if (findings.some((finding) => livenessVerdict(finding) === "violated")) return "violated";
   const isConclusive = findings.every(({ liveness, run }) => liveness.complete && !run.mutant);
-  return isConclusive ? EXIT.holds : EXIT.unknown;
+  return isConclusive ? "holds" : "unknown";
 }
 
 /** Rejects a search in which no goal was ever pending, because it proves nothing. */

@@ -199,8 +199,8 @@ async function testCommand(t: Deno.TestContext, sh: Shell, redoubt: string): Pro
     );
   });
   await t.step("merges shards", async () => {
-    await sh(`${redoubt} check run.trace --shard 1/1`);
-    assertEquals(await sh(`${redoubt} merge`, 1), await sh(`${redoubt} check run.trace`, 1));
+    await sh(`${redoubt} check run.trace --shard 1/1`, 1);
+    assertMatch(await sh(`${redoubt} merge`, 1), /violated +1 job: run.trace/);
   });
   await t.step("loads the project's invariants", async () => {
     const trace = `${INSTALLED}/traces/conforming/first_commit.trace`;
