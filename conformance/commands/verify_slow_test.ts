@@ -359,3 +359,11 @@ describe("mutants", () => {
     assertEquals(JSON.parse(out), counterexampleLengths);
   });
 });
+
+Deno.test("verify --speed adds the time of each search to the report", async () => {
+  for (const line of ["verify tiny", "verify tiny --liveness"]) {
+    const args = [...line.split(" "), "--max-states", "9", "--speed"];
+    assertMatch((await runCli(...args)).out, /\d\.\d\d s/);
+    assertMatch((await runCli(...args, "--json")).out, /"seconds": \d/);
+  }
+});
