@@ -279,7 +279,6 @@ const MACHINE_MAKERS: ReadonlySet<string> = new Set([
 /** The files that may run XState transitions, each with the reason. */
 const TAKES_STEPS: Readonly<Record<string, string>> = {
   "checker/machine_transitions.ts": "asks, for whoever explores",
-  "checker/actors/actor_system.ts": "runs the actors of a user's machine",
   "checker/actor_network.ts": "runs the actors of a simulation",
   "checker/replay.ts": "plays what was found again, so it must not lean on the one above",
 };

@@ -4,7 +4,6 @@
  *
  * @module
  */
-import { rejectingImpurity, unwatched } from "./actors/impurity.ts";
 import { type ChartCoverage, chartCoverageOf } from "./coverage.ts";
 import {
   type Counterexample,
@@ -35,11 +34,9 @@ import { TransitionSystem, withPath } from "./transition_system.ts";
  * @throws {Error} if a counterexample cannot be replayed through XState alone.
  */
 export function explore(system: System, options: ExploreOptions = {}): Exploration {
-  return rejectingImpurity(() => {
-    const search = startSearch(system, options);
-    search.advance(Infinity);
-    return search.result();
-  });
+  const search = startSearch(system, options);
+  search.advance(Infinity);
+  return search.result();
 }
 
 /** An exploration that runs in increments. States are numbered in order of discovery. */
@@ -181,7 +178,7 @@ class BreadthFirstSearch implements Search {
     for (; at < this.#store.size && at < end; at++) {
       const isLast = this.#store.size > maxStates;
       if (isLast || at % REPORT_EVERY === 0) {
-        unwatched(this.#options.onProgress)?.(this.#progress(at));
+        this.#options.onProgress?.(this.#progress(at));
       }
       if (isLast) break;
       try {

@@ -13,9 +13,7 @@ import {
   initialTransition,
   StateMachine,
 } from "xstate";
-import { ImpurityError } from "./actors/impurity.ts";
-import { rejectImpureRule } from "./actors/observed_machine.ts";
-import type { StateNames } from "./actors/state_names.ts";
+import type { StateNames } from "./state_names.ts";
 import { type CoverageMark, matchesEventType, visitChart } from "./chart_parts.ts";
 import type { VariablePart } from "./memoized_rule.ts";
 import { asModelError, ModelError } from "./model_error.ts";
@@ -266,13 +264,11 @@ function outputsOf({ type, params }: XStateAction): Output[] {
   if (type === EMIT) return [{ type, params: (params as { readonly event: unknown }).event }];
   if (type === "xstate.raise" && (params as { delay?: unknown }).delay !== undefined) {
     throw new Error(
-      "it starts a delay, but time is not modelled: make the end of it a move, " + OR_ALONE,
+      "it starts a delay, but time is not modelled: make the end of it a move",
     );
   }
   return [];
 }
-
-const OR_ALONE = "or explore the machine by itself with verifyMachine";
 
 /** A step with more microsteps than this is treated as an infinite loop. */
 const MAX_MICROSTEPS = 1000;
@@ -353,7 +349,7 @@ class PureMachine {
   step(state: AnyMachineSnapshot, event: AnyEventObject): XStateStep {
     const before = { ...state, matches: this.#matches };
     [this.#outputs, this.#marks] = [[], []];
-    const after = this.#transition(before, event);
+    const after = this.machine.transition(before, event, this.#scope);
     this.#assertNoActors(after);
     // XState returns the same snapshot for a step without effect and for no step at all.
     const isTaken = after !== before || before.can(event);
@@ -361,24 +357,10 @@ class PureMachine {
     return { after, isTaken, outputs: this.#outputs, marks: this.#marks };
   }
 
-  #transition(before: AnyMachineSnapshot, event: AnyEventObject): AnyMachineSnapshot {
-    try {
-      return this.machine.transition(before, event, this.#scope);
-    } catch (error) {
-      if (error instanceof ImpurityError) {
-        rejectImpureRule(
-          this.machine,
-          (copy) => copy.transition(copy.resolveState(before), event, this.#scope),
-        );
-      }
-      throw error;
-    }
-  }
-
   #assertNoActors({ children }: AnyMachineSnapshot): void {
     if (Object.keys(children).length === 0) return;
     throw new ModelError(
-      `Machine "${this.machine.id}" starts another actor: compose actors in a system instead, ${OR_ALONE}`,
+      `Machine "${this.machine.id}" starts another actor: compose actors in a system instead`,
     );
   }
 

@@ -34,30 +34,6 @@
  * @module
  */
 
-export { onImpurityOutsideRules, watchImpureFunctions } from "./actors/impurity.ts";
-export {
-  type HiddenMove,
-  type LogReport,
-  type RefusedEvent,
-  replayLog,
-} from "./actors/replay_log.ts";
-export {
-  type Conditions,
-  type Environment,
-  type Outcomes,
-  type Specification,
-  specificationFields,
-} from "./actors/specification.ts";
-export type { ActorDescription, LoggedEvent } from "./actors/state_space.ts";
-export { isMachine, isSystem, type StateOf } from "./actors/subject.ts";
-export {
-  type Ending,
-  type MachineReport,
-  type PropertyVerdict,
-  type Run,
-  verifyMachine,
-  type VerifyMachineOptions,
-} from "./actors/verify_machine.ts";
 export {
   type Exploration,
   explore,
@@ -159,7 +135,5 @@ export {
   type System,
 } from "./system.ts";
 export { memoizeRule, memoizeTransitionRule } from "./transition_system.ts";
-export { displayed } from "./actors/value_text.ts";
-export { type MachineWalk, MachineWalker, type Snapshots } from "./actors/machine_walker.ts";
 export { minimized, Random } from "./simulate.ts";
 export { ActorNetwork, type ActorStep } from "./actor_network.ts";

@@ -134,7 +134,6 @@ describe("a machine is refused", () => {
     "a circle of always": [going("b", {}, { always: "c" }), `${ON_GO}Infinite loop detected`],
     "a circle of raise": [going({ actions: raise({ type: "go" }) }), "more than 1000 microsteps"],
     "a Map": [going("b", { held: [new Map()] }), "in the field held.0"],
-    "a promise, with advice": [machine({ id: "m", invoke }), "with verifyMachine"],
     "a delay": [going("b", {}, { after: { 1000: "a" } }), `${ON_GO}${delay}`],
   };
   for (const [what, [subject, message]] of Object.entries(cases)) {

@@ -3,7 +3,6 @@
  *
  * @module
  */
-import { rejectingImpurity, unwatched } from "./actors/impurity.ts";
 import { type ChartCoverage, chartCoverageOf } from "./coverage.ts";
 import { EMIT, type MachineTransitions, REFUSED } from "./machine_transitions.ts";
 import type { CoverageMark } from "./chart_parts.ts";
@@ -86,9 +85,7 @@ export interface Simulation extends SimulationProgress {
  * @throws {RangeError} for an invalid seed or weight.
  */
 export function simulate(system: System, options: SimulateOptions = {}): Simulation {
-  const found = rejectingImpurity(() =>
-    new RandomWalker(new TransitionSystem(system), options).run()
-  );
+  const found = new RandomWalker(new TransitionSystem(system), options).run();
   if (found.violation) confirmByReplay(system, options.properties ?? noProperties, found.violation);
   return found;
 }
@@ -169,8 +166,8 @@ class RandomWalker {
   }
 
   #report(): void {
-    unwatched(this.#options.onProgress)?.(this.#walked);
-    if (unwatched(this.#options.keepGoing)?.() === false) this.#ended ??= "told";
+    this.#options.onProgress?.(this.#walked);
+    if (this.#options.keepGoing?.() === false) this.#ended ??= "told";
   }
 
   #choose(enabled: readonly EnabledTransition[]): EnabledTransition {

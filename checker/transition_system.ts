@@ -5,7 +5,7 @@
  * @module
  */
 import type { AnyStateMachine } from "xstate";
-import { StateNames } from "./actors/state_names.ts";
+import { StateNames } from "./state_names.ts";
 import { EMIT, MachineTransitions, type Output, REFUSED } from "./machine_transitions.ts";
 import { MemoizedRule, ReadSets, type ReadVariable } from "./memoized_rule.ts";
 import { MessageSets } from "./message_set.ts";
@@ -98,7 +98,7 @@ export class TransitionSystem {
     this.actors = Object.keys(system.actors);
     this.#variables = new Map(this.actors.map((name, variable) => [name, variable]));
     const values = new ValueTable();
-    const names = new StateNames("no actor has a");
+    const names = new StateNames();
     const shared = new Map<Machine, MachineTransitions>();
     this.machines = this.actors.map((name) => {
       const machine = system.actors[name] as AnyStateMachine;

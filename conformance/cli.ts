@@ -43,10 +43,8 @@ export const commands: readonly Command[] = [
   },
   {
     name: "verify",
-    summary:
-      "Explores the model, scope by scope, and checks every invariant on every step. Given a " +
-      "file, explores the XState machines that it exports.",
-    usage: "[SCOPE...|FILE...] [options]",
+    summary: "Explores the model, scope by scope, and checks every invariant on every step.",
+    usage: "[SCOPE...] [options]",
     example: "verify tiny",
     load: () => import("./commands/verify.ts"),
   },
@@ -99,15 +97,15 @@ export const commands: readonly Command[] = [
   },
   {
     name: "chart",
-    summary: "Draws a state chart of a machine of the model, or of the XState machines of a file.",
-    usage: "MACHINE|FILE [options]",
+    summary: "Draws a state chart of a machine of the model.",
+    usage: "MACHINE [options]",
     example: "chart segment --format svg --out segment.svg",
     load: () => import("./commands/chart.ts"),
   },
   {
     name: "explore",
     summary:
-      "Opens a page on which to step through the model, a trace, a client history, the folder of a run of drive, the counterexample of a claim, or the XState machines of a file.",
+      "Opens a page on which to step through the model, a trace, a client history, the folder of a run of drive, or the counterexample of a claim.",
     usage: "[SCOPE|FILE|RUN|CLAIM|claims|compare] [options]",
     example: "explore --out redoubt.html",
     load: () => import("./commands/explore.ts"),

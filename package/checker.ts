@@ -1,5 +1,5 @@
 /**
- * A model checker for any XState 5 machine, or a system of several. See `docs/library/checker.md`.
+ * A model checker for systems of XState 5 machines. See `docs/library/checker.md`.
  *
  * @module
  */
@@ -12,19 +12,10 @@ export {
   explore,
   type GlobalState,
   leadsTo,
-  type LoggedEvent,
-  type LogReport,
-  type MachineReport,
   ModelError,
   type Move,
-  replayLog,
-  type Specification,
-  type StateOf,
   stateProperties,
   strongEach,
   type System,
-  verifyMachine,
   weakEach,
 } from "../checker/mod.ts";
-export { assertMachine } from "../conformance/machines/test_machine.ts";
-export { importWatched } from "../conformance/machines/watched_import.ts";

@@ -26,7 +26,7 @@ const versionsOf = (...names: (keyof typeof manifest.imports)[]) =>
 const npmManifest = {
   name: manifest.name,
   version: manifest.version,
-  description: "Checks recorded runs of replicated storage, and any XState machine",
+  description: "A formal model of Aurora-style storage, and a conformance suite for stores",
   license: manifest.license,
   type: "module",
   engines: { node: ">=22" },

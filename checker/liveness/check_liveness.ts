@@ -3,7 +3,6 @@
  *
  * @module
  */
-import { rejectingImpurity } from "../actors/impurity.ts";
 import { ModelError } from "../model_error.ts";
 import type { System } from "../system.ts";
 import {
@@ -107,7 +106,7 @@ export function livenessChecker(
   system: System,
   bounds: LivenessBounds = {},
 ): (question: LivenessQuestion) => LivenessResult {
-  const graph = rejectingImpurity(() => new ExploredStateGraph(system, bounds));
+  const graph = new ExploredStateGraph(system, bounds);
   const paths = shortestPaths(graph);
   return (question) => answerQuestion(system, graph, paths, question);
 }

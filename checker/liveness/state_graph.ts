@@ -3,7 +3,6 @@
  *
  * @module
  */
-import { unwatched } from "../actors/impurity.ts";
 import { asModelError } from "../model_error.ts";
 import type { StatePredicate } from "../properties.ts";
 import { doubled } from "../state_compression.ts";
@@ -128,7 +127,7 @@ export class ExploredStateGraph extends GraphBuilder {
     this.#vector = new Int32Array(this.#model.width);
     const after = new Int32Array(this.#model.width);
     while (this.expanded < this.size && this.size <= maxStates) {
-      if (this.expanded % PROGRESS_EVERY === 0) unwatched(onProgress)?.(this.#progress());
+      if (this.expanded % PROGRESS_EVERY === 0) onProgress?.(this.#progress());
       try {
         this.#expand(this.expanded, after);
       } catch (error) {

@@ -122,34 +122,14 @@ export function chartOf(
   };
 }
 
-/**
- * Builds one chart of several machines side by side. Machines with identical charts are drawn once.
- */
-export function chartOfAll(
-  name: string,
-  machines: readonly (readonly [name: string, machine: AnyStateMachine])[],
-): Chart {
-  const alike = Map.groupBy(machines, ([, machine]) => appearance(chartOf(machine, "")));
-  const states = [...alike.values()].map((group, n) => ({
-    ...chartState(group[0]![1].root, uniqueIds(`${n + 1}:`)),
-    key: [...new Set(group.map(([name]) => name))].join(", "),
-  }));
-  const bare = { entry: [], exit: [], invokes: [], transitions: [] };
-  return { name, root: { id: "all", key: name, kind: "parallel", ...bare, states } };
-}
-
-function appearance(chart: Chart): string {
-  return JSON.stringify(chart, (key, value) => key === "meta" ? undefined : value);
-}
-
 type IdOf = (node: StateNode) => string;
 
 // Assigns a unique id to each state, because XState allows duplicate ids.
-function uniqueIds(prefix = ""): IdOf {
+function uniqueIds(): IdOf {
   const ids = new Map<StateNode, string>();
   const taken = new Set<string>();
   return (node) => {
-    if (!ids.has(node)) ids.set(node, numbered(prefix + node.id, taken));
+    if (!ids.has(node)) ids.set(node, numbered(node.id, taken));
     return ids.get(node)!;
   };
 }

@@ -1,7 +1,6 @@
 import { assert, assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { and, assign, emit, log, not, or, raise, sendParent, sendTo, setup, stateIn } from "xstate";
-import { verifyMachine } from "../../checker/mod.ts";
 import { awkward, copier, waiter } from "../testing/machines.ts";
 import { chartOf, type ChartState, chartToJson, statesWithin } from "./chart.ts";
 import { toMermaid } from "./mermaid.ts";
@@ -95,15 +94,11 @@ describe("chartOf", () => {
     assertEquals(state("copier.copying.last").history, "shallow");
   });
 
-  it("names the ends of actors as the checker names its moves", () => {
+  it("a chart names the end of an invoked actor after the actor, such as load.done", () => {
     const events = chartOf(waiter).root.states.slice(0, 3).map(({ transitions }) =>
       transitions[0]!.event
     );
-    const report = verifyMachine(waiter, { always: { early: (at) => !at.matches("listening") } });
     assertEquals(events, ["load.done", "again.error", "byState.done"]);
-    for (const event of events) {
-      assert(JSON.stringify(report.properties).includes(`"${event}"`), event);
-    }
   });
 
   it("keeps two states with one id apart", () => {

@@ -5,7 +5,7 @@
  */
 import type { Invariant } from "../../spec/mod.ts";
 import { UsageError } from "../cli/command.ts";
-import { importFile } from "../machines/user_module.ts";
+import { importFile } from "./user_module.ts";
 import { isInvariant } from "./selection.ts";
 
 /**

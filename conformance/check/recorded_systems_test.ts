@@ -14,7 +14,7 @@ const PAGE = new URL("docs/recorded_systems.md", ROOT);
 /** The folders of hand-written or generated examples. Their sibling folders contain recordings. */
 const WRITTEN_BY_HAND = [
   ...["traces/conforming/", "traces/violating/", "traces/neighbours/", "traces/testing/"],
-  ...["traces/cases/", "traces/satisfying/", "docs/examples/machines/"],
+  ...["traces/cases/", "traces/satisfying/"],
   ...["docs/examples/nodes/", "docs/examples/raft/", "docs/examples/zookeeper/"],
 ];
 

@@ -2,7 +2,7 @@ import { assert, assertEquals, assertRejects } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import type { Machine } from "../../checker/mod.ts";
 import { scopes } from "../../spec/verification.ts";
-import { type Chart, chartOf } from "../chart/chart.ts";
+import { chartOf } from "../chart/chart.ts";
 import { toMermaid } from "../chart/mermaid.ts";
 import { UsageError } from "../cli/command.ts";
 import { capturedIo } from "../cli/terminal.ts";
@@ -47,7 +47,7 @@ describe("chart", () => {
       await refusal("toString"),
       "there is no machine toString; the machines are\n    copier",
     );
-    assertEquals(await refusal(), "no machine or file is named; the machines are\n    copier");
+    assertEquals(await refusal(), "no machine is named; the machines are\n    copier");
     assertEquals(await refusal("copier", "copier"), "one machine at a time, not copier and copier");
   });
   it("names the formats when it does not know one", async () => {
@@ -61,6 +61,13 @@ describe("chart", () => {
     const file = `${folder}/copier.svg`;
     assertEquals(await output("copier", "--out", file), "");
     assertEquals(await Deno.readTextFile(file), await output("copier", "--format", "svg"));
+    await Deno.remove(folder, { recursive: true });
+  });
+  it("`chart --out` overwrites a chart that it wrote earlier, in every format", async () => {
+    const folder = await Deno.makeTempDir();
+    for (const ending of ["mmd", "svg", "dot", "scxml", "json"]) {
+      for (const _ of [1, 2]) await output("copier", "--out", `${folder}/copier.${ending}`);
+    }
     await Deno.remove(folder, { recursive: true });
   });
   it("rejects a file that does not tell its format", async () => {
@@ -81,63 +88,6 @@ describe("chart", () => {
     const refused = await refusal("copier", "--out", "/dev/null/copier.svg");
     assert(refused.startsWith("cannot write /dev/null/copier.svg"), refused);
   });
-});
-
-describe("chart FILE", () => {
-  async function withFile(exports: string, test: (file: string) => Promise<void>): Promise<void> {
-    const folder = await Deno.makeTempDir();
-    await Deno.writeTextFile(
-      `${folder}/mine.js`,
-      `import { createMachine } from "xstate";
-      const make = (key, state = {}) => createMachine({ initial: key, states: { [key]: state } });
-      ${exports}`,
-    );
-    await test(`${folder}/mine.js`).finally(() => Deno.remove(folder, { recursive: true }));
-  }
-  async function outline(...args: string[]): Promise<string[]> {
-    const { name, root }: Chart = JSON.parse(await output(...args, "--format=json"));
-    return [name, ...root.states.map(({ key }) => key)];
-  }
-
-  it("draws all machines and their children, or the one that is named", () =>
-    withFile(
-      `export const a = make("on"), b = make("off").provide({ actors: { c: make("in") } });`,
-      async (file) => {
-        assertEquals(await outline(file), ["mine.js", "a", "b", "c"]);
-        assertEquals(await outline(file, "--machine=b"), ["b", "off"]);
-        assertEquals(await outline(file, "--machine=c"), ["c", "in"]);
-        assert((await refusal(file, "--machine=other")).endsWith("a, b, c"));
-        assert((await refusal(file, "--format=scxml")).includes("name it with --machine"));
-      },
-    ));
-  it("draws the actors of a system, those that look alike once", () =>
-    withFile(
-      `export default { name: "s", moves: [], actors: { a: make("x"), b: make("x"), c: make("y") } };`,
-      async (file) => assertEquals(await outline(file), ["mine.js", "a, b", "c"]),
-    ));
-  it("leads what the file logs to standard error", () =>
-    withFile(
-      `export default make(console.log === console.error ? "stderr" : "stdout");`,
-      async (file) => {
-        assertEquals(await outline(file), ["mine", "stderr"]);
-        assert(console.log !== console.error);
-      },
-    ));
-  it("replaces its own files of every format", () =>
-    withFile(`export default make("on");`, async (file) => {
-      for (const ending of ["mmd", "svg", "dot", "scxml", "json"]) {
-        for (const _ of [1, 2]) await output(file, "--out", `${file}.${ending}`);
-      }
-    }));
-  it("says what is wrong with a machine", () =>
-    withFile(
-      `export default make("h", { id: "h", type: "history", target: "gone" });`,
-      async (file) =>
-        assertEquals(
-          await refusal(file),
-          `cannot draw ${file}: the target "gone" of the history state #h does not exist`,
-        ),
-    ));
 });
 
 Deno.test("every machine of a system can be drawn", () => {

@@ -9,13 +9,11 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import process from "node:process";
 import { pathToFileURL } from "node:url";
-import { encodeTrail, MachineWalker } from "../../checker/mod.ts";
 import {
   EXIT,
   type ExitCode,
   isFileName,
   type Options,
-  type OptionValues,
   readArguments,
   UsageError,
 } from "../cli/command.ts";
@@ -23,16 +21,12 @@ import { addressOf, evidencePlace } from "../explorer/address.ts";
 import { isRun, type PageContent, recordings, writePage } from "../explorer/write.ts";
 import { tryOutput } from "../runtime/files.ts";
 import { redoubt } from "../cli/installation.ts";
-import { shellQuoted } from "../reports/explain.ts";
 import type { Io } from "../cli/terminal.ts";
 import { scopesNamed } from "./scopes.ts";
-import { specifiedMachines } from "./verify_machines.ts";
 
 /** The options of `explore`. */
 export const options = {
   out: { type: "string", value: "FILE", summary: "Writes the page to FILE instead of opening it" },
-  machine: { type: "string", value: "NAME", summary: "With a FILE: uses only this export" },
-  input: { type: "string", value: "JSON", summary: "With a FILE: the input of its machines" },
 } as const satisfies Options;
 
 /** Writes the page. Throws a {@link UsageError} for wrong arguments. */
@@ -42,7 +36,7 @@ export async function run(args: string[], io: Io): Promise<ExitCode> {
     throw new UsageError(`one scope or file at a time, not ${name} and ${other}`);
   }
   if (values.out !== undefined) await tryOutput(values.out, "page of the explorer");
-  const content = await contentFor(name, values, io);
+  const content = await contentFor(name, io);
   const path = values.out ?? join(await mkdtemp(join(tmpdir(), "redoubt-")), "explorer.html");
   await writePage(path, content, io);
   if (values.out === undefined) {
@@ -53,32 +47,10 @@ export async function run(args: string[], io: Io): Promise<ExitCode> {
   return EXIT.holds;
 }
 
-async function contentFor(
-  name: string | undefined,
-  values: OptionValues<typeof options>,
-  io: Io,
-): Promise<PageContent> {
-  const flags = (["machine", "input"] as const).flatMap((flag) =>
-    values[flag] === undefined ? [] : [`--${flag}`, values[flag]]
-  );
-  if (name === undefined || !/\.[cm]?[jt]sx?$/.test(name)) {
-    if (flags.length > 0) throw new UsageError(`${flags[0]} is for a file of machines`);
-    if (name === undefined) return {};
-    return isFileName(name) || isRun(name)
-      ? await recordings([name], io)
-      : { start: await addressNamed(name) };
-  }
-  const machines = await specifiedMachines(name, values);
-  // Start the machine now, so that a bad input or misspelled state fails before the browser opens.
-  const [{ name: system, machine, specification = {} }] = machines as [typeof machines[0]];
-  if (machines.length === 1) new MachineWalker(machine, specification, system).walk([]);
-  const { bundledMachines } = await import("../explorer/bundle.ts");
-  return {
-    start: encodeTrail({ system, path: [] }),
-    replay: redoubt(`verify ${[name, ...flags].map(shellQuoted).join(" ")} --replay`),
-    machines: await bundledMachines(name, machines, values.input),
-    isOwn: true,
-  };
+async function contentFor(name: string | undefined, io: Io): Promise<PageContent> {
+  if (name === undefined) return {};
+  if (isFileName(name) || isRun(name)) return await recordings([name], io);
+  return { start: await addressNamed(name) };
 }
 
 /**

@@ -18,7 +18,6 @@ import {
 import {
   EXIT,
   type ExitCode,
-  isFileName,
   type Options,
   type OptionValues,
   readArguments,
@@ -87,7 +86,7 @@ export const options = {
     type: "string",
     value: "PATH",
     summary: "Replays one path instead, step by step: SCOPE/MOVE,... or SCOPE/MUTANT/MOVE,...",
-    besides: ["input", "json", "machine", "mutant", "only", "out"],
+    besides: ["json", "mutant", "only", "out"],
   },
   out: {
     type: "string",
@@ -115,18 +114,6 @@ export const options = {
     type: "boolean",
     summary: "Adds how long each search took, which differs from run to run",
   },
-  machine: { type: "string", value: "NAME", summary: "With a FILE: uses only this export" },
-  input: { type: "string", value: "JSON", summary: "With a FILE: the input of its machines" },
-  log: {
-    type: "string",
-    value: "FILE|-",
-    summary: "With a FILE: replays these events (JSON Lines) on its machine instead",
-    besides: ["all", "input", "json", "machine"],
-  },
-  strict: {
-    type: "boolean",
-    summary: "With a FILE: a dead end and an unused part of a chart are violations",
-  },
   json: { type: "boolean", summary: "Prints one JSON document" },
   ...SHARD_OPTIONS,
 } as const satisfies Options;
@@ -136,23 +123,9 @@ export const names = scopeNames;
 
 type VerifyValues = OptionValues<typeof options>;
 
-const FOR_FILES = ["machine", "input", "log", "strict"];
-const FOR_BOTH = ["all", "json", "max-states", "replay"];
-
-/** Explores the named scopes or files, or all scopes, and returns the exit code. */
+/** Explores the named scopes, or all scopes, and returns the exit code. */
 export async function run(args: string[], io: Io): Promise<ExitCode> {
   const { values, positionals } = readArguments(args, options);
-  const areFiles = positionals.some(isFileName);
-  for (const option of [...Object.keys(values)]) {
-    if (FOR_BOTH.includes(option) || FOR_FILES.includes(option) === areFiles) continue;
-    const what = areFiles
-      ? "scopes of the storage model"
-      : "a file of machines, such as ./machine.ts";
-    throw new UsageError(`--${option} is for ${what}`);
-  }
-  if (areFiles) {
-    return await (await import("./verify_machines.ts")).verifyFiles(positionals, values, io);
-  }
   if (values.rules) return (await import("./proof_rules.ts")).verifyRules(positionals, values, io);
   if (values.replay === undefined) return await verifyScopes(args, values, positionals, io);
   return await replayArgument(values.replay, values, positionals, io);

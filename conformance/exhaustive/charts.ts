@@ -7,7 +7,7 @@ import { spawnSync } from "node:child_process";
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import fc from "fast-check";
 import { createMachine } from "xstate";
-import { chartOfAll, outgoingArrows, statesWithin, triggerText } from "../chart/chart.ts";
+import { outgoingArrows, statesWithin, triggerText } from "../chart/chart.ts";
 import { chartOf, toDot, toMermaid, toScxml, toSvg } from "../chart/mod.ts";
 import { modelMachines } from "../commands/chart.ts";
 import { arbitraryMachine, awkward, copier, waiter } from "../testing/machines.ts";
@@ -57,7 +57,6 @@ const charts = [
   ...[...Object.values(modelMachines), copier, awkward, waiter, createMachine({}), ...random].map((
     machine,
   ) => chartOf(machine)),
-  chartOfAll("both", Object.entries({ copier, waiter })),
 ];
 
 function outputOf(program: string, args: string[], input = ""): { stdout: string; stderr: string } {

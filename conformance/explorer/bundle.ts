@@ -6,10 +6,7 @@
 import { createRequire, isBuiltin } from "node:module";
 import { basename, isAbsolute, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
-import { build, type BuildFailure, type BuildOptions, type Plugin, stop } from "esbuild";
-import { specificationFields } from "../../checker/mod.ts";
-import { UsageError } from "../cli/command.ts";
-import type { ExportedMachine } from "../machines/machine_file.ts";
+import { build, type BuildOptions, type Plugin, stop } from "esbuild";
 import type { Parts } from "./html.ts";
 
 const ENTRIES: Parts = {
@@ -79,41 +76,6 @@ const unusedModules: Plugin = {
   },
 };
 
-/**
- * Bundles a user's file into a script that sets `ownMachines`. Environment variables are left out,
- * because the page may be shared.
- *
- * @param input The machines' input, as JSON.
- * @throws {UsageError} If the file cannot be bundled.
- */
-export async function bundledMachines(
-  path: string,
-  machines: readonly Pick<ExportedMachine, "name" | "key">[],
-  input?: string,
-): Promise<string> {
-  const json = JSON.stringify;
-  const entries = machines.map(({ name, key }) => `${json(name)}: specified(file[${json(key)}])`);
-  const contents = `import * as file from ${json(resolve(path))};
-    const fields = ${json(specificationFields)}.filter((name) => !file[name]?.provide);
-    const specified = (value) => ({
-      ...Object.fromEntries(fields.map((name) => [name, file[name]])),
-      ...value.machine ? value : { machine: value },
-      ${input === undefined ? "" : `input: ${input}`}
-    });
-    globalThis.ownMachines = { ${entries.join(", ")} };`;
-  try {
-    return await bundled({
-      stdin: { contents, resolveDir: resolve() },
-      define: { "process.env": "{}", "import.meta.env": "{}" },
-    });
-  } catch (error) {
-    const [{ text } = { text: `${error}` }] = (error as BuildFailure).errors ?? [];
-    throw new UsageError(`cannot bundle ${path} for a browser: ${text}`);
-  } finally {
-    await stop();
-  }
-}
-
 /** Bundles the scripts and the style sheet of the page. */
 export async function bundledParts(): Promise<Parts> {
   const parts = Object.entries(ENTRIES).map(async ([name, entry]) => [
@@ -142,7 +104,6 @@ async function bundled(options: BuildOptions): Promise<string> {
     write: false,
     metafile: true,
     logLevel: "silent",
-    plugins: [packages],
     ...options,
   });
   return Object.keys(metafile!.inputs).filter((path) => path.startsWith("../") || isAbsolute(path))

@@ -17,8 +17,6 @@ export interface Opening {
   readonly traces: readonly { readonly name: string; readonly files: readonly TextFile[] }[];
   /** The command line that replays a path, without the path. */
   readonly replay: string;
-  /** True if the page shows a user's machines instead of the storage model. */
-  readonly isOwn?: boolean;
 }
 
 export interface TextFile {
@@ -87,7 +85,7 @@ export interface RefusingGuard {
 
 /** The status of one invariant, as the page shows it. */
 export interface Lamp {
-  /** The name of the invariant. A property of a user's machine has only a code. */
+  /** The name of the invariant. A rule of client histories has only a code. */
   readonly id?: string;
   readonly code: string;
   readonly statement: string;
@@ -107,7 +105,7 @@ export interface Lamp {
   };
 }
 
-/** A checked trace. For the log of a user's machine, there are no lanes or pictures. */
+/** A checked trace. */
 export interface TraceOverview {
   readonly system: string | undefined;
   /** The verdict that decides the exit code of the command line. */

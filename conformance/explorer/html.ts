@@ -20,7 +20,7 @@ export function explorerHtml({ page, style, engine, layout }: Parts, opening: Op
 <meta charset="utf-8">
 <meta http-equiv="Content-Security-Policy" content="${policy}">
 <meta name="viewport" content="width=device-width, initial-scale=1">
-<title>Redoubt: ${opening.isOwn ? "your machines" : "how Aurora keeps a commit"}</title>
+<title>Redoubt: how Aurora keeps a commit</title>
 <!-- With Redoubt, XState, Ohm and Preact (MIT), D3 (ISC), and ELK (EPL-2.0, eclipse.dev/elk). -->
 <link rel="icon" href="data:,">
 <style>${css}</style>

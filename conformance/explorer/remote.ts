@@ -42,7 +42,7 @@ export function remote<T>(element: string, signal?: AbortSignal): Remote<T> {
       if (error === undefined) resolve(result);
       else reject(new Error(error));
     };
-    // A user's file may throw while loading, which would otherwise leave calls pending forever.
+    // A worker that fails to load would otherwise leave calls pending forever.
     worker.onerror = (event) => {
       event.preventDefault();
       worker.terminate();

@@ -25,10 +25,7 @@ import type { Opening, TextFile } from "./frame.ts";
 import { explorerHtml, type Parts } from "./html.ts";
 
 /** The content of a page in addition to the model and the examples. */
-export interface PageContent extends Partial<Opening> {
-  /** The bundled file of a user's machines. */
-  readonly machines?: string;
-}
+export type PageContent = Partial<Opening>;
 
 const EXAMPLES = {
   "PostgreSQL: a lagging standby is promoted": "docs/examples/postgresql/lagging_promoted.trace",
@@ -39,14 +36,13 @@ const EXAMPLES = {
 
 /** Writes the explorer. Throws a {@link UsageError} if the file cannot be written. */
 export async function writePage(path: string, content: PageContent, io: Io): Promise<void> {
-  const { machines = "", traces = [], ...opening } = content;
+  const { traces = [], ...opening } = content;
   const read = (file: string) => readFile(new URL(file, ROOT), "utf8");
-  const examples = Object.entries(opening.isOwn ? {} : EXAMPLES).map(async ([name, file]) => ({
+  const examples = Object.entries(EXAMPLES).map(async ([name, file]) => ({
     name,
     files: [{ name: file, text: await read(file) }],
   }));
-  const parts = await pageParts();
-  const html = explorerHtml({ ...parts, engine: machines + parts.engine }, {
+  const html = explorerHtml(await pageParts(), {
     replay: redoubt("verify --replay"),
     ...opening,
     traces: [...traces, ...await Promise.all(examples)],

@@ -32,7 +32,6 @@ const FILES: Readonly<Record<string, string>> = {
       noEmit: true,
       module: "nodenext",
       types: ["node"],
-      paths: { "@/*": ["./src/*"] },
     },
     include: ["test"],
   }),
@@ -40,13 +39,9 @@ const FILES: Readonly<Record<string, string>> = {
   "src/own.ts": Deno.readTextFileSync("docs/examples/own_invariants.ts"),
   "test/own.mts": Deno.readTextFileSync("docs/examples/own_invariants.ts"),
   "test/types.mts": `
-    import { createMachine } from "xstate";
-    import { assertMachine } from "@redoubt/redoubt/checker";
     import { print } from "@redoubt/redoubt/traces";
     // @ts-expect-error an LSN is a bigint
-    print({ kind: "store", seg: "a1", lsn: "7" });
-    // @ts-expect-error the context has no such field
-    assertMachine(createMachine({ context: { n: 0 } }), { within: ({ context }) => context.m });`,
+    print({ kind: "store", seg: "a1", lsn: "7" });`,
   "plain.js": `require("@redoubt/redoubt").conforms("run.trace");`,
   "plain.mjs": `import { conforms } from "@redoubt/redoubt"; await conforms("run.trace");`,
   "loads.mjs": `
@@ -56,35 +51,6 @@ const FILES: Readonly<Record<string, string>> = {
       return next(name, context);
     } });
     for (const entry of process.argv.slice(2)) await import("@redoubt/redoubt" + entry);`,
-  "src/steps/index.ts": `export enum Step { Idle = "idle", Busy = "busy" }`,
-  "src/limit.ts": "export const limit: number = Number(process.env.LIMIT);",
-  "src/machine.ts": `
-    import { assign, createMachine, fromPromise } from "xstate";
-    import { limit } from "@/limit";
-    import { Step } from "./steps";
-    export default createMachine({ context: { n: 0 }, initial: Step.Idle, states: {
-      idle: { on: { go: { guard: ({ context }) => context.n < limit, target: Step.Busy } } },
-      busy: {
-        entry: assign({ n: ({ context }) => context.n + 1 }),
-        invoke: { src: fromPromise(async () => {}), onDone: Step.Idle, onError: Step.Idle },
-      },
-    } });`,
-  "dice.mjs": `
-    import { randomInt } from "node:crypto";
-    import { createMachine } from "xstate";
-    import { verifyMachine } from "@redoubt/redoubt/checker";
-    verifyMachine(createMachine({ on: { roll: { guard: () => randomInt(1e9) > 0 } } }));`,
-  "late.mjs": `
-    import { randomInt } from "node:crypto";
-    import { createMachine } from "xstate";
-    const now = Date.now;
-    export const clock = createMachine({ on: { ask: { guard: () => now() < 0 } } });
-    export const dice = createMachine({ on: { roll: { guard: () => randomInt(1e9) < 0 } } });`,
-  "watched.mjs": `
-    import { importWatched, verifyMachine } from "@redoubt/redoubt/checker";
-    verifyMachine((await importWatched(() => import("./late.mjs")))[process.argv[2]]);`,
-  "src/common.js":
-    `exports.door = require("xstate").createMachine({ initial: "a", states: { a: {} } });`,
 };
 
 /** Runs a line of bash in the project, asserts its exit code, and returns its output. */
@@ -134,17 +100,6 @@ Deno.test("the packed file in a fresh project", async (t) => {
   });
 });
 
-Deno.test("a clone verifies a file of no project, with its imports and its environment", async () => {
-  await using folder = await temporaryFolder();
-  await writeFiles(folder.path, {
-    ...FILES,
-    "src/machine.ts": FILES["src/machine.ts"]!.replace("@/", "./"),
-    "package.json": "{}",
-  });
-  const line = `LIMIT=2 deno task --quiet verify ${folder.path}/src/machine.ts`;
-  assertMatch(await shellIn(".")(line), /^machine {2}5 states/m);
-});
-
 async function writeFiles(folder: string, files: typeof FILES): Promise<void> {
   for (const [name, text] of Object.entries(files)) {
     await Deno.mkdir(dirname(join(folder, name)), { recursive: true });
@@ -166,15 +121,6 @@ async function testLibraries(t: Deno.TestContext, sh: Shell): Promise<void> {
   await t.step("plain JavaScript fails with the explanation", async () => {
     for (const line of ["node plain.js", "node plain.mjs", "deno run --allow-read plain.mjs"]) {
       assertStringIncludes(await sh(line, 1), "VIOLATED  acked-commit-survives");
-    }
-  });
-  await t.step("a function that is imported from node:crypto is watched", async () => {
-    assertStringIncludes(await sh("node dice.mjs", 1), "draws at random (node:crypto.randomInt)");
-  });
-  await t.step("copies that a module makes under importWatched are watched", async () => {
-    for (const program of ["node", "deno run -A"]) {
-      assertStringIncludes(await sh(`${program} watched.mjs clock`, 1), "reads the clock");
-      assertStringIncludes(await sh(`${program} watched.mjs dice`, 1), "draws at random");
     }
   });
   await t.step("no entry point loads a heavy part, and the monitor no XState", async () => {
@@ -207,13 +153,6 @@ async function testCommand(t: Deno.TestContext, sh: Shell, redoubt: string): Pro
     const printed = await sh(`${redoubt} check ${trace} --invariants src/own.ts`);
     assertMatch(printed, /holds +commit-reaches-zone-c/);
   });
-  await t.step("loads the project's machines", async () => {
-    assertMatch(
-      await sh(`LIMIT=2 ${redoubt} verify src/machine.ts src/common.js`),
-      /machine {2}5 states[^]*door {2}1 state/,
-    );
-    assertMatch(await sh(`${redoubt} chart src/machine.ts --format svg`), /^<svg /);
-  });
   await t.step("copes with a full disk, and with a reader that is slow or has left", async () => {
     const long = `${redoubt} check ${INSTALLED}/traces/violating --json`;
     assertStringIncludes(await sh(`${redoubt} --help > /dev/full`, 3), "output: no space left");
@@ -235,12 +174,9 @@ async function testHeavyCommands(t: Deno.TestContext, sh: Shell): Promise<void> 
     await sh(/npm install .*/.exec(await sh(`${NPX} prove`, 3))![0]);
     assertMatch(await sh(`${NPX} prove`), /proved all \d+ obligations/);
   });
-  await t.step("the explorer is written, with a trace and with a machine", async () => {
+  await t.step("the explorer is written, with a trace", async () => {
     await sh(`${NPX} check ${INSTALLED}/docs/examples/first_broken.trace --html report.html`, 1);
-    await sh(
-      `cp ${INSTALLED}/docs/examples/machines/checkout.ts . && ${NPX} explore checkout.ts --out own.html`,
-    );
-    await sh("grep -q first_broken report.html && grep -q forgetCharge own.html");
+    await sh("grep -q first_broken report.html");
   });
   await t.step("Node.js drives a live PostgreSQL", async () => {
     await sh(`${NPX} drive postgres --only writer-crashes`);

@@ -4,7 +4,7 @@
  * @module
  */
 import type { AnyMachineSnapshot, AnyTransitionDefinition } from "xstate";
-import { type ActorStep, displayed, type LocalState } from "../../../checker/mod.ts";
+import { type ActorStep, type LocalState } from "../../../checker/mod.ts";
 import type { Verdict } from "../../../spec/mod.ts";
 import type { ActorFrame, Lamp } from "../frame.ts";
 import { type RefusedEvent, refusingGuards } from "./guards.ts";
@@ -17,10 +17,21 @@ const contexts = new WeakMap<object, ActorFrame["context"]>();
 export function fieldsOf(context: object): ActorFrame["context"] {
   if (!contexts.has(context)) {
     const fields = Object.entries(context)
-      .map(([field, value]) => [field, displayed(value).replace(/\b(\d+)n\b/g, "$1")]);
+      .map(([field, value]) => [field, textOf(value)]);
     contexts.set(context, Object.fromEntries(fields));
   }
   return contexts.get(context)!;
+}
+
+/** Formats plain data as in source code, but bigints without their suffix. */
+function textOf(value: unknown): string {
+  if (typeof value === "string") return JSON.stringify(value);
+  if (typeof value !== "object" || value === null) return String(value);
+  if (Array.isArray(value)) return `[${value.map(textOf).join(", ")}]`;
+  const fields = Object.entries(value).map(([name, inner]) =>
+    `${/^\w+$/.test(name) ? name : JSON.stringify(name)}: ${textOf(inner)}`
+  );
+  return `{${fields.join(", ")}}`;
 }
 
 function takenIn({ before, event }: ActorStep): Required<ActorFrame>["taken"] {

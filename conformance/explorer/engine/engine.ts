@@ -20,7 +20,6 @@ import type { Chart } from "../../chart/mod.ts";
 import { comparisonSvg, figureText } from "../../reports/comparison_chart.ts";
 import { CLUSTER, LIVE } from "../address.ts";
 import type {
-  ActorFrame,
   ComparisonSheet,
   Finding,
   Frame,
@@ -32,10 +31,9 @@ import type {
 import type { Stage } from "../stage.ts";
 import { ClusterSubject } from "./cluster_subject.ts";
 import { historyOverview, isHistory } from "./history_overview.ts";
-import { MachineSubject, type OpenLog, type OwnMachine } from "./machine_subject.ts";
 import { ModelSubject } from "./model_subject.ts";
 import { OpenTrace, runsAmong } from "./open_trace.ts";
-import { type FrameRequest, type Subject, type SubjectSearch, termsOf } from "./subject.ts";
+import { type FrameRequest, type SubjectSearch, termsOf } from "./subject.ts";
 
 /** A system, or a mutant of one. */
 export type Variant = Omit<Trail, "path">;
@@ -51,19 +49,13 @@ export interface CatalogueEntry {
 const SLICE = 100;
 
 export class Engine {
-  readonly #subjects = new Map<string, Subject>();
+  readonly #subjects = new Map<string, ModelSubject>();
   readonly #clusters = new Map<string, ClusterSubject>();
   #search: SubjectSearch | undefined;
   #trace: OpenTrace | undefined;
-  #log: OpenLog | undefined;
   #comparison: ComparisonSheet | undefined;
 
-  /** @param own A user's machines, which replace the built-in scopes. */
-  constructor(readonly own?: Readonly<Record<string, OwnMachine>>) {}
-
   catalogue(): CatalogueEntry[] {
-    const summary = "It has started. Choose what happens next.";
-    if (this.own) return Object.keys(this.own).map((name) => ({ name, summary, mutants: [] }));
     return Object.entries(scopes).map(([name, { summary }]) => ({
       name,
       summary,
@@ -155,18 +147,9 @@ export class Engine {
     return this.#trace!.stageAfter(events);
   }
 
-  /** Plays a log on one of the user's machines. */
-  openLog(system: string, log: TextFile): TraceOverview {
-    return (this.#log = (this.#subject({ system }) as MachineSubject).openLog(log)).overview;
-  }
-
-  actorsAfter(rows: number): ActorFrame[] {
-    return this.#log!.actorsAfter(rows);
-  }
-
   /** Returns the subject to step through: the simulated cluster, or a searchable system. */
-  #walked({ system, variant }: Variant): Subject | ClusterSubject {
-    if (this.own || system !== CLUSTER && system !== LIVE) {
+  #walked({ system, variant }: Variant): ModelSubject | ClusterSubject {
+    if (system !== CLUSTER && system !== LIVE) {
       return this.#subject({ system, ...variant && { variant } });
     }
     const key = `${system}/${variant ?? ""}`;
@@ -178,25 +161,21 @@ export class Engine {
     return this.#clusters.get(key)!;
   }
 
-  #subject({ system, variant }: Variant): Subject {
+  #subject({ system, variant }: Variant): ModelSubject {
     const key = `${system}/${variant ?? ""}`;
     if (this.#subjects.has(key)) return this.#subjects.get(key)!;
-    const names = Object.keys(this.own ?? scopes);
+    const names = Object.keys(scopes);
     if (!names.includes(system)) {
       throw new Error(
-        `There is no ${this.own ? "machine" : "scope"} "${system}"; this page has ${
-          names.join(", ")
-        }`,
+        `There is no scope "${system}"; this page has ${names.join(", ")}`,
       );
     }
-    const mutant = mutants.find(({ name }) => name === variant && !this.own);
+    const mutant = mutants.find(({ name }) => name === variant);
     if (variant !== undefined && !mutant) throw new Error(`There is no mutant "${variant}"`);
     if (mutant && scopes[mutant.scope]!.kind !== scopes[system]!.kind) {
       throw new Error(`${variant} is a mutant of scopes such as ${mutant.scope}, not of ${system}`);
     }
-    const subject = this.own
-      ? new MachineSubject(system, this.own[system]!)
-      : new ModelSubject(system, mutant);
+    const subject = new ModelSubject(system, mutant);
     this.#subjects.set(key, subject);
     return subject;
   }

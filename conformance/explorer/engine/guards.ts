@@ -50,7 +50,7 @@ interface Combined {
   check(state: AnyMachineSnapshot, given: object, self: Combined): boolean;
 }
 
-/** The function names of combined guards. Identity would fail: a user's file has its own XState. */
+/** The names of the `check` functions, which alone tell the combined guards apart. */
 const AND = "checkAnd";
 const OR = "checkOr";
 const NOT = "checkNot";

@@ -30,10 +30,10 @@ import type { ActorFrame, Choice, Frame, Lamp } from "../frame.ts";
 import type { Beat } from "../stage.ts";
 import { actorFrameOf, fieldsOf, lampOf } from "./actor_frame.ts";
 import { ActorStage, type Cast } from "./actor_stage.ts";
-import { exampleOf, MAX_STATES, type Subject, type SubjectSearch, type Term } from "./subject.ts";
+import { exampleOf, MAX_STATES, type SubjectSearch, type Term } from "./subject.ts";
 import { changeIn, changesBy, sentenceOf, wordsOf } from "./words.ts";
 
-export class ModelSubject implements Subject {
+export class ModelSubject {
   readonly #system: ObservableSystem;
   readonly #replay: (path: readonly string[]) => Replay;
 

@@ -1,13 +1,11 @@
 /**
- * The interface of a system that the explorer can step through and search: a scope of the model, or
- * a user's machine.
+ * What the explorer asks of a system: frames, searches, and conditions to search for.
  *
  * @module
  */
 import type { AnyMachineSnapshot } from "xstate";
 import type { Search } from "../../../checker/mod.ts";
-import type { Chart } from "../../chart/mod.ts";
-import type { Finding, Frame, SearchStatus } from "../frame.ts";
+import type { Finding, SearchStatus } from "../frame.ts";
 
 /** Options for the contents of a frame. */
 export interface FrameRequest {
@@ -15,17 +13,6 @@ export interface FrameRequest {
   readonly since?: number;
   /** If false, the frame omits the actors, because no chart is shown. */
   readonly hasActors?: boolean;
-}
-
-/** A system that the page can query. Error messages are shown to the user. */
-export interface Subject {
-  /** The state after a path. */
-  frame(path: readonly string[]): Frame;
-  /** The chart that a frame names. */
-  chart(key: string): Chart;
-  startSearch(): SubjectSearch;
-  /** A shortest path to a state in which all terms are true; undefined if there is none. */
-  pathWhere(terms: readonly Term[]): readonly string[] | undefined;
 }
 
 /** An incremental search whose partial results can be inspected. */

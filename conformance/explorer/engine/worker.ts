@@ -13,5 +13,4 @@ for (const [value, guard] of Object.entries(guards)) {
   Object.defineProperty(Reflect.get(guard, "check"), "name", { value });
 }
 
-// If there is a user's file, its bundle runs before this script and sets `ownMachines`.
-serve(new Engine(Reflect.get(globalThis, "ownMachines")));
+serve(new Engine());

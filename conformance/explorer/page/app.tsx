@@ -4,8 +4,7 @@
  * @module
  */
 import { render } from "preact";
-import { useRef } from "preact/hooks";
-import { addressOf, LIVE, type Place, placeOf, type WalkPlace } from "../address.ts";
+import { LIVE, type Place, placeOf } from "../address.ts";
 import { ClaimAtStake, Claims } from "./claims.tsx";
 import { Compare } from "./compare.tsx";
 import { useTraces } from "./files.tsx";
@@ -27,25 +26,14 @@ function App() {
   const place = placeOrProblem(useAddress() || opening.start || VIEWS.Stories);
   const { value: catalogue = [] } = useAnswer("once", engine.catalogue);
   const { traces, open, notice } = useTraces();
-  // Remember the most recently viewed machine, because a log is replayed on that machine.
-  const own = useRef(opening.isOwn ? placeOf(opening.start!) as WalkPlace : undefined);
-  if (
-    own.current && "trail" in place && catalogue.some(({ name }) => name === place.trail.system)
-  ) own.current = place;
-  const views = Object.entries(
-    own.current ? { Machine: addressOf(own.current), Logs: VIEWS.Traces } : VIEWS,
-  );
   return (
     <>
       <header class="top">
         <h1>
-          Redoubt{" "}
-          <small>
-            {opening.isOwn ? "your machines, step by step" : "a model of Amazon Aurora’s storage"}
-          </small>
+          Redoubt <small>a model of Amazon Aurora’s storage</small>
         </h1>
         <nav>
-          {views.map(([name, address]) => (
+          {Object.entries(VIEWS).map(([name, address]) => (
             <a key={name} href={`#${address}`} aria-current={name === viewOf(place) && "page"}>
               {name}
             </a>
@@ -59,14 +47,7 @@ function App() {
             This address cannot be read: {place.problem}. <a href="#">Start again</a>
           </Problem>
         )}
-        {"trace" in place && (
-          <TraceView
-            place={place}
-            traces={traces}
-            open={open}
-            machine={own.current?.trail.system}
-          />
-        )}
+        {"trace" in place && <TraceView place={place} traces={traces} open={open} />}
         {"compare" in place && <Compare />}
         {"claim" in place && <Claims claim={place.claim} />}
         {"evidenceOf" in place && <ClaimAtStake {...place} />}
@@ -77,19 +58,16 @@ function App() {
 }
 
 function viewOf(place: Place | { problem: string }): string {
-  if ("trace" in place) return opening.isOwn ? "Logs" : "Traces";
+  if ("trace" in place) return "Traces";
   if ("claim" in place || "evidenceOf" in place) return "Claims";
   if ("compare" in place) return "Compare";
-  if (opening.isOwn) return "Machine";
   if ("trail" in place && place.trail.system === LIVE) return "Live";
   return "story" in place ? "Stories" : "Model";
 }
 
 function placeOrProblem(address: string): Place | { problem: string } {
   try {
-    const place = placeOf(address);
-    const isOfStorage = ["Claims", "Compare"].includes(viewOf(place));
-    return opening.isOwn && isOfStorage ? { problem: "this page has only your machines" } : place;
+    return placeOf(address);
   } catch (error) {
     return { problem: (error as Error).message };
   }

@@ -24,9 +24,7 @@ export function useTraces() {
     return () => latest.current === notice;
   };
   const add = async (files: readonly TextFile[], isLatest: () => boolean, isOneRun?: boolean) => {
-    const runs = opening.isOwn
-      ? files.map((log) => ({ name: log.name, files: [log] }))
-      : await monitor.runsAmong(files, isOneRun);
+    const runs = await monitor.runsAmong(files, isOneRun);
     setNotice(
       !runs && (
         <p class="panel question" role="alert">

@@ -7,7 +7,6 @@ import { useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import { addressOf, type TracePlace } from "../address.ts";
 import type { Run } from "../engine/open_trace.ts";
 import type { TraceOverview } from "../frame.ts";
-import { Charts } from "./charts.tsx";
 import { addressNow, go, monitor, useAnswer, useKeptFocus, useStepKeys } from "./hooks.ts";
 import { Lamps, nameOf, violatedOf } from "./lamps.tsx";
 import { Button, count, Panel, Problem } from "./parts.tsx";
@@ -19,19 +18,15 @@ interface TraceProps {
   readonly place: TracePlace;
   readonly traces: readonly Run[];
   readonly open: (files: readonly File[]) => void;
-  /** The name of the user's machine, if the traces are logs of such a machine. */
-  readonly machine: string | undefined;
 }
 
-export function TraceView({ place, traces, open, machine }: TraceProps) {
+export function TraceView({ place, traces, open }: TraceProps) {
   const chosen = traces.find(({ name }) => name === place.trace || place.trace === "");
   const { key, value, error } = useAnswer(
     chosen,
     async () =>
       chosen &&
-      await (machine
-        ? monitor.openLog(machine, chosen.files[0]!)
-        : monitor.openTrace(chosen.files)),
+      await monitor.openTrace(chosen.files),
   );
   const chooser = (
     <div class="choosers sources">
@@ -57,8 +52,7 @@ export function TraceView({ place, traces, open, machine }: TraceProps) {
         />
       </label>
       <small>
-        or drop {machine ? "a .jsonl" : "a .trace, a .jsonl or a folder of logs"}{" "}
-        here. Nothing leaves this page.
+        or drop a .trace, a .jsonl or a folder of logs here. Nothing leaves this page.
       </small>
     </div>
   );
@@ -68,26 +62,14 @@ export function TraceView({ place, traces, open, machine }: TraceProps) {
   return (
     <>
       {chooser}
-      {machine && !chosen && !place.trace
-        ? <LogHint machine={machine} />
-        : problem
+      {problem
         ? <Problem>{problem}</Problem>
         : chosen && key === chosen && value
         ? "views" in value
           ? <HistoryPage key={chosen.name} history={value} />
-          : <Player trace={value} place={{ ...place, trace: chosen.name }} machine={machine} />
+          : <Player trace={value} place={{ ...place, trace: chosen.name }} />
         : <p class="panel sentence" role="status">Checking…</p>}
     </>
-  );
-}
-
-function LogHint({ machine }: { machine: string }) {
-  return (
-    <Panel name="hint" title={`Does ${machine} allow what happened?`}>
-      Drop a log with an event on each line, such as{" "}
-      <code>{JSON.stringify({ type: "go" })}</code>, to see it played on the chart. Outcomes of
-      promises and delays that it leaves out are filled in.
-    </Panel>
   );
 }
 
@@ -158,11 +140,6 @@ function ClusterAfter({ trace: { stages, stride }, at }: { trace: TraceOverview;
   ]);
 }
 
-function ChartsAfter({ machine, at }: { machine: string; at: number }) {
-  const { value } = useAnswer(at, () => monitor.actorsAfter(at));
-  return value ? <Charts variant={{ system: machine }} actors={value} /> : null;
-}
-
 /** The verdict on a trace that violates nothing. */
 function summaryOf({ verdict, lamps }: TraceOverview): string {
   if (verdict === "holds") return "Holds: no violation was found.";
@@ -173,9 +150,7 @@ function summaryOf({ verdict, lamps }: TraceOverview): string {
   }, at ${first.note}.`;
 }
 
-function Player(
-  { trace, place, machine }: { trace: TraceOverview } & Pick<TraceProps, "place" | "machine">,
-) {
+function Player({ trace, place }: { trace: TraceOverview; place: TracePlace }) {
   const { events, lanes, lamps } = trace;
   const [asked, ask] = useState("");
   const [filter, setFilter] = useState("");
@@ -236,12 +211,8 @@ function Player(
       </section>
       <div class="columns player">
         <div>
-          {machine ? <ChartsAfter machine={machine} at={at} /> : (
-            <>
-              <SpaceTime trace={trace} shown={shown} at={at} goTo={goTo} />
-              {trace.stages.length > 0 && <ClusterAfter trace={trace} at={at} />}
-            </>
-          )}
+          <SpaceTime trace={trace} shown={shown} at={at} goTo={goTo} />
+          {trace.stages.length > 0 && <ClusterAfter trace={trace} at={at} />}
         </div>
         <div>
           <Events trace={trace} shown={shown} at={at} goTo={goTo} setFilter={setFilter} />
@@ -284,7 +255,7 @@ function Events(
     <Panel
       name="events"
       title={system ? `Events of ${system.replace(/ \(.*/, "")}` : "Events"}
-      tools={lanes.length > 0 && filter}
+      tools={filter}
     >
       <div class="lines">
         {shown.length === 0 && <p class="quiet">No node or transaction has this name.</p>}

@@ -1,5 +1,5 @@
 /**
- * A walk through a system: a story, the live cluster, a scope of the model, or a user's machine.
+ * A walk through a system: a story, the live cluster, or a scope of the model.
  *
  * @module
  */

@@ -18,7 +18,7 @@ import {
   SIZES,
   type Tests,
 } from "./chromium.ts";
-import { OWN_VIEWS, VIEWS } from "./views.ts";
+import { VIEWS } from "./views.ts";
 
 /** For each command that writes a page: a selector in that page, and its expected text. */
 const WRITTEN = {
@@ -33,7 +33,6 @@ const WRITTEN = {
     "backtrack",
   ],
   "verify small --mutant ack-at-three --html": [".lamp.violated", "✕"],
-  "explore docs/examples/machines/checkout.ts --out": [".sheet .active", /./],
 } as const;
 
 /** Tests of the pages that commands write. */
@@ -71,12 +70,9 @@ async function findingsOf(page: Page, runOnly?: string[]): Promise<string[]> {
 
 /** Accessibility tests of every view, in both colour schemes. */
 export const LOOKS: Tests = Object.fromEntries(
-  Object.entries({ ...VIEWS, ...OWN_VIEWS }).map(([name, show]) => [
+  Object.entries(VIEWS).map(([name, show]) => [
     `the view ${name} is accessible, on a light laptop and on a dark phone`,
-    async (shared: Page, { open, ownFile }: Explorer) => {
-      await using own = name in OWN_VIEWS ? await open("", {}, ownFile) : undefined;
-      await own?.evaluate(axe.source);
-      const page = own ?? shared;
+    async (page: Page) => {
       await show(page);
       const found = await findingsOf(page);
       await page.emulateMedia({ colorScheme: "dark" });

@@ -16,7 +16,6 @@ import {
   drop,
   launchExplorer,
   LIT,
-  pathOf,
   POSTGRESQL,
   POSTGRESQL_LINES,
   press,
@@ -30,11 +29,10 @@ import {
 import { COMMANDS, LOOKS } from "./accessibility.ts";
 import { IMPATIENT } from "./impatience.ts";
 import { LEGIBLE } from "./legibility.ts";
-import { find, SEARCHES } from "./searches.ts";
+import { SEARCHES } from "./searches.ts";
 import { STAGED } from "./stage.ts";
 import { TRIAL } from "./trial.ts";
 import { TRUE } from "./truth.ts";
-import { OWN_VIEWS } from "./views.ts";
 
 const HEADER = `trace version=2 clock=order
 declares kinds=write,store,commit-acked
@@ -153,28 +151,6 @@ const WALKS: Tests = {
     assertEquals(await page.locator("tspan.taken").allTextContents(), ["store"]);
     await sees(page, ".refusing", /isNew.*taken once/);
   },
-  async "a user's machine is searched as its page suggests, and plays a dropped log"(
-    _,
-    { open, ownFile },
-  ) {
-    await using page = await open("", {}, ownFile);
-    const active = () => page.locator(".sheet .active").last().getAttribute("data-state");
-    await click(page, "Search");
-    await find(page, (await page.getByLabel("The shortest way to").getAttribute("placeholder"))!);
-    await sees(page, ".steps li", "ship");
-    assertEquals(await active(), "checkout.shipped");
-    await OWN_VIEWS.machine_log!(page);
-    await sees(page, LIT, /^✕ 3 .*ship/);
-    await sees(page, ".lamp", "allowed after pay, charge.done");
-    assertEquals(await active(), "checkout.cart");
-    await press(page, "k", "k");
-    assertEquals(await active(), "checkout.paying");
-  },
-  async "of the events on one arrow, only the one that was taken is lit"(_, { open, ownFile }) {
-    await using page = await open("checkout/pay,charge.error", {}, ownFile);
-    assertEquals(await page.locator("tspan.taken").allTextContents(), ["charge.error"]);
-    assertEquals(await page.locator(".underlay.taken").count(), 1);
-  },
   async "an arrow key takes a step while the chooser of stories has the focus"(page) {
     await visit(page, "story=quorum&6");
     await page.getByLabel("Story", { exact: true }).focus();
@@ -225,24 +201,6 @@ const WALKS: Tests = {
   async "a stale address of a story still shows its path"(page) {
     await visit(page, "story=quorum&tiny/volume.creates");
     await sees(page, ".position", "After 1 step");
-  },
-  async "a stale address does not keep a user's machine from playing logs"(_, { open, ownFile }) {
-    await using page = await open("", {}, ownFile);
-    for (const address of ["checkout/ack-at-three/", "constructor/", "story=", "live"]) {
-      await visit(page, address);
-      await sees(page, ".problem", "There is no m");
-    }
-    await OWN_VIEWS.machine_log!(page);
-  },
-  async "a user's file that throws in a browser is told in every view"(
-    _,
-    { open, ownFile, folderOf },
-  ) {
-    const html = Deno.readTextFileSync(ownFile).replace('id="engine">"', "$&Deno.cwd();");
-    await using page = await open("", {}, `${folderOf({ "x.html": html })}/x.html`);
-    await sees(page, ".problem", "Deno is not defined");
-    await drop(page, [pathOf("docs/examples/machines/unpaid.jsonl")], "unpaid.jsonl");
-    await sees(page, ".problem", "Deno is not defined");
   },
 };
 

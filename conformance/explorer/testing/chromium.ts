@@ -8,7 +8,6 @@ import { existsSync } from "node:fs";
 import { delimiter, join } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { type BrowserContextOptions, chromium, type Locator, type Page } from "playwright-core";
-import { bundledMachines } from "../bundle.ts";
 import { pageParts } from "../write.ts";
 import type { Opening } from "../frame.ts";
 import { explorerHtml } from "../html.ts";
@@ -50,25 +49,11 @@ export async function launchExplorer(more: Opening["traces"] = []) {
   const file = join(folder, "explorer.html");
   const opening = { replay: "deno task verify --replay", traces: [...recordings, ...more] };
   Deno.writeTextFileSync(file, explorerHtml(parts, opening));
-  const ownFile = join(folder, "checkout.html");
-  const machines = await bundledMachines(pathOf("docs/examples/machines/checkout.ts"), [{
-    name: "checkout",
-    key: "checkout",
-  }]);
-  const own = {
-    replay: "deno task verify checkout.ts --replay",
-    traces: [],
-    start: "checkout/",
-    isOwn: true,
-  };
-  Deno.writeTextFileSync(ownFile, explorerHtml({ ...parts, engine: machines + parts.engine }, own));
 
   /** The exceptions, console errors and network requests of all pages. */
   const mishaps: string[] = [];
   return {
     file,
-    /** The page of a user's machine. */
-    ownFile,
     mishaps,
     version: browser.version(),
     async open(address = "", options: BrowserContextOptions = {}, path = file): Promise<Page> {

@@ -9,7 +9,7 @@
 import type { Page } from "playwright-core";
 import { addressOf } from "../address.ts";
 import { launchExplorer, pathOf, SIZES, visit } from "./chromium.ts";
-import { OWN_VIEWS, STORY_STEPS, VIEWS } from "./views.ts";
+import { STORY_STEPS, VIEWS } from "./views.ts";
 
 const steps = Object.fromEntries(
   STORY_STEPS.map(({ name, place }) => [name, (page: Page) => visit(page, addressOf(place))]),
@@ -17,10 +17,8 @@ const steps = Object.fromEntries(
 const wanted = RegExp(Deno.args[0] ?? "");
 await using explorer = await launchExplorer();
 for (const [size, viewport] of Object.entries(SIZES)) {
-  await using storage = await explorer.open("trace=none", { viewport });
-  await using own = await explorer.open("trace=", { viewport }, explorer.ownFile);
-  for (const [view, show] of Object.entries({ ...steps, ...VIEWS, ...OWN_VIEWS })) {
-    const page = view in OWN_VIEWS ? own : storage;
+  await using page = await explorer.open("trace=none", { viewport });
+  for (const [view, show] of Object.entries({ ...steps, ...VIEWS })) {
     const nameOf = (theme: string) => `pictures/${view}_${size}_${theme}.png`;
     const themes = (["light", "dark"] as const).filter((theme) => wanted.test(nameOf(theme)));
     if (themes.length > 0) await show(page);

@@ -43,8 +43,4 @@ export const TRIAL: Tests = {
     await page.getByRole("link", { name: "PostgreSQL" }).click();
     await sees(page, ".charts h2", "The state chart of server");
   },
-  async "the page of a user's machine has no claims"(_, { open, ownFile }) {
-    await using own = await open("claims", {}, ownFile);
-    await sees(own, ".problem", "only your machines");
-  },
 };

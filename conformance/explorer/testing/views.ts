@@ -64,10 +64,3 @@ export const VIEWS: Readonly<Record<string, (page: Page) => Promise<void>>> = {
   trace_unreadable: (page) => drop(page, [pathOf("LICENSE")], "LICENSE:1"),
   wrong_address: (page) => visit(page, "small/nobody.moves"),
 };
-
-/** The views of the page for a user's machine. */
-export const OWN_VIEWS: typeof VIEWS = {
-  machine: (page) => visit(page, "checkout/pay,charge.error,pay"),
-  machine_without_log: (page) => visit(page, "trace="),
-  machine_log: (page) => drop(page, [pathOf("docs/examples/machines/unpaid.jsonl")], "3 events"),
-};

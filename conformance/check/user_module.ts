@@ -12,9 +12,6 @@ import { pathToFileURL } from "node:url";
 import { stripVTControlCharacters } from "node:util";
 import { EXIT, UsageError } from "../cli/command.ts";
 
-/** A wrapper around the import, for example to watch impure functions while it runs. */
-type Around = <T>(load: () => Promise<T>) => Promise<T>;
-
 /**
  * Imports a module, and so runs it.
  *
@@ -23,21 +20,20 @@ type Around = <T>(load: () => Promise<T>) => Promise<T>;
  */
 export async function importFile(
   path: string,
-  around: Around = (load) => load(),
   seconds = 20,
 ): Promise<Record<string, unknown>> {
   if (!await stat(path).then((file) => file.isFile(), () => false)) {
     throw new UsageError(`there is no file ${path}`);
   }
   containUserCode();
-  // What the file prints must not become part of a chart or of JSON on standard output.
+  // What the file prints must not become part of the report on standard output.
   const { log, info, debug, error } = console;
   Object.assign(console, { log: error, info: error, debug: error });
   const { promise: timeout, reject } = Promise.withResolvers<never>();
   const late = `it is still loading after ${seconds} s; does a top-level await never settle?`;
   const timer = setTimeout(reject, seconds * 1000, late);
   try {
-    return await failingOnExit(() => Promise.race([exportsOf(resolve(path), around), timeout]));
+    return await failingOnExit(() => Promise.race([exportsOf(resolve(path)), timeout]));
   } catch (error) {
     const reason = error instanceof Error ? error.message.split("\nRequire stack:")[0] : error;
     throw new UsageError(`cannot import ${path}: ${stripVTControlCharacters(`${reason}`)}`);
@@ -48,8 +44,7 @@ export async function importFile(
 }
 
 /** Runs the user's code. If that code exits the process, prints an error and sets exit code 3. */
-export async function failingOnExit<T>(run: () => Promise<T>): Promise<T> {
-  if (process.listeners("exit").includes(reportExit)) return await run();
+async function failingOnExit<T>(run: () => Promise<T>): Promise<T> {
   process.on("exit", reportExit);
   // Deno's own exit function emits only "unload".
   globalThis.addEventListener?.("unload", reportExit);
@@ -92,11 +87,11 @@ function warn(error: unknown): void {
  * Node.js projects need jiti, which finds files as bundlers do: without extensions, by the paths of
  * `tsconfig.json`, and in `node_modules`.
  */
-async function exportsOf(path: string, around: Around): Promise<Record<string, unknown>> {
+async function exportsOf(path: string): Promise<Record<string, unknown>> {
   const url = pathToFileURL(path).href;
   if (process.versions.deno && !isInNodeProject(dirname(path))) {
     // A literal `file://` prefix tells `deno publish` that this import needs no import map.
-    return await around(() => import(`file://${url.slice("file://".length)}`));
+    return await import(`file://${url.slice("file://".length)}`);
   }
   const { createJiti } = await import("jiti");
   const options = {
@@ -107,7 +102,7 @@ async function exportsOf(path: string, around: Around): Promise<Record<string, u
     tsconfigPaths: true,
   };
   const jiti = createJiti(url, options);
-  return await around(() => jiti.import<Record<string, unknown>>(path));
+  return await jiti.import<Record<string, unknown>>(path);
 }
 
 function isInNodeProject(folder: string): boolean {

@@ -5,7 +5,7 @@
  * @module
  */
 import type { AnyMachineSnapshot, AnyStateMachine, AnyStateNode, StateValue } from "xstate";
-import { nodesFrom } from "../chart_parts.ts";
+import { nodesFrom } from "./chart_parts.ts";
 
 type Matches = (this: { value: StateValue }, value: StateValue) => boolean;
 
@@ -24,9 +24,6 @@ export class StateNames {
   /** The checking `matches` and `hasTag` functions, shared by all snapshots to save memory. */
   #questions: Questions | undefined;
 
-  /** @param lacks The start of the error for an unknown name, such as `the machine has no`. */
-  constructor(readonly lacks: string) {}
-
   add(machine: AnyStateMachine): this {
     if (this.#machines.has(machine)) return this;
     this.#machines.add(machine);
@@ -38,37 +35,23 @@ export class StateNames {
     return this;
   }
 
-  /** Recursively adds the child machines that a machine invokes or declares in `setup`. */
-  addChildrenOf({ root, implementations }: AnyStateMachine): this {
-    const invoked = nodesFrom(root).flatMap(({ config }) => config.invoke ?? []);
-    for (
-      const logic of [
-        ...Object.values(implementations.actors),
-        ...invoked.map(({ src }) => src),
-      ]
-    ) {
-      const child = logic as AnyStateMachine | undefined;
-      if (child?.root && !this.#machines.has(child)) this.add(child).addChildrenOf(child);
-    }
-    return this;
-  }
-
   /** Makes a snapshot throw when it is asked for a name that none of the machines has. */
   check(snapshot: AnyMachineSnapshot): AnyMachineSnapshot {
-    return Object.assign(snapshot, this.#questions ??= this.#checking(snapshot.matches));
+    this.#questions ??= this.#checking(snapshot.matches);
+    return Object.assign(snapshot, this.#questions);
   }
 
   #checking(own: Matches): Questions {
     const assertState = (value: StateValue) => {
       if (this.#hasDots || this.#found.has(value as string)) return false;
       if (!this.#values.some((all) => own.call(all, value))) {
-        throw new Error(`${this.lacks} state ${stateText(value)}`);
+        throw new Error(`no actor has a state ${stateText(value)}`);
       }
       if (typeof value === "string") this.#found.add(value);
       return false;
     };
     const assertTag = (tag: string) => {
-      if (!this.#tags.has(tag)) throw new Error(`${this.lacks} state with the tag ${tag}`);
+      if (!this.#tags.has(tag)) throw new Error(`no actor has a state with the tag ${tag}`);
       return false;
     };
     return {
@@ -83,7 +66,7 @@ export class StateNames {
 }
 
 /** The paths of the innermost states of an XState value, such as `bold.on, italic.off`. */
-export function stateText(value: string | object): string {
+function stateText(value: string | object): string {
   const paths = (value: string | object): string[] =>
     typeof value === "string" ? [value] : Object.entries(value).flatMap(([name, inner]) => {
       const below = paths(inner);
