@@ -138,7 +138,8 @@ async function* traceBatches(
           "Expected one trace or its events, not a list of names, lines or bytes",
         );
       }
-      yield [locateEvent(event, ++line)];
+      line++;
+      yield [locateEvent(event, line)];
     }
   }
 }
@@ -172,7 +173,8 @@ export async function checkBatches(
     for await (const batch of batches) {
       for (const located of batch) {
         validator.take(located);
-        (check ??= new TraceCheck(located.event, { ...options, file })).take(located);
+        check ??= new TraceCheck(located.event, { ...options, file });
+        check.take(located);
       }
       if (check) onProgress?.(check.events, check.isViolated);
     }

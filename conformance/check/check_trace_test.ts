@@ -32,8 +32,8 @@ store seg=c1 lsn=1
 commit-acked txn=t1 scn=1
 `;
 
-describe("checkTrace", () => {
-  it("checks a text, its bytes, its gzipped bytes and its events alike", async () => {
+describe("`checkTrace`, which checks a trace against the invariants", () => {
+  it("`checkTrace` gives the same report for a trace as text, bytes, gzip or parsed events", async () => {
     const only = ["C1", "C2"];
     const bytes = () => ReadableStream.from([new TextEncoder().encode(tooEarly)]);
     const gzip = bytes().pipeThrough(new CompressionStream("gzip"));
@@ -46,7 +46,7 @@ describe("checkTrace", () => {
     assertEquals((await checkTrace(json, { only })).totals, expected.totals);
   });
 
-  it("reports the header, the violating line and its neighbours", async () => {
+  it("a trace report includes the header fields, the violating line and the lines around it", async () => {
     const more = "# a comment\nstore seg=c2 lsn=1\ncommit-acked txn=t2 scn=7\n";
     const { system, clock, events, invariants: [c2] } = await fileOf(tooEarly + more, {
       only: ["C2"],
@@ -58,7 +58,7 @@ describe("checkTrace", () => {
     assertEquals(violatedIn(await fileOf(tooEarly))[0]!.violation!.after, []);
   });
 
-  it("reports the neighbours of a line that wall clocks delay", async () => {
+  it("a report on a long wall-clock trace still includes the lines around the violation", async () => {
     const lines = Array.from({ length: 50_000 }, (_, i) => `vdl lsn=0 t=${i}`)
       .with(25_000, "commit-acked txn=t1 scn=1 t=25000");
     const start =
@@ -68,7 +68,7 @@ describe("checkTrace", () => {
     assertEquals([...before, ...after].map(({ line }) => line), [25_002, 25_003, 25_005]);
   });
 
-  it("ranks violations by time, not by their place in the file", async () => {
+  it("a report on a wall-clock trace orders violations by timestamp, not by line number", async () => {
     const file = await fileOf(`trace version=2 clock=wall error=1
 declares kinds=write,vdl,commit-acked
 write lsn=1 pg=p prev=0 txn=t1 cpl commit t=10
@@ -79,7 +79,7 @@ commit-acked txn=t1 scn=1 t=20
     assertEquals([lines[0], lines.at(-1)], [5, 4]);
   });
 
-  it("says that durability was not checked, which is unknown if it was asked for", async () => {
+  it("without `store` events, durability is reported as not checked, or as unknown if requested", async () => {
     const trace = tooEarly.replace(/store,|^store .*\n/gm, "");
     const file = await fileOf(trace);
     assertEquals(file.verdict, "holds");
@@ -87,7 +87,7 @@ commit-acked txn=t1 scn=1 t=20
     assertEquals((await fileOf(trace, { only: ["C2"] })).verdict, "unknown");
   });
 
-  it("counts the commits that promise nothing", async () => {
+  it("a trace report counts asynchronous commits and commits with an unknown outcome", async () => {
     const ends = "commit-acked txn=t1 async\ncommit-unknown txn=t2\ncommit-unknown txn=t3\n";
     const report = await checkTrace(header.replace("acked\n", "acked,commit-unknown\n") + ends);
     for (const text of [fileText(report.files[0]!, page), runText(report, page)]) {
@@ -95,7 +95,7 @@ commit-acked txn=t1 scn=1 t=20
     }
   });
 
-  it("reports a trace that cannot be read, and counts nothing of it", async () => {
+  it("a trace with a syntax error is reported as unreadable, with the error's position and no checks", async () => {
     const { verdict, files: [file], totals } = await checkTrace(
       `${tooEarly}store seg=a1 lsn=one\n`,
     );
@@ -104,7 +104,7 @@ commit-acked txn=t1 scn=1 t=20
     assertEquals(totals.checks + totals.violated, 0);
   });
 
-  it("cannot decide about records that are no longer retained", async () => {
+  it("a commit's quorum check is unknown if the `retain` limit has pruned its record", async () => {
     const writes = Array.from(
       { length: 9 },
       (_, i) => `write lsn=${i + 2} pg=p0 prev=${i + 1} cpl\n`,
@@ -114,34 +114,34 @@ commit-acked txn=t1 scn=1 t=20
     assertEquals((await fileOf(trace, { only: ["C2"], retain: 2 })).verdict, "unknown");
   });
 
-  it("finds that a generated quorum log holds", async () => {
+  it("randomly generated traces of a correct quorum log violate no invariant", async () => {
     for (let seed = 0; seed < 10; seed++) {
       assertEquals((await checkTrace(quorumLog({ seed, events: 400 }))).verdict, "holds");
     }
   });
 
-  it("rejects an invariant that does not exist", async () => {
+  it("`checkTrace` rejects a request to check an invariant that does not exist", async () => {
     await assertRejects(() => checkTrace(tooEarly, { only: ["C99"] }), Error, "no invariant C99");
   });
 });
 
-describe("selectInvariants", () => {
+describe("the selection of invariants to check", () => {
   const codes = (choice: InvariantSelection) => selectInvariants(choice).map(({ code }) => code);
 
-  it("takes names, codes and families in any case, in the order of the catalogue", () => {
+  it("invariants can be selected by name, code or code prefix, and come in catalogue order", () => {
     assertEquals(codes({ only: ["c2", "ack-waits-for-vdl"] }), ["C1", "C2"]);
     assertEquals(codes({ only: ["d1"], except: ["D1b"] }).slice(0, 2), ["D1a", "D1c"]);
     assertEquals(codes({ only: ["L1"] }).filter((code) => /\d\d/.test(code)), []);
     assertEquals(codes({ except: ["C2"] }).length, invariants.length - 1);
   });
 
-  it("takes the invariants of the neighbouring designs only for their traces", () => {
+  it("invariants of non-Aurora designs are selected only if the trace says `profile=neighbours`", () => {
     const [header] = parse("trace version=2 clock=order profile=neighbours\n");
     const theirs = selectInvariants({}, header as EventOf<"trace">).map(({ code }) => code);
     assertEquals([theirs.includes("X2"), codes({}).includes("X2")], [true, false]);
   });
 
-  it("rejects an unknown name in either list, and an empty selection", () => {
+  it("selecting invariants fails for an unknown name in `only` or `except`, or if none remains", () => {
     assertThrows(() => codes({ only: ["C99"] }), UsageError, "there is no invariant C99");
     const near = "did you mean ack-waits-for-vdl?";
     assertThrows(() => codes({ except: ["ack-waits-for-vld"] }), UsageError, near);
@@ -149,7 +149,7 @@ describe("selectInvariants", () => {
   });
 });
 
-Deno.test("hasHexLsns tells an LSN such as 0/1F from other slashes", () => {
+Deno.test("`hasHexLsns` detects an LSN such as 0/1F in a trace line, and ignores other slashes", () => {
   const hex = ["vdl lsn=0/15232A8 by=w", '{"kind":"vdl","lsn":"0/15232A8"}'];
   const others = ["vdl lsn=22164136", "group pg=p0 write=4/all", "crash node=rel.7/0:3"];
   assertEquals([...hex, ...others].filter(hasHexLsns), hex);

@@ -18,28 +18,28 @@ ${lines.join("\n")}
 commit-acked txn=t1 scn=1 t=500
 `;
 
-describe("the invariant of the documentation", () => {
+describe("the user-defined invariant in the documentation's example", () => {
   const inA = "store seg=a1 lsn=1 t=200";
   const inC = "store seg=c2 lsn=1 t=495";
   for (
     const [verdict, situation, text] of [
       ["holds", "zone C has the record", trace("order", ",store", inC)],
       ["violated", "zone C lacks the record", trace("order", ",store", inA)],
-      ["holds", "an SCL shows the record", trace("order", ",scl", "scl seg=c1 lsn=1")],
-      ["unknown", "stores are not recorded", trace("order", "")],
-      ["unknown", "SCLs are polled", trace("order", " polled=scl", "scl seg=c1 lsn=0")],
+      ["holds", "an SCL in zone C covers the record", trace("order", ",scl", "scl seg=c1 lsn=1")],
+      ["unknown", "`store` events are not recorded", trace("order", "")],
+      ["unknown", "SCLs are only polled", trace("order", " polled=scl", "scl seg=c1 lsn=0")],
       ["unknown", "one segment is not recorded", trace("order", ",store except=c2", inA)],
-      ["unknown", "clocks leave the order open", trace("wall error=10", ",store", inC)],
+      ["unknown", "clock error hides the order of events", trace("wall error=10", ",store", inC)],
     ] as const
   ) {
-    it(`is ${verdict} where ${situation}`, async () => {
+    it(`the custom invariant commit-reaches-zone-c has the verdict "${verdict}" if ${situation}`, async () => {
       const invariants = await loadInvariants([EXAMPLE]);
       const options = { invariants, only: ["commit-reaches-zone-c"] };
       assertEquals((await checkTrace(text, options)).verdict, verdict);
     });
   }
 
-  it("is checked in addition to the built-in ones, and is required", async () => {
+  it("a custom invariant runs beside the built-in ones, and fails the check if it is unknown", async () => {
     const { code, out } = await runCli("check", GOOD, "--invariants", EXAMPLE);
     assertMatch(out, /holds +commit-reaches-zone-c +1 check\n\n +holds +\d\d invariants/);
     assertEquals(code, 0);
@@ -48,13 +48,13 @@ describe("the invariant of the documentation", () => {
     await assertRejects(() => conforms(trace("order", ""), { invariants }), Error, unknown);
   });
 
-  it("is the one in the example file", () => {
+  it("the custom invariant shown in docs/library/monitor.md matches its example file", () => {
     const page = Deno.readTextFileSync("docs/library/monitor.md");
     assertStringIncludes(page, Deno.readTextFileSync(EXAMPLE));
   });
 });
 
-describe("a mistake in a module of invariants is an error without a stack trace:", () => {
+describe("mistakes in a module of user-defined invariants", () => {
   const defined = (id: string, checks: string) =>
     `defineInvariant({ id: "${id}", statement: "" }, { ${checks} })`;
   for (
@@ -68,7 +68,7 @@ describe("a mistake in a module of invariants is an error without a stack trace:
       ["it returned a value of type number", defined("mine", "write: () => 1")],
     ] as const
   ) {
-    it(message, () =>
+    it(`\`check --invariants\` reports a faulty module with "${message}" and no stack trace`, () =>
       inTempFolder(async (folder) => {
         const library = import.meta.resolve("../../package/monitor.ts");
         const code = `import { defineInvariant } from "${library}"; export default ${exported};`;

@@ -86,7 +86,9 @@ function streamOf(pieces: AsyncGenerator<string>): ReadableStream<string> {
       if (done) controller.close();
       else controller.enqueue(value);
     },
-    cancel: async () => void await pieces.return(undefined),
+    async cancel() {
+      await pieces.return(undefined);
+    },
   }, { highWaterMark: 0 });
 }
 
@@ -109,7 +111,8 @@ async function* mergedText(
   try {
     let lines = await headerLines(logs, header);
     for await (const line of linesInOrder(logs, lines.length)) {
-      if (lines.push(line) < LINES_AT_ONCE) continue;
+      lines.push(line);
+      if (lines.length < LINES_AT_ONCE) continue;
       yield `${lines.join("\n")}\n`;
       lines = [];
     }
@@ -122,7 +125,8 @@ async function* mergedText(
 /** Yields the events of all logs in time order. `count` is the number of header lines. */
 async function* linesInOrder(logs: readonly NodeLog[], count: number): AsyncGenerator<string> {
   for (let log = earliest(logs); log !== undefined; log = earliest(logs)) {
-    yield log.line(++count);
+    count++;
+    yield log.line(count);
     await log.next();
   }
   // Emit `end` only if every log has one. Otherwise messages may still be in flight.
@@ -169,10 +173,15 @@ class NodeLog {
   async next(): Promise<void> {
     while (this.#at === this.#batch.length) {
       const { value, done } = await this.#batches.next();
-      if (done) return void (this.head = undefined);
-      [this.#batch, this.#at] = [value, 0];
+      if (done) {
+        this.head = undefined;
+        return;
+      }
+      this.#batch = value;
+      this.#at = 0;
     }
-    this.head = this.#batch[this.#at++]!;
+    this.head = this.#batch[this.#at]!;
+    this.#at++;
     const { event } = this.head;
     if (event.kind === "end") {
       this.end = this.head.line;
@@ -215,7 +224,8 @@ async function headerLines(
   const described = new Descriptions(header.length);
   for (const log of logs) await log.next();
   // Read in time order, so that a description precedes any later change to it.
-  for (const open = [...logs]; open.length > 0;) {
+  const open = [...logs];
+  while (open.length > 0) {
     const log = open.sort((one, other) => Number(one.time - other.time))[0]!;
     const kind = log.head?.event.kind;
     if (kind === "trace" || kind === "declares" || described.take(log)) await log.next();

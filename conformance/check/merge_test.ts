@@ -23,8 +23,8 @@ async function merged(logs: Readonly<Record<string, readonly string[]>>): Promis
 const lsnsOf = (lines: readonly string[]) =>
   lines.flatMap((line) => /^(\S+) .*?(?:lsn|txn)=(\S+)/.exec(line)?.slice(1).join(" ") ?? []);
 
-describe("logs of several nodes", () => {
-  it("are merged by time; a clock that goes back changes no order of its node", async () => {
+describe("merging the logs of several nodes into one trace", () => {
+  it("node logs are merged by timestamp, and keep their own order if a clock goes backwards", async () => {
     const lines = await merged({
       a: [
         ...header("store"),
@@ -35,7 +35,7 @@ describe("logs of several nodes", () => {
     assertEquals(lsnsOf(lines), ["store 7", "store 1", "store 2", "store 8", "store 3"]);
   });
 
-  it("are merged though one path is absolute and the other is not", async () => {
+  it("node logs can be merged when one path is absolute and another is relative", async () => {
     const open = () => Promise.resolve(new Response(`${header("vdl").join("\n")}\n`).body!);
     const trace = mergedTrace(
       [{ name: "/logs/a.trace", open }, { name: "b.trace", open }],
@@ -44,7 +44,7 @@ describe("logs of several nodes", () => {
     assertStringIncludes(await new Response(await trace.open()).text(), "clock=wall");
   });
 
-  it("have one header, say who recorded a line and where, and end when all have", async () => {
+  it("a merged trace has one header, notes each line's source, and has `end` only if every log does", async () => {
     const [trace, declares] = header("store") as [string, string];
     const store = "store seg=a lsn=0/1F t=1";
     const toy = "trace version=2 clock=wall error=30 system=toy";
@@ -67,12 +67,12 @@ describe("logs of several nodes", () => {
     assertEquals(open.at(-1), "store seg=a lsn=0/1F by=a t=1  # a.trace:3");
   });
 
-  it("declare only what the log of every member does", async () => {
+  it("a merged trace declares an event kind as complete only if every member's log declares it", async () => {
     const lines = await merged({ a: [...header("store", "scl"), GROUP], b: header("store") });
     assertEquals(lines[1], "declares kinds=store except=c polled=scl");
   });
 
-  it("with one name in several folders belong to the nodes that the folders name", async () => {
+  it("merged logs with the same file name are attributed to different nodes by their folders", async () => {
     const own = [...header("vdl"), "vdl lsn=1 t=1"];
     assertEquals((await merged({ "n1/log": own, "n2/log": own })).slice(2), [
       "vdl lsn=1 by=n1/log t=1  # n1/log.trace:3",
@@ -81,7 +81,7 @@ describe("logs of several nodes", () => {
   });
 });
 
-describe("check --merge", () => {
+describe("`check` on a folder of node logs", () => {
   const logs = {
     a: [...header("store"), GROUP, "store seg=a lsn=1 t=200"],
     b: [...header("store"), GROUP, "store seg=b lsn=1 t=200"],
@@ -114,7 +114,7 @@ describe("check --merge", () => {
   const codeOf = async (some: Readonly<Record<string, readonly string[]>>) =>
     (await check(some, "--merge", "--only", "C2")).code;
 
-  it("decides as far as the clocks allow, and names the lines that they do not order", async () => {
+  it("`check --merge` reports unknown, with the lines involved, if clocks cannot order two events", async () => {
     assertEquals(await Array.fromAsync([479, 500, 521].map(storedAt), codeOf), [0, 2, 1]);
     const logical = [499, 500, 501].map((t) => withClock("clock=logical", storedAt(t)));
     assertEquals(await Array.fromAsync(logical, codeOf), [0, 2, 1]);
@@ -125,7 +125,7 @@ describe("check --merge", () => {
     assertMatch(json, /lines logs\/vdl.trace:3 and logs\/client.trace:3/);
   });
 
-  it("rejects logs whose times cannot be compared", async () => {
+  it("`check` rejects node logs that lack timestamps or use different kinds of clock", async () => {
     for (
       const [b, message] of [
         [[...header("store"), "store seg=b lsn=1"], "b.trace:3 has no `t=`"],
@@ -139,14 +139,14 @@ describe("check --merge", () => {
     }
   });
 
-  it("does not blame a member whose log is missing", async () => {
+  it("`check --merge` reports unknown, not a violation, if a quorum member's log is missing", async () => {
     const { b: _, ...rest } = logs;
     assertStringIncludes((await check(rest)).err, "note: no log of b declares store");
     assertEquals([await codeOf(rest), await codeOf({ ...rest, b: header("store") })], [2, 1]);
     assertEquals((await check(logs)).err, "");
   });
 
-  it("is not needed where the logs are clearly of one run, and asked for where they may be", async () => {
+  it("`check` merges logs that clearly belong to one run, and asks for --merge if that is ambiguous", async () => {
     assertStringIncludes((await check(logs)).out, "merged logs  ");
     assertStringIncludes((await check(logs, "--separate")).out, "5 traces");
     const wall = (line: string) => [...header("vdl", "crash"), `${line} t=1`];
@@ -158,7 +158,7 @@ describe("check --merge", () => {
     assertEquals([twoRuns.code, twoRuns.out], [3, ""]);
   });
 
-  it("is asked for where members of one group have a log each, and two logs have one answer", async () => {
+  it("`check` asks for --merge if two logs of one group both acknowledge the same commit", async () => {
     const log = (...lines: string[]) => [...header("store", "commit-acked"), GROUP, ...lines];
     const answer = "commit-acked txn=t1 scn=1 t=500";
     const a = log("store seg=a lsn=1 t=1", answer);
@@ -166,7 +166,7 @@ describe("check --merge", () => {
     assertStringIncludes(err, "--merge checks them as one run");
   });
 
-  it("is not needed where two leaders of a log with terms write one LSN", async () => {
+  it("`check` merges without --merge if two logs write the same LSN and the trace uses terms", async () => {
     const withTerms = Object.entries({ ...logs, next: logs.w })
       .map((
         [node, [first, ...lines]],
@@ -174,7 +174,7 @@ describe("check --merge", () => {
     assertStringIncludes((await check(Object.fromEntries(withTerms))).out, "merged logs  ");
   });
 
-  it("is not needed where a leader goes on from a record of another, and else asked for", async () => {
+  it("`check` merges two leaders' logs automatically only if one continues from the other's record", async () => {
     const leader = (...lines: string[]) => [
       "trace version=2 clock=logical terms",
       "declares kinds=write,recovery",
@@ -199,7 +199,7 @@ describe("check --merge", () => {
     }
   });
 
-  it("is asked for where a log was rotated, and takes both parts", async () => {
+  it("`check` asks for --merge if a node's log was rotated, and then accepts both parts", async () => {
     const part = (lsn: number) => [...header("scl"), `scl seg=a lsn=${lsn} by=a t=${lsn}`];
     const rotated = {
       "a": part(2),
@@ -210,7 +210,7 @@ describe("check --merge", () => {
     assertEquals((await check(rotated, "--merge", "--only", "L8")).code, 0);
   });
 
-  it("takes a log that begins with a change of members", async () => {
+  it("merging accepts a node log that begins with a membership change", async () => {
     const change = GROUP.replace("a,b,c", "a,b,d");
     for (const own of [[GROUP, `${change} t=5`], [`${change} t=5`]]) {
       const lines = await merged({ admin: [...header("vdl"), ...own], b: logs.b });
@@ -219,7 +219,7 @@ describe("check --merge", () => {
     }
   });
 
-  it("says where each line of an argument comes from, however long it is", async () => {
+  it("`check --merge` gives the source file and line of each quoted event, even of a long one", async () => {
     const txn = "t".repeat(70);
     const long = Object.entries({ ...logs, b: header("store") })
       .map(([node, lines]) => [node, lines.map((line) => line.replace("t1", txn))]);
@@ -228,13 +228,13 @@ describe("check --merge", () => {
     assertMatch(out, /^ {2}> .*\.\.\..* {2}# client\.trace:3$/m);
   });
 
-  it("says where a violating line of the header comes from", async () => {
+  it("`check --merge` gives the source file and line of a violation in the header", async () => {
     const weak = [...header("vdl"), GROUP.replace("write=2", "write=1")];
     const { out } = await check({ a: header("vdl"), b: weak, c: weak }, "--merge", "--tap");
     assertMatch(out, /^ {2}at: "logs\/b\.trace:3"$/m);
   });
 
-  it("names the log that cannot be read, or that describes a group in another way", async () => {
+  it("`check --merge` names the log that has a syntax error or a conflicting group definition", async () => {
     const typo = await check({ ...logs, b: [...header("store"), "stoer seg=b lsn=1"] }, "--merge");
     assertStringIncludes(typo.err, "error: logs/b.trace:3:1\n");
     const unknown = await check(

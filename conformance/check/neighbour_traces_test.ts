@@ -7,7 +7,6 @@ import { checkTrace } from "./check_trace.ts";
 import { assertFileIsCurrent } from "../testing/commands.ts";
 
 /** The moves by which one write of mirrored MySQL passes through every disk and is confirmed. */
-
 const throughTheChain = `ebs1.gets.the.write mirror1.gets.the.write mirror1.is.done ebs1.is.done
   standby.gets.the.write ebs2.gets.the.write mirror2.gets.the.write mirror2.is.done ebs2.is.done
   standby.is.done host.is.done `;
@@ -91,18 +90,17 @@ async function checked(name: string, about: string, events: readonly TraceEvent[
 for (const [name, [mutantName, path]] of Object.entries(RUNS)) {
   const mutant = mutants.find(({ name }) => name === mutantName)!;
   const { scope, caughtBy, summary } = mutant;
+  const asked = invariantsFor({ profile: "neighbours" }).filter(({ code }) => code === caughtBy);
+  const invariant = `${asked[0]!.id} (${caughtBy})`;
 
-  describe(`traces/neighbours/${name}`, () => {
-    it(`holds ${caughtBy}, and violates nothing`, async () => {
+  describe(`the example traces of the non-Aurora design ${name}`, () => {
+    it(`a trace of the correct ${name} model satisfies ${invariant} and violates nothing`, async () => {
       const events = traceOfPath(systemOfScope(scope), path.trim().split(/\s+/));
       const { verdict, of } = await checked(`${name}_holds`, scopes[scope]!.summary, events);
       assertEquals([verdict, of(caughtBy)], ["holds", "holds"]);
     });
 
-    it(`breaks ${caughtBy} as ${mutantName} does`, async () => {
-      const asked = invariantsFor({ profile: "neighbours" }).filter(({ code }) =>
-        code === caughtBy
-      );
+    it(`a trace of the ${name} model with the bug ${mutantName} violates ${invariant}`, async () => {
       const { counterexample } = verify(scope, { mutant, invariants: asked });
       const { of } = await checked(
         `${name}_breaks`,
@@ -114,7 +112,7 @@ for (const [name, [mutantName, path]] of Object.entries(RUNS)) {
   });
 }
 
-it("docs/neighbours.md lists the kinds of the neighbours", async () => {
+it("docs/neighbours.md lists every trace event kind of the non-Aurora designs", async () => {
   const page = await Deno.readTextFile(new URL("../../docs/neighbours.md", import.meta.url));
   const withoutPadding = (text: string) => text.replace(/[ -]+/g, "").trim();
   assertStringIncludes(withoutPadding(page), withoutPadding(neighbourKindsTable()));

@@ -8,11 +8,9 @@ import type { ReportedViolation, TraceLine } from "./report.ts";
 
 const LINES_BEFORE = 2;
 
-/**
- * Buffer sizes for traces with wall clocks, in lines. The monitor checks a short trace only at its
- * end, and a longer trace with a lag, so more lines must be kept.
- */
+/** The monitor checks a wall-clock trace of up to this many lines only at its end. */
 const SHORT_TRACE = 20_000;
+/** The lines to keep of a longer wall-clock trace, which the monitor checks with a lag. */
 const WALL_CLOCK_LAG = 2000;
 
 /** A bounded buffer of the most recently read lines. */
@@ -28,7 +26,8 @@ export class RecentLines {
 
   /** Appends a line, and drops the oldest lines when the buffer is full. */
   add(line: Located): void {
-    if (this.#lines.push(line) < this.#limit) return;
+    this.#lines.push(line);
+    if (this.#lines.length < this.#limit) return;
     this.#lines = this.#lines.slice(-this.#kept);
     this.#limit = Math.min(this.#limit, this.#kept + 1000);
   }

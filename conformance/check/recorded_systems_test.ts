@@ -24,7 +24,7 @@ const rows = Array.from(
 );
 
 for (const { run, verdict } of rows) {
-  Deno.test(`${run} has the verdict in the table`, async () => {
+  Deno.test(`the recorded run ${run} gets the verdict listed in docs/recorded_systems.md`, async () => {
     assertEquals(await verdictOf(await traceOf(run)), verdict);
   });
 }
@@ -108,15 +108,15 @@ function edited(name: string, text: string, edits: readonly Edit[]): string {
   return now;
 }
 
-describe("Redis", () => {
+describe("imported Redis logs", () => {
   const stale = ["orders.csv", "first/redis3.txt"];
   const furthest = ["orders.csv", "second/redis2.txt", "second/redis3.txt"];
 
-  it("loses a confirmed order if a lagging replica is promoted", async () => {
+  it("Redis logs show the loss of an acknowledged write when a lagging replica is promoted", async () => {
     assertMatch(await check("redis", stale), /^violated D1a: order:8 was acknowledged/m);
   });
 
-  it("loses nothing with any replica where WAIT asks for all of them", async () => {
+  it("Redis logs show no loss on promoting a lagging replica if WAIT requires every replica", async () => {
     const waitForTwo: Edit[] = [
       [/mapping/, /AS 1;/, "AS 2;"],
       [/orders/, /(order:[1-5],(\d+)),.*/g, "$1,2,$2,$2"],
@@ -124,42 +124,42 @@ describe("Redis", () => {
     assertEquals(await check("redis", stale, waitForTwo), "");
   });
 
-  it("does not pass if no sample shows a confirmed order on a replica", async () => {
+  it("the quorum verdict on Redis logs is unknown if no sample shows the write on a replica", async () => {
     const early: Edit = [/orders/, /(order:7,\d+,1),\d+/, "$1,461"];
     assertMatch(await check("redis", furthest, [early]), /^unknown C2/);
   });
 
-  it("violates D1a if the new primary lacks an order", async () => {
+  it("Redis logs violate acked-commit-survives (D1a) if the new primary lacks an acknowledged write", async () => {
     const behind: Edit = [/redis2/, /second_repl_offset:\d+/, "second_repl_offset:600"];
     assertMatch(await check("redis", furthest, [behind]), /^violated D1a: order:8 /m);
   });
 });
 
-describe("ZooKeeper", () => {
+describe("imported ZooKeeper logs", () => {
   const logsOf = (run: string) =>
     ["zk1.txt", "zk2.txt", "zk3.txt", "client.csv"].map((name) => `${run}/${name}`);
   const checkElection = (...edits: readonly Edit[]) =>
     check("zookeeper_ensemble", logsOf("election"), edits);
 
-  it("loses an order with a disk", async () => {
+  it("ZooKeeper logs show the loss of an acknowledged write after a server loses its disk", async () => {
     assertMatch(
       await check("zookeeper_ensemble", logsOf("lost_disk")),
       /^violated D1a: \/order7 was acknowledged at LSN 2\/7/m,
     );
   });
 
-  it("has the orders of a snapshot, if the dump names it", async () => {
+  it("ZooKeeper writes that are missing from the log count as stored if a snapshot covers them", async () => {
     const wiped: Edit = [/zk[12]/, /.* zxid 0x1\w+ .*\n/g, ""];
     const snapshot: Edit = [/zk[12]/, /$/, "zk/version-2/snapshot.200000001\n"];
     assertMatch(await checkElection(wiped), /^unknown C2/m);
     assertEquals(await checkElection(wiped, snapshot), "");
   });
 
-  it("does not pass if an acknowledged order is left on one server", async () => {
+  it("the quorum verdict on ZooKeeper logs is unknown if only one server has an acknowledged write", async () => {
     assertMatch(await checkElection([/zk[12]/, /.* zxid 0x200000003 .*\n/, ""]), /^unknown C2/);
   });
 
-  it("violates an invariant if an order is in no log after an election", async () => {
+  it("ZooKeeper logs violate an invariant if no server has an acknowledged write after an election", async () => {
     assertMatch(
       await checkElection([/zk/, /.* zxid 0x100000004 .*\n/, ""]),
       /^violated .*\/order3 /m,

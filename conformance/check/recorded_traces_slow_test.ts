@@ -46,8 +46,8 @@ const STORIES: Readonly<Record<string, readonly string[]>> = {
   volume_grows_until_it_is_full: ["C1", "C2", "L4", "N1", "N2", "N3", "N4", "P1"],
 };
 
-describe("traces/conforming", () => {
-  it("has exactly the traces that are listed here", async () => {
+describe("the example traces in traces/conforming", () => {
+  it("every trace in traces/conforming has a list of the invariants that it must trigger", async () => {
     const found = await Array.fromAsync(Deno.readDir(conformingFolder), ({ name }) => name);
     assertEquals(found.sort(), Object.keys(STORIES).map((name) => `${name}.trace`));
   });
@@ -55,7 +55,7 @@ describe("traces/conforming", () => {
   for (const [name, families] of Object.entries(STORIES)) {
     const text = Deno.readTextFileSync(new URL(`${name}.trace`, conformingFolder));
 
-    it(`${name} holds, and a change of one line violates each of ${families.join(", ")}`, async () => {
+    it(`the trace ${name} passes, and each invariant it illustrates fails after a one-line edit`, async () => {
       const { verdict, files: [file] } = await checkTrace(text);
       assertEquals([verdict, file!.error?.message], ["holds", undefined]);
       const held = file!.invariants.filter(({ verdict }) => verdict === "holds");
@@ -72,11 +72,11 @@ describe("traces/conforming", () => {
 
 const casesFolder = new URL("../../traces/cases/", import.meta.url);
 
-describe("traces/cases", () => {
+describe("the traces of real systems and bug reports in traces/cases", () => {
   for (const { name } of Deno.readDirSync(casesFolder)) {
     const text = Deno.readTextFileSync(new URL(name, casesFolder));
     const [, expected] = /^# Verdict: (\w+)$/m.exec(text)!;
-    it(`${name}: ${expected}`, async () => {
+    it(`the monitor gives ${name} the verdict "${expected}"`, async () => {
       const { verdict } = await checkTrace(text);
       assertEquals(verdict, expected === "rejected" ? "unreadable" : expected);
     });
@@ -85,7 +85,7 @@ describe("traces/cases", () => {
 
 const tracesFolder = new URL("../../traces/", import.meta.url);
 
-Deno.test("conforms explains the cause first, and names a missing file", async () => {
+Deno.test("the `conforms` trace assertion explains the earliest violation first, and names a missing file", async () => {
   const { message } = await assertRejects(
     () => conforms("docs/examples/first_broken.trace"),
     Error,
@@ -94,18 +94,18 @@ Deno.test("conforms explains the cause first, and names a missing file", async (
   await assertRejects(() => conforms("no.trace"), Error, "there is no file no.trace");
 });
 
-Deno.test("conforms checks a folder as the logs of one run, and no other folder or list", async () => {
+Deno.test("the `conforms` trace assertion merges a folder of one run's logs, and rejects unrelated traces", async () => {
   await assertRejects(() => conforms("docs/examples/nodes"), Error, "t2 is acknowledged");
   await assertRejects(() => conforms("traces/conforming"), Error, "traces of several runs");
   await assertRejects(() => conforms(["a.trace"] as never), TypeError, "not a list of names");
 });
 
-Deno.test("conforms rejects an option that is misspelled, which would check less", async () => {
+Deno.test("the `conforms` trace assertion rejects a misspelled option", async () => {
   const asked = () => conforms("docs/examples/first.trace", { stict: true } as never);
   await assertRejects(asked, TypeError, 'no option "stict"');
 });
 
-Deno.test("invariantSteps says how often an invariant was checked, or why it was not", async () => {
+Deno.test("`invariantSteps` names each test step with its invariant's check count, or 'not triggered'", async () => {
   const file = new URL("conforming/first_commit.trace", tracesFolder);
   assertEquals((await invariantSteps(file, { only: ["C1", "D1c"] })).map(({ name }) => name), [
     "ack-waits-for-vdl (C1): 1 check",

@@ -21,11 +21,11 @@ commit-acked txn=t1 scn=1 t=500
 
 /** A trace, its verdict, and its verdict if unknown invariants are allowed. */
 const CASES: Readonly<Record<string, readonly [string, Outcome, Outcome]>> = {
-  "holds": [storedAt(300), "holds", "holds"],
-  "is violated": [storedAt(700), "violated", "violated"],
-  "is unknown": [storedAt(505), "unknown", "holds"],
-  "triggers nothing": [HEADER, "unknown", "unknown"],
-  "cannot be read": [`${storedAt(700)}stoer\n`, "unreadable", "unreadable"],
+  "satisfies the invariants": [storedAt(300), "holds", "holds"],
+  "violates an invariant": [storedAt(700), "violated", "violated"],
+  "leaves a verdict unknown": [storedAt(505), "unknown", "holds"],
+  "triggers no invariant": [HEADER, "unknown", "unknown"],
+  "cannot be parsed": [`${storedAt(700)}stoer\n`, "unreadable", "unreadable"],
 };
 
 const passes = (test: () => Promise<unknown>) => test().then(() => true, () => false);
@@ -57,10 +57,11 @@ async function assertFormatsAgree(folder: string, verdict: Outcome, allowUnknown
   assertEquals((await runCli("merge", `${folder}/shards`)).code, EXIT[verdict]);
 }
 
-describe("every format agrees with the exit code where a trace", () => {
+describe("the output formats of `check`", () => {
   for (const [name, [trace, ...verdicts]] of Object.entries(CASES)) {
     for (const [i, verdict] of verdicts.entries()) {
-      it(`${name}${i === 1 ? ", with --allow-unknown" : ""}`, () =>
+      const command = i === 1 ? "check --allow-unknown" : "check";
+      it(`every output format of \`${command}\` agrees with the exit code if the trace ${name}`, () =>
         inTempFolder(async (folder) => {
           await Deno.writeTextFile(`${folder}/run.trace`, trace);
           await assertFormatsAgree(folder, verdict, i === 1);
@@ -69,7 +70,7 @@ describe("every format agrees with the exit code where a trace", () => {
   }
 });
 
-Deno.test("a report on several traces has their worst verdict, and their sums", async () => {
+Deno.test("a report on several traces has the worst of their verdicts and the sum of their counts", async () => {
   const reports = await Array.fromAsync(
     Object.values(CASES),
     ([trace]) => checkTrace(trace, { only: ["C2"] }),

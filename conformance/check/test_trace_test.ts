@@ -6,7 +6,8 @@ import { conforms } from "./test_trace.ts";
 const FILE = new URL("../../traces/conforming/first_commit.trace", import.meta.url);
 
 Deno.test({
-  name: "conforms explains arguments of the wrong type, and leaves no file open",
+  name:
+    "the `conforms` trace assertion rejects arguments of the wrong type, and leaves no file open",
   sanitizeResources: true,
   async fn() {
     for (
@@ -24,6 +25,6 @@ Deno.test({
   },
 });
 
-Deno.test("checkTrace rejects a misspelled option", async () => {
+Deno.test("`checkTrace` rejects a misspelled option", async () => {
   await assertRejects(() => checkTrace("", { onyl: [] } as never), TypeError, 'no option "onyl"');
 });

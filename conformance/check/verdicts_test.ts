@@ -1,24 +1,27 @@
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
+import { allInvariants } from "../../spec/mod.ts";
 import { checkTrace } from "./check_trace.ts";
 import cases from "../testdata/verdicts.txt" with { type: "text" };
 
 /**
  * Checks short traces of real systems' behaviour against all invariants. In each case, the first
- * comment is the title and the second lists the expected verdicts; no other invariant may be
+ * comment describes the situation and the second lists the expected verdicts; no other invariant may be
  * violated or unknown. A `# says:` comment gives text that the report must contain.
  */
 
-describe("the verdicts where", () => {
+describe("the monitor's verdicts on short hand-written traces", () => {
   for (const text of cases.split("\n\n")) {
     const [, title, verdicts] = /^# (.+)\n# (.+)/.exec(text)!;
     const [, says = ""] = /^# says: (.+)/m.exec(text) ?? [];
-    it(title!, async () => {
-      const expected = Object.fromEntries(
-        verdicts!.split("; ").flatMap((part) =>
-          (part.match(/[A-Z]\d+[a-z]?/g) ?? []).map((code) => [code, part.split(" ")[0]])
-        ),
-      );
+    const expected = Object.fromEntries(
+      verdicts!.split("; ").flatMap((part) =>
+        (part.match(/[A-Z]\d+[a-z]?/g) ?? []).map((code) => [code, part.split(" ")[0]])
+      ),
+    );
+    const outcome = allInvariants.filter(({ code }) => code in expected)
+      .map(({ id, code }) => `${id} as "${expected[code]}"`).join(", ");
+    it(`in the case "${title}", the monitor reports ${outcome || "no violation"}`, async () => {
       const { invariants, error } = (await checkTrace(`${text}\n`)).files[0]!;
       assertEquals(error, undefined);
       const found = invariants.filter(({ code, verdict }) =>

@@ -19,8 +19,9 @@ import { type Shrunk, shrunk } from "./shrink.ts";
 /** The default total duration of the random scenarios. Unit: seconds. */
 export const DEFAULT_SECONDS = 30;
 
-/** How many seeds a named and a random scenario try while the verdict is unknown. */
+/** How many seeds a named scenario tries while its verdict is unknown. */
 const ATTEMPTS = 3;
+/** How many seeds a random scenario tries while its verdict is unknown. */
 const RANDOM_ATTEMPTS = 12;
 
 /** How scenarios are run. */
@@ -140,14 +141,18 @@ export class Suite implements AsyncDisposable {
     const result = { name, store: this.#connection.store.name, mechanisms, runs: 0, commits: 0 };
     const reason = this.whySkipped(scenario);
     if (reason !== undefined) return { ...result, verdict: "skipped", reason };
-    let [last, best]: [Run?, RunVerdict?] = [];
+    let last: Run | undefined;
+    let best: RunVerdict | undefined;
     const tested = new Set<Mechanism>();
     const label = plan ? `${name}-replay` : name;
     for (const one of plan ? [plan] : this.#plans(scenario, () => best?.verdict)) {
       this.#options.onProgress?.(scenario.steps ? name : `${name}, run ${result.runs + 1}`);
       last = await this.#run(scenario, one);
       const ofRun = verdictOf(scenario, last);
-      if (/passed|failed/.test(ofRun.verdict)) result.runs++, result.commits += last.commits;
+      if (ofRun.verdict === "passed" || ofRun.verdict === "failed") {
+        result.runs++;
+        result.commits += last.commits;
+      }
       if (ofRun.verdict === "failed") {
         return { ...result, ...await this.#fail(scenario, last, label) };
       }
@@ -177,7 +182,8 @@ export class Suite implements AsyncDisposable {
   }
 
   async #run(scenario: Scenario, plan: Plan): Promise<Run> {
-    const run = new Run(plan, join(this.#scratch.path, `${++this.#runs}`));
+    this.#runs++;
+    const run = new Run(plan, join(this.#scratch.path, `${this.#runs}`));
     await mkdir(run.logs);
     try {
       await run.execute(this.#connection, !this.#options.valuesOnly);
@@ -204,7 +210,10 @@ export class Suite implements AsyncDisposable {
       this.#options.onProgress?.(`${scenario.name} failed; trying ${plan.steps.length} steps`);
       const again = await this.#run(scenario, plan);
       if (again.violated[0]?.id !== first.violated[0]!.id) return false;
-      if (isKept) await keep(run = again);
+      if (isKept) {
+        run = again;
+        await keep(run);
+      }
       return true;
     };
     const limits = { isVirtual: this.#connection.can("tick"), seconds: shrinkSeconds! };

@@ -2,21 +2,16 @@ import { assert, assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { Ajv } from "ajv";
 import { temporaryFolder } from "../runtime/file_system.ts";
+import { resultOf } from "../testing/stores.ts";
 import schema from "./protocol/adapter.schema.json" with { type: "json" };
 import { open } from "./adapters/model/mod.ts";
 import { CATCHES } from "./adapters/model/catches.ts";
-import type { Adapter } from "./protocol/protocol.ts";
 import { NAMED } from "./scenarios/named.ts";
 import { selectScenarios } from "./scenarios/select.ts";
-import { Suite, type SuiteOptions } from "./suite.ts";
+import { Suite } from "./suite.ts";
 
-async function resultOf(adapter: Adapter, name: string, options: Partial<SuiteOptions> = {}) {
-  await using suite = await Suite.open(adapter, { seed: 1, seconds: 0, ...options });
-  return await suite.test(selectScenarios([name])[0]!);
-}
-
-describe("the model", () => {
-  it("passes every named scenario but the forward backtrack, also under the monitor", async () => {
+describe("`drive` against the simulated cluster", () => {
+  it("the simulated cluster passes every named scenario except backtrack-forward, which is skipped", async () => {
     await using suite = await Suite.open(open({}), { seed: 1, seconds: 0 });
     for (const scenario of NAMED) {
       const { verdict } = await suite.test(scenario, { seed: 1, steps: scenario.steps! });
@@ -28,14 +23,14 @@ describe("the model", () => {
     }
   });
 
-  it("writes a long log back to a quorum while an AZ is down", async () => {
+  it("the simulated cluster recovers a long log after a writer crash while an AZ is down", async () => {
     await using suite = await Suite.open(open({}), { seed: 1, seconds: 0, valuesOnly: true });
     const steps = ["crash az1", "commit 150", "heal all", "crash az3", "crash writer", "commit 1"];
     const { verdict } = await suite.test({ name: "own", summary: "", mechanisms: [], steps });
     assertEquals(verdict, "passed");
   });
 
-  it("gets only requests that fit the schema", async () => {
+  it("every request that `drive` sends to an adapter matches the protocol's JSON Schema", async () => {
     const isLine = new Ajv({ strict: false }).compile(schema);
     const seen = new Set<string>();
     const spied = Object.entries(open({})).map(([op, handler]) => [op, (fields: object) => {
@@ -49,7 +44,7 @@ describe("the model", () => {
     assert(seen.size >= 13 && !isLine({ id: 1, op: "crash" }), [...seen].join());
   });
 
-  it("shrinks a failure, names the broken rule beside the harm, and replays it exactly", async () => {
+  it("`drive` shrinks a failing schedule, names the violated rule, and replays the same history", async () => {
     await using out = await temporaryFolder();
     const options = { seed: 1, seconds: 0, out: out.path, shrinkSeconds: 0 };
     await using suite = await Suite.open(open({ misconfig: "backtrack-cuts-nothing" }), options);
@@ -64,7 +59,7 @@ describe("the model", () => {
     assertEquals(Deno.readTextFileSync(`${again.folder}/history.jsonl`), first);
   });
 
-  it("is caught with a mutant by the scenario on record", async () => {
+  it("`drive` catches three injected bugs with the scenario and rule recorded in catches.json", async () => {
     for (const misconfig of ["fire-and-forget", "ack-at-three", "backtrack-cuts-nothing"]) {
       const { scenario, rule } = CATCHES[misconfig]!;
       const { failure } = await resultOf(open({ misconfig }), scenario!, { valuesOnly: true });

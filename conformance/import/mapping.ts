@@ -59,7 +59,8 @@ export function statementsOf(text: string): Statement[] {
     if (token === ";") {
       const begins = line - sql.split("\n").length + 1;
       if (sql !== "") statements.push({ sql, line: begins, ...kindAmong(words) });
-      [sql, words] = ["", []];
+      sql = "";
+      words = [];
     } else if (sql !== "" || !/^(\s|--|\/\*)/.test(token)) sql += token;
     else if (token.startsWith("--")) words.push(token.slice(2).trim());
     line += token.split("\n").length - 1;

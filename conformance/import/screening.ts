@@ -24,8 +24,11 @@ export async function tooDeepLine(file: string): Promise<number | undefined> {
   for await (const bytes of await bytesOf(file)) {
     for (let i = 0; i < bytes.length; i++) {
       const byte = bytes[i];
-      if (byte === LF) [line, isInString, isEscaped] = [line + 1, false, false];
-      else if (isEscaped) isEscaped = false;
+      if (byte === LF) {
+        line++;
+        isInString = false;
+        isEscaped = false;
+      } else if (isEscaped) isEscaped = false;
       else if (byte === QUOTE) isInString = !isInString;
       else if (isInString) isEscaped = byte === BACKSLASH;
       else if (byte === OPEN_ARRAY || byte === OPEN_OBJECT) depth++;
@@ -52,9 +55,14 @@ async function* withoutCrlf(file: string): AsyncGenerator<Uint8Array> {
     const kept = new Uint8Array(bytes.length + 1);
     let length = 0;
     for (const byte of bytes) {
-      if (isAfterCr && byte !== LF) kept[length++] = CR!;
+      if (isAfterCr && byte !== LF) {
+        kept[length] = CR!;
+        length++;
+      }
       isAfterCr = byte === CR;
-      if (!isAfterCr) kept[length++] = byte;
+      if (isAfterCr) continue;
+      kept[length] = byte;
+      length++;
     }
     yield kept.subarray(0, length);
   }

@@ -4,7 +4,7 @@ import { Interrupted, Timeouts } from "../runtime/processes.ts";
 import { emptyTempFolder, leftovers } from "../testing/commands.ts";
 import { measureServer } from "./measurement.ts";
 
-Deno.test("a live PostgreSQL logs, flushes and replays as its model does", async () => {
+Deno.test("a live PostgreSQL writes, flushes and replays as much WAL as the model predicts", async () => {
   await using ground = await emptyTempFolder();
   const { wal, flushes, redo } = (await measureServer()).tables;
   assertEquals([...wal, ...flushes, ...redo].filter(({ agrees }) => !agrees), []);
@@ -18,7 +18,7 @@ Deno.test("a live PostgreSQL logs, flushes and replays as its model does", async
   assertEquals(await leftovers(ground), []);
 });
 
-Deno.test("a measurement that is interrupted ends its server and removes every file", async () => {
+Deno.test("an interrupted PostgreSQL measurement stops its server and removes its temporary files", async () => {
   await using ground = await emptyTempFolder();
   const stop = new AbortController();
   const ended = assertRejects(() => measureServer(stop.signal), Interrupted);

@@ -3,7 +3,7 @@ import { UsageError } from "../cli/command.ts";
 import { inTempFolder } from "../testing/commands.ts";
 import { findBinaries } from "./server.ts";
 
-Deno.test("where there is no PostgreSQL, the message says how to install it", async () => {
+Deno.test("if PostgreSQL is not installed, the error message says how to install it", async () => {
   await assertRejects(
     () => findBinaries("/nonexistent"),
     UsageError,
@@ -11,7 +11,7 @@ Deno.test("where there is no PostgreSQL, the message says how to install it", as
   );
 });
 
-Deno.test("a PostgreSQL that is too old is rejected by its version", () =>
+Deno.test("a PostgreSQL 14 installation is rejected as too old", () =>
   inTempFolder(async (folder) => {
     const script = "#!/bin/sh\necho 'postgres (PostgreSQL) 14.9'\n";
     await Deno.writeTextFile(`${folder}/postgres`, script, { mode: 0o755 });

@@ -8,7 +8,7 @@ rmgr: Btree       len (rec/tot):     53/   173, tx:        728, lsn: 0/008001C0,
 rmgr: Transaction len (rec/tot):     34/    34, tx:        728, lsn: 0/00800270, prev 0/008001C0, desc: COMMIT 2026-11-21 08:51:14.529904 UTC
 `;
 
-Deno.test("a record is told with its kind, its bytes, its images and the files it changes", () => {
+Deno.test("the pg_waldump parser reads each record's kind, size, full-page images and files", () => {
   assertEquals(readWalContents(COMMIT), [
     { start: 0x800028n, kind: "INSERT", bytes: 406, images: 1, files: ["16384"] },
     { start: 0x8001c0n, kind: "INSERT_LEAF", bytes: 173, images: 1, files: ["16389"] },
@@ -16,12 +16,12 @@ Deno.test("a record is told with its kind, its bytes, its images and the files i
   ]);
 });
 
-Deno.test("what pg_waldump says before the first record is passed over", () => {
+Deno.test("the pg_waldump parser skips the notice before the first record", () => {
   const preamble = "first record is after 0/800000, at 0/800028, skipping over 40 bytes\n";
   assertEquals(readWalContents(preamble + COMMIT), readWalContents(COMMIT));
 });
 
-Deno.test("a line that is no record is an error that shows it", () => {
+Deno.test("the pg_waldump parser rejects a line that is not a record, and quotes the line", () => {
   const error = "pg_waldump: error: something";
   assertThrows(() => readWalContents(`${COMMIT}${error}`), WalDumpError, error);
 });

@@ -18,7 +18,7 @@ export function assertPasses(t: Deno.TestContext, open: Open, only?: string[]): 
     const scenarios = selectScenarios(only).filter((one) => suite.whySkipped(one) === undefined);
     assert(scenarios.length > 0, "every scenario is skipped");
     for (const scenario of scenarios) {
-      await t.step(scenario.name, async () => {
+      await t.step(`the store passes the fault scenario ${scenario.name}`, async () => {
         const { verdict, reason, failure } = await suite.test(scenario);
         assertEquals(verdict, "passed", reason ?? JSON.stringify(failure));
       });

@@ -111,12 +111,14 @@ class Log {
 
   /** Writes a transaction of one to three records, the last of which commits it. */
   *write(chance: RandomBelow): Generator<TraceEvent> {
-    const txn = `t${++this.#txn}`;
+    this.#txn++;
+    const txn = `t${this.#txn}`;
     const size = 1 + chance(3);
     yield { kind: "commit-requested", txn };
     for (let i = 1; i <= size; i++) {
       const group = chance(this.#last.length);
-      const lsn = this.#next++;
+      const lsn = this.#next;
+      this.#next++;
       const prev = this.#last[group]!;
       const cpl = i === size;
       const held = { lsn, prev, group, cpl, copies: 0, ...(cpl ? { commits: txn } : {}) };
@@ -141,7 +143,8 @@ class Log {
     }
     yield { kind: "store", seg, lsn: held.lsn };
     yield { kind: "ack", seg, lsn: held.lsn, scl: copy.scl };
-    if (++held.copies === WRITE_QUORUM) yield* this.#advance(held.group);
+    held.copies++;
+    if (held.copies === WRITE_QUORUM) yield* this.#advance(held.group);
   }
 
   *#advance(group: number): Generator<TraceEvent> {

@@ -5,8 +5,20 @@
  * @module
  */
 import type { Adapter, Hello, Reply } from "../drive/protocol/protocol.ts";
+import { selectScenarios } from "../drive/scenarios/select.ts";
+import { Suite, type SuiteOptions } from "../drive/suite.ts";
 
 const OK: Reply = { outcome: "ok" };
+
+/** Runs the scenario `name` on an adapter. */
+export async function resultOf(
+  adapter: Adapter,
+  name: string,
+  options: Partial<SuiteOptions> = {},
+) {
+  await using suite = await Suite.open(adapter, { seed: 1, seconds: 0, ...options });
+  return await suite.test(selectScenarios([name])[0]!);
+}
 
 /** A correct store of one volume on three nodes, in virtual time. It commits while two of them run. */
 export function majorityStore(hello: Partial<Hello> = {}): Adapter {
@@ -20,10 +32,20 @@ export function majorityStore(hello: Partial<Hello> = {}): Adapter {
       recoverySeconds: 2,
       ...hello,
     }),
-    reset: () => (lists.clear(), down.clear(), OK),
+    reset() {
+      lists.clear();
+      down.clear();
+      return OK;
+    },
     tick: () => OK,
-    crash: ({ node }) => (down.add(node), OK),
-    restart: ({ node }) => (down.delete(node), OK),
+    crash({ node }) {
+      down.add(node);
+      return OK;
+    },
+    restart({ node }) {
+      down.delete(node);
+      return OK;
+    },
     transact({ operations }) {
       if (down.size > 1) return { outcome: "failed" };
       const reads = operations.flatMap(([kind, key, value]) => {

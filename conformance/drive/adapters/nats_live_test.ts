@@ -10,8 +10,8 @@ const ADAPTER = fileURLToPath(new URL("../../../docs/examples/nats_adapter.py", 
  */
 const SCENARIOS = ["concurrent-commits", "power-loss", "writer-crashes", "slow-nodes"];
 
-Deno.test("a file stream of NATS passes", (t) =>
+Deno.test("a NATS stream with file storage passes four fault scenarios, including power loss", (t) =>
   assertPasses(t, () => ["python3", ADAPTER], SCENARIOS));
 
-Deno.test("a memory stream of NATS loses commits when all servers crash", () =>
+Deno.test("a NATS stream with memory storage loses commits when all servers crash", () =>
   assertCaught(() => ["python3", ADAPTER, "--memory"], "power-loss", "commit-is-never-lost"));

@@ -22,8 +22,8 @@ export const MISCONFIGURATIONS: Readonly<Record<string, string>> = {
     "Deleting a volume detaches the others by a safe rebase, which ignores their snapshots.",
 };
 
-/** A value is stored as text, and fills one line of a dump of `qemu-io`. */
 const CLUSTER_BYTES = 512;
+/** A value is stored as text, and fills one line of a dump of `qemu-io`. */
 const VALUE_BYTES = 16;
 const VALUES_PER_KEY = 40;
 const IMAGE_SIZE = "64M";
@@ -106,7 +106,10 @@ class Images {
     for (const [kind, key, value] of operations) {
       const list = lists.get(key)!;
       if (kind === "read") reads.push([...list]);
-      else writes.set(offsetOf(key, list.push(value) - 1), value);
+      else {
+        writes.set(offsetOf(key, list.length), value);
+        list.push(value);
+      }
     }
     if (writes.size > 0) await this.#write(top, writes);
     return { outcome: "ok", reads };
@@ -194,7 +197,8 @@ class Images {
   }
 
   #name(backing: string | undefined): string {
-    const image = `${++this.#named}.qcow2`;
+    this.#named++;
+    const image = `${this.#named}.qcow2`;
     this.#backing.set(image, backing);
     return image;
   }

@@ -2,7 +2,8 @@
 import { assertCaught, assertPasses } from "../../testing/adapters.ts";
 import { MISCONFIGURATIONS, open } from "./qcow2.ts";
 
-Deno.test("qcow2 passes when it is operated safely", (t) => assertPasses(t, () => open({})));
+Deno.test("qcow2 disk images pass every applicable scenario when they are operated safely", (t) =>
+  assertPasses(t, () => open({})));
 
 /** For each misconfiguration, a scenario that catches it and the rule that it violates there. */
 const CAUGHT_BY: Readonly<Record<string, readonly [scenario: string, ...rules: string[]]>> = {
@@ -19,6 +20,6 @@ const CAUGHT_BY: Readonly<Record<string, readonly [scenario: string, ...rules: s
 
 for (const misconfig of Object.keys(MISCONFIGURATIONS)) {
   const [scenario, ...rules] = CAUGHT_BY[misconfig]!;
-  Deno.test(`qcow2 with ${misconfig} is caught in ${scenario}`, () =>
+  Deno.test(`qcow2 images with the operator mistake ${misconfig} fail the scenario ${scenario}`, () =>
     assertCaught(() => open({ misconfig }), scenario, ...rules));
 }

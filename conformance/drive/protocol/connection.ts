@@ -42,8 +42,9 @@ const isReply = ajv.getSchema(`${schema.$id}#/definitions/reply`)!;
 /** One `wait` lasts at most a client's timeout divided by this number. */
 const TICKS_PER_TIMEOUT = 50;
 
-/** How many characters of a line, and how many lines of standard error, an error message shows. */
+/** How many characters of a line an error message shows. */
 const LINE_SHOWN = 300;
+/** How many lines of standard error an error message shows. */
 const STDERR_SHOWN = 12;
 
 /** How long to wait for standard error, which is a separate pipe and may lag behind a bad reply. */
@@ -132,7 +133,8 @@ export class Connection implements AsyncDisposable {
     fields: Requests[Name],
     onReply: (reply: Reply) => void,
   ): void {
-    const request = { id: ++this.#ids, op, ...fields };
+    this.#ids++;
+    const request = { id: this.#ids, op, ...fields };
     this.#pending.set(request.id, { request, sent: this.now, onReply });
     this.#transport.send(request);
   }

@@ -57,12 +57,14 @@ export function objectTransport(adapter: Adapter, listener: Listener): Transport
   return { send, stderr: () => "", close: async () => await adapter.close?.() };
 }
 
-/** The longest accepted reply line, and how much standard error is kept. Unit: characters. */
+/** The longest accepted reply line. Unit: characters. */
 const MAX_LINE = 64 * 2 ** 20;
+/** How much standard error is kept. Unit: characters. */
 const STDERR_KEPT = 2 ** 20;
 
-/** How long a program gets to stop its servers: at the end of its input, and after SIGTERM. */
+/** How long a program gets to stop its servers at the end of its input. */
 const END_MS = 5000;
+/** How long a program gets to exit after SIGTERM. */
 const TERMINATE_MS = 2000;
 
 /** Starts a program in its own process group, so that Ctrl-C reaches it only through `drive`. */
@@ -93,9 +95,13 @@ export function programTransport(command: readonly string[], listener: Listener)
     listener.onFault(`floods its output: a line has more than ${MAX_LINE} characters`, rest);
     child.stdout.destroy();
   });
+  const flush = () => {
+    child.stdin?.write(unsent);
+    unsent = "";
+  };
   return {
     send(request) {
-      if (unsent === "") queueMicrotask(() => (child.stdin?.write(unsent), unsent = ""));
+      if (unsent === "") queueMicrotask(flush);
       unsent += `${JSON.stringify(request)}\n`;
     },
     stderr: () => stderr,

@@ -8,12 +8,14 @@ import { FIRST_VOLUME, type HistoryEvent, type Step } from "../../../spec/histor
 import type { Connection } from "../protocol/connection.ts";
 import type { ListOperation, Reply, Requests } from "../protocol/protocol.ts";
 
-/** The number of keys in use at once, and the number of appends after which a key is retired. */
+/** The number of keys in use at once. */
 const ACTIVE_KEYS = 4;
+/** The number of appends after which a key is retired. */
 const APPENDS_PER_KEY = 24;
 
-/** The shares of reads among operations, and of replica reads among transactions. */
+/** The share of reads among operations. */
 const READ_SHARE = 0.4;
+/** The share of replica reads among transactions. */
 const REPLICA_SHARE = 0.2;
 
 /** The maximum number of open transactions per client, however slow the store is. */
@@ -83,7 +85,8 @@ export class Clients {
   /** Adds an event to the history and returns its line number. */
   record(event: HistoryEvent): number {
     const time = Math.round((this.#connection.now - this.#began) * 1e3) * 1e3;
-    return this.history.push(Object.assign(event, { time }));
+    this.history.push(Object.assign(event, { time }));
+    return this.history.length;
   }
 
   /** Starts the workload on a volume. */
@@ -141,10 +144,11 @@ export class Clients {
     const target = isOnReplica ? { replica: true } as const : node !== undefined && { node };
     this.allowance--;
     client.due = now + timeoutSeconds * 1000;
-    const transaction = client.open = this.#begin({ volume, operations, ...target }, (isOk) => {
+    const transaction = this.#begin({ volume, operations, ...target }, (isOk) => {
       if (client.open !== transaction) return;
       client.due = isOk ? -Infinity : this.#connection.now + REST * timeoutSeconds * 1000;
     });
+    client.open = transaction;
   }
 
   #operations(readShare: number): ListOperation[] {
@@ -153,11 +157,21 @@ export class Clients {
     for (let left = below(this.#connection.store.transactionSize); left >= 0; left--) {
       const slot = this.#keys[below(ACTIVE_KEYS)]!;
       const isRead = this.#random.fraction() < readShare;
-      operations.push(isRead ? ["read", slot.key] : ["append", slot.key, ++this.#counts.values]);
-      if (isRead || ++slot.appends < APPENDS_PER_KEY) continue;
-      Object.assign(slot, { key: this.#counts.keys++, appends: 0 });
+      operations.push(isRead ? ["read", slot.key] : this.#append(slot));
     }
     return operations;
+  }
+
+  /** Returns an append of a new value to the key in `slot`. A full key is replaced by a new key. */
+  #append(slot: { key: number; appends: number }): ListOperation {
+    const { key } = slot;
+    this.#counts.values++;
+    slot.appends++;
+    if (slot.appends === APPENDS_PER_KEY) {
+      Object.assign(slot, { key: this.#counts.keys, appends: 0 });
+      this.#counts.keys++;
+    }
+    return ["append", key, this.#counts.values];
   }
 
   /** The transactions that read every key of a volume. */
@@ -174,7 +188,8 @@ export class Clients {
   }
 
   #begin(request: Requests["transact"], onEnd: (isOk: boolean) => void): Transaction {
-    const process = this.#idle.pop() ?? this.#counts.processes++;
+    const process = this.#idle.pop() ?? this.#counts.processes;
+    if (process === this.#counts.processes) this.#counts.processes++;
     const line = this.record(eventOf("invoke", process, request, request.operations));
     const transaction = { request, process, line };
     this.#open.add(transaction);
@@ -195,13 +210,13 @@ export class Clients {
       this.record({ ...eventOf(type, process, request, operations), ...error && { error } });
       return;
     }
-    let count = 0;
+    const lists = (reads ?? []).values();
     // The lists are copied, because an adapter object may go on to change them.
     const value = operations.map((one): Step =>
-      one[0] === "read" ? ["read", one[1], reads![count++]!.slice()] : one
+      one[0] === "read" ? ["read", one[1], lists.next().value!.slice()] : one
     );
     this.record(eventOf("ok", process, request, value));
-    if (count === operations.length) return;
+    if (operations.every(([kind]) => kind === "read")) return;
     this.commits.set(volume, (this.commits.get(volume) ?? 0) + 1);
     this.#onCommit(transaction);
   }

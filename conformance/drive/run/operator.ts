@@ -85,20 +85,30 @@ export class Operator {
   /** Takes a step of the schedule. Returns the reason if the step did not happen. */
   async take(step: string): Promise<Miss | undefined> {
     const [verb, word = "", ...words] = withLosableSets(step, this.#connection.store).split(" ");
-    if (verb === "clients") return void (this.clients.active = Number(word));
-    if (verb === "commit") return void await this.#commit(Number(word));
-    if (verb === "wait") return void await this.#work(Number(word) / 100 * this.#timeout);
+    if (verb === "clients" || verb === "commit" || verb === "wait") {
+      await this.#takeWorkloadStep(verb, Number(word));
+      return undefined;
+    }
     if (verb === "heal") return await this.#heal(await this.#select(word));
     if (NODE_FAULTS.includes(verb as NodeFault)) return await this.#harm(verb as NodeFault, word);
     const volume = word || FIRST_VOLUME;
     if (!this.clients.volumes.includes(volume)) return missed(`there is no volume ${volume}`);
-    if (verb === "idle") return void this.clients.leaveIdle(volume);
+    if (verb === "idle") {
+      this.clients.leaveIdle(volume);
+      return undefined;
+    }
     if (verb === "failover") return missOf(await this.#insist(() => this.#failOver()));
     if (verb === "mark") return await this.#mark(volume, words[0]!);
     if (verb === "backtrack") return await this.#backtrack(volume, words[0]!);
     return await (verb === "clone"
       ? this.#clone(volume, words[0]!, words[1])
       : this.#delete(volume));
+  }
+
+  async #takeWorkloadStep(verb: "clients" | "commit" | "wait", count: number): Promise<void> {
+    if (verb === "clients") this.clients.active = count;
+    else if (verb === "commit") await this.#commit(count);
+    else await this.#work(count / 100 * this.#timeout);
   }
 
   /** Heals every node, commits on every volume, and reads everything. */
@@ -111,14 +121,13 @@ export class Operator {
     await this.#work(Infinity, () => !this.clients.isBusy());
     if (this.clients.volumes.includes(FIRST_VOLUME)) await this.#writer();
     for (const volume of this.clients.volumes) {
-      if (await this.#readAll(volume, hasStalled() ? this.#timeout : this.#recovery)) continue;
-      this.#stall(`${volume} answered no read`);
+      const isRead = await this.#readAll(volume, hasStalled() ? this.#timeout : this.#recovery);
+      if (!isRead) this.#stall(`${volume} answered no read`);
     }
     await this.#work(Infinity, () => !this.clients.isBusy());
   }
 
-  // The timeout of a client. Unit: milliseconds.
-
+  /** The timeout of a client. Unit: milliseconds. */
   get #timeout(): number {
     return this.#connection.store.timeoutSeconds * 1000;
   }
@@ -214,7 +223,10 @@ export class Operator {
   /** Repeats an action while it fails. */
   async #insist(action: () => Promise<Reply>): Promise<Reply> {
     let reply: Reply;
-    await this.#retry(this.#patience, async () => (reply = await action()).outcome !== "failed");
+    await this.#retry(this.#patience, async () => {
+      reply = await action();
+      return reply.outcome !== "failed";
+    });
     return reply!;
   }
 
@@ -321,9 +333,11 @@ export class Operator {
     clients.active ||= 1;
     clients.allowance = TRANSACTIONS_PER_TIMEOUT;
     await this.#replaceFaultyWriter();
-    for (let since = this.#connection.now; total() < count * volumes.length;) {
+    let since = this.#connection.now;
+    while (total() < count * volumes.length) {
       const old = total();
-      if (await this.#work(this.#timeout / 2, () => total() > old)) {
+      const hasCommitted = await this.#work(this.#timeout / 2, () => total() > old);
+      if (hasCommitted) {
         since = this.#connection.now;
         clients.allowance = TRANSACTIONS_PER_TIMEOUT;
       } else if (this.#connection.now - since < this.#patience) await this.#replaceFaultyWriter();
@@ -349,15 +363,21 @@ export class Operator {
         open++;
         this.clients.run(request, (isOk) => {
           open--;
-          if (isOk) return void left--;
-          waiting.push(request);
-          due = this.#connection.now + RETRY * this.#timeout;
+          if (isOk) left--;
+          else {
+            waiting.push(request);
+            due = this.#connection.now + RETRY * this.#timeout;
+          }
         });
       }
     };
     while (left > 0) {
       const old = left;
-      if (!await this.#work(patience, () => (offer(), left < old))) return false;
+      const hasRead = await this.#work(patience, () => {
+        offer();
+        return left < old;
+      });
+      if (!hasRead) return false;
     }
     return true;
   }

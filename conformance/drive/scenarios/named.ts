@@ -19,10 +19,9 @@ function scenario(
   return { name, summary, mechanisms, steps: steps.split(/;\s*/), ...more };
 }
 
-/**
- * The number of seeds for a scenario that needs a rare race, and for one that needs a common race.
- */
+/** The number of seeds for a scenario that needs a rare race. */
 const RACE = 32;
+/** The number of seeds for a scenario that needs a common race. */
 const FEW = 6;
 
 const times = (count: number, steps: string) => Array(count).fill(steps).join("; ");

@@ -52,8 +52,9 @@ const PAUSES = [
   ...["heal node#", "heal az#", "clients 0", "clients #"],
 ];
 
-/** The maximum number of phrases in a schedule, and of simultaneous volumes in a run. */
+/** The maximum number of phrases in a schedule. */
 const MAX_PHRASES = 12;
+/** The maximum number of simultaneous volumes in a run. */
 const MAX_VOLUMES = 3;
 
 function usable(phrases: readonly string[], store: Store): string[] {
@@ -122,11 +123,16 @@ class Names {
 
   #apply(step: string, volume: string): string[] {
     const marks = this.#marks;
-    if (step.startsWith("delete")) return marks.size > 1 && marks.delete(volume) ? [step] : [];
+    if (step.startsWith("delete")) {
+      if (marks.size === 1) return [];
+      marks.delete(volume);
+      return [step];
+    }
     if (!step.includes("NEW")) return [step];
     const kind = step.startsWith("mark") ? "m" : "v";
     if (kind === "v" && marks.size === MAX_VOLUMES) return [];
-    const name = `${kind}${++this.#counts[kind]}`;
+    this.#counts[kind]++;
+    const name = `${kind}${this.#counts[kind]}`;
     if (kind === "m") marks.get(volume)!.push(name);
     else marks.set(name, []);
     return [step.replace("NEW", name)];

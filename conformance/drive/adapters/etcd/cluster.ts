@@ -23,8 +23,8 @@ const FLAGS = {
   "strict-reconfig-check": false,
 };
 
-/** A member listens for peers on `PEER_PORT`, but advertises `PROXY_PORT`. */
 const CLIENT_PORT = 23790;
+/** A member listens for peers on `PEER_PORT`, but advertises `PROXY_PORT`. */
 const PEER_PORT = 23800;
 const PROXY_PORT = 23801;
 const CALL_MS = 1000;

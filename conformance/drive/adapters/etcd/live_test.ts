@@ -4,16 +4,17 @@ import { assertCaught, assertPasses } from "../../../testing/adapters.ts";
 import { emptyTempFolder, inTempFolder, leftovers } from "../../../testing/commands.ts";
 import { open } from "./mod.ts";
 
-Deno.test("etcd passes when it is operated safely", (t) => assertPasses(t, () => open({})));
+Deno.test("etcd passes every applicable fault scenario when it is operated safely", (t) =>
+  assertPasses(t, () => open({})));
 
-Deno.test("etcd loses commits when a new cluster is forced on a member that lags", () =>
+Deno.test("etcd loses commits when --force-new-cluster is used on a lagging member", () =>
   assertCaught(
     () => open({ misconfig: "force-new-cluster" }),
     "lagging-node-returns-alone",
     "commit-is-never-lost",
   ));
 
-Deno.test("an isolated member serves stale replica reads only, and closing ends a paused one", () =>
+Deno.test("an isolated etcd member serves only stale reads, and closing the adapter stops it while paused", () =>
   inTempFolder(async (logs) => {
     await using temp = await emptyTempFolder();
     const adapter = await open({});

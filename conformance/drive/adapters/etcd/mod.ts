@@ -183,7 +183,9 @@ class Etcd implements Adapter {
 
   #nextFollower(): string {
     const followers = MEMBERS.filter((member) => member !== this.#writer);
-    return followers[this.#replicaReads++ % followers.length]!;
+    const follower = followers[this.#replicaReads % followers.length]!;
+    this.#replicaReads++;
+    return follower;
   }
 
   /** Waits until a member has all commits, by a linearizable read. Returns the ID of the member. */

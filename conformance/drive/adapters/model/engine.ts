@@ -102,7 +102,9 @@ export class Engine {
   undo(): void {
     for (const writer of this.volume.writers.filter((one) => !this.#undone.has(one))) {
       const { cluster } = this.#site;
-      for (let records; (records = cluster.undo(this.volume, writer)).length > 0;) {
+      while (true) {
+        const records = cluster.undo(this.volume, writer);
+        if (records.length === 0) break;
         for (const record of records) this.#note(writer, record, { undoes: record.undoes! });
       }
       const { log, vdl } = this.volume.writer(writer)!;
@@ -147,10 +149,11 @@ export class Engine {
     isThere: (page: PageId) => boolean,
   ): Task<void> {
     const { cluster, pick } = this.#site;
-    for (let ticks = 0; !pages.every(isThere); ticks++, yield) {
+    for (let ticks = 0; !pages.every(isThere); ticks++) {
       for (const page of ticks % RETRY_TICKS === 0 ? pages.filter((one) => !isThere(one)) : []) {
         cluster.read(this.volume, instance, page, pick(this.volume.membersOf(groupOfPage(page))));
       }
+      yield;
     }
   }
 
@@ -174,7 +177,8 @@ export class Engine {
     const blocks = new Map<PageId, Fetched>();
     yield* this.#fetch(writer, pages, (page) => {
       const fetched = blocks.get(page) ?? fetchedOf(page);
-      return fetched !== undefined && blocks.set(page, fetched).has(page);
+      if (fetched !== undefined) blocks.set(page, fetched);
+      return fetched !== undefined;
     });
     while (this.#holders.has(writer)) yield;
     const own = new Map<PageId, number[]>();
@@ -211,9 +215,15 @@ export class Engine {
     this.#holders.set(writer, payloads);
     onWrite();
     for (const mtr of mtrs) {
-      let written;
-      while ((written = cluster.write(this.volume, writer, mtr)).length === 0) yield;
-      for (const record of written) this.#note(writer, record, payloads[records.push(record) - 1]);
+      let written = cluster.write(this.volume, writer, mtr);
+      while (written.length === 0) {
+        yield;
+        written = cluster.write(this.volume, writer, mtr);
+      }
+      for (const record of written) {
+        this.#note(writer, record, payloads[records.length]);
+        records.push(record);
+      }
     }
     this.#holders.delete(writer);
     const scn = records.at(-1)!.lsn;

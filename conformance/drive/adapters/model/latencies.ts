@@ -8,8 +8,9 @@
  */
 import { type Envelope, instanceOf } from "../../../../model/simulation/mod.ts";
 
-/** The latency of the rest of a write quorum, and of all other nodes. Unit: milliseconds. */
+/** The latency of the rest of a write quorum. Unit: milliseconds. */
 const SLOW = 120;
+/** The latency of the nodes outside the write quorum. Unit: milliseconds. */
 const FAR = 600;
 
 const WRITE_QUORUM = 4;

@@ -40,8 +40,11 @@ export function open({ misconfig }: { misconfig?: string }): Adapter {
     store.start(task, ACTION_MS, () => ({ outcome, error: "timed out" }));
   return {
     hello: () => hello,
-    reset: (request) => (store = new SimulatedStore(request, mutant), { outcome: "ok" }),
-    tick: ({ ms }) => (store.tick(ms), { outcome: "ok" }),
+    reset(request) {
+      store = new SimulatedStore(request, mutant);
+      return { outcome: "ok" };
+    },
+    tick: ({ ms }) => store.tick(ms),
     events: () => ({ outcome: "ok", events: store.events }),
     transact: (request) => store.transact(request),
     writer: () => ({ outcome: "ok", node: store.writer }),

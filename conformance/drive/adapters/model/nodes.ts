@@ -31,9 +31,9 @@ export class Nodes {
 
   constructor(cluster: SimulatedCluster, first: SimulatedVolume) {
     this.#cluster = cluster;
-    const names = this.#names = first.membersOf(first.groups[0]!);
+    this.#names = first.membersOf(first.groups[0]!);
     for (const pg of first.groups) {
-      first.membersOf(pg).forEach((segment, i) => this.#nodes.set(segment, names[i]!));
+      first.membersOf(pg).forEach((segment, i) => this.#nodes.set(segment, this.#names[i]!));
     }
   }
 
@@ -107,7 +107,9 @@ export class Nodes {
     const suspects = list!.split(",");
     const isNeeded = lostMembers(this.#cluster.volumes.get(name!)!, pg!).length > 0;
     if (isNeeded) return suspects.every((one) => this.#faultOfActor(one) !== "wipe");
-    return suspects.length === 1 && this.#replacements++ < MAX_REPLACEMENTS;
+    if (suspects.length !== 1) return false;
+    this.#replacements++;
+    return this.#replacements <= MAX_REPLACEMENTS;
   }
 
   /** Puts the new segments of a `replace` step on the nodes of the segments that they replace. */

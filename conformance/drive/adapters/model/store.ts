@@ -25,8 +25,9 @@ import { weatherOf } from "./weather.ts";
 const OK: Reply = { outcome: "ok" };
 const failed = (error: string): Reply => ({ outcome: "failed", error });
 
-/** How long a transaction, and how long an action of the operator may take. Unit: milliseconds. */
-export const TRANSACTION_MS = 800;
+/** How long a transaction may take. Unit: milliseconds. */
+const TRANSACTION_MS = 800;
+/** How long an action of the operator may take. Unit: milliseconds. */
 export const ACTION_MS = 5000;
 
 /** Background faults pause once a commit or a repair is this late. Unit: milliseconds. */
@@ -78,10 +79,14 @@ export class SimulatedStore {
     const options = { ...clusterOptionsOf(weather), hasWindow: true, hasQueues: weather.hasQueues };
     const mutate = mutant ? mutating(mutant, options) : (machine: Machine) => machine;
     const recorder = events ? new Recorder((event) => this.events.push(print(event))) : undefined;
-    const cluster = this.#cluster = new SimulatedCluster({ ...options, mutate }, {
+    const cluster = new SimulatedCluster({ ...options, mutate }, {
       onEvent: (event) => recorder?.onEvent(event),
-      onStep: (volume, step) => (recorder?.onStep(volume, step), this.#onStep(volume, step)),
+      onStep: (volume, step) => {
+        recorder?.onStep(volume, step);
+        this.#onStep(volume, step);
+      },
     });
+    this.#cluster = cluster;
     const [volume] = cluster.volumes.values();
     const random = new Random(seed);
     this.#site = {
@@ -129,7 +134,7 @@ export class SimulatedStore {
     });
   }
 
-  tick(ms: number): void {
+  tick(ms: number): Reply {
     this.#now += ms;
     const waits = [...this.#engines.values().map((one) => this.#lastCommits.get(one) ?? 0)];
     const since = Math.min(...waits, ...this.#repairs.values());
@@ -137,6 +142,7 @@ export class SimulatedStore {
     for (const engine of this.#engines.values()) this.#tend(engine);
     this.#running = this.#running.filter((running) => this.#advance(running));
     this.#step(ms * this.#engines.size);
+    return OK;
   }
 
   #step(steps: number): void {
@@ -144,11 +150,14 @@ export class SimulatedStore {
     const { inFlight } = this.#first.volume;
     const row = this.#nodes.inService;
     const isRepairing = this.#wipesDue + this.#repairs.size > 0;
-    const delay = () => isRepairing || this.#latencies?.hold(inFlight, row, this.#now);
     this.#latencies?.release(inFlight, isRepairing ? Infinity : this.#now);
     for (let i = 0; i < steps; i++) {
       for (const volume of this.#cluster.volumes.values()) {
-        do delay(); while (this.#scheduler.relieve(volume, BACKLOG));
+        let hasDelivered = true;
+        while (hasDelivered) {
+          if (!isRepairing) this.#latencies?.hold(inFlight, row, this.#now);
+          hasDelivered = this.#scheduler.relieve(volume, BACKLOG);
+        }
       }
       const [verb, name, , suspects] = this.#scheduler.step(TRIES)?.split(" ") ?? [];
       if (verb === undefined) break;
@@ -178,7 +187,10 @@ export class SimulatedStore {
    */
   #tend(engine: Engine): void {
     const { volume, writer } = engine;
-    if (!this.#cluster.volumes.has(volume.name)) return void this.#engines.delete(volume);
+    if (!this.#cluster.volumes.has(volume.name)) {
+      this.#engines.delete(volume);
+      return;
+    }
     this.#nodes.holdMessages(volume);
     engine.undo();
     const marked = this.#marks.values().filter((mark) => mark.engine === engine).toArray();
@@ -192,12 +204,11 @@ export class SimulatedStore {
   transact({ volume, operations, node, replica }: Requests["transact"]): Promise<Reply> {
     const engine = this.#named.get(volume)!;
     let outcome: Reply["outcome"] = "failed";
+    const begin = (writer: string) =>
+      engine.transact(writer, operations, () => outcome = "unknown");
     const task = replica
       ? engine.readOnReplica(operations)
-      : this.#onWriter(engine, node, (writer) =>
-        engine.transact(writer, operations, () =>
-          outcome = "unknown"), () =>
-        outcome);
+      : this.#onWriter(engine, node, begin, () => outcome);
     return this.start(task, TRANSACTION_MS, () => ({ outcome, error: "timed out" }));
   }
 
@@ -216,12 +227,15 @@ export class SimulatedStore {
     while (this.#repairs.size > 0 && this.#now % THROTTLE_MS >= THROTTLE_MS / 16) yield;
     while (node === undefined && !engine.ready) yield;
     const writer = node ?? engine.writer;
-    for (const task = begin(writer); engine.volume.actors.local(writer); yield) {
-      if (engine === this.#first && this.#nodes.faultOf(writer) === "pause") continue;
-      const { done, value } = task.next();
-      if (!done) continue;
-      this.#lastCommits.set(engine, Math.max(began, this.#lastCommits.get(engine) ?? 0));
-      return { outcome: "ok", reads: value.reads! };
+    const task = begin(writer);
+    while (engine.volume.actors.local(writer)) {
+      const isPaused = engine === this.#first && this.#nodes.faultOf(writer) === "pause";
+      const result = isPaused ? undefined : task.next();
+      if (result?.done) {
+        this.#lastCommits.set(engine, Math.max(began, this.#lastCommits.get(engine) ?? 0));
+        return { outcome: "ok", reads: result.value.reads! };
+      }
+      yield;
     }
     return { outcome: outcome(), error: `${writer} has stopped` };
   }
@@ -258,7 +272,10 @@ export class SimulatedStore {
   /** Ends any fault of a node. Replies `failed` until the node's lost segments are replaced. */
   restore(node: string): Reply {
     this.#nodes.set(node);
-    if (this.#nodes.isRepaired(node)) return this.#repairs.delete(node), OK;
+    if (this.#nodes.isRepaired(node)) {
+      this.#repairs.delete(node);
+      return OK;
+    }
     if (!this.#repairs.has(node)) this.#repairs.set(node, this.#now);
     return failed("its segments are being replaced");
   }
@@ -315,8 +332,9 @@ export class SimulatedStore {
     this.#engines.set(volume, engine);
     this.#lastCommits.set(engine, this.#now);
     this.#site.pageTable?.clone(source.volume.name, volume.name, at);
-    for (; !engine.ready; yield) {
+    while (!engine.ready) {
       if (!this.#cluster.volumes.has(volume.name)) return failed("too few segments had the fork");
+      yield;
     }
     this.#named.set(as, engine);
     this.#site.pageTable?.free();

@@ -1,19 +1,20 @@
 /** Drives a live PostgreSQL. Needs PostgreSQL, so only `deno task test:postgres` runs it. */
 import { assert, assertEquals } from "@std/assert";
+import { assertCaught } from "../../../testing/adapters.ts";
 import { emptyTempFolder, leftovers } from "../../../testing/commands.ts";
-import { SCENARIOS, selectScenarios } from "../../scenarios/select.ts";
+import { SCENARIOS } from "../../scenarios/select.ts";
 import { Suite } from "../../suite.ts";
 import { MISCONFIGURATIONS, open } from "./mod.ts";
 
 /** No time budget, so each random scenario stops at its first conclusive run. */
 const OPTIONS = { seed: 1, seconds: 0 };
 
-Deno.test("PostgreSQL passes every scenario when it is configured safely", async (t) => {
+Deno.test("PostgreSQL passes every fault scenario when it is configured safely", async (t) => {
   await using ground = await emptyTempFolder();
   {
     await using suite = await Suite.open(await open({}), OPTIONS);
     for (const scenario of SCENARIOS) {
-      await t.step(scenario.name, async () => {
+      await t.step(`PostgreSQL passes the fault scenario ${scenario.name}`, async () => {
         const { verdict, reason, failure } = await suite.test(scenario);
         assertEquals(verdict, "passed", reason ?? JSON.stringify(failure));
       });
@@ -22,7 +23,7 @@ Deno.test("PostgreSQL passes every scenario when it is configured safely", async
   assertEquals(await leftovers(ground), []);
 });
 
-Deno.test("a node that is down when its volume is deleted does not stall the run", async () => {
+Deno.test("the PostgreSQL adapter keeps committing on a clone if a node is down when the source is deleted", async () => {
   await using suite = await Suite.open(await open({}), OPTIONS);
   const steps = ["commit 3", "clone v1 v2", "wipe node2", "delete v1", "commit 3"];
   const { verdict } = await suite.test({ name: "own", summary: "", mechanisms: [], steps });
@@ -39,14 +40,11 @@ const CAUGHT_BY: Readonly<Record<string, readonly [scenario: string, rule: strin
 
 for (const misconfig of Object.keys(MISCONFIGURATIONS)) {
   const [name, rule] = CAUGHT_BY[misconfig]!;
-  Deno.test(`PostgreSQL with ${misconfig} violates ${rule} in ${name}`, async () => {
-    await using suite = await Suite.open(await open({ misconfig }), OPTIONS);
-    const { verdict, failure } = await suite.test(selectScenarios([name])[0]!);
-    assert(failure?.rules.includes(rule), `${verdict}: ${failure?.rules}`);
-  });
+  Deno.test(`PostgreSQL misconfigured as ${misconfig} violates ${rule} in the scenario ${name}`, () =>
+    assertCaught(() => open({ misconfig }), name, rule));
 }
 
-Deno.test("closing ends a paused server and a transaction that waits for it", async () => {
+Deno.test("closing the PostgreSQL adapter stops a paused server and ends a transaction blocked on it", async () => {
   await using ground = await emptyTempFolder();
   const adapter = await open({});
   const logs = await Deno.makeTempDir();

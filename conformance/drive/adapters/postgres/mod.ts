@@ -166,7 +166,8 @@ class Store {
 
   async reset(name: string, logs: string, template: string): Promise<void> {
     await this.#deleteAll();
-    [this.first, this.#logs] = [name, logs];
+    this.first = name;
+    this.#logs = logs;
     await this.#create(name, NODES, this.#configuration).install(template);
   }
 
@@ -192,10 +193,8 @@ class Store {
   #create(name: string, nodes: readonly string[], configuration: Configuration): Volume {
     const binaries = this.#binaries;
     // Folders are never reused, so a late transaction cannot reach the server of a later volume.
-    const folder = makeServerFolder(
-      { binaries, folder: this.#temporary.path },
-      `${++this.#created}`,
-    );
+    this.#created++;
+    const folder = makeServerFolder({ binaries, folder: this.#temporary.path }, `${this.#created}`);
     const logPrefix = `${this.#logs}/${encodeURIComponent(name)}-`;
     const volume = new Volume(nodes, { binaries, folder, logPrefix }, configuration);
     this.#volumes.set(name, volume);

@@ -81,7 +81,8 @@ export class Volume {
 
   /** Begins a new term, in which `nodes` start from a copy of one data folder. */
   async install(data: string, nodes = this.nodes): Promise<void> {
-    const term = ++this.#term;
+    this.#term++;
+    const term = this.#term;
     if (!nodes.includes(this.writer)) this.writer = nodes[0]!;
     await all(nodes, (node) => node.load(data, term));
     this.#link();
@@ -135,7 +136,8 @@ export class Volume {
       const { rows } = await node.server.admin.query("SELECT WHERE NOT pg_is_in_recovery()");
       return rows.length > 0;
     });
-    Object.assign(node, { term: ++this.#term, isPrimary: true, isFenced: false });
+    this.#term++;
+    Object.assign(node, { term: this.#term, isPrimary: true, isFenced: false });
     this.writer = node;
     await this.#rebuildOutdated();
   }
@@ -225,7 +227,8 @@ export class Volume {
       node !== this.writer && node.term === term && node.running !== undefined && !node.isPaused
     );
     // A volume on one node has no standby.
-    const replica = (standbys[this.#replicaReads++ % standbys.length] ?? this.writer).running;
+    const replica = (standbys[this.#replicaReads % standbys.length] ?? this.writer).running;
+    this.#replicaReads++;
     if (primary === undefined || replica === undefined) throw new NotNow("the writer is down");
     const reply = await replica.clients.readSnapshot(operations);
     const { outcome } = await primary.clients.transact([]);
