@@ -228,6 +228,39 @@ function isCreateMachine({ callee }: Deno.lint.CallExpression): boolean {
       callee.property.name === "createMachine";
 }
 
+/**
+ * A file of `model/` has at most one machine, and starts with the machine's chart. Only imports and
+ * the constants that the chart uses may come first. `setup` and `meta` follow the states.
+ */
+const chartFirst: Deno.lint.Rule = {
+  create(context) {
+    const path = pathOf(context.filename);
+    if (packageOf(path) !== "model" || isTest(path)) return {};
+    const { ast, text } = context.sourceCode;
+    return {
+      CallExpression(node) {
+        if (!isCreateMachine(node)) return;
+        const chart = node.arguments[0] as Deno.lint.ObjectExpression;
+        const words = text.slice(...chart.range).split(/\W+/);
+        for (const earlier of ast.body.filter(({ range }) => range[1] <= node.range[0])) {
+          const constant = /^(?:export )?const ([A-Z_]+)\b/.exec(text.slice(...earlier.range));
+          if (earlier.type === "ImportDeclaration" || constant && words.includes(constant[1]!)) {
+            continue;
+          }
+          context.report({ node: earlier, message: "move this below the chart" });
+        }
+        if (text.slice(...node.callee.range).includes("setup(")) {
+          context.report({ node, message: "call setup in a function below the chart" });
+        }
+        const keys = chart.properties.map((one) => one.type === "Property" && keyOf(one));
+        if (keys.slice(0, -1).includes("meta")) {
+          context.report({ node, message: "make meta the last key of the chart" });
+        }
+      },
+    };
+  },
+};
+
 // The maximum length of a function. A returned table, such as a state machine, is exempt, and so
 // are `describe` and similar blocks in tests.
 
@@ -345,6 +378,7 @@ const plugin: Deno.lint.Plugin = {
     "package-imports": packageImports,
     purity,
     "named-rules": rulesAreNamed,
+    "chart-first": chartFirst,
     "short-functions": shortFunctions,
     "no-other-steps": noOtherSteps,
     "no-tricks": noTricks,

@@ -177,6 +177,22 @@ const EXAMPLES: Readonly<Record<string, { refuses: Example[]; accepts: Example[]
       ["traces/z_test.ts", `describe("a", () => {${"\n".repeat(99)}});`],
     ],
   },
+  "chart-first": {
+    refuses: [
+      ["model/z.ts", "const z = setup({ guards }).createMachine({});"],
+      ["model/z.ts", "function rules() {} const z = rules().createMachine({});"],
+      ["model/z.ts", "const LIMIT = 3; const z = rules().createMachine({});"],
+      ["model/z.ts", "const z = rules().createMachine({ meta, states });"],
+      ["model/z.ts", "const y = rules().createMachine({}); const z = rules().createMachine({});"],
+    ],
+    accepts: [
+      ["model/z.ts", "const z = rules().createMachine({ states, meta }); function rules() {}"],
+      [
+        "model/z.ts",
+        `import "xstate"; const ON = {}; const z = rules().createMachine({ on: ON });`,
+      ],
+    ],
+  },
   "named-rules": {
     refuses: [
       ["model/z.ts", "setup({}).createMachine({ on: { A: { guard: () => true } } });"],

@@ -34,13 +34,7 @@ export {
   type Placement,
   type Proposal,
 } from "./membership/membership_state.ts";
-export {
-  blockingRule,
-  disjointQuorums,
-  type Electorate,
-  interchangeableIn,
-  TOO_COMPLEX,
-} from "./quorum/overlap.ts";
+export { blockingRule, disjointQuorums, type Electorate, TOO_COMPLEX } from "./quorum/overlap.ts";
 export {
   azPlusOne,
   type CountedCopies,
@@ -49,7 +43,6 @@ export {
   meets,
   type QuorumRule,
   segmentsByAz,
-  segmentsInAz,
   survivorsOf,
   threeOfFour,
   twoOfThree,

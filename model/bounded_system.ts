@@ -105,3 +105,6 @@ export function ignoring<const Events extends string>(
   const names = events.flatMap((text) => text.split(" "));
   return Object.fromEntries(names.map((name) => [name, {}])) as Record<Words<Events>, object>;
 }
+
+/** The `meta` of a machine: the rule behind each guard, with its source. */
+export const guardsSay = (guards: Readonly<Record<string, string>>) => ({ guards });

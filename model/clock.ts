@@ -4,6 +4,21 @@
  * @module
  */
 import { assign, setup } from "xstate";
+import { guardsSay } from "./bounded_system.ts";
+
+/** The machine of a clock that stops at its last tick. */
+export const clock = (last: Tick) =>
+  rules(last).createMachine({
+    id: "clock",
+    context: { now: 0, since: 0 },
+    on: {
+      tick: { guard: "hasTime", actions: "advance" },
+      mark: { actions: "markTime" },
+    },
+    meta: guardsSay({
+      hasTime: "Time ends at the last tick of the scope (a bound of the model).",
+    }),
+  });
 
 /**
  * A point in time. Unit: ticks, whose length depends on the system. Recorded traces use
@@ -21,25 +36,13 @@ export interface ClockContext {
 
 export type ClockEvent = { readonly type: "tick" | "mark" };
 
-/** The machine of a clock that stops at its last tick. */
-export const clock = (last: Tick) =>
-  setup({
+function rules(last: Tick) {
+  return setup({
     types: { context: {} as ClockContext, events: {} as ClockEvent },
     guards: { hasTime: ({ context }) => context.now < last },
     actions: {
       advance: assign(({ context }) => ({ now: context.now + 1 })),
       markTime: assign(({ context }) => ({ since: context.now })),
     },
-  }).createMachine({
-    id: "clock",
-    meta: {
-      guards: {
-        hasTime: "Time ends at the last tick of the scope (a bound of the model).",
-      },
-    },
-    context: { now: 0, since: 0 },
-    on: {
-      tick: { guard: "hasTime", actions: "advance" },
-      mark: { actions: "markTime" },
-    },
   });
+}

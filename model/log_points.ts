@@ -18,7 +18,11 @@ export function completeUpto(from: Lsn, held: readonly Link[]): Lsn {
   const next = new Map(held.map(({ lsn, prev }) => [prev, lsn]));
   let end = from;
   // Ignore a back-link that does not point to a lower LSN, because such a link could form a cycle.
-  for (let lsn = next.get(end); lsn !== undefined && lsn > end; lsn = next.get(end)) end = lsn;
+  let lsn = next.get(end);
+  while (lsn !== undefined && lsn > end) {
+    end = lsn;
+    lsn = next.get(end);
+  }
   return end;
 }
 

@@ -103,7 +103,8 @@ const anyLog: fc.Arbitrary<Stored[]> = fc.array(
   const last: Record<PgId, Lsn> = {};
   return drafts.map(({ step, pg, cpl, on }) => {
     const prev = last[pg] ?? NO_LSN;
-    last[pg] = lsn += BigInt(step);
+    lsn += BigInt(step);
+    last[pg] = lsn;
     return { lsn, pg, prev, cpl, on };
   });
 });

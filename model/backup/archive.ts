@@ -5,9 +5,43 @@
  * @module
  */
 import { assign, emit, setup } from "xstate";
-import { ignoring } from "../bounded_system.ts";
+import { guardsSay, ignoring } from "../bounded_system.ts";
 import type { Tick } from "../clock.ts";
 import { type Lsn, NO_LSN, type PageId, type PgId, type RedoRecord } from "../terms.ts";
+
+/** The blocks of a volume that was never written to. */
+export const EMPTY_IMAGE: Image = { at: NO_LSN, blocks: {} };
+
+/** The machine of a backup store. */
+export const archive = (config: ArchiveConfig) =>
+  rules(config).createMachine({
+    id: "archive",
+    initial: "staging",
+    context: { base: EMPTY_IMAGE, baseTime: 0, log: [], snapshots: {}, staged: {} },
+    on: {
+      ...ignoring("takeSnapshot restoreTo restoreSnapshot"),
+      staged: { actions: "keepLog" },
+      refresh: { actions: ["advanceLatest", "dropExpired", "advanceEarliest"] },
+    },
+    states: {
+      staging: { always: { guard: "hasWindow", target: "restorable" } },
+      restorable: {
+        on: {
+          takeSnapshot: { guard: "isStaged", actions: "keepSnapshot" },
+          restoreTo: { guard: "isInWindow", actions: "sendContents" },
+          restoreSnapshot: { guard: "hasSnapshot", actions: "sendContents" },
+        },
+      },
+    },
+    meta: guardsSay({
+      hasWindow:
+        "Nothing can be restored before the log of some time is staged (a choice of the model).",
+      isStaged: "A snapshot is complete once all of its log is staged (a choice of the model).",
+      isInWindow:
+        "A restore leads to a time from the earliest to the latest restorable one (User Guide: Restoring to a specified time).",
+      hasSnapshot: "Only a snapshot that exists is restored (a choice of the model).",
+    }),
+  });
 
 /** A redo record with its write time. */
 export interface TimedRecord extends RedoRecord {
@@ -40,36 +74,12 @@ export interface BackupContents {
 /** The target of a restore: a time, or the name of a snapshot. */
 export type RestoreTarget = { readonly time: Tick } | { readonly snapshot: string };
 
-/** The blocks of a volume that was never written to. */
-export const EMPTY_IMAGE: Image = { at: NO_LSN, blocks: {} };
-
-/** The highest CPL written at or before a given time. */
-export function consistentPointAt({ base, log }: BackupContents, time: Tick): Lsn {
-  return log.findLast((record) => record.cpl && record.time <= time)?.lsn ?? base.at;
-}
-
-/** Applies the records of a log, up to an LSN, to a set of blocks. */
-export function replayLog(
-  blocks: PageVersions,
-  log: readonly TimedRecord[],
-  at: Lsn,
-): PageVersions {
-  const changed = log.filter(({ lsn }) => lsn <= at).map(({ page, lsn }) => [page, lsn] as const);
-  return { ...blocks, ...Object.fromEntries(changed) };
-}
-
 /** A log position, and how far each group must be staged to cover that position. */
 export interface LogMark {
   /** A CPL, or `NO_LSN`. */
   readonly at: Lsn;
   /** The last record of each group at or below `at`. */
   readonly last: Readonly<Record<PgId, Lsn>>;
-}
-
-/** Computes the {@link LogMark} of a log at an LSN. */
-export function markOf(log: readonly TimedRecord[], at: Lsn): LogMark {
-  const upto = log.filter(({ lsn }) => lsn <= at);
-  return { at, last: Object.fromEntries(upto.map(({ pg, lsn }) => [pg, lsn])) };
 }
 
 /** The state of the backup store. */
@@ -121,40 +131,8 @@ export interface ArchiveConfig {
   readonly retention: Tick;
 }
 
-/** Checks whether the whole log up to a mark is staged. */
-function isStagedUpto({ staged }: Pick<ArchiveContext, "staged">, { last }: LogMark): boolean {
-  return Object.entries(last).every(([pg, lsn]) => (staged[pg] ?? NO_LSN) >= lsn);
-}
-
-/**
- * The time of the base image after data older than the retention period is dropped. The result
- * never passes the latest restorable time.
- */
-export function baseTimeAt(
-  { baseTime, latest }: Pick<ArchiveContext, "baseTime" | "latest">,
-  now: Tick,
-  retention: Tick,
-): Tick {
-  return Math.max(baseTime, Math.min(now - retention, latest ?? baseTime));
-}
-
-/** Advances the base image to a time, and returns the new base with the remaining log. */
-export function withBaseAt(
-  contents: BackupContents,
-  time: Tick,
-): Pick<BackupContents, "base" | "log"> {
-  const at = consistentPointAt(contents, time);
-  return { base: imageAt(contents, at), log: contents.log.filter(({ lsn }) => lsn > at) };
-}
-
-/** The blocks as of a point of the staged log. */
-function imageAt({ base, log }: BackupContents, at: Lsn): Image {
-  return { at, blocks: replayLog(base.blocks, log, at) };
-}
-
-/** The machine of a backup store. */
-export const archive = ({ retention }: ArchiveConfig) =>
-  setup({
+function rules({ retention }: ArchiveConfig) {
+  return setup({
     types: {
       context: {} as ArchiveContext,
       events: {} as ArchiveEvent,
@@ -203,33 +181,57 @@ export const archive = ({ retention }: ArchiveConfig) =>
         return { type: "restore", wanted, contents: { base, log, snapshots }, since };
       }),
     },
-  }).createMachine({
-    id: "archive",
-    meta: {
-      guards: {
-        hasWindow:
-          "Nothing can be restored before the log of some time is staged (a choice of the model).",
-        isStaged: "A snapshot is complete once all of its log is staged (a choice of the model).",
-        isInWindow:
-          "A restore leads to a time from the earliest to the latest restorable one (User Guide: Restoring to a specified time).",
-        hasSnapshot: "Only a snapshot that exists is restored (a choice of the model).",
-      },
-    },
-    initial: "staging",
-    context: { base: EMPTY_IMAGE, baseTime: 0, log: [], snapshots: {}, staged: {} },
-    on: {
-      ...ignoring("takeSnapshot restoreTo restoreSnapshot"),
-      staged: { actions: "keepLog" },
-      refresh: { actions: ["advanceLatest", "dropExpired", "advanceEarliest"] },
-    },
-    states: {
-      staging: { always: { guard: "hasWindow", target: "restorable" } },
-      restorable: {
-        on: {
-          takeSnapshot: { guard: "isStaged", actions: "keepSnapshot" },
-          restoreTo: { guard: "isInWindow", actions: "sendContents" },
-          restoreSnapshot: { guard: "hasSnapshot", actions: "sendContents" },
-        },
-      },
-    },
   });
+}
+
+/** The highest CPL written at or before a given time. */
+export function consistentPointAt({ base, log }: BackupContents, time: Tick): Lsn {
+  return log.findLast((record) => record.cpl && record.time <= time)?.lsn ?? base.at;
+}
+
+/** Applies the records of a log, up to an LSN, to a set of blocks. */
+export function replayLog(
+  blocks: PageVersions,
+  log: readonly TimedRecord[],
+  at: Lsn,
+): PageVersions {
+  const changed = log.filter(({ lsn }) => lsn <= at).map(({ page, lsn }) => [page, lsn] as const);
+  return { ...blocks, ...Object.fromEntries(changed) };
+}
+
+/** Computes the {@link LogMark} of a log at an LSN. */
+export function markOf(log: readonly TimedRecord[], at: Lsn): LogMark {
+  const upto = log.filter(({ lsn }) => lsn <= at);
+  return { at, last: Object.fromEntries(upto.map(({ pg, lsn }) => [pg, lsn])) };
+}
+
+/** Checks whether the whole log up to a mark is staged. */
+function isStagedUpto({ staged }: Pick<ArchiveContext, "staged">, { last }: LogMark): boolean {
+  return Object.entries(last).every(([pg, lsn]) => (staged[pg] ?? NO_LSN) >= lsn);
+}
+
+/**
+ * The time of the base image after data older than the retention period is dropped. The result
+ * never passes the latest restorable time.
+ */
+export function baseTimeAt(
+  { baseTime, latest }: Pick<ArchiveContext, "baseTime" | "latest">,
+  now: Tick,
+  retention: Tick,
+): Tick {
+  return Math.max(baseTime, Math.min(now - retention, latest ?? baseTime));
+}
+
+/** Advances the base image to a time, and returns the new base with the remaining log. */
+export function withBaseAt(
+  contents: BackupContents,
+  time: Tick,
+): Pick<BackupContents, "base" | "log"> {
+  const at = consistentPointAt(contents, time);
+  return { base: imageAt(contents, at), log: contents.log.filter(({ lsn }) => lsn > at) };
+}
+
+/** The blocks as of a point of the staged log. */
+function imageAt({ base, log }: BackupContents, at: Lsn): Image {
+  return { at, blocks: replayLog(base.blocks, log, at) };
+}

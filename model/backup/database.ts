@@ -5,7 +5,7 @@
  * @module
  */
 import { assign, emit, setup } from "xstate";
-import { ignoring } from "../bounded_system.ts";
+import { guardsSay, ignoring } from "../bounded_system.ts";
 import type { Tick } from "../clock.ts";
 import { pageOfRecord } from "../segment/segment_state.ts";
 import { type Lsn, NO_LSN, type PgId } from "../terms.ts";
@@ -22,6 +22,39 @@ import {
   type RestoreTarget,
   type TimedRecord,
 } from "./archive.ts";
+
+/** The machine of a volume. */
+export const database = rules().createMachine({
+  id: "database",
+  initial: "absent",
+  context: { ...EMPTY_IMAGE, log: [], written: 0 },
+  on: ignoring("create write stop start restore tellRecords tellMarks snapshot"),
+  states: {
+    absent: {
+      on: { create: "available", restore: { target: "available", actions: ["cut", "replay"] } },
+    },
+    available: {
+      on: {
+        write: { actions: "append" },
+        tellRecords: { actions: "sendRecords" },
+        tellMarks: { actions: "sendMarks" },
+        snapshot: { actions: "requestSnapshot" },
+        stop: "stopped",
+        restore: { guard: "mayBeOverwritten", actions: ["cut", "replay"] },
+      },
+    },
+    stopped: {
+      on: {
+        start: "available",
+        restore: { guard: "mayBeOverwritten", actions: ["cut", "replay"] },
+      },
+    },
+  },
+  meta: guardsSay({
+    mayBeOverwritten:
+      "Never: a restore makes a new volume (User Guide: Restoring from a snapshot).",
+  }),
+});
 
 /** The state of a volume in the backup model. */
 export interface DatabaseContext extends Image {
@@ -49,6 +82,54 @@ export type DatabaseEvent =
   | { readonly type: "tellMarks"; readonly now: Tick }
   | { readonly type: "snapshot"; readonly name: string }
   | RestoreReply;
+
+function rules() {
+  return setup({
+    types: { context: {} as DatabaseContext, events: {} as DatabaseEvent },
+    guards: {
+      mayBeOverwritten: () => false,
+    },
+    actions: {
+      append: assign(({ context, event }) =>
+        event.type === "write"
+          ? { log: withMtr(context, event.batch, event.now), written: context.written + 1 }
+          : {}
+      ),
+      sendRecords: emit(({ context: { log }, event }) => {
+        const lastMtr = log.slice(log.slice(0, -1).findLastIndex(({ cpl }) => cpl) + 1);
+        return {
+          type: "store",
+          records: lastMtr.filter(({ pg }) => "pg" in event && pg === event.pg),
+        };
+      }),
+      sendMarks: emit(({ context: { log }, event }) => {
+        const now = "now" in event ? event.now : 0;
+        const endOf = (tick: Tick) => log.findLast(({ time }) => time <= tick)?.lsn ?? NO_LSN;
+        const over = Array.from({ length: now }, (_, tick) => markOf(log, endOf(tick)));
+        return { type: "refresh", now, over };
+      }),
+      requestSnapshot: emit(({ context, event }) => ({
+        ...event,
+        type: "takeSnapshot",
+        mark: markOf(context.log, databaseVdl(context)),
+      })),
+      cut: assign(({ event }) =>
+        event.type === "restore"
+          ? {
+            restored: { from: event.wanted, since: event.since },
+            at: restorePoint(event.contents, event.wanted),
+            log: [],
+          }
+          : {}
+      ),
+      replay: assign(({ context, event }) =>
+        event.type === "restore"
+          ? { blocks: restoredPages(event.contents, event.wanted, context.at) }
+          : {}
+      ),
+    },
+  });
+}
 
 /** VDL, which is the last CPL because this model makes whole mini-transactions durable at once. */
 export function databaseVdl({ at, log }: DatabaseContext): Lsn {
@@ -92,82 +173,3 @@ function restoredPages(
   if ("time" in wanted) return replayLog(base.blocks, log, at);
   return snapshots[wanted.snapshot]!.blocks;
 }
-
-/** The machine of a volume. */
-export const database = setup({
-  types: { context: {} as DatabaseContext, events: {} as DatabaseEvent },
-  guards: {
-    mayBeOverwritten: () => false,
-  },
-  actions: {
-    append: assign(({ context, event }) =>
-      event.type === "write"
-        ? { log: withMtr(context, event.batch, event.now), written: context.written + 1 }
-        : {}
-    ),
-    sendRecords: emit(({ context: { log }, event }) => {
-      const lastMtr = log.slice(log.slice(0, -1).findLastIndex(({ cpl }) => cpl) + 1);
-      return {
-        type: "store",
-        records: lastMtr.filter(({ pg }) => "pg" in event && pg === event.pg),
-      };
-    }),
-    sendMarks: emit(({ context: { log }, event }) => {
-      const now = "now" in event ? event.now : 0;
-      const endOf = (tick: Tick) => log.findLast(({ time }) => time <= tick)?.lsn ?? NO_LSN;
-      const over = Array.from({ length: now }, (_, tick) => markOf(log, endOf(tick)));
-      return { type: "refresh", now, over };
-    }),
-    requestSnapshot: emit(({ context, event }) => ({
-      ...event,
-      type: "takeSnapshot",
-      mark: markOf(context.log, databaseVdl(context)),
-    })),
-    cut: assign(({ event }) =>
-      event.type === "restore"
-        ? {
-          restored: { from: event.wanted, since: event.since },
-          at: restorePoint(event.contents, event.wanted),
-          log: [],
-        }
-        : {}
-    ),
-    replay: assign(({ context, event }) =>
-      event.type === "restore"
-        ? { blocks: restoredPages(event.contents, event.wanted, context.at) }
-        : {}
-    ),
-  },
-}).createMachine({
-  id: "database",
-  meta: {
-    guards: {
-      mayBeOverwritten:
-        "Never: a restore makes a new volume (User Guide: Restoring from a snapshot).",
-    },
-  },
-  initial: "absent",
-  context: { ...EMPTY_IMAGE, log: [], written: 0 },
-  on: ignoring("create write stop start restore tellRecords tellMarks snapshot"),
-  states: {
-    absent: {
-      on: { create: "available", restore: { target: "available", actions: ["cut", "replay"] } },
-    },
-    available: {
-      on: {
-        write: { actions: "append" },
-        tellRecords: { actions: "sendRecords" },
-        tellMarks: { actions: "sendMarks" },
-        snapshot: { actions: "requestSnapshot" },
-        stop: "stopped",
-        restore: { guard: "mayBeOverwritten", actions: ["cut", "replay"] },
-      },
-    },
-    stopped: {
-      on: {
-        start: "available",
-        restore: { guard: "mayBeOverwritten", actions: ["cut", "replay"] },
-      },
-    },
-  },
-});

@@ -5,7 +5,23 @@
  * @module
  */
 import { assign, emit, setup } from "xstate";
+import { guardsSay } from "../bounded_system.ts";
 import { type Lsn, NO_LSN, type RedoRecord } from "../terms.ts";
+
+/** The machine of a segment. */
+export const node = rules().createMachine({
+  id: "node",
+  context: { log: [], staged: NO_LSN, collected: NO_LSN },
+  on: {
+    store: { actions: "append" },
+    stage: { guard: "isAhead", actions: ["sendLog", "noteStaged"] },
+    collect: { guard: "isStaged", actions: "noteCollected" },
+  },
+  meta: guardsSay({
+    isAhead: "Each record is staged once (a choice of the model).",
+    isStaged: "A record is collected only once it is in the backup (S18 §2.1).",
+  }),
+});
 
 /** The state of a segment in the backup model. */
 export interface NodeContext {
@@ -22,40 +38,27 @@ export type NodeEvent =
   | { readonly type: "store"; readonly records: readonly RedoRecord[] }
   | { readonly type: "stage" | "collect" };
 
-const endOf = ({ log }: NodeContext): Lsn => log.at(-1)?.lsn ?? NO_LSN;
-
-/** The machine of a segment. */
-export const node = setup({
-  types: { context: {} as NodeContext, events: {} as NodeEvent },
-  guards: {
-    isAhead: ({ context }) => endOf(context) > context.staged,
-    isStaged: ({ context }) => endOf(context) <= context.staged,
-  },
-  actions: {
-    append: assign(({ context: { log }, event }) =>
-      event.type === "store" ? { log: [...log, ...event.records] } : {}
-    ),
-    sendLog: emit(({ context }) => ({
-      type: "staged",
-      pg: context.log[0]!.pg,
-      upto: endOf(context),
-      records: context.log.filter(({ lsn }) => lsn > context.staged && lsn > context.collected),
-    })),
-    noteStaged: assign(({ context }) => ({ staged: endOf(context) })),
-    noteCollected: assign(({ context }) => ({ collected: endOf(context) })),
-  },
-}).createMachine({
-  id: "node",
-  meta: {
+function rules() {
+  return setup({
+    types: { context: {} as NodeContext, events: {} as NodeEvent },
     guards: {
-      isAhead: "Only what is not staged yet is staged (a choice of the model).",
-      isStaged: "A record is collected only once it is in the backup (S18 §2.1).",
+      isAhead: ({ context }) => endOf(context) > context.staged,
+      isStaged: ({ context }) => endOf(context) <= context.staged,
     },
-  },
-  context: { log: [], staged: NO_LSN, collected: NO_LSN },
-  on: {
-    store: { actions: "append" },
-    stage: { guard: "isAhead", actions: ["sendLog", "noteStaged"] },
-    collect: { guard: "isStaged", actions: "noteCollected" },
-  },
-});
+    actions: {
+      append: assign(({ context: { log }, event }) =>
+        event.type === "store" ? { log: [...log, ...event.records] } : {}
+      ),
+      sendLog: emit(({ context }) => ({
+        type: "staged",
+        pg: context.log[0]!.pg,
+        upto: endOf(context),
+        records: context.log.filter(({ lsn }) => lsn > context.staged && lsn > context.collected),
+      })),
+      noteStaged: assign(({ context }) => ({ staged: endOf(context) })),
+      noteCollected: assign(({ context }) => ({ collected: endOf(context) })),
+    },
+  });
+}
+
+const endOf = ({ log }: NodeContext): Lsn => log.at(-1)?.lsn ?? NO_LSN;

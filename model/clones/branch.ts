@@ -6,8 +6,42 @@
  * @module
  */
 import { assign, emit, setup } from "xstate";
-import { ignoring } from "../bounded_system.ts";
+import { guardsSay, ignoring } from "../bounded_system.ts";
 import { type Lsn, NO_LSN, type PageId, type VolumeId } from "../terms.ts";
+
+/** The machine of one volume. */
+export const branch = rules().createMachine({
+  id: "branch",
+  initial: "absent",
+  context: { log: [], vcl: NO_LSN, vdl: NO_LSN, applied: NO_LSN },
+  on: ignoring("create fork clone read allocate complete apply rewind delete"),
+  states: {
+    absent: {
+      on: {
+        create: { target: "available", actions: "passToPages" },
+        fork: { target: "available", actions: ["forkAtVdl", "requestPages"] },
+      },
+    },
+    available: {
+      on: {
+        allocate: { actions: "cutMtr" },
+        complete: { guard: "isIncomplete", actions: ["advanceVcl", "advanceVdl"] },
+        apply: { guard: "isDurable", actions: ["sendRecord", "noteApplied"] },
+        read: { guard: "isApplied", actions: "passToPages" },
+        clone: { guard: "isApplied", actions: "sendLog" },
+        rewind: { guard: "isAfterFork", actions: ["goBack", "passToPages"] },
+        delete: { target: "deleted", actions: "passToPages" },
+      },
+    },
+    deleted: {},
+  },
+  meta: guardsSay({
+    isIncomplete: "There must be a record above VCL (a choice of the model).",
+    isDurable: "Only a durable record is applied to its page (a choice of the model).",
+    isApplied: "Every durable record must be applied first (a choice of the model).",
+    isAfterFork: "A clone is not rewound to before it was made (User Guide: Backtracking).",
+  }),
+});
 
 export interface BranchRecord {
   readonly lsn: Lsn;
@@ -51,6 +85,53 @@ export type BranchEvent =
   | { readonly type: "allocate"; readonly pages: readonly PageId[] }
   | { readonly type: "fork"; readonly from: VolumeId; readonly source: BranchContext };
 
+function rules() {
+  return setup({
+    types: { context: {} as BranchContext, events: {} as BranchEvent },
+    guards: {
+      isIncomplete: ({ context: { log, vcl } }) => nextAfter(log, vcl) !== undefined,
+      isDurable: ({ context }) => nextToCoalesce(context) !== undefined,
+      isApplied: ({ context }) => nextToCoalesce(context) === undefined,
+      isAfterFork: ({ context: { fork }, event }) =>
+        event.type === "rewind" && event.to >= (fork?.at ?? NO_LSN),
+    },
+    actions: {
+      forkAtVdl: assign(({ event }) =>
+        event.type === "fork" ? forked(event.from, event.source, event.source.vdl) : {}
+      ),
+      cutMtr: assign(({ context: { log, fork }, event }) => {
+        const pages = event.type === "allocate" ? event.pages : [];
+        const last = log.at(-1)?.lsn ?? fork?.at ?? NO_LSN;
+        const records = pages.map((page, nth): BranchRecord => {
+          const prev = last + BigInt(nth);
+          return { lsn: prev + 1n, prev, page, cpl: nth === pages.length - 1 };
+        });
+        return { log: [...log, ...records] };
+      }),
+      advanceVcl: assign(({ context: { log, vcl } }) => ({ vcl: nextAfter(log, vcl)!.lsn })),
+      advanceVdl: assign(({ context: { log, vcl, vdl } }) => ({
+        vdl: log.findLast(({ lsn, cpl }) => cpl && lsn <= vcl)?.lsn ?? vdl,
+      })),
+      goBack: assign(({ context: { log, vdl }, event }) =>
+        event.type === "rewind"
+          ? {
+            log: log.filter(({ lsn }) => lsn <= event.to),
+            rewound: { log, vdl, to: event.to },
+            vcl: event.to,
+            vdl: event.to,
+            applied: event.to,
+          }
+          : {}
+      ),
+      sendRecord: emit(({ context }) => ({ type: "apply", ...nextToCoalesce(context) })),
+      sendLog: emit(({ context }) => ({ type: "fork", source: context })),
+      requestPages: emit(({ event }) => ({ type: "clone", of: "from" in event ? event.from : "" })),
+      passToPages: emit(({ event }) => event),
+      noteApplied: assign(({ context }) => ({ applied: nextToCoalesce(context)!.lsn })),
+    },
+  });
+}
+
 /** The last record of each page of a volume, at or below an LSN. */
 export function pagesAt({ fork, log }: BranchContext, at: Lsn): Fork["pages"] {
   const own = log.filter(({ lsn }) => lsn <= at).map(({ page, lsn }) => [page, lsn] as const);
@@ -77,82 +158,3 @@ export function nextToCoalesce({ log, applied, vdl }: BranchContext): BranchReco
 export function mtrCount({ log }: BranchContext): number {
   return log.filter(({ cpl }) => cpl).length;
 }
-
-/** The machine of one volume. */
-export const branch = setup({
-  types: { context: {} as BranchContext, events: {} as BranchEvent },
-  guards: {
-    isIncomplete: ({ context: { log, vcl } }) => nextAfter(log, vcl) !== undefined,
-    isDurable: ({ context }) => nextToCoalesce(context) !== undefined,
-    isApplied: ({ context }) => nextToCoalesce(context) === undefined,
-    isAfterFork: ({ context: { fork }, event }) =>
-      event.type === "rewind" && event.to >= (fork?.at ?? NO_LSN),
-  },
-  actions: {
-    forkAtVdl: assign(({ event }) =>
-      event.type === "fork" ? forked(event.from, event.source, event.source.vdl) : {}
-    ),
-    cutMtr: assign(({ context: { log, fork }, event }) => {
-      const pages = event.type === "allocate" ? event.pages : [];
-      const last = log.at(-1)?.lsn ?? fork?.at ?? NO_LSN;
-      const records = pages.map((page, nth): BranchRecord => {
-        const prev = last + BigInt(nth);
-        return { lsn: prev + 1n, prev, page, cpl: nth === pages.length - 1 };
-      });
-      return { log: [...log, ...records] };
-    }),
-    advanceVcl: assign(({ context: { log, vcl } }) => ({ vcl: nextAfter(log, vcl)!.lsn })),
-    advanceVdl: assign(({ context: { log, vcl, vdl } }) => ({
-      vdl: log.findLast(({ lsn, cpl }) => cpl && lsn <= vcl)?.lsn ?? vdl,
-    })),
-    goBack: assign(({ context: { log, vdl }, event }) =>
-      event.type === "rewind"
-        ? {
-          log: log.filter(({ lsn }) => lsn <= event.to),
-          rewound: { log, vdl, to: event.to },
-          vcl: event.to,
-          vdl: event.to,
-          applied: event.to,
-        }
-        : {}
-    ),
-    sendRecord: emit(({ context }) => ({ type: "apply", ...nextToCoalesce(context) })),
-    sendLog: emit(({ context }) => ({ type: "fork", source: context })),
-    requestPages: emit(({ event }) => ({ type: "clone", of: "from" in event ? event.from : "" })),
-    passToPages: emit(({ event }) => event),
-    noteApplied: assign(({ context }) => ({ applied: nextToCoalesce(context)!.lsn })),
-  },
-}).createMachine({
-  id: "branch",
-  meta: {
-    guards: {
-      isIncomplete: "There must be a record above VCL (a choice of the model).",
-      isDurable: "Only a durable record is applied to its page (a choice of the model).",
-      isApplied: "Every durable record must be applied first (a choice of the model).",
-      isAfterFork: "A clone is not rewound to before it was made (User Guide: Backtracking).",
-    },
-  },
-  initial: "absent",
-  context: { log: [], vcl: NO_LSN, vdl: NO_LSN, applied: NO_LSN },
-  on: ignoring("create fork clone read allocate complete apply rewind delete"),
-  states: {
-    absent: {
-      on: {
-        create: { target: "available", actions: "passToPages" },
-        fork: { target: "available", actions: ["forkAtVdl", "requestPages"] },
-      },
-    },
-    available: {
-      on: {
-        allocate: { actions: "cutMtr" },
-        complete: { guard: "isIncomplete", actions: ["advanceVcl", "advanceVdl"] },
-        apply: { guard: "isDurable", actions: ["sendRecord", "noteApplied"] },
-        read: { guard: "isApplied", actions: "passToPages" },
-        clone: { guard: "isApplied", actions: "sendLog" },
-        rewind: { guard: "isAfterFork", actions: ["goBack", "passToPages"] },
-        delete: { target: "deleted", actions: "passToPages" },
-      },
-    },
-    deleted: {},
-  },
-});

@@ -6,6 +6,7 @@
  * @module
  */
 import { assign, emit, setup } from "xstate";
+import { guardsSay } from "../bounded_system.ts";
 import {
   type Lsn,
   NO_LSN,
@@ -15,6 +16,36 @@ import {
   type PhysicalId,
   type VolumeId,
 } from "../terms.ts";
+
+/** The page table machine. In each family, up to `sharing` clones share pages. */
+export const pages = (sharing: number) =>
+  rules(sharing).createMachine({
+    id: "pages",
+    context: { pointers: {}, contents: {}, sources: {}, charged: {} },
+    on: {
+      create: { actions: ["beginTable", "charge"] },
+      apply: [
+        { guard: "isNew", actions: ["allocate", "point", "change", "charge"] },
+        { guard: "isShared", actions: ["allocate", "point", "change", "charge"] },
+        { actions: "change" },
+      ],
+      clone: [
+        { guard: "mayShare", actions: ["sharePointers", "joinFamily", "charge"] },
+        { actions: ["copyPages", "charge"] },
+      ],
+      read: { actions: "showPage" },
+      rewind: { actions: ["rewindPages", "charge"] },
+      delete: { actions: ["dropPointers", "charge"] },
+      free: { guard: "isUnreferenced", actions: "forgetPage" },
+    },
+    meta: guardsSay({
+      isNew: "The volume must not have the page yet (a choice of the model).",
+      isShared: "A page that volumes share is copied on write (User Guide: Cloning a volume).",
+      mayShare:
+        "A limited number of clones share pages; any further clone is a full copy (User Guide: Cloning a volume).",
+      isUnreferenced: "A page is freed only when no volume points to it (a choice of the model).",
+    }),
+  });
 
 /** The physical page of each page of a volume. */
 export type Pointers = Readonly<Record<PageId, PhysicalId>>;
@@ -33,6 +64,92 @@ export interface PageTable {
    * clones.
    */
   readonly sources: Readonly<Record<VolumeId, VolumeId>>;
+}
+
+/** The page table, and the number of pages that each family is charged for. */
+export interface PagesContext extends PageTable {
+  /** How many physical pages each family is charged for, by its first volume. */
+  readonly charged: Readonly<Record<VolumeId, number>>;
+}
+
+export type PagesEvent =
+  | { readonly type: "create" | "delete"; readonly from: VolumeId }
+  | { readonly type: "clone"; readonly of: VolumeId; readonly from: VolumeId }
+  | { readonly type: "apply"; readonly from: VolumeId; readonly page: PageId; readonly lsn: Lsn }
+  | { readonly type: "read"; readonly from: VolumeId; readonly page: PageId }
+  | { readonly type: "rewind"; readonly from: VolumeId; readonly to: Lsn }
+  | { readonly type: "free"; readonly physical: PhysicalId };
+
+function rules(sharing: number) {
+  return setup({
+    types: {
+      context: {} as PagesContext,
+      events: {} as PagesEvent,
+      emitted: {} as PageAnswer,
+    },
+    guards: {
+      isNew: ({ context, event }) => targetOf(context, event) === undefined,
+      isShared: ({ context, event }) =>
+        volumesPointingAt(context, targetOf(context, event)!).length > 1,
+      mayShare: ({ context, event }) =>
+        event.type === "clone" &&
+        cloneCount(context, rootOf(context, event.of)) < sharing,
+      isUnreferenced: ({ context, event }) =>
+        event.type === "free" && context.contents[event.physical] !== undefined &&
+        volumesPointingAt(context, event.physical).length === 0,
+    },
+    actions: {
+      beginTable: assign(({ context: { pointers }, event }) =>
+        event.type === "create" ? { pointers: { ...pointers, [event.from]: {} } } : {}
+      ),
+      // A new page starts as a copy of the page that it replaces.
+      allocate: assign(({ context, event }) => {
+        if (event.type !== "apply") return {};
+        const old = context.contents[targetOf(context, event) ?? ""] ?? [];
+        const name = physicalName(event.from, event.page, event.lsn);
+        return { contents: { ...context.contents, [name]: old } };
+      }),
+      point: assign(({ context: { pointers }, event }) => {
+        if (event.type !== "apply") return {};
+        const { from: volume, page, lsn } = event;
+        const own = { ...pointers[volume], [page]: physicalName(volume, page, lsn) };
+        return { pointers: { ...pointers, [volume]: own } };
+      }),
+      change: assign(({ context, event }) => {
+        const target = targetOf(context, event)!;
+        const held = context.contents[target] ?? [];
+        return event.type === "apply"
+          ? { contents: { ...context.contents, [target]: [...held, event.lsn] } }
+          : {};
+      }),
+      sharePointers: assign(({ context: { pointers }, event }) =>
+        event.type === "clone"
+          ? { pointers: { ...pointers, [event.from]: pointers[event.of] ?? {} } }
+          : {}
+      ),
+      joinFamily: assign(({ context: { sources }, event }) =>
+        event.type === "clone" ? { sources: { ...sources, [event.from]: event.of } } : {}
+      ),
+      copyPages: assign(({ context, event }) =>
+        event.type === "clone" ? fullCopy(context, event.of, event.from) : {}
+      ),
+      rewindPages: assign(({ context, event }) =>
+        event.type === "rewind" ? rewoundPages(context, event.from, event.to) : {}
+      ),
+      dropPointers: assign(({ context: { pointers }, event }) =>
+        event.type === "delete" ? { pointers: omit(pointers, event.from) } : {}
+      ),
+      forgetPage: assign(({ context: { contents }, event }) =>
+        event.type === "free" ? { contents: omit(contents, event.physical) } : {}
+      ),
+      showPage: emit(({ context, event }): PageAnswer => ({
+        type: "page",
+        page: "page" in event ? event.page : "",
+        lsn: context.contents[targetOf(context, event) ?? ""]?.at(-1) ?? NO_LSN,
+      })),
+      charge: assign(({ context }) => ({ charged: pagesInUse(context) })),
+    },
+  });
 }
 
 /** The first volume of the family of a volume. */
@@ -127,121 +244,7 @@ function fullCopy(
   };
 }
 
-/** The page table, and the number of pages that each family is charged for. */
-export interface PagesContext extends PageTable {
-  /** How many physical pages each family is charged for, by its first volume. */
-  readonly charged: Readonly<Record<VolumeId, number>>;
-}
-
-export type PagesEvent =
-  | { readonly type: "create" | "delete"; readonly from: VolumeId }
-  | { readonly type: "clone"; readonly of: VolumeId; readonly from: VolumeId }
-  | { readonly type: "apply"; readonly from: VolumeId; readonly page: PageId; readonly lsn: Lsn }
-  | { readonly type: "read"; readonly from: VolumeId; readonly page: PageId }
-  | { readonly type: "rewind"; readonly from: VolumeId; readonly to: Lsn }
-  | { readonly type: "free"; readonly physical: PhysicalId };
-
 /** The physical page that an event refers to, if the volume has that page. */
 function targetOf({ pointers }: PageTable, event: PagesEvent): PhysicalId | undefined {
   return "page" in event ? pointers[event.from]?.[event.page] : undefined;
 }
-
-/** The page table machine. In each family, up to `sharing` clones share pages. */
-export const pages = (sharing: number) =>
-  setup({
-    types: {
-      context: {} as PagesContext,
-      events: {} as PagesEvent,
-      emitted: {} as PageAnswer,
-    },
-    guards: {
-      isNew: ({ context, event }) => targetOf(context, event) === undefined,
-      isShared: ({ context, event }) =>
-        volumesPointingAt(context, targetOf(context, event)!).length > 1,
-      mayShare: ({ context, event }) =>
-        event.type === "clone" &&
-        cloneCount(context, rootOf(context, event.of)) < sharing,
-      isUnreferenced: ({ context, event }) =>
-        event.type === "free" && context.contents[event.physical] !== undefined &&
-        volumesPointingAt(context, event.physical).length === 0,
-    },
-    actions: {
-      beginTable: assign(({ context: { pointers }, event }) =>
-        event.type === "create" ? { pointers: { ...pointers, [event.from]: {} } } : {}
-      ),
-      // A new page starts as a copy of the page that it replaces.
-      allocate: assign(({ context, event }) => {
-        if (event.type !== "apply") return {};
-        const old = context.contents[targetOf(context, event) ?? ""] ?? [];
-        const name = physicalName(event.from, event.page, event.lsn);
-        return { contents: { ...context.contents, [name]: old } };
-      }),
-      point: assign(({ context: { pointers }, event }) => {
-        if (event.type !== "apply") return {};
-        const { from: volume, page, lsn } = event;
-        const own = { ...pointers[volume], [page]: physicalName(volume, page, lsn) };
-        return { pointers: { ...pointers, [volume]: own } };
-      }),
-      change: assign(({ context, event }) => {
-        const target = targetOf(context, event)!;
-        const held = context.contents[target] ?? [];
-        return event.type === "apply"
-          ? { contents: { ...context.contents, [target]: [...held, event.lsn] } }
-          : {};
-      }),
-      sharePointers: assign(({ context: { pointers }, event }) =>
-        event.type === "clone"
-          ? { pointers: { ...pointers, [event.from]: pointers[event.of] ?? {} } }
-          : {}
-      ),
-      joinFamily: assign(({ context: { sources }, event }) =>
-        event.type === "clone" ? { sources: { ...sources, [event.from]: event.of } } : {}
-      ),
-      copyPages: assign(({ context, event }) =>
-        event.type === "clone" ? fullCopy(context, event.of, event.from) : {}
-      ),
-      rewindPages: assign(({ context, event }) =>
-        event.type === "rewind" ? rewoundPages(context, event.from, event.to) : {}
-      ),
-      dropPointers: assign(({ context: { pointers }, event }) =>
-        event.type === "delete" ? { pointers: omit(pointers, event.from) } : {}
-      ),
-      forgetPage: assign(({ context: { contents }, event }) =>
-        event.type === "free" ? { contents: omit(contents, event.physical) } : {}
-      ),
-      showPage: emit(({ context, event }): PageAnswer => ({
-        type: "page",
-        page: "page" in event ? event.page : "",
-        lsn: context.contents[targetOf(context, event) ?? ""]?.at(-1) ?? NO_LSN,
-      })),
-      charge: assign(({ context }) => ({ charged: pagesInUse(context) })),
-    },
-  }).createMachine({
-    id: "pages",
-    meta: {
-      guards: {
-        isNew: "The volume must not have the page yet (a choice of the model).",
-        isShared: "A page that volumes share is copied on write (User Guide: Cloning a volume).",
-        mayShare:
-          "Only so many clones share pages; the next is a full copy (User Guide: Cloning a volume).",
-        isUnreferenced: "A page is freed only when no volume points to it (a choice of the model).",
-      },
-    },
-    context: { pointers: {}, contents: {}, sources: {}, charged: {} },
-    on: {
-      create: { actions: ["beginTable", "charge"] },
-      apply: [
-        { guard: "isNew", actions: ["allocate", "point", "change", "charge"] },
-        { guard: "isShared", actions: ["allocate", "point", "change", "charge"] },
-        { actions: "change" },
-      ],
-      clone: [
-        { guard: "mayShare", actions: ["sharePointers", "joinFamily", "charge"] },
-        { actions: ["copyPages", "charge"] },
-      ],
-      read: { actions: "showPage" },
-      rewind: { actions: ["rewindPages", "charge"] },
-      delete: { actions: ["dropPointers", "charge"] },
-      free: { guard: "isUnreferenced", actions: "forgetPage" },
-    },
-  });

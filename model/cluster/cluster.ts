@@ -6,7 +6,7 @@
  * @module
  */
 import { and, assign, setup } from "xstate";
-import { ignoring } from "../bounded_system.ts";
+import { guardsSay, ignoring } from "../bounded_system.ts";
 import { type Epoch, FIRST_EPOCH, type InstanceId, withNames, withoutNames } from "../terms.ts";
 import {
   candidates,
@@ -19,6 +19,91 @@ import {
   readerEndpointTargets,
 } from "./failover_candidates.ts";
 
+/** The failover machine of a cluster. State names are Aurora's cluster statuses. */
+export const cluster = (config: ClusterConfig) =>
+  rules(config).createMachine({
+    id: "cluster",
+    initial: "creating",
+    context: {
+      tiers: Object.fromEntries(
+        Object.entries(config.instances).map(([name, { tier }]) => [name, tier]),
+      ),
+      writer: "",
+      epoch: FIRST_EPOCH,
+      readers: {},
+      missing: {},
+      targets: [],
+      writerEndpoint: [],
+      readerEndpoint: [],
+      customEndpoints: {},
+      instanceEndpoints: {},
+    },
+    on: ignoring(
+      "create lose attach retier choose recreate promote abandon",
+      "pointWriter pointReader pointCustom",
+    ),
+    states: {
+      creating: {
+        on: {
+          create: { target: "available", actions: ["openFirst", "pointInstanceEndpoints"] },
+        },
+      },
+      available: {
+        on: {
+          lose: [
+            { guard: "isWriter", target: "failing-over", actions: "noteMissing" },
+            { guard: "isReader", actions: "noteMissing" },
+          ],
+          attach: { guard: "isMissing", actions: "noteAttached" },
+          // A change of tier does not cause a failover.
+          retier: { guard: "isOtherTier", actions: "setTier" },
+          pointWriter: { guard: "isWriterElsewhere", actions: "pointWriterEndpoint" },
+          pointReader: { guard: "isReaderElsewhere", actions: "pointReaderEndpoint" },
+          pointCustom: { guard: "isCustomElsewhere", actions: "pointCustomEndpoint" },
+        },
+      },
+      "failing-over": {
+        on: {
+          choose: {
+            guard: and(["isUnchosen", "isReader", "isLowestTier", "isLargest"]),
+            actions: "noteTarget",
+          },
+          // Without a reader to promote, the writer is recreated in its AZ.
+          recreate: {
+            guard: and(["isUnchosen", "isWriter", "hasNoReader"]),
+            actions: ["noteTarget", "noteBack"],
+          },
+          promote: {
+            guard: "isFenced",
+            target: "available",
+            actions: ["takeOver", "pointInstanceEndpoints"],
+          },
+          abandon: { actions: "loseTargets" },
+        },
+      },
+    },
+    meta: guardsSay({
+      isWriter: "The instance must be the writer (a choice of the model).",
+      isReader: "The instance must be a reader (a choice of the model).",
+      isMissing: "Only an instance that was lost comes back (a choice of the model).",
+      isOtherTier: "The new tier must differ from the old one (a choice of the model).",
+      isUnchosen: "One instance takes over at a time (a choice of the model).",
+      isLowestTier:
+        "A reader with the lowest tier number takes over (User Guide: High availability).",
+      isLargest:
+        "Within a tier, any of the largest instances takes over (User Guide: High availability).",
+      hasNoReader:
+        "The writer is recreated only if no reader can take over (User Guide: High availability).",
+      isFenced: "A new writer needs a new epoch, which fences the previous writer (S18 §2.4).",
+      isWriterElsewhere:
+        "The endpoint moves only if it does not lead to the writer (a choice of the model).",
+      isReaderElsewhere:
+        "The endpoint moves only if the readers have changed (a choice of the model).",
+      isCustomElsewhere:
+        "The endpoint moves only if its instances have changed (a choice of the model).",
+    }),
+  });
+
 export type ClusterEvent =
   | { readonly type: "create" | "pointWriter" | "pointReader" | "abandon" }
   | {
@@ -30,13 +115,8 @@ export type ClusterEvent =
   /** `epoch`: the volume epoch with which the chosen instance opens the volume. */
   | { readonly type: "promote"; readonly epoch: Epoch };
 
-function instanceOf(event: ClusterEvent): InstanceId {
-  return "instance" in event ? event.instance : "";
-}
-
-/** The failover machine of a cluster. State names are Aurora's cluster statuses. */
-export const cluster = (config: ClusterConfig) =>
-  setup({
+function rules(config: ClusterConfig) {
+  return setup({
     types: { context: {} as ClusterContext, events: {} as ClusterEvent },
     guards: {
       isWriter: ({ context, event }) => context.writer === instanceOf(event),
@@ -116,87 +196,9 @@ export const cluster = (config: ClusterConfig) =>
         return { customEndpoints: { ...context.customEndpoints, [event.endpoint]: to } };
       }),
     },
-  }).createMachine({
-    id: "cluster",
-    meta: {
-      guards: {
-        isWriter: "The instance must be the writer (a choice of the model).",
-        isReader: "The instance must be a reader (a choice of the model).",
-        isMissing: "Only an instance that was lost comes back (a choice of the model).",
-        isOtherTier: "The new tier must differ from the old one (a choice of the model).",
-        isUnchosen: "One instance takes over at a time (a choice of the model).",
-        isLowestTier:
-          "A reader with the lowest tier number takes over (User Guide: High availability).",
-        isLargest:
-          "Within a tier the largest takes over, and of equals any (User Guide: High availability).",
-        hasNoReader:
-          "The writer is made anew only if no reader can take over (User Guide: High availability).",
-        isFenced: "A new writer needs a new epoch, which fences the one before it (S18 §2.4).",
-        isWriterElsewhere:
-          "The endpoint moves only if it does not lead to the writer (a choice of the model).",
-        isReaderElsewhere:
-          "The endpoint moves only if the readers have changed (a choice of the model).",
-        isCustomElsewhere:
-          "The endpoint moves only if its instances have changed (a choice of the model).",
-      },
-    },
-    initial: "creating",
-    context: {
-      tiers: Object.fromEntries(
-        Object.entries(config.instances).map(([name, { tier }]) => [name, tier]),
-      ),
-      writer: "",
-      epoch: FIRST_EPOCH,
-      readers: {},
-      missing: {},
-      targets: [],
-      writerEndpoint: [],
-      readerEndpoint: [],
-      customEndpoints: {},
-      instanceEndpoints: {},
-    },
-    on: ignoring(
-      "create lose attach retier choose recreate promote abandon",
-      "pointWriter pointReader pointCustom",
-    ),
-    states: {
-      creating: {
-        on: {
-          create: { target: "available", actions: ["openFirst", "pointInstanceEndpoints"] },
-        },
-      },
-      available: {
-        on: {
-          lose: [
-            { guard: "isWriter", target: "failing-over", actions: "noteMissing" },
-            { guard: "isReader", actions: "noteMissing" },
-          ],
-          attach: { guard: "isMissing", actions: "noteAttached" },
-          // A change of tier does not cause a failover.
-          retier: { guard: "isOtherTier", actions: "setTier" },
-          pointWriter: { guard: "isWriterElsewhere", actions: "pointWriterEndpoint" },
-          pointReader: { guard: "isReaderElsewhere", actions: "pointReaderEndpoint" },
-          pointCustom: { guard: "isCustomElsewhere", actions: "pointCustomEndpoint" },
-        },
-      },
-      "failing-over": {
-        on: {
-          choose: {
-            guard: and(["isUnchosen", "isReader", "isLowestTier", "isLargest"]),
-            actions: "noteTarget",
-          },
-          // Without a reader to promote, the writer is recreated in its AZ.
-          recreate: {
-            guard: and(["isUnchosen", "isWriter", "hasNoReader"]),
-            actions: ["noteTarget", "noteBack"],
-          },
-          promote: {
-            guard: "isFenced",
-            target: "available",
-            actions: ["takeOver", "pointInstanceEndpoints"],
-          },
-          abandon: { actions: "loseTargets" },
-        },
-      },
-    },
   });
+}
+
+function instanceOf(event: ClusterEvent): InstanceId {
+  return "instance" in event ? event.instance : "";
+}

@@ -5,7 +5,27 @@
  * @module
  */
 import { assign, setup } from "xstate";
+import { guardsSay } from "../bounded_system.ts";
 import { type AzId, type NameSet, omit, type SegmentId, withNames } from "../terms.ts";
+
+/** The machine of faults within a budget. */
+export const faults = (budget: FaultBudget) =>
+  rules(budget).createMachine({
+    id: "faults",
+    context: { azs: {}, copies: {} },
+    on: {
+      crash: { guard: "mayCrash", actions: "noteCrash" },
+      restart: { guard: "mayRestart", actions: "noteRestart" },
+      loseAz: { guard: "mayLoseAz", actions: "noteLoss" },
+      regainAz: { guard: "isLost", actions: "noteReturn" },
+    },
+    meta: guardsSay({
+      mayCrash: "Only a running segment crashes, within the fault budget (a bound of the model).",
+      mayRestart: "A segment restarts if it has crashed and its AZ is up (a choice of the model).",
+      mayLoseAz: "An AZ goes down only within the fault budget (a bound of the model).",
+      isLost: "Only an AZ that is down comes back (a choice of the model).",
+    }),
+  });
 
 /** The maximum number of simultaneous faults. */
 export interface FaultBudget {
@@ -28,9 +48,8 @@ export type FaultEvent =
   | { readonly type: "crash" | "restart"; readonly segment: SegmentId; readonly az: AzId }
   | { readonly type: "loseAz" | "regainAz"; readonly az: AzId };
 
-/** The machine of faults within a budget. */
-export const faults = (budget: FaultBudget) =>
-  setup({
+function rules(budget: FaultBudget) {
+  return setup({
     types: { context: {} as FaultsContext, events: {} as FaultEvent },
     guards: {
       mayCrash: ({ context, event }) =>
@@ -54,21 +73,5 @@ export const faults = (budget: FaultBudget) =>
       noteLoss: assign(({ context, event }) => ({ azs: withNames(context.azs, event.az) })),
       noteReturn: assign(({ context, event }) => ({ azs: omit(context.azs, event.az) })),
     },
-  }).createMachine({
-    id: "faults",
-    meta: {
-      guards: {
-        mayCrash: "Only a running copy crashes, and only so many at once (a bound of the model).",
-        mayRestart: "A copy restarts if it has crashed and its AZ is up (a choice of the model).",
-        mayLoseAz: "Only so many AZs are down at once (a bound of the model).",
-        isLost: "Only an AZ that is down comes back (a choice of the model).",
-      },
-    },
-    context: { azs: {}, copies: {} },
-    on: {
-      crash: { guard: "mayCrash", actions: "noteCrash" },
-      restart: { guard: "mayRestart", actions: "noteRestart" },
-      loseAz: { guard: "mayLoseAz", actions: "noteLoss" },
-      regainAz: { guard: "isLost", actions: "noteReturn" },
-    },
   });
+}

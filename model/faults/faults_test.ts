@@ -1,6 +1,6 @@
 import { assertEquals, assertFalse } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import { azPlusOne, segmentsInAz } from "../quorum/quorum.ts";
+import { azPlusOne, segmentsByAz } from "../quorum/quorum.ts";
 import { groupOf, layoutOf } from "../quorum/volume.ts";
 import { play } from "../testing/machines.ts";
 import { type FaultBudget, type FaultEvent, faults, type FaultsContext } from "./faults.ts";
@@ -21,7 +21,7 @@ const may = (budget: FaultBudget, event: FaultEvent, ...before: FaultEvent[]) =>
 
 /** The segments that are down, each once, in the order of the members. */
 function down({ azs, copies }: FaultsContext): string {
-  const lost = Object.keys(azs).flatMap((az) => segmentsInAz(sixMembers, az));
+  const lost = Object.keys(azs).flatMap((az) => segmentsByAz(sixMembers).get(az)!);
   return sixMembers.map(({ segment }) => segment)
     .filter((segment) => lost.includes(segment) || copies[segment]).join(" ");
 }

@@ -6,8 +6,47 @@
  * @module
  */
 import { assign, emit, setup } from "xstate";
-import { ignoring } from "../bounded_system.ts";
+import { guardsSay, ignoring } from "../bounded_system.ts";
 import { type Epoch, type Lsn, NO_LSN, type PageId, type PgId, type RedoRecord } from "../terms.ts";
+
+/** The instance machine, for a volume with `pagesPerGroup` pages in each group. */
+export const engine = (pagesPerGroup: number) =>
+  rules(pagesPerGroup).createMachine({
+    id: "engine",
+    initial: "closed",
+    context: { epoch: 0, groups: 0, log: [], found: null },
+    on: {
+      ...ignoring("open learn write read refuse crash"),
+      askForGroup: { guard: "hasSeen", actions: "requestGroup" },
+    },
+    states: {
+      closed: { on: { open: { target: "open", actions: ["learnGeometry", "findLog"] } } },
+      open: {
+        on: {
+          learn: { guard: "isNewer", actions: "learnGeometry" },
+          write: { guard: "isPlaced", actions: ["placePage", "append"] },
+          read: { guard: "isFound", actions: "showPage" },
+          refuse: "outOfSpace",
+          crash: "closed",
+        },
+      },
+      // Only further growth is rejected. Pages that have a group can still be written and read.
+      outOfSpace: {
+        on: {
+          write: { guard: "isPlaced", actions: ["placePage", "append"] },
+          read: { guard: "isFound", actions: "showPage" },
+          crash: "closed",
+        },
+      },
+    },
+    meta: guardsSay({
+      isPlaced:
+        "A group is written only once an epoch has it, or no recovery would find it (derived from S18 §4.1).",
+      isFound: "A page is read only from a group that the instance knows (a choice of the model).",
+      hasSeen: "A request names an epoch that the instance has seen (a choice of the model).",
+      isNewer: "Only a newer geometry replaces the known one (derived from S18 §4.1).",
+    }),
+  });
 
 /** A record of a page. */
 export type GrowthRecord = RedoRecord & { readonly page: PageId };
@@ -33,26 +72,12 @@ export type EngineEvent =
   | { readonly type: "askForGroup"; readonly seenEpoch: Epoch }
   | { readonly type: "refuse" | "crash" };
 
-/** The name of the n-th group, from 0. */
-export function groupName(nth: number): PgId {
-  return `p${nth + 1}`;
-}
-
-/** The last record of a page in a log. */
-export function lastLsnOfPage(log: readonly GrowthRecord[], page: PageId): Lsn {
-  return log.findLast((record) => record.page === page)?.lsn ?? NO_LSN;
-}
-
-/** The instance machine, for a volume with `pagesPerGroup` pages in each group. */
-export const engine = (pagesPerGroup: number) => {
+function rules(pagesPerGroup: number) {
   /** The group of a page follows from its place in the volume, so that no page ever moves. */
   const groupIndex = (event: EngineEvent) =>
     "nth" in event ? Math.floor(event.nth / pagesPerGroup) : Infinity;
   return setup({
-    types: {
-      context: {} as EngineContext,
-      events: {} as EngineEvent,
-    },
+    types: { context: {} as EngineContext, events: {} as EngineEvent },
     guards: {
       isPlaced: ({ context, event }) => groupIndex(event) < context.groups,
       isFound: ({ context, event }) => groupIndex(event) < context.groups,
@@ -84,43 +109,15 @@ export const engine = (pagesPerGroup: number) => {
         isNew: groupIndex(event) >= groups,
       })),
     },
-  }).createMachine({
-    id: "engine",
-    meta: {
-      guards: {
-        isPlaced:
-          "A group is written only once an epoch has it, or no recovery would find it (derived from S18 §4.1).",
-        isFound:
-          "A page is read only from a group that the instance knows (a choice of the model).",
-        hasSeen: "A request names an epoch that the instance has seen (a choice of the model).",
-        isNewer: "Only a newer geometry replaces the known one (derived from S18 §4.1).",
-      },
-    },
-    initial: "closed",
-    context: { epoch: 0, groups: 0, log: [], found: null },
-    on: {
-      ...ignoring("open learn write read refuse crash"),
-      askForGroup: { guard: "hasSeen", actions: "requestGroup" },
-    },
-    states: {
-      closed: { on: { open: { target: "open", actions: ["learnGeometry", "findLog"] } } },
-      open: {
-        on: {
-          learn: { guard: "isNewer", actions: "learnGeometry" },
-          write: { guard: "isPlaced", actions: ["placePage", "append"] },
-          read: { guard: "isFound", actions: "showPage" },
-          refuse: "outOfSpace",
-          crash: "closed",
-        },
-      },
-      // Only further growth is rejected. Pages that have a group can still be written and read.
-      outOfSpace: {
-        on: {
-          write: { guard: "isPlaced", actions: ["placePage", "append"] },
-          read: { guard: "isFound", actions: "showPage" },
-          crash: "closed",
-        },
-      },
-    },
   });
-};
+}
+
+/** The name of the n-th group, from 0. */
+export function groupName(nth: number): PgId {
+  return `p${nth + 1}`;
+}
+
+/** The last record of a page in a log. */
+export function lastLsnOfPage(log: readonly GrowthRecord[], page: PageId): Lsn {
+  return log.findLast((record) => record.page === page)?.lsn ?? NO_LSN;
+}

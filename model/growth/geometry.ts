@@ -6,8 +6,32 @@
  * @module
  */
 import { assign, emit, setup } from "xstate";
-import { ignoring } from "../bounded_system.ts";
+import { guardsSay, ignoring } from "../bounded_system.ts";
 import { type Epoch, FIRST_EPOCH } from "../terms.ts";
+
+/** The machine of a geometry that begins with `groups` groups and may have up to `limit`. */
+export const geometry = (
+  { groups, limit }: { readonly groups: number; readonly limit: number },
+) =>
+  rules(limit).createMachine({
+    id: "geometry",
+    initial: "absent",
+    context: { epoch: FIRST_EPOCH, groups },
+    on: { ...ignoring("create grow"), tellGeometry: { actions: "sendGeometry" } },
+    states: {
+      absent: { on: { create: "growing", tellGeometry: {} } },
+      growing: {
+        on: { grow: { guard: "isCurrentEpoch", actions: ["addGroup", "raiseEpoch"] } },
+        always: { guard: "isFull", target: "full" },
+      },
+      full: { on: { grow: { guard: "isCurrentEpoch", actions: "tellFull" } } },
+    },
+    meta: guardsSay({
+      isCurrentEpoch:
+        "A request names the epoch, so that it adds one group if it comes twice (a choice of the model).",
+      isFull: "A volume grows up to its size limit (S17 §2.2).",
+    }),
+  });
 
 /** The geometry that the metadata service stores for a volume. The geometry survives crashes. */
 export interface GeometryContext {
@@ -23,11 +47,8 @@ export type GeometryEvent =
   | { readonly type: "tellGeometry"; readonly as: "open" | "learn" }
   | { readonly type: "grow"; readonly seenEpoch: Epoch };
 
-/** The machine of a geometry that begins with `groups` groups and may have up to `limit`. */
-export const geometry = (
-  { groups, limit }: { readonly groups: number; readonly limit: number },
-) =>
-  setup({
+function rules(limit: number) {
+  return setup({
     types: {
       context: {} as GeometryContext,
       events: {} as GeometryEvent,
@@ -49,24 +70,5 @@ export const geometry = (
       })),
       tellFull: emit({ type: "refuse" }),
     },
-  }).createMachine({
-    id: "geometry",
-    meta: {
-      guards: {
-        isCurrentEpoch:
-          "A request names the epoch, so that it adds one group if it comes twice (a choice of the model).",
-        isFull: "A volume grows up to its size limit (S17 §2.2).",
-      },
-    },
-    initial: "absent",
-    context: { epoch: FIRST_EPOCH, groups },
-    on: { ...ignoring("create grow"), tellGeometry: { actions: "sendGeometry" } },
-    states: {
-      absent: { on: { create: "growing", tellGeometry: {} } },
-      growing: {
-        on: { grow: { guard: "isCurrentEpoch", actions: ["addGroup", "raiseEpoch"] } },
-        always: { guard: "isFull", target: "full" },
-      },
-      full: { on: { grow: { guard: "isCurrentEpoch", actions: "tellFull" } } },
-    },
   });
+}

@@ -7,22 +7,10 @@
 import { emit, setup } from "xstate";
 import { ignoring } from "../bounded_system.ts";
 
-export type InstanceEvent = {
-  readonly type: "add" | "settle" | "modify" | "reboot" | "stop" | "start" | "delete";
-};
-
 const DELETE = { target: "deleting", actions: "sendLeave" } as const;
 
 /** The machine of an instance. The guards for its transitions are in the `lifecycle` machine. */
-export const instance = setup({
-  types: { events: {} as InstanceEvent },
-  actions: {
-    sendJoin: emit({ type: "join" }),
-    sendLeave: emit({ type: "leave" }),
-    sendHalted: emit({ type: "halted" }),
-    sendRunning: emit({ type: "running" }),
-  },
-}).createMachine({
+export const instance = rules().createMachine({
   id: "instance",
   initial: "absent",
   on: ignoring("add settle modify reboot stop start delete"),
@@ -42,3 +30,19 @@ export const instance = setup({
     deleted: { on: { add: "creating" } },
   },
 });
+
+export type InstanceEvent = {
+  readonly type: "add" | "settle" | "modify" | "reboot" | "stop" | "start" | "delete";
+};
+
+function rules() {
+  return setup({
+    types: { events: {} as InstanceEvent },
+    actions: {
+      sendJoin: emit({ type: "join" }),
+      sendLeave: emit({ type: "leave" }),
+      sendHalted: emit({ type: "halted" }),
+      sendRunning: emit({ type: "running" }),
+    },
+  });
+}

@@ -6,76 +6,8 @@
  * @module
  */
 import { and, assign, emit, setup } from "xstate";
-import { ignoring } from "../bounded_system.ts";
+import { guardsSay, ignoring } from "../bounded_system.ts";
 import { type InstanceId, type NameSet, withNames, withoutNames } from "../terms.ts";
-
-/** Why a cluster cannot be stopped: a global database, a replication, or a serverless cluster. */
-export type ClusterRelation = "global" | "replication" | "serverless";
-
-/** How a cluster is created: empty, from a snapshot of another engine, or as a clone. */
-export type Origin = "create" | "restore" | "clone";
-
-/** Operations that each have a dedicated cluster status while they run. */
-export const CLUSTER_TASKS = [
-  "backUp",
-  "backtrack",
-  "maintain",
-  "modify",
-  "promote",
-  "rename",
-  "resetCredentials",
-  "optimizeStorage",
-  "updateIam",
-  "upgrade",
-] as const;
-
-export type ClusterTask = typeof CLUSTER_TASKS[number];
-
-/** Events of a cluster that concern one of its instances. */
-export type InstanceTask =
-  | ("add" | "join" | "remove" | "write" | "takeOver")
-  | ("halt" | "halted" | "run" | "running");
-
-/** The state of a cluster, besides its status. */
-export interface LifecycleContext {
-  /** The cluster's instances, except instances that are being deleted. */
-  readonly members: NameSet;
-  /** The members that are running. */
-  readonly running: NameSet;
-  /** The instance that writes; empty without instances, and during a failover. */
-  readonly writer: readonly InstanceId[];
-  /** Is deletion protection on? */
-  readonly isProtected: boolean;
-  /** The reasons why the cluster cannot be stopped. */
-  readonly relations: readonly ClusterRelation[];
-  /** How the cluster was created. */
-  readonly origin: Origin;
-}
-
-/** The events of a cluster. */
-export type LifecycleEvent =
-  | { readonly type: "make"; readonly origin: Origin }
-  | { readonly type: ClusterTask }
-  | { readonly type: "settle" | "fail" | "stop" | "start" | "sevenDays" | "snapshot" | "delete" }
-  | { readonly type: "loseKey" }
-  | { readonly type: "protect"; readonly on: boolean }
-  | {
-    readonly type: "attend";
-    readonly instance: InstanceId;
-    readonly operation: "modify" | "reboot";
-  }
-  | { readonly type: InstanceTask }
-    & ({ readonly instance: InstanceId } | { readonly from: InstanceId });
-
-/** The instance that an event is about. */
-function instanceOf(event: LifecycleEvent): InstanceId {
-  return "instance" in event ? event.instance : "from" in event ? event.from : "";
-}
-
-/** The instances that run and do not write. */
-function readersIn({ running, writer }: LifecycleContext): InstanceId[] {
-  return Object.keys(running).filter((name) => !writer.includes(name)).sort();
-}
 
 /** A status in which the cluster is busy with a single operation. */
 const BUSY = { on: { settle: "available" } } as const;
@@ -91,112 +23,10 @@ const DELETE_ONLY = {
   },
 } as const;
 
-/** The initial configuration of a cluster. */
-export interface LifecycleConfig {
-  /** The initial reasons why the cluster cannot be stopped. */
-  readonly relations: readonly ClusterRelation[];
-  /** Whether deletion protection is initially on. */
-  readonly protection: boolean;
-}
-
 /** The machine of a cluster. */
 export const lifecycle = ({ relations, protection }: LifecycleConfig) =>
-  setup({
-    types: {
-      context: {} as LifecycleContext,
-      events: {} as LifecycleEvent,
-    },
-    guards: {
-      isMigration: ({ event }) => event.type === "make" && event.origin === "restore",
-      isClone: ({ context }) => context.origin === "clone",
-      isReplica: ({ context }) => context.relations.includes("replication"),
-      isOtherProtection: ({ context, event }) =>
-        event.type === "protect" && context.isProtected !== event.on,
-      isUnprotected: ({ context }) => !context.isProtected,
-      hasNoInstances: ({ context }) => Object.keys(context.members).length === 0,
-      isNew: ({ context, event }) => !(instanceOf(event) in context.members),
-      isMember: ({ context, event }) => instanceOf(event) in context.members,
-      isRunning: ({ context, event }) => instanceOf(event) in context.running,
-      isHalted: ({ context, event }) => !(instanceOf(event) in context.running),
-      isWriter: ({ context, event }) => context.writer.includes(instanceOf(event)),
-      hasReaders: ({ context }) => readersIn(context).length > 0,
-      isStandalone: ({ context }) => context.relations.length === 0,
-      areAllRunning: ({ context: { members, running } }) =>
-        Object.keys(members).every((name) => name in running),
-      areAllHalted: ({ context }) => Object.keys(context.running).length === 0,
-      isNextToHalt: ({ context, event }) =>
-        !context.writer.includes(instanceOf(event)) || readersIn(context).length === 0,
-      // These three guards are constant. They have names so that a mutant can replace them.
-      isStartedByItself: () => true,
-      mayBeChanged: () => false,
-      mayBeDecrypted: () => false,
-    },
-    actions: {
-      noteOrigin: assign(({ event }) => event.type === "make" ? { origin: event.origin } : {}),
-      noteProtection: assign(({ event }) =>
-        event.type === "protect" ? { isProtected: event.on } : {}
-      ),
-      standAlone: assign(({ context }) => ({
-        relations: context.relations.filter((relation) => relation !== "replication"),
-      })),
-      noteAdded: assign(({ context, event }) => ({
-        members: withNames(context.members, instanceOf(event)),
-      })),
-      // The first instance to join becomes the writer.
-      noteJoined: assign(({ context, event }) => ({
-        running: withNames(context.running, instanceOf(event)),
-        writer: context.writer.length > 0 ? context.writer : [instanceOf(event)],
-      })),
-      noteRemoved: assign(({ context, event }) => ({
-        members: withoutNames(context.members, instanceOf(event)),
-        running: withoutNames(context.running, instanceOf(event)),
-        writer: context.writer.filter((name) => name !== instanceOf(event)),
-      })),
-      noteHalted: assign(({ context, event }) => ({
-        running: withoutNames(context.running, instanceOf(event)),
-      })),
-      noteRunning: assign(({ context, event }) => ({
-        running: withNames(context.running, instanceOf(event)),
-      })),
-      noteWriter: assign(({ event }) => ({ writer: [instanceOf(event)] })),
-      passToStore: emit(({ event }) => event),
-      sendAdd: emit({ type: "add" }),
-      sendDelete: emit({ type: "delete" }),
-      sendStop: emit({ type: "stop" }),
-      sendStart: emit({ type: "start" }),
-      sendOperation: emit(({ event }) => ({ type: "operation" in event ? event.operation : "" })),
-    },
-  }).createMachine({
+  rules().createMachine({
     id: "lifecycle",
-    meta: {
-      guards: {
-        isMigration: "The cluster must be made by a restore (a choice of the model).",
-        isClone: "The cluster must be a clone (a choice of the model).",
-        isReplica: "The cluster must take part in a replication (a choice of the model).",
-        isOtherProtection:
-          "The new protection must differ from the old one (a choice of the model).",
-        isUnprotected: "A protected cluster is not deleted (User Guide: Deleting clusters).",
-        hasNoInstances: "A cluster is deleted after its instances (User Guide: Deleting clusters).",
-        isNew: "The instance must not be in the cluster yet (a choice of the model).",
-        isMember: "The instance must be in the cluster (a choice of the model).",
-        isRunning: "The instance must be running (a choice of the model).",
-        isHalted: "The instance must not be running (a choice of the model).",
-        isWriter: "The instance must be the writer (a choice of the model).",
-        hasReaders: "There must be a reader (a choice of the model).",
-        isStandalone:
-          "A cluster that replicates, or is global, is not stopped (User Guide: Stopping and starting).",
-        areAllRunning: "A cluster is available once all its instances run (a choice of the model).",
-        areAllHalted: "A cluster is stopped once all its instances are (a choice of the model).",
-        isNextToHalt:
-          "The writer stops last, or a reader would take over (User Guide: Stopping and starting).",
-        isStartedByItself:
-          "Always: a stopped cluster starts after seven days (User Guide: Stopping and starting).",
-        mayBeChanged:
-          "Never: nothing in a stopped cluster is changed (User Guide: Stopping and starting).",
-        mayBeDecrypted:
-          "Never: nothing is decrypted without its key (User Guide: Encrypting Aurora resources).",
-      },
-    },
     on: ignoring(
       "make settle fail protect snapshot delete loseKey stop start sevenDays",
       "add join remove attend write takeOver halt halted run running",
@@ -315,4 +145,172 @@ export const lifecycle = ({ relations, protection }: LifecycleConfig) =>
       deleting: { on: { settle: "deleted" } },
       deleted: {},
     },
+    meta: guardsSay({
+      isMigration: "The cluster must be made by a restore (a choice of the model).",
+      isClone: "The cluster must be a clone (a choice of the model).",
+      isReplica: "The cluster must take part in a replication (a choice of the model).",
+      isOtherProtection: "The new protection must differ from the old one (a choice of the model).",
+      isUnprotected: "A protected cluster is not deleted (User Guide: Deleting clusters).",
+      hasNoInstances: "A cluster is deleted after its instances (User Guide: Deleting clusters).",
+      isNew: "The instance must not be in the cluster yet (a choice of the model).",
+      isMember: "The instance must be in the cluster (a choice of the model).",
+      isRunning: "The instance must be running (a choice of the model).",
+      isHalted: "The instance must not be running (a choice of the model).",
+      isWriter: "The instance must be the writer (a choice of the model).",
+      hasReaders: "There must be a reader (a choice of the model).",
+      isStandalone:
+        "A cluster that replicates, or is global, is not stopped (User Guide: Stopping and starting).",
+      areAllRunning: "A cluster is available once all its instances run (a choice of the model).",
+      areAllHalted: "A cluster is stopped once all its instances are (a choice of the model).",
+      isNextToHalt:
+        "The writer stops last, or a reader would take over (User Guide: Stopping and starting).",
+      isStartedByItself:
+        "Always: a stopped cluster starts after seven days (User Guide: Stopping and starting).",
+      mayBeChanged:
+        "Never: nothing in a stopped cluster is changed (User Guide: Stopping and starting).",
+      mayBeDecrypted:
+        "Never: nothing is decrypted without its key (User Guide: Encrypting Aurora resources).",
+    }),
   });
+
+/** Why a cluster cannot be stopped: a global database, a replication, or a serverless cluster. */
+export type ClusterRelation = "global" | "replication" | "serverless";
+
+/** How a cluster is created: empty, from a snapshot of another engine, or as a clone. */
+export type Origin = "create" | "restore" | "clone";
+
+/** Operations that each have a dedicated cluster status while they run. */
+export const CLUSTER_TASKS = [
+  "backUp",
+  "backtrack",
+  "maintain",
+  "modify",
+  "promote",
+  "rename",
+  "resetCredentials",
+  "optimizeStorage",
+  "updateIam",
+  "upgrade",
+] as const;
+
+export type ClusterTask = typeof CLUSTER_TASKS[number];
+
+/** Events of a cluster that concern one of its instances. */
+export type InstanceTask =
+  | ("add" | "join" | "remove" | "write" | "takeOver")
+  | ("halt" | "halted" | "run" | "running");
+
+/** The state of a cluster, besides its status. */
+export interface LifecycleContext {
+  /** The cluster's instances, except instances that are being deleted. */
+  readonly members: NameSet;
+  /** The members that are running. */
+  readonly running: NameSet;
+  /** The instance that writes; empty without instances, and during a failover. */
+  readonly writer: readonly InstanceId[];
+  /** Is deletion protection on? */
+  readonly isProtected: boolean;
+  /** The reasons why the cluster cannot be stopped. */
+  readonly relations: readonly ClusterRelation[];
+  /** How the cluster was created. */
+  readonly origin: Origin;
+}
+
+/** The events of a cluster. */
+export type LifecycleEvent =
+  | { readonly type: "make"; readonly origin: Origin }
+  | { readonly type: ClusterTask }
+  | { readonly type: "settle" | "fail" | "stop" | "start" | "sevenDays" | "snapshot" | "delete" }
+  | { readonly type: "loseKey" }
+  | { readonly type: "protect"; readonly on: boolean }
+  | {
+    readonly type: "attend";
+    readonly instance: InstanceId;
+    readonly operation: "modify" | "reboot";
+  }
+  | { readonly type: InstanceTask }
+    & ({ readonly instance: InstanceId } | { readonly from: InstanceId });
+
+/** The initial configuration of a cluster. */
+export interface LifecycleConfig {
+  /** The initial reasons why the cluster cannot be stopped. */
+  readonly relations: readonly ClusterRelation[];
+  /** Whether deletion protection is initially on. */
+  readonly protection: boolean;
+}
+
+function rules() {
+  return setup({
+    types: { context: {} as LifecycleContext, events: {} as LifecycleEvent },
+    guards: {
+      isMigration: ({ event }) => event.type === "make" && event.origin === "restore",
+      isClone: ({ context }) => context.origin === "clone",
+      isReplica: ({ context }) => context.relations.includes("replication"),
+      isOtherProtection: ({ context, event }) =>
+        event.type === "protect" && context.isProtected !== event.on,
+      isUnprotected: ({ context }) => !context.isProtected,
+      hasNoInstances: ({ context }) => Object.keys(context.members).length === 0,
+      isNew: ({ context, event }) => !(instanceOf(event) in context.members),
+      isMember: ({ context, event }) => instanceOf(event) in context.members,
+      isRunning: ({ context, event }) => instanceOf(event) in context.running,
+      isHalted: ({ context, event }) => !(instanceOf(event) in context.running),
+      isWriter: ({ context, event }) => context.writer.includes(instanceOf(event)),
+      hasReaders: ({ context }) => readersIn(context).length > 0,
+      isStandalone: ({ context }) => context.relations.length === 0,
+      areAllRunning: ({ context: { members, running } }) =>
+        Object.keys(members).every((name) => name in running),
+      areAllHalted: ({ context }) => Object.keys(context.running).length === 0,
+      isNextToHalt: ({ context, event }) =>
+        !context.writer.includes(instanceOf(event)) || readersIn(context).length === 0,
+      // These three guards are constant. They have names so that a mutant can replace them.
+      isStartedByItself: () => true,
+      mayBeChanged: () => false,
+      mayBeDecrypted: () => false,
+    },
+    actions: {
+      noteOrigin: assign(({ event }) => event.type === "make" ? { origin: event.origin } : {}),
+      noteProtection: assign(({ event }) =>
+        event.type === "protect" ? { isProtected: event.on } : {}
+      ),
+      standAlone: assign(({ context }) => ({
+        relations: context.relations.filter((relation) => relation !== "replication"),
+      })),
+      noteAdded: assign(({ context, event }) => ({
+        members: withNames(context.members, instanceOf(event)),
+      })),
+      // The first instance to join becomes the writer.
+      noteJoined: assign(({ context, event }) => ({
+        running: withNames(context.running, instanceOf(event)),
+        writer: context.writer.length > 0 ? context.writer : [instanceOf(event)],
+      })),
+      noteRemoved: assign(({ context, event }) => ({
+        members: withoutNames(context.members, instanceOf(event)),
+        running: withoutNames(context.running, instanceOf(event)),
+        writer: context.writer.filter((name) => name !== instanceOf(event)),
+      })),
+      noteHalted: assign(({ context, event }) => ({
+        running: withoutNames(context.running, instanceOf(event)),
+      })),
+      noteRunning: assign(({ context, event }) => ({
+        running: withNames(context.running, instanceOf(event)),
+      })),
+      noteWriter: assign(({ event }) => ({ writer: [instanceOf(event)] })),
+      passToStore: emit(({ event }) => event),
+      sendAdd: emit({ type: "add" }),
+      sendDelete: emit({ type: "delete" }),
+      sendStop: emit({ type: "stop" }),
+      sendStart: emit({ type: "start" }),
+      sendOperation: emit(({ event }) => ({ type: "operation" in event ? event.operation : "" })),
+    },
+  });
+}
+
+/** The instance that an event is about. */
+function instanceOf(event: LifecycleEvent): InstanceId {
+  return "instance" in event ? event.instance : "from" in event ? event.from : "";
+}
+
+/** The instances that run and do not write. */
+function readersIn({ running, writer }: LifecycleContext): InstanceId[] {
+  return Object.keys(running).filter((name) => !writer.includes(name)).sort();
+}

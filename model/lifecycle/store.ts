@@ -5,7 +5,7 @@
  * @module
  */
 import { assign, setup } from "xstate";
-import { ignoring } from "../bounded_system.ts";
+import { guardsSay, ignoring } from "../bounded_system.ts";
 import {
   type AzId,
   type InstanceId,
@@ -16,6 +16,37 @@ import {
   withNames,
   withoutNames,
 } from "../terms.ts";
+
+/** The machine for a cluster's stored data. */
+export const store = rules().createMachine({
+  id: "store",
+  initial: "absent",
+  context: {
+    end: NO_LSN,
+    lost: {},
+    places: { a1: "A", b1: "B", c1: "C" },
+    attached: {},
+    snapshots: {},
+    final: [],
+  },
+  on: ignoring("make write join leave snapshot delete"),
+  states: {
+    absent: { on: { make: "present" } },
+    present: {
+      on: {
+        write: { actions: "append" },
+        join: { actions: "openVolume" },
+        leave: { actions: "closeVolume" },
+        snapshot: { guard: "isFree", actions: "keepSnapshot" },
+        delete: { guard: "isFree", target: "gone", actions: ["noteFinal", "keepSnapshot"] },
+      },
+    },
+    gone: {},
+  },
+  meta: guardsSay({
+    isFree: "No snapshot is overwritten (a choice of the model).",
+  }),
+});
 
 /** The stored data of a cluster. */
 export interface StoreContext {
@@ -41,67 +72,38 @@ export type StoreEvent =
   /** `final` is the name of the snapshot to take before the deletion, if any. */
   | { readonly type: "delete"; readonly final?: string };
 
+function rules() {
+  return setup({
+    types: { context: {} as StoreContext, events: {} as StoreEvent },
+    guards: {
+      isFree: ({ context, event }) => {
+        const name = snapshotIn(event);
+        return name === undefined || context.snapshots[name] === undefined;
+      },
+    },
+    actions: {
+      append: assign(({ context }) => ({ end: context.end + 1n })),
+      // Opening or closing the existing volume neither adds nor removes records.
+      openVolume: assign(({ context, event }) =>
+        event.type === "join" ? { attached: withNames(context.attached, event.from) } : {}
+      ),
+      closeVolume: assign(({ context, event }) =>
+        event.type === "leave" ? { attached: withoutNames(context.attached, event.from) } : {}
+      ),
+      noteFinal: assign(({ event }) => {
+        const name = snapshotIn(event);
+        return name === undefined ? {} : { final: [name] };
+      }),
+      keepSnapshot: assign(({ context: { snapshots, end }, event }) => {
+        const name = snapshotIn(event);
+        return name === undefined ? {} : { snapshots: { ...snapshots, [name]: end } };
+      }),
+    },
+  });
+}
+
 /** The snapshot that an event asks for. */
 function snapshotIn(event: StoreEvent): string | undefined {
   if (event.type === "snapshot") return event.name;
   return event.type === "delete" ? event.final : undefined;
 }
-
-/** The machine for a cluster's stored data. */
-export const store = setup({
-  types: { context: {} as StoreContext, events: {} as StoreEvent },
-  guards: {
-    isFree: ({ context, event }) => {
-      const name = snapshotIn(event);
-      return name === undefined || context.snapshots[name] === undefined;
-    },
-  },
-  actions: {
-    append: assign(({ context }) => ({ end: context.end + 1n })),
-    // Opening or closing the existing volume neither adds nor removes records.
-    openVolume: assign(({ context, event }) =>
-      event.type === "join" ? { attached: withNames(context.attached, event.from) } : {}
-    ),
-    closeVolume: assign(({ context, event }) =>
-      event.type === "leave" ? { attached: withoutNames(context.attached, event.from) } : {}
-    ),
-    noteFinal: assign(({ event }) => {
-      const name = snapshotIn(event);
-      return name === undefined ? {} : { final: [name] };
-    }),
-    keepSnapshot: assign(({ context: { snapshots, end }, event }) => {
-      const name = snapshotIn(event);
-      return name === undefined ? {} : { snapshots: { ...snapshots, [name]: end } };
-    }),
-  },
-}).createMachine({
-  id: "store",
-  meta: {
-    guards: {
-      isFree: "No snapshot is overwritten (a choice of the model).",
-    },
-  },
-  initial: "absent",
-  context: {
-    end: NO_LSN,
-    lost: {},
-    places: { a1: "A", b1: "B", c1: "C" },
-    attached: {},
-    snapshots: {},
-    final: [],
-  },
-  on: ignoring("make write join leave snapshot delete"),
-  states: {
-    absent: { on: { make: "present" } },
-    present: {
-      on: {
-        write: { actions: "append" },
-        join: { actions: "openVolume" },
-        leave: { actions: "closeVolume" },
-        snapshot: { guard: "isFree", actions: "keepSnapshot" },
-        delete: { guard: "isFree", target: "gone", actions: ["noteFinal", "keepSnapshot"] },
-      },
-    },
-    gone: {},
-  },
-});

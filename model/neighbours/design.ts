@@ -44,9 +44,6 @@ export function typed<Context, Fields = unknown>() {
   return {} as { context: Readonly<Context>; events: Message };
 }
 
-/** The `meta` of a machine: the rule behind each guard, with its source. */
-export const guardsSay = (guards: Readonly<Record<string, string>>) => ({ guards });
-
 /**
  * A trace line. If the line's kind has a `node` field, the field defaults to the emitting actor.
  */

@@ -5,79 +5,16 @@
  * @module
  */
 import { and, assign, setup } from "xstate";
-import { ignoring } from "../bounded_system.ts";
+import { guardsSay, ignoring } from "../bounded_system.ts";
 import { type InstanceId, type NameSet, omit, withNames } from "../terms.ts";
-import { actorsOf, type Design, guardsSay, show, step, typed } from "./design.ts";
-
-interface Group {
-  /** The minimum capacity of the cluster. If the minimum is 0, instances may pause. */
-  readonly min: number;
-  readonly max: number;
-  /** The promotion tier of each instance. The writer is named `writer`. */
-  readonly tiers: Readonly<Record<InstanceId, number>>;
-  readonly halves: Readonly<Record<InstanceId, number>>;
-  readonly connected: NameSet;
-}
-
-const least = ({ min }: Group) => Math.max(min, 1);
-
-function withEach({ tiers }: Group, halves: (instance: InstanceId) => number) {
-  return { halves: Object.fromEntries(Object.keys(tiers).map((name) => [name, halves(name)])) };
-}
-
-function scaled({ halves }: Group, instance: InstanceId, by: number) {
-  return { halves: { ...halves, [instance]: halves[instance]! + by } };
-}
-
-function capacities({ tiers, halves }: Group) {
-  return Object.entries(tiers).map(([instance, tier]) => {
-    return { instance, halves: halves[instance], tier, writer: instance === "writer" };
-  });
-}
+import { actorsOf, type Design, show, step, typed } from "./design.ts";
 
 /**
  * Scales a set of instances that pause together: either the writer with the readers of tiers 0 and
  * 1, or a single reader of a higher tier.
  */
-export const scaler = setup({
-  types: typed<Group, Group & { name: InstanceId }>(),
-  guards: {
-    isBelowMax: ({ context, event }) => context.halves[event.name]! < context.max,
-    isAboveMin: ({ context, event }) => context.halves[event.name]! > least(context),
-    isAboveWriter: ({ context: { halves }, event: { name } }) =>
-      name === "writer" || halves[name] !== halves["writer"],
-    isUnconnected: ({ context, event }) => !(event.name in context.connected),
-    isConnected: ({ context, event }) => event.name in context.connected,
-    mayPause: ({ context }) => context.min === 0,
-    isUnused: ({ context }) => Object.keys(context.connected).length === 0,
-  },
-  actions: {
-    configure: assign(({ event: { min, max, tiers } }) => ({ min, max, tiers })),
-    startSmall: assign(({ context }) => withEach(context, () => least(context))),
-    scaleUp: assign(({ context, event }) => scaled(context, event.name, 1)),
-    followWriter: assign(({ context, context: { halves } }) =>
-      withEach(context, (name) => Math.max(halves[name]!, halves["writer"] ?? 0))
-    ),
-    scaleDown: assign(({ context, event }) => scaled(context, event.name, -1)),
-    scaleToZero: assign(({ context }) => withEach(context, () => 0)),
-    showCapacity: show("capacity", ({ context }) => capacities(context)),
-    open: assign(({ context, event }) => ({ connected: withNames(context.connected, event.name) })),
-    close: assign(({ context, event }) => ({ connected: omit(context.connected, event.name) })),
-    showOpened: show("connection", ({ event }) => ({ instance: event.name })),
-    showClosed: show("connection", ({ event }) => ({ instance: event.name, closed: true })),
-  },
-}).createMachine({
+export const scaler = rules().createMachine({
   id: "scaler",
-  meta: guardsSay({
-    isBelowMax: "No instance grows beyond the range (User Guide: Setting the capacity range).",
-    isAboveMin: "No instance shrinks below the range (User Guide: Setting the capacity range).",
-    isAboveWriter:
-      "A reader of tier 0 or 1 is never smaller than the writer (User Guide: How Serverless v2 works).",
-    isUnconnected: "An instance has one connection at most (a choice of the model).",
-    isConnected: "Only a connection that is open is closed (a choice of the model).",
-    mayPause: "Only a range that begins at 0 lets instances pause (User Guide: Scaling to zero).",
-    isUnused: "A connection keeps instances from pausing (User Guide: Scaling to zero).",
-  }),
   initial: "absent",
   context: { min: 0, max: 0, tiers: {}, halves: {}, connected: {} },
   on: ignoring("create grow shrink connect disconnect idle resume"),
@@ -105,7 +42,76 @@ export const scaler = setup({
     paused: { on: { connect: "resuming" } },
     resuming: { on: { resume: { target: "running", actions: ["startSmall", "showCapacity"] } } },
   },
+  meta: guardsSay({
+    isBelowMax: "No instance grows beyond the range (User Guide: Setting the capacity range).",
+    isAboveMin: "No instance shrinks below the range (User Guide: Setting the capacity range).",
+    isAboveWriter:
+      "A reader of tier 0 or 1 is never smaller than the writer (User Guide: How Serverless v2 works).",
+    isUnconnected: "An instance has one connection at most (a choice of the model).",
+    isConnected: "Only a connection that is open is closed (a choice of the model).",
+    mayPause: "Only a range that begins at 0 lets instances pause (User Guide: Scaling to zero).",
+    isUnused: "A connection keeps instances from pausing (User Guide: Scaling to zero).",
+  }),
 });
+
+interface Group {
+  /** The minimum capacity of the cluster. If the minimum is 0, instances may pause. */
+  readonly min: number;
+  readonly max: number;
+  /** The promotion tier of each instance. The writer is named `writer`. */
+  readonly tiers: Readonly<Record<InstanceId, number>>;
+  readonly halves: Readonly<Record<InstanceId, number>>;
+  readonly connected: NameSet;
+}
+
+function rules() {
+  return setup({
+    types: typed<Group, Group & { name: InstanceId }>(),
+    guards: {
+      isBelowMax: ({ context, event }) => context.halves[event.name]! < context.max,
+      isAboveMin: ({ context, event }) => context.halves[event.name]! > least(context),
+      isAboveWriter: ({ context: { halves }, event: { name } }) =>
+        name === "writer" || halves[name] !== halves["writer"],
+      isUnconnected: ({ context, event }) => !(event.name in context.connected),
+      isConnected: ({ context, event }) => event.name in context.connected,
+      mayPause: ({ context }) => context.min === 0,
+      isUnused: ({ context }) => Object.keys(context.connected).length === 0,
+    },
+    actions: {
+      configure: assign(({ event: { min, max, tiers } }) => ({ min, max, tiers })),
+      startSmall: assign(({ context }) => withEach(context, () => least(context))),
+      scaleUp: assign(({ context, event }) => scaled(context, event.name, 1)),
+      followWriter: assign(({ context, context: { halves } }) =>
+        withEach(context, (name) => Math.max(halves[name]!, halves["writer"] ?? 0))
+      ),
+      scaleDown: assign(({ context, event }) => scaled(context, event.name, -1)),
+      scaleToZero: assign(({ context }) => withEach(context, () => 0)),
+      showCapacity: show("capacity", ({ context }) => capacities(context)),
+      open: assign(({ context, event }) => ({
+        connected: withNames(context.connected, event.name),
+      })),
+      close: assign(({ context, event }) => ({ connected: omit(context.connected, event.name) })),
+      showOpened: show("connection", ({ event }) => ({ instance: event.name })),
+      showClosed: show("connection", ({ event }) => ({ instance: event.name, closed: true })),
+    },
+  });
+}
+
+const least = ({ min }: Group) => Math.max(min, 1);
+
+function withEach({ tiers }: Group, halves: (instance: InstanceId) => number) {
+  return { halves: Object.fromEntries(Object.keys(tiers).map((name) => [name, halves(name)])) };
+}
+
+function scaled({ halves }: Group, instance: InstanceId, by: number) {
+  return { halves: { ...halves, [instance]: halves[instance]! + by } };
+}
+
+function capacities({ tiers, halves }: Group) {
+  return Object.entries(tiers).map(([instance, tier]) => {
+    return { instance, halves: halves[instance], tier, writer: instance === "writer" };
+  });
+}
 
 const GROUPS = { tied: { writer: 0, r1: 1 }, alone: { r2: 2 } };
 

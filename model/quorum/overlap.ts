@@ -51,16 +51,7 @@ export function blockingRule(rule: QuorumRule, members: readonly Member[]): Quor
   return { count: countedBy(of, members).size - count + 1, of };
 }
 
-/** The members in equivalence classes: no rule distinguishes two members of one class. */
-export function interchangeableIn(
-  rules: readonly QuorumRule[],
-  members: readonly Member[],
-): SegmentId[][] {
-  const sets: Set<SegmentId>[] = [new Set(members.map(({ segment }) => segment))];
-  for (const rule of rules) goalOf(rule, members, sets);
-  return interchangeable(sets);
-}
-
+/** The segments in equivalence classes: no set separates two segments of one class. */
 function interchangeable(sets: readonly ReadonlySet<SegmentId>[]): SegmentId[][] {
   const keys = new Map<SegmentId, string>();
   sets.forEach((set, nth) => {
@@ -76,7 +67,7 @@ function leastQuorum(copies: readonly SegmentId[], { rule, members }: Electorate
     quorum.delete(copy);
     if (!meets(rule, quorum, members)) quorum.add(copy);
   }
-  return members.map(({ segment }) => segment).filter((segment) => quorum.delete(segment));
+  return [...new Set(members.map(({ segment }) => segment))].filter((one) => quorum.has(one));
 }
 
 /** The part of a rule that remains to be met after some segments have been assigned. */
@@ -90,8 +81,8 @@ function goalOf(rule: QuorumRule, members: readonly Member[], sets: Set<SegmentI
   if ("count" in rule) {
     const counted = countedBy(rule.of, members);
     const known = sets.findIndex((set) => set.size === counted.size && counted.isSubsetOf(set));
-    const set = known < 0 ? sets.push(counted) - 1 : known;
-    return threshold(set, rule.count, counted.size);
+    if (known < 0) sets.push(counted);
+    return threshold(known < 0 ? sets.length - 1 : known, rule.count, counted.size);
   }
   const every = "and" in rule;
   return joined(every, (every ? rule.and : rule.or).map((part) => goalOf(part, members, sets)));
@@ -161,7 +152,9 @@ class Split {
     if (this.#hopeless.has(key)) return undefined;
     const { length } = this.parts[nth]!;
     // Try an even split first, because an even split succeeds most often.
-    for (let i = 0, taken = length >> 1; i <= length; i++, taken += i % 2 > 0 ? i : -i) {
+    for (let i = 0; i <= length; i++) {
+      const offset = i % 2 > 0 ? (i + 1) / 2 : -i / 2; // 0, 1, -1, 2, -2, ...
+      const taken = Math.floor(length / 2) + offset;
       const rest = this.search(
         nth + 1,
         this.#give(one, nth, taken),

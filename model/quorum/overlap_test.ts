@@ -4,8 +4,8 @@ import { describe, it } from "@std/testing/bdd";
 import type { Member } from "../terms.ts";
 import { anyRule, disjointPairs, minimalSets } from "../testing/quorum_sets.ts";
 import { membersDrawn, subsetsOf } from "../testing/small_volumes.ts";
-import { blockingRule, disjointQuorums, interchangeableIn, TOO_COMPLEX } from "./overlap.ts";
-import { fullAndTail, meets, type QuorumRule } from "./quorum.ts";
+import { blockingRule, disjointQuorums, TOO_COMPLEX } from "./overlap.ts";
+import { meets, type QuorumRule } from "./quorum.ts";
 
 const six = "ABCDEF";
 const anyMembers = fc.tuple(fc.subarray([...six]), fc.subarray([...six]))
@@ -92,14 +92,4 @@ it("a rule is blocked by exactly the sets whose complement does not meet it (pro
     }),
     { seed: 2018, numRuns: 200 },
   );
-});
-
-it("copies are interchangeable where each part of the rules counts both or neither", () => {
-  const mixed = membersDrawn("AB CD EF", "ACE");
-  assertEquals(interchangeableIn([fullAndTail.write], mixed), [["A", "C", "E"], ["B", "D", "F"]]);
-  assertEquals(interchangeableIn([{ count: 4, of: "all" }], mixed), [[...six]]);
-  assertEquals(interchangeableIn([{ count: 1, of: ["B", "Z"] }], mixed), [
-    ["A", "C", "D", "E", "F"],
-    ["B"],
-  ]);
 });

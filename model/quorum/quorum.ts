@@ -71,7 +71,10 @@ function countsAmong(of: CountedCopies, { kind, segment }: Member): boolean {
   if (typeof of === "string") return of === "all" || of === kind;
   if (of.length <= SHORT_LIST) return of.includes(segment);
   let names = listed.get(of);
-  if (names === undefined) listed.set(of, names = new Set(of));
+  if (names === undefined) {
+    names = new Set(of);
+    listed.set(of, names);
+  }
   return names.has(segment);
 }
 
@@ -154,11 +157,6 @@ export function segmentsByAz(members: readonly Member[]): Map<AzId, SegmentId[]>
     else azs.set(az, [segment]);
   }
   return azs;
-}
-
-/** The segments in one AZ, which all fail in an outage of that AZ. Source: S17 §2.1. */
-export function segmentsInAz(members: readonly Member[], az: AzId): SegmentId[] {
-  return segmentsByAz(members).get(az) ?? [];
 }
 
 /**

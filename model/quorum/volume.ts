@@ -5,7 +5,7 @@
  * @module
  */
 import { and, assign, emit, setup } from "xstate";
-import { ignoring } from "../bounded_system.ts";
+import { guardsSay, ignoring } from "../bounded_system.ts";
 import {
   type AzId,
   type Epoch,
@@ -23,6 +23,34 @@ import {
   threeOfFive,
   twoOfThree,
 } from "./quorum.ts";
+
+/** The volume machine. */
+export const volume = rules().createMachine({
+  id: "volume",
+  initial: "absent",
+  context: { groups: {}, epoch: FIRST_EPOCH },
+  on: ignoring("create raiseEpoch backtrack narrowWindow"),
+  states: {
+    absent: { on: { create: { target: "available", actions: "placeGroups" } } },
+    available: {
+      on: {
+        raiseEpoch: { actions: ["raiseEpoch", "sendEpoch"] },
+        backtrack: { guard: "isInWindow", actions: ["raiseEpoch", "noteRewind", "sendEpoch"] },
+        narrowWindow: {
+          guard: and(["isCurrentWriter", "isLater"]),
+          actions: ["moveWindow", "sendWindow"],
+        },
+      },
+    },
+  },
+  meta: guardsSay({
+    isInWindow: "A backtrack stays within the window (User Guide: Backtracking).",
+    isCurrentWriter:
+      "A replaced writer must not move the window past the target of a backtrack (derived from S18 §3.4).",
+    isLater:
+      "The window only shrinks, because segments may have garbage-collected older records (derived from S18 §3.4).",
+  }),
+});
 
 /** The layout of one protection group. */
 export interface GroupLayout {
@@ -77,6 +105,35 @@ export type VolumeEvent =
   | { readonly type: "backtrack"; readonly target: Lsn }
   | { readonly type: "narrowWindow"; readonly point: Lsn; readonly epoch: Epoch };
 
+function rules() {
+  return setup({
+    types: { context: {} as VolumeContext, events: {} as VolumeEvent },
+    guards: {
+      isInWindow: ({ context: { keepFrom }, event }) =>
+        event.type === "backtrack" && keepFrom !== undefined && event.target >= keepFrom,
+      isCurrentWriter: ({ context: { epoch }, event }) => "epoch" in event && event.epoch === epoch,
+      isLater: ({ context: { keepFrom }, event }) =>
+        event.type === "narrowWindow" && keepFrom !== undefined && event.point > keepFrom,
+    },
+    actions: {
+      placeGroups: assign(({ event }) => {
+        if (event.type !== "create") return {};
+        const { type: _, plan, ...origin } = event;
+        return { groups: mapGroups(plan, layoutOf), ...origin };
+      }),
+      raiseEpoch: assign(({ context }) => ({ epoch: context.epoch + 1 })),
+      noteRewind: assign(({ context: { epoch }, event }) =>
+        event.type === "backtrack" ? { rewind: { epoch, target: event.target } } : {}
+      ),
+      moveWindow: assign(({ event }) =>
+        event.type === "narrowWindow" ? { keepFrom: event.point } : {}
+      ),
+      sendEpoch: emit(({ context: { groups: _, ...order } }) => ({ type: "start", ...order })),
+      sendWindow: emit(({ context: { keepFrom } }) => ({ type: "keep", point: keepFrom })),
+    },
+  });
+}
+
 /** The AZs of each shape, and the number of segments in each AZ. */
 const COPIES_PER_AZ: Readonly<
   Record<GroupShape, Readonly<Record<AzId, number>>>
@@ -119,63 +176,6 @@ export function groupOf({ members, write, read }: GroupLayout): Group {
     read,
   };
 }
-
-/** The volume machine. */
-export const volume = setup({
-  types: {
-    context: {} as VolumeContext,
-    events: {} as VolumeEvent,
-  },
-  guards: {
-    isInWindow: ({ context: { keepFrom }, event }) =>
-      event.type === "backtrack" && keepFrom !== undefined && event.target >= keepFrom,
-    isCurrentWriter: ({ context: { epoch }, event }) => "epoch" in event && event.epoch === epoch,
-    isLater: ({ context: { keepFrom }, event }) =>
-      event.type === "narrowWindow" && keepFrom !== undefined && event.point > keepFrom,
-  },
-  actions: {
-    placeGroups: assign(({ event }) => {
-      if (event.type !== "create") return {};
-      const { type: _, plan, ...origin } = event;
-      return { groups: mapGroups(plan, layoutOf), ...origin };
-    }),
-    raiseEpoch: assign(({ context }) => ({ epoch: context.epoch + 1 })),
-    noteRewind: assign(({ context: { epoch }, event }) =>
-      event.type === "backtrack" ? { rewind: { epoch, target: event.target } } : {}
-    ),
-    moveWindow: assign(({ event }) =>
-      event.type === "narrowWindow" ? { keepFrom: event.point } : {}
-    ),
-    sendEpoch: emit(({ context: { groups: _, ...order } }) => ({ type: "start", ...order })),
-    sendWindow: emit(({ context: { keepFrom } }) => ({ type: "keep", point: keepFrom })),
-  },
-}).createMachine({
-  id: "volume",
-  meta: {
-    guards: {
-      isInWindow: "A backtrack stays within the window (User Guide: Backtracking).",
-      isCurrentWriter:
-        "A replaced writer must not move the window past the target of a backtrack (derived from S18 §3.4).",
-      isLater: "The window never grows back: segments may have collected (derived from S18 §3.4).",
-    },
-  },
-  initial: "absent",
-  context: { groups: {}, epoch: FIRST_EPOCH },
-  on: ignoring("create raiseEpoch backtrack narrowWindow"),
-  states: {
-    absent: { on: { create: { target: "available", actions: "placeGroups" } } },
-    available: {
-      on: {
-        raiseEpoch: { actions: ["raiseEpoch", "sendEpoch"] },
-        backtrack: { guard: "isInWindow", actions: ["raiseEpoch", "noteRewind", "sendEpoch"] },
-        narrowWindow: {
-          guard: and(["isCurrentWriter", "isLater"]),
-          actions: ["moveWindow", "sendWindow"],
-        },
-      },
-    },
-  },
-});
 
 /** Maps each group of a layout to a value. */
 export function mapGroups<T>(

@@ -10,7 +10,6 @@ import {
   meets,
   type QuorumRules,
   segmentsByAz,
-  segmentsInAz,
   survivorsOf,
   threeOfFive,
   threeOfFour,
@@ -171,9 +170,5 @@ describe("placement", () => {
       setsAsWords(azPlusOne(membersDrawn("AB CD EF"))),
       "ABC ABD ABE ABF CDA CDB CDE CDF EFA EFB EFC EFD".split(" "),
     );
-  });
-
-  it("an AZ without members takes nothing away", () => {
-    assertEquals(segmentsInAz(membersDrawn("AB CD EF"), "Z"), []);
   });
 });

@@ -6,7 +6,7 @@
  * @module
  */
 import { and, assign, emit, setup } from "xstate";
-import { ignoring } from "../bounded_system.ts";
+import { guardsSay, ignoring } from "../bounded_system.ts";
 import {
   isReadable,
   knownEpoch,
@@ -32,50 +32,131 @@ import {
   withLsn,
 } from "./recovery_state.ts";
 
-/** The volume configuration that a recovery needs. */
-export type RecoveryConfig = Pick<WriterConfig, "groups" | "lal" | "placement">;
-
-/** Do these segments meet the read or write quorum of every group? */
-export function meetEveryQuorum(
-  rule: "read" | "write",
-  copies: readonly SegmentId[],
-  { groups }: VolumeGroups,
-): boolean {
-  return Object.values(groups).every((group) => meets(group[rule], copies, group.members));
-}
-
-/** The recovered record that an event names, unless the segment is known to hold that record. */
-function lackingRecord({ recovered, recordsBySegment }: RecoveryContext, event: RecoveryEvent) {
-  return event.type === "tellRecord" && !recordsBySegment[event.segment]?.includes(event.lsn)
-    ? recovered.records.find(({ lsn }) => lsn === event.lsn)
-    : undefined;
-}
-
-const truncationOf = ({ sentTruncations }: RecoveryContext, event: RecoveryEvent) =>
-  sentTruncations.find(({ epoch }) => "epoch" in event && epoch === event.epoch);
-
 /** After a membership change, the recovery restarts its requests to include the new members. */
 const RESTART_ON_NEW_MEMBERS = {
   learn: { guard: "isNewMembership", target: "fencing", actions: "learnMembers" },
 } as const;
 
-/** The membership epoch that a request to a group carries. Source: S18 §4.1. */
-const stampFor = ({ members }: RecoveryContext, { pg }: { readonly pg: PgId }) =>
-  membershipStamp(knownEpoch(members, pg));
+/** The recovery machine of a volume. */
+export const recovery = (config: RecoveryConfig) =>
+  rules(config).createMachine({
+    id: "recovery",
+    initial: "closed",
+    context: {
+      ...AFTER_CRASH,
+      members: {},
+      lastEpochAsked: FIRST_EPOCH,
+      sentTruncations: [],
+      finished: [],
+    },
+    on: {
+      ...ignoring("start learn fenced answer compute writtenBack truncated undone open crash"),
+      ...ignoring("askForLog tellRecord"),
+      // These requests may arrive long after the recovery that sent them has ended or crashed.
+      tellFence: { guard: and(["hasBegun", "isNotUnderRepair"]), actions: "sendFence" },
+      tellTruncation: { guard: "isDecided", actions: "sendTruncation" },
+    },
+    states: {
+      closed: { on: { start: { target: "fencing", actions: "enterEpoch" } } },
+      fencing: {
+        on: {
+          ...RESTART_ON_NEW_MEMBERS,
+          fenced: { guard: "isOfThisEpoch", actions: "noteFenced" },
+          crash: { target: "closed", actions: "forget" },
+        },
+        always: { guard: "isFenced", target: "collecting" },
+      },
+      collecting: {
+        on: {
+          ...RESTART_ON_NEW_MEMBERS,
+          askForLog: { actions: "requestLog" },
+          answer: {
+            guard: and(["isOfThisEpoch", "isOfThisMembership", "isUnanswered"]),
+            actions: "noteAnswer",
+          },
+          compute: {
+            guard: and(["hasReadQuorum", "isHydrated"]),
+            target: "repairing",
+            actions: ["computePoints", "cutAtTarget", "listInFlight", "noteHolders"],
+          },
+          crash: { target: "closed", actions: "forget" },
+        },
+      },
+      repairing: {
+        on: {
+          ...RESTART_ON_NEW_MEMBERS,
+          tellRecord: { guard: "isLacking", actions: "sendRecord" },
+          writtenBack: { guard: "isOfThisEpoch", actions: "noteWrittenBack" },
+          crash: { target: "closed", actions: "forget" },
+        },
+        always: { guard: "isWrittenBack", target: "truncating", actions: "decideTruncation" },
+      },
+      truncating: {
+        on: {
+          ...RESTART_ON_NEW_MEMBERS,
+          truncated: { guard: "isOfThisEpoch", actions: "noteTruncated" },
+          open: {
+            guard: "isTruncated",
+            target: "open",
+            actions: ["noteFinished", "openWriter", "promote"],
+          },
+          crash: { target: "closed", actions: "forget" },
+        },
+      },
+      open: {
+        on: {
+          crash: { target: "closed", actions: "forget" },
+        },
+        initial: "undoing",
+        states: {
+          // Clients are served while transactions are undone.
+          undoing: {
+            on: { undone: { actions: "noteUndone" } },
+            always: { guard: "isClean", target: "clean" },
+          },
+          clean: {},
+        },
+      },
+    },
+    meta: guardsSay({
+      isFenced:
+        "First a write quorum is fenced, so that no older writer can complete a write (derived from S18 §2.4).",
+      isOfThisEpoch: "An answer to a recovery that crashed does not count (a choice of the model).",
+      isUnanswered: "Each segment answers once (a choice of the model).",
+      hasReadQuorum: "A read quorum of every group must have answered (S18 §2.4).",
+      isNewMembership: "Only a newer membership replaces the known one (a choice of the model).",
+      isOfThisMembership:
+        "A newcomer may have answered an earlier request before it was hydrated (derived from S18 §4.1).",
+      isNotUnderRepair:
+        "A group without a write quorum is repaired before it is recovered (S18 §2.4).",
+      isHydrated:
+        "A newcomer counts once it has the durable records and truncations from before it joined (derived from S18 §4.1).",
+      isWrittenBack:
+        "Each recovered record must be on a write quorum, or the next recovery could miss the record (derived from S18 §2.4).",
+      hasBegun:
+        "A segment learns an epoch only after the epoch's recovery has begun (a choice of the model).",
+      isLacking:
+        "Only a recovered record is written back, to a segment that may lack it (a choice of the model).",
+      isDecided:
+        "A segment learns a truncation only after the recovery has computed it (a choice of the model).",
+      isClean: "Unfinished transactions are undone after the volume opens (S17 §4.3).",
+      isTruncated:
+        "The volume opens once a write quorum knows the truncation (derived from S17 §4.3).",
+    }),
+  });
+
+/** The volume configuration that a recovery needs. */
+export type RecoveryConfig = Pick<WriterConfig, "groups" | "lal" | "placement">;
 
 type GroupRequest = Extract<RecoveryEvent, { readonly pg: PgId; readonly epoch: number }>;
 
-/** The recovery machine of a volume. */
-export const recovery = (config: RecoveryConfig) => {
+function rules(config: RecoveryConfig) {
   const areQuorum = (rule: "read" | "write", copies: object, { members }: RecoveryContext) => {
     const groups = Object.keys(config.groups).map((pg) => [pg, knownGroup(config, members, pg)]);
     return meetEveryQuorum(rule, Object.keys(copies), { groups: Object.fromEntries(groups) });
   };
   return setup({
-    types: {
-      context: {} as RecoveryContext,
-      events: {} as RecoveryEvent,
-    },
+    types: { context: {} as RecoveryContext, events: {} as RecoveryEvent },
     guards: {
       isFenced: ({ context }) => areQuorum("write", context.fenced, context),
       isOfThisEpoch: ({ context, event }) => "epoch" in event && event.epoch === context.epoch,
@@ -199,111 +280,28 @@ export const recovery = (config: RecoveryConfig) => {
       })),
       forget: assign(() => AFTER_CRASH),
     },
-  }).createMachine({
-    id: "recovery",
-    meta: {
-      guards: {
-        isFenced:
-          "First a write quorum is fenced, so that no older writer can complete a write (derived from S18 §2.4).",
-        isOfThisEpoch:
-          "An answer to a recovery that crashed does not count (a choice of the model).",
-        isUnanswered: "Each copy answers once (a choice of the model).",
-        hasReadQuorum: "A read quorum of every group must have answered (S18 §2.4).",
-        isNewMembership: "Only a newer membership replaces the known one (a choice of the model).",
-        isOfThisMembership:
-          "A newcomer may have answered an earlier request before it was hydrated (derived from S18 §4.1).",
-        isNotUnderRepair:
-          "A group without a write quorum is repaired before it is recovered (S18 §2.4).",
-        isHydrated:
-          "A newcomer counts once it knows what was durable, and what annulled, before it joined (derived from S18 §4.1).",
-        isWrittenBack:
-          "What is kept must be on a write quorum, or the next recovery could miss it (derived from S18 §2.4).",
-        hasBegun:
-          "A copy hears of an epoch only after its recovery has begun (a choice of the model).",
-        isLacking:
-          "Only a record that is kept is sent, to a copy not known to have it (a choice of the model).",
-        isDecided: "A copy hears of a truncation only after it is decided (a choice of the model).",
-        isClean: "Unfinished transactions are undone after the volume opens (S17 §4.3).",
-        isTruncated:
-          "The volume opens once a write quorum knows what is annulled (derived from S17 §4.3).",
-      },
-    },
-    initial: "closed",
-    context: {
-      ...AFTER_CRASH,
-      members: {},
-      lastEpochAsked: FIRST_EPOCH,
-      sentTruncations: [],
-      finished: [],
-    },
-    on: {
-      ...ignoring("start learn fenced answer compute writtenBack truncated undone open crash"),
-      ...ignoring("askForLog tellRecord"),
-      // These requests may arrive long after the recovery that sent them has ended or crashed.
-      tellFence: { guard: and(["hasBegun", "isNotUnderRepair"]), actions: "sendFence" },
-      tellTruncation: { guard: "isDecided", actions: "sendTruncation" },
-    },
-    states: {
-      closed: { on: { start: { target: "fencing", actions: "enterEpoch" } } },
-      fencing: {
-        on: {
-          ...RESTART_ON_NEW_MEMBERS,
-          fenced: { guard: "isOfThisEpoch", actions: "noteFenced" },
-          crash: { target: "closed", actions: "forget" },
-        },
-        always: { guard: "isFenced", target: "collecting" },
-      },
-      collecting: {
-        on: {
-          ...RESTART_ON_NEW_MEMBERS,
-          askForLog: { actions: "requestLog" },
-          answer: {
-            guard: and(["isOfThisEpoch", "isOfThisMembership", "isUnanswered"]),
-            actions: "noteAnswer",
-          },
-          compute: {
-            guard: and(["hasReadQuorum", "isHydrated"]),
-            target: "repairing",
-            actions: ["computePoints", "cutAtTarget", "listInFlight", "noteHolders"],
-          },
-          crash: { target: "closed", actions: "forget" },
-        },
-      },
-      repairing: {
-        on: {
-          ...RESTART_ON_NEW_MEMBERS,
-          tellRecord: { guard: "isLacking", actions: "sendRecord" },
-          writtenBack: { guard: "isOfThisEpoch", actions: "noteWrittenBack" },
-          crash: { target: "closed", actions: "forget" },
-        },
-        always: { guard: "isWrittenBack", target: "truncating", actions: "decideTruncation" },
-      },
-      truncating: {
-        on: {
-          ...RESTART_ON_NEW_MEMBERS,
-          truncated: { guard: "isOfThisEpoch", actions: "noteTruncated" },
-          open: {
-            guard: "isTruncated",
-            target: "open",
-            actions: ["noteFinished", "openWriter", "promote"],
-          },
-          crash: { target: "closed", actions: "forget" },
-        },
-      },
-      open: {
-        on: {
-          crash: { target: "closed", actions: "forget" },
-        },
-        initial: "undoing",
-        states: {
-          // Clients are served while transactions are undone.
-          undoing: {
-            on: { undone: { actions: "noteUndone" } },
-            always: { guard: "isClean", target: "clean" },
-          },
-          clean: {},
-        },
-      },
-    },
   });
-};
+}
+
+/** Do these segments meet the read or write quorum of every group? */
+export function meetEveryQuorum(
+  rule: "read" | "write",
+  copies: readonly SegmentId[],
+  { groups }: VolumeGroups,
+): boolean {
+  return Object.values(groups).every((group) => meets(group[rule], copies, group.members));
+}
+
+/** The recovered record that an event names, unless the segment is known to hold that record. */
+function lackingRecord({ recovered, recordsBySegment }: RecoveryContext, event: RecoveryEvent) {
+  return event.type === "tellRecord" && !recordsBySegment[event.segment]?.includes(event.lsn)
+    ? recovered.records.find(({ lsn }) => lsn === event.lsn)
+    : undefined;
+}
+
+const truncationOf = ({ sentTruncations }: RecoveryContext, event: RecoveryEvent) =>
+  sentTruncations.find(({ epoch }) => "epoch" in event && epoch === event.epoch);
+
+/** The membership epoch that a request to a group carries. Source: S18 §4.1. */
+const stampFor = ({ members }: RecoveryContext, { pg }: { readonly pg: PgId }) =>
+  membershipStamp(knownEpoch(members, pg));

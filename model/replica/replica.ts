@@ -5,7 +5,7 @@
  * @module
  */
 import { assign, emit, setup } from "xstate";
-import { ignoring } from "../bounded_system.ts";
+import { guardsSay, ignoring } from "../bounded_system.ts";
 import { pageOfRecord } from "../segment/segment_state.ts";
 import {
   type Epoch,
@@ -19,13 +19,91 @@ import {
   type RedoRecord,
 } from "../terms.ts";
 
+/** The context of a replica that has not opened the volume yet, or has crashed. */
+export const NEW_REPLICA: ReplicaContext = {
+  epoch: FIRST_EPOCH,
+  vdl: NO_LSN,
+  received: NO_LSN,
+  groupEnds: {},
+  pending: [],
+  applied: NO_LSN,
+  noted: NO_LSN,
+  pages: {},
+  fetching: {},
+  views: {},
+  closed: [],
+};
+
+/** Durable records are applied in one step, so that no read sees half of a mini-transaction. */
+const APPLY_RECORDS = ["holdForFetch", "applyToCache", "advanceGroupEnds", "dropCovered"] as const;
+
+const DETACHED = {
+  on: { open: { actions: "sendJoin" }, attach: { target: "attached", actions: "startAtVdl" } },
+} as const;
+
+/** The replica machine. */
+export const replica = rules().createMachine({
+  id: "replica",
+  initial: "detached",
+  context: NEW_REPLICA,
+  on: ignoring(
+    "open attach stream learn note promote crash",
+    "fetch tellRequest answer evict openView closeView read report",
+  ),
+  states: {
+    detached: DETACHED,
+    crashed: DETACHED,
+    attached: {
+      initial: "serving",
+      on: {
+        stream: { guard: "isNext", actions: ["takeChunk", ...APPLY_RECORDS] },
+        learn: { guard: "isHigher", actions: ["adoptVdl", ...APPLY_RECORDS] },
+        note: { guard: "isVisible", actions: "noteCommit" },
+        openView: { guard: "isNew", actions: "anchorView" },
+        closeView: { guard: "isOpen", actions: "dropView" },
+        read: { guard: "isReadable", actions: "answerRead" },
+        report: { actions: "sendReadPoint" },
+        promote: { target: "promoted", actions: ["applyRecovered", "keepWholePages"] },
+        crash: { target: "crashed", actions: "loseMemory" },
+      },
+      states: {
+        serving: {
+          on: {
+            fetch: { guard: "isAbsent", target: "fetching", actions: "askForPage" },
+            evict: { guard: "isCached", actions: "dropPage" },
+          },
+        },
+        // A replica waits for one page at a time.
+        fetching: {
+          on: {
+            tellRequest: { actions: "sendRequest" },
+            answer: {
+              guard: "isAwaited",
+              target: "serving",
+              actions: ["keepPage", "applyHeld", "endFetch"],
+            },
+          },
+        },
+      },
+    },
+    // The replica is now the writer, and keeps its cache.
+    promoted: {},
+  },
+  meta: guardsSay({
+    isNext: "The stream comes in the order of the log (S18 §3.3).",
+    isHigher: "The VDL of a replica only rises (derived from S18 §3.4).",
+    isVisible: "A commit is visible only together with its records (derived from S18 §3.4).",
+    isAbsent: "Storage is asked only for a page that is not cached (S17 §4.2.3).",
+    isAwaited: "Only the answer to the open request is taken (a choice of the model).",
+    isCached: "The page must be in the cache (a choice of the model).",
+    isNew: "Each read view is opened once (a bound of the model).",
+    isOpen: "Only an open read view is closed (a choice of the model).",
+    isReadable: "A read needs an open read view and a cached page (a choice of the model).",
+  }),
+});
+
 /** The last record of each non-empty group. */
 type GroupEnds = Readonly<Record<PgId, Lsn>>;
-
-/** Finds the last record of each group. The records must be in log order. */
-function groupEndsOf(records: readonly RedoRecord[]): GroupEnds {
-  return Object.fromEntries(records.map(({ pg, lsn }) => [pg, lsn]));
-}
 
 /** A request for a page to storage. */
 export interface PageFetch {
@@ -67,20 +145,159 @@ export interface ReplicaContext {
   readonly closed: readonly string[];
 }
 
-/** The context of a replica that has not opened the volume yet, or has crashed. */
-export const NEW_REPLICA: ReplicaContext = {
-  epoch: FIRST_EPOCH,
-  vdl: NO_LSN,
-  received: NO_LSN,
-  groupEnds: {},
-  pending: [],
-  applied: NO_LSN,
-  noted: NO_LSN,
-  pages: {},
-  fetching: {},
-  views: {},
-  closed: [],
-};
+/** A replica tells the writer its lowest read point. Source: S17 §4.2.3. */
+export interface ReadPointReport {
+  readonly type: "hear";
+  /** The replica will not read below this LSN. */
+  readonly readPoint: Lsn;
+}
+
+export type ReplicaEvent =
+  /** The writer admits the replica and sends the current VDL. */
+  | {
+    readonly type: "attach";
+    readonly vdl: Lsn;
+    readonly groupEnds: GroupEnds;
+    readonly epoch: Epoch;
+  }
+  /** The records of one mini-transaction arrive. */
+  | { readonly type: "stream"; readonly records: readonly RedoRecord[] }
+  /** A control record announces a new VDL. */
+  | { readonly type: "learn"; readonly vdl: Lsn }
+  /** The writer says that a commit was acknowledged. */
+  | { readonly type: "note"; readonly scn: Lsn }
+  /** The replica requests a page, receives a page, or evicts a page. */
+  | { readonly type: "fetch"; readonly page: PageId; readonly pg: PgId }
+  | { readonly type: "tellRequest" | "evict"; readonly page: PageId }
+  | { readonly type: "answer"; readonly page: PageId; readonly at: Lsn }
+  /** The replica asks the writer for admission, or reports its lowest read point. */
+  | { readonly type: "open" | "report" }
+  | { readonly type: "openView" | "closeView"; readonly view: string }
+  | { readonly type: "read"; readonly view: string; readonly page: PageId }
+  /**
+   * The replica has recovered the volume and becomes the writer. `records` is the log up to VDL.
+   */
+  | { readonly type: "promote"; readonly records: readonly RedoRecord[] }
+  | { readonly type: "crash" };
+
+function rules() {
+  return setup({
+    types: {
+      context: {} as ReplicaContext,
+      events: {} as ReplicaEvent,
+      emitted: {} as PageAnswer | ReadPointReport | { readonly type: "join" | "serve" },
+    },
+    guards: {
+      isNext: ({ context, event }) =>
+        event.type === "stream" && (event.records[0]?.lsn ?? NO_LSN) > context.received,
+      isHigher: ({ context, event }) => event.type === "learn" && event.vdl > context.vdl,
+      isVisible: ({ context, event }) => event.type === "note" && event.scn <= context.vdl,
+      isAbsent: ({ context, event }) => event.type === "fetch" && !(event.page in context.pages),
+      isAwaited: ({ context, event }) =>
+        event.type === "answer" && context.fetching[event.page]?.at === event.at,
+      isCached: ({ context, event }) => "page" in event && event.page in context.pages,
+      isNew: ({ context, event }) =>
+        event.type === "openView" && context.views[event.view] === undefined &&
+        !context.closed.includes(event.view),
+      isOpen: ({ context, event }) =>
+        event.type === "closeView" && context.views[event.view] !== undefined,
+      isReadable: ({ context, event }) =>
+        event.type === "read" && event.page in context.pages &&
+        context.views[event.view] !== undefined,
+    },
+    actions: {
+      startAtVdl: assign(({ event }) => {
+        if (event.type !== "attach") return {};
+        const { vdl, groupEnds, epoch } = event;
+        return { vdl, received: vdl, noted: vdl, groupEnds, epoch };
+      }),
+      takeChunk: assign(({ context, event }) =>
+        event.type === "stream"
+          ? {
+            pending: [...context.pending, ...event.records],
+            received: event.records.at(-1)!.lsn,
+          }
+          : {}
+      ),
+      // A replica receives no acknowledgements from segments, and so cannot compute VDL itself.
+      adoptVdl: assign(({ event }) => event.type === "learn" ? { vdl: event.vdl } : {}),
+      holdForFetch: assign(({ context }) => ({
+        fetching: withRecordsForFetches(context, applicableRecords(context)),
+      })),
+      applyToCache: assign(({ context }) =>
+        withRecordsInCache(context, applicableRecords(context))
+      ),
+      advanceGroupEnds: assign(({ context }) => ({
+        groupEnds: { ...context.groupEnds, ...groupEndsOf(applicableRecords(context)) },
+      })),
+      dropCovered: assign(({ context }) => ({
+        pending: context.pending.slice(applicableRecords(context).length),
+      })),
+      noteCommit: assign(({ event }) => event.type === "note" ? { noted: event.scn } : {}),
+      askForPage: assign(({ context: { fetching, vdl, groupEnds }, event }) => {
+        if (event.type !== "fetch") return {};
+        const needs = groupEnds[event.pg] ?? NO_LSN;
+        return { fetching: { ...fetching, [event.page]: { at: vdl, needs, held: [] } } };
+      }),
+      sendJoin: emit({ type: "join" }),
+      sendRequest: emit(({ context: { fetching, epoch }, event }) => {
+        const { at, needs } = Object.values(fetching)[0]!;
+        return { ...event, type: "serve", at, needs, epoch } as const;
+      }),
+      keepPage: assign(({ context: { pages }, event }) =>
+        event.type === "answer" ? { pages: { ...pages, [event.page]: event.at } } : {}
+      ),
+      applyHeld: assign(({ context: { pages, applied, fetching }, event }) => {
+        const last = event.type === "answer" ? fetching[event.page]?.held.at(-1) : undefined;
+        if (last === undefined || event.type !== "answer") return {};
+        return {
+          pages: { ...pages, [event.page]: last },
+          applied: last > applied ? last : applied,
+        };
+      }),
+      endFetch: assign(({ context, event }) =>
+        event.type === "answer" ? { fetching: omit(context.fetching, event.page) } : {}
+      ),
+      dropPage: assign(({ context, event }) =>
+        event.type === "evict" ? { pages: omit(context.pages, event.page) } : {}
+      ),
+      anchorView: assign(({ context: { views, vdl }, event }) =>
+        event.type === "openView" ? { views: { ...views, [event.view]: vdl } } : {}
+      ),
+      dropView: assign(({ context: { views, closed }, event }) =>
+        event.type === "closeView"
+          ? { views: omit(views, event.view), closed: [...closed, event.view].sort() }
+          : {}
+      ),
+      answerRead: emit(({ context: { pages }, event }): PageAnswer => {
+        const { page } = event as Extract<ReplicaEvent, { readonly type: "read" }>;
+        return { type: "page", page, lsn: pages[page]! };
+      }),
+      sendReadPoint: emit(({ context }) =>
+        ({ type: "hear", readPoint: readPointOf(context) }) as const
+      ),
+      // The old writer never announced these records as durable, but the recovery found them to be
+      // durable.
+      applyRecovered: assign(({ context, event }) =>
+        event.type === "promote"
+          ? withRecordsInCache(context, pendingAndRecovered(context, event.records))
+          : {}
+      ),
+      // Evicts pages that lack a record, because such pages would be mistaken for the latest version.
+      keepWholePages: assign(({ context, event }) =>
+        event.type === "promote"
+          ? { ...NEW_REPLICA, pages: completePages(context, event.records) }
+          : {}
+      ),
+      loseMemory: assign(() => NEW_REPLICA),
+    },
+  });
+}
+
+/** Finds the last record of each group. The records must be in log order. */
+function groupEndsOf(records: readonly RedoRecord[]): GroupEnds {
+  return Object.fromEntries(records.map(({ pg, lsn }) => [pg, lsn]));
+}
 
 /**
  * The records that may be applied: whole mini-transactions up to VDL. Source: S17 §4.2.4, rules (a)
@@ -139,215 +356,3 @@ export function readPointOf({ vdl, views, fetching }: ReplicaContext): Lsn {
   const points = [...Object.values(views), ...Object.values(fetching).map(({ at }) => at)];
   return points.reduce((least, point) => point < least ? point : least, vdl);
 }
-
-/** A replica tells the writer its lowest read point. Source: S17 §4.2.3. */
-export interface ReadPointReport {
-  readonly type: "hear";
-  /** The replica will not read below this LSN. */
-  readonly readPoint: Lsn;
-}
-
-export type ReplicaEvent =
-  /** The writer admits the replica and sends the current VDL. */
-  | {
-    readonly type: "attach";
-    readonly vdl: Lsn;
-    readonly groupEnds: GroupEnds;
-    readonly epoch: Epoch;
-  }
-  /** The records of one mini-transaction arrive. */
-  | { readonly type: "stream"; readonly records: readonly RedoRecord[] }
-  /** A control record announces a new VDL. */
-  | { readonly type: "learn"; readonly vdl: Lsn }
-  /** The writer says that a commit was acknowledged. */
-  | { readonly type: "note"; readonly scn: Lsn }
-  /** The replica requests a page, receives a page, or evicts a page. */
-  | { readonly type: "fetch"; readonly page: PageId; readonly pg: PgId }
-  | { readonly type: "tellRequest" | "evict"; readonly page: PageId }
-  | { readonly type: "answer"; readonly page: PageId; readonly at: Lsn }
-  /** The replica asks the writer for admission, or reports its lowest read point. */
-  | { readonly type: "open" | "report" }
-  | { readonly type: "openView" | "closeView"; readonly view: string }
-  | { readonly type: "read"; readonly view: string; readonly page: PageId }
-  /**
-   * The replica has recovered the volume and becomes the writer. `records` is the log up to VDL.
-   */
-  | { readonly type: "promote"; readonly records: readonly RedoRecord[] }
-  | { readonly type: "crash" };
-
-/** Durable records are applied in one step, so that no read sees half of a mini-transaction. */
-const APPLY_RECORDS = ["holdForFetch", "applyToCache", "advanceGroupEnds", "dropCovered"] as const;
-
-const DETACHED = {
-  on: { open: { actions: "sendJoin" }, attach: { target: "attached", actions: "startAtVdl" } },
-} as const;
-
-export const replica = setup({
-  types: {
-    context: {} as ReplicaContext,
-    events: {} as ReplicaEvent,
-    emitted: {} as PageAnswer | ReadPointReport | { readonly type: "join" | "serve" },
-  },
-  guards: {
-    isNext: ({ context, event }) =>
-      event.type === "stream" && (event.records[0]?.lsn ?? NO_LSN) > context.received,
-    isHigher: ({ context, event }) => event.type === "learn" && event.vdl > context.vdl,
-    isVisible: ({ context, event }) => event.type === "note" && event.scn <= context.vdl,
-    isAbsent: ({ context, event }) => event.type === "fetch" && !(event.page in context.pages),
-    isAwaited: ({ context, event }) =>
-      event.type === "answer" && context.fetching[event.page]?.at === event.at,
-    isCached: ({ context, event }) => "page" in event && event.page in context.pages,
-    isNew: ({ context, event }) =>
-      event.type === "openView" && context.views[event.view] === undefined &&
-      !context.closed.includes(event.view),
-    isOpen: ({ context, event }) =>
-      event.type === "closeView" && context.views[event.view] !== undefined,
-    isReadable: ({ context, event }) =>
-      event.type === "read" && event.page in context.pages &&
-      context.views[event.view] !== undefined,
-  },
-  actions: {
-    startAtVdl: assign(({ event }) => {
-      if (event.type !== "attach") return {};
-      const { vdl, groupEnds, epoch } = event;
-      return { vdl, received: vdl, noted: vdl, groupEnds, epoch };
-    }),
-    takeChunk: assign(({ context, event }) =>
-      event.type === "stream"
-        ? {
-          pending: [...context.pending, ...event.records],
-          received: event.records.at(-1)!.lsn,
-        }
-        : {}
-    ),
-    // A replica receives no acknowledgements from segments, and so cannot compute VDL itself.
-    adoptVdl: assign(({ event }) => event.type === "learn" ? { vdl: event.vdl } : {}),
-    holdForFetch: assign(({ context }) => ({
-      fetching: withRecordsForFetches(context, applicableRecords(context)),
-    })),
-    applyToCache: assign(({ context }) => withRecordsInCache(context, applicableRecords(context))),
-    advanceGroupEnds: assign(({ context }) => ({
-      groupEnds: { ...context.groupEnds, ...groupEndsOf(applicableRecords(context)) },
-    })),
-    dropCovered: assign(({ context }) => ({
-      pending: context.pending.slice(applicableRecords(context).length),
-    })),
-    noteCommit: assign(({ event }) => event.type === "note" ? { noted: event.scn } : {}),
-    askForPage: assign(({ context: { fetching, vdl, groupEnds }, event }) => {
-      if (event.type !== "fetch") return {};
-      const needs = groupEnds[event.pg] ?? NO_LSN;
-      return { fetching: { ...fetching, [event.page]: { at: vdl, needs, held: [] } } };
-    }),
-    sendJoin: emit({ type: "join" }),
-    sendRequest: emit(({ context: { fetching, epoch }, event }) => {
-      const { at, needs } = Object.values(fetching)[0]!;
-      return { ...event, type: "serve", at, needs, epoch } as const;
-    }),
-    keepPage: assign(({ context: { pages }, event }) =>
-      event.type === "answer" ? { pages: { ...pages, [event.page]: event.at } } : {}
-    ),
-    applyHeld: assign(({ context: { pages, applied, fetching }, event }) => {
-      const last = event.type === "answer" ? fetching[event.page]?.held.at(-1) : undefined;
-      if (last === undefined || event.type !== "answer") return {};
-      return {
-        pages: { ...pages, [event.page]: last },
-        applied: last > applied ? last : applied,
-      };
-    }),
-    endFetch: assign(({ context, event }) =>
-      event.type === "answer" ? { fetching: omit(context.fetching, event.page) } : {}
-    ),
-    dropPage: assign(({ context, event }) =>
-      event.type === "evict" ? { pages: omit(context.pages, event.page) } : {}
-    ),
-    anchorView: assign(({ context: { views, vdl }, event }) =>
-      event.type === "openView" ? { views: { ...views, [event.view]: vdl } } : {}
-    ),
-    dropView: assign(({ context: { views, closed }, event }) =>
-      event.type === "closeView"
-        ? { views: omit(views, event.view), closed: [...closed, event.view].sort() }
-        : {}
-    ),
-    answerRead: emit(({ context: { pages }, event }): PageAnswer => {
-      const { page } = event as Extract<ReplicaEvent, { readonly type: "read" }>;
-      return { type: "page", page, lsn: pages[page]! };
-    }),
-    sendReadPoint: emit(({ context }) =>
-      ({ type: "hear", readPoint: readPointOf(context) }) as const
-    ),
-    // The old writer never announced these records as durable, but the recovery found them to be
-    // durable.
-    applyRecovered: assign(({ context, event }) =>
-      event.type === "promote"
-        ? withRecordsInCache(context, pendingAndRecovered(context, event.records))
-        : {}
-    ),
-    // Evicts pages that lack a record, because such pages would be mistaken for the latest version.
-    keepWholePages: assign(({ context, event }) =>
-      event.type === "promote"
-        ? { ...NEW_REPLICA, pages: completePages(context, event.records) }
-        : {}
-    ),
-    loseMemory: assign(() => NEW_REPLICA),
-  },
-}).createMachine({
-  id: "replica",
-  meta: {
-    guards: {
-      isNext: "The stream comes in the order of the log (S18 §3.3).",
-      isHigher: "The VDL of a replica only rises (derived from S18 §3.4).",
-      isVisible: "Whoever sees a commit must see its records (derived from S18 §3.4).",
-      isAbsent: "Storage is asked only for a page that is not cached (S17 §4.2.3).",
-      isAwaited: "Only the answer to the open request is taken (a choice of the model).",
-      isCached: "The page must be in the cache (a choice of the model).",
-      isNew: "Each read view is opened once (a bound of the model).",
-      isOpen: "Only an open read view is closed (a choice of the model).",
-      isReadable: "A read needs an open read view and a cached page (a choice of the model).",
-    },
-  },
-  initial: "detached",
-  context: NEW_REPLICA,
-  on: ignoring(
-    "open attach stream learn note promote crash",
-    "fetch tellRequest answer evict openView closeView read report",
-  ),
-  states: {
-    detached: DETACHED,
-    crashed: DETACHED,
-    attached: {
-      initial: "serving",
-      on: {
-        stream: { guard: "isNext", actions: ["takeChunk", ...APPLY_RECORDS] },
-        learn: { guard: "isHigher", actions: ["adoptVdl", ...APPLY_RECORDS] },
-        note: { guard: "isVisible", actions: "noteCommit" },
-        openView: { guard: "isNew", actions: "anchorView" },
-        closeView: { guard: "isOpen", actions: "dropView" },
-        read: { guard: "isReadable", actions: "answerRead" },
-        report: { actions: "sendReadPoint" },
-        promote: { target: "promoted", actions: ["applyRecovered", "keepWholePages"] },
-        crash: { target: "crashed", actions: "loseMemory" },
-      },
-      states: {
-        serving: {
-          on: {
-            fetch: { guard: "isAbsent", target: "fetching", actions: "askForPage" },
-            evict: { guard: "isCached", actions: "dropPage" },
-          },
-        },
-        // A replica waits for one page at a time.
-        fetching: {
-          on: {
-            tellRequest: { actions: "sendRequest" },
-            answer: {
-              guard: "isAwaited",
-              target: "serving",
-              actions: ["keepPage", "applyHeld", "endFetch"],
-            },
-          },
-        },
-      },
-    },
-    // The replica is now the writer, and keeps its cache.
-    promoted: {},
-  },
-});

@@ -144,7 +144,11 @@ export function coalesce(volume: SimulatedVolume, segment: SegmentId): boolean {
   const isDue = () =>
     volume.is(segment, "online") && nextToApply(volume.context(segment)) !== undefined;
   let count = 0;
-  while (isDue() && volume.give(to(segment, "coalesce"))) count++;
+  while (isDue()) {
+    const isTaken = volume.give(to(segment, "coalesce"));
+    if (!isTaken) break;
+    count++;
+  }
   return count > 0 && any(["stage", "expire"], (type) => volume.give(to(segment, type)));
 }
 

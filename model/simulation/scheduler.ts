@@ -24,13 +24,13 @@ const LULL = 80;
 /** The network drops a message whenever more than this many messages are in flight. */
 const MAX_IN_FLIGHT = 300;
 
-/**
- * The number of targets kept in a backtrack window, and the limits on volumes, instances per
- * volume, and read views per replica.
- */
+/** The number of targets kept in a backtrack window. */
 const WINDOW = 6;
+/** The maximum number of volumes, clones included. */
 const MAX_VOLUMES = 3;
+/** The maximum number of instances per volume. */
 const MAX_INSTANCES = 5;
+/** The maximum number of read views per replica. */
 const MAX_VIEWS = 32;
 
 /** A proposed step, or a falsy value if there is nothing to propose. */
@@ -158,7 +158,11 @@ export class Scheduler {
 
   #drawFault(): Fault {
     let left = this.#random.fraction() * this.#faultShare * 10_000;
-    return FAULTS.find((fault) => (left -= this.#plan.rates[fault] ?? 0) < 0) ?? "loss";
+    for (const fault of FAULTS) {
+      left -= this.#plan.rates[fault] ?? 0;
+      if (left < 0) return fault;
+    }
+    return "loss";
   }
 
   /**
@@ -315,10 +319,8 @@ export class Scheduler {
         return [...down].every((one) => one in placement) && `crash ${placement[segment]!.az}`;
       case "partition": {
         const one = this.#pick([instance, instance, pg, this.#pick(members)]);
-        const other = segment;
-        return `cut ${
-          this.#pick([`${one}>${other}`, `${one}>${other}`, `${other}>${one}`, other, one])
-        }`;
+        const toSegment = `${one}>${segment}`;
+        return `cut ${this.#pick([toSegment, toSegment, `${segment}>${one}`, segment, one])}`;
       }
       case "disk":
         return this.#destruction(segment);

@@ -29,7 +29,11 @@ const CLUSTER_VERBS: Readonly<Record<string, Verb<SimulatedCluster>>> = {
   crash: (cluster, name) => cluster.setDown(name, true),
   restart: (cluster, name) => cluster.setDown(name, false),
   destroy: (cluster, nodes) => cluster.destroy(nodes.split(",")),
-  cut: ({ cuts }, name) => !cuts.has(name) && cuts.add(name).has(name),
+  cut({ cuts }, name) {
+    if (cuts.has(name)) return false;
+    cuts.add(name);
+    return true;
+  },
   heal: ({ cuts }, name) => cuts.delete(name),
 };
 
@@ -49,7 +53,8 @@ const VOLUME_VERBS: Readonly<Record<string, Verb<InVolume>>> = {
   drop: ({ volume }, name) => taken(volume, name) !== undefined,
   duplicate({ volume: { inFlight } }, name) {
     const message = inFlight.find((one) => one.name === name);
-    return message !== undefined && inFlight.push(message) > 0;
+    if (message !== undefined) inFlight.push(message);
+    return message !== undefined;
   },
   commit: ({ cluster, volume }, writer, pages) => cluster.commit(volume, writer, pages.split(",")),
   read: ({ cluster, volume }, instance, page, segment) =>

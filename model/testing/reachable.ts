@@ -54,10 +54,12 @@ export function reachableSets(
   const model = new TransitionSystem(system);
   const project = projection(model, look, names);
   const heard: number[] = [];
-  const listen = (vector: Int32Array, move: number) =>
-    hear && (heard[model.ruleOf(move).ask(vector)!.id] ??= names.of(
-      model.deliveries(vector, move).map(hear),
-    ));
+  const listen = (vector: Int32Array, move: number) => {
+    if (hear === undefined) return undefined;
+    const { id } = model.ruleOf(move).ask(vector)!;
+    heard[id] ??= names.of(model.deliveries(vector, move).map(hear));
+    return heard[id];
+  };
   const vectors = [model.initial];
   const known = new Set([model.initial.join()]);
   for (const vector of vectors) {
@@ -67,7 +69,9 @@ export function reachableSets(
       const to = project(after);
       const events = listen(vector, move);
       if (events !== undefined || from !== to) steps.add(`${from} > ${events ?? ""} > ${to}`);
-      if (known.size < known.add(after.join()).size) vectors.push(after);
+      const key = after.join();
+      if (!known.has(key)) vectors.push(after);
+      known.add(key);
     }
   }
   return { size: known.size, states, steps };

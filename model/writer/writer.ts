@@ -5,7 +5,7 @@
  * @module
  */
 import { and, assign, emit, setup } from "xstate";
-import { ignoring } from "../bounded_system.ts";
+import { guardsSay, ignoring } from "../bounded_system.ts";
 import { vclOf, vdlOf } from "../log_points.ts";
 import { knownEpoch, type MembersReply } from "../membership/membership_state.ts";
 import type { VolumeEvent } from "../quorum/volume.ts";
@@ -47,6 +47,101 @@ import {
   type WriterContext,
   type WriterStart,
 } from "./writer_state.ts";
+
+/** Events that a writer ignores while not open. */
+const IGNORED_EVENTS = ignoring(
+  "open allocate undo ack learn depose join hear miss submit keep trim",
+);
+
+/** Recomputes the log points and acknowledges commits after an update from the segments. */
+const ADVANCE_POINTS = ["advancePgcl", "advanceVcl", "advanceVdl", "acknowledgeCommits"] as const;
+
+/** The writer machine of a volume and a workload. */
+export const writer = (config: WriterConfig) =>
+  rules(config).createMachine({
+    id: "writer",
+    initial: "closed",
+    context: {
+      start: NEW_VOLUME,
+      batch: [],
+      log: [],
+      acks: {},
+      pgcl: Object.fromEntries(Object.keys(config.groups).map((pg) => [pg, NO_LSN])),
+      vcl: NO_LSN,
+      vdl: NO_LSN,
+      commitQueue: [],
+      acknowledged: [],
+      replicaReadPoints: {},
+      members: {},
+      previousIncarnations: [],
+    },
+    // Messages may arrive long after they were sent, even when another writer is open.
+    on: {
+      tellRecord: { guard: "hasRecord", actions: "sendRecord" },
+      tellPgmrpl: { actions: "sendPgmrpl" },
+      fetchPgmrpl: { actions: "answerPgmrpl" },
+      tellMtr: { guard: "hasMtr", actions: "sendMtr" },
+      tellVdl: { guard: "hasReached", actions: "sendVdl" },
+      tellRead: { actions: "sendRead" },
+      tellWindow: { guard: "hasReached", actions: "sendWindow" },
+      tellFork: { guard: "hasReached", actions: "sendFork" },
+      tellCommit: { guard: "hasCommit", actions: "sendCommit" },
+    },
+    states: {
+      closed: {
+        on: {
+          ...IGNORED_EVENTS,
+          open: { target: "open", actions: ["startFrom", "cutBatch"] },
+        },
+      },
+      open: {
+        on: {
+          // The instance crashed and recovered the volume again.
+          open: { guard: "isRecovered", actions: ["startFrom", "cutBatch"] },
+          allocate: {
+            guard: and(["hasBatch", "isWithinLal"]),
+            actions: ["allocateBatch", "queueCommits", "cutBatch"],
+          },
+          undo: {
+            guard: and(["hasCompensation", "isUndoWithinLal"]),
+            actions: ["allocateCompensation", "sendUndone", "cutBatch"],
+          },
+          ack: {
+            guard: "isOfThisMembership",
+            actions: ["countAck", ...ADVANCE_POINTS],
+          },
+          learn: { guard: "isNewMembership", actions: ["learnMembership", "forgetAcks"] },
+          submit: { actions: "takeBatch" },
+          keep: { actions: "moveWindow" },
+          trim: { actions: "trimLog" },
+          join: { guard: "hasRoom", actions: ["gatherReadPoint", "sendStart"] },
+          hear: { guard: "isNewReadPoint", actions: "gatherReadPoint" },
+          miss: { actions: "forgetReader" },
+          depose: { target: "deposed", actions: "loseAcks" },
+        },
+      },
+      // The writer has died, or another writer has opened the volume.
+      deposed: { on: IGNORED_EVENTS },
+    },
+    meta: guardsSay({
+      isOfThisMembership:
+        "Only acks of this membership epoch count: a segment may have been replaced (derived from S18 §4.1).",
+      isNewMembership: "Only a newer membership replaces the known one (a choice of the model).",
+      isRecovered: "The volume is opened by a recovery (a choice of the model).",
+      hasBatch: "The writer writes only the changes of the scope (a bound of the model).",
+      isWithinLal: "No LSN is allocated more than LAL above VDL (S17 §4.2.1).",
+      hasCompensation: "There must be a change left to undo (a choice of the model).",
+      isUndoWithinLal:
+        "No undo record is allocated more than LAL above VDL (derived from S17 §4.2.1).",
+      hasRoom: "A volume has at most 15 replicas (S17 §4.2.4).",
+      isNewReadPoint: "A read point is noted only if it has changed (a choice of the model).",
+      hasRecord: "Only a record that was written can arrive (a choice of the model).",
+      hasMtr: "Only an MTR that was written reaches a replica (a choice of the model).",
+      hasReached: "The writer announces only a VDL that it has reached (S18 §3.4).",
+      hasCommit:
+        "A replica learns of acknowledged commits in commit order (a choice of the model).",
+    }),
+  });
 
 /** The events of a writer. */
 export type WriterEvent =
@@ -108,17 +203,8 @@ type WriterMessage =
 /** The payload of an event that makes the writer send a message. */
 type Asked<Type extends SendEvent["type"]> = Extract<SendEvent, { readonly type: Type }>;
 
-/** Events that a writer ignores while not open. */
-const IGNORED_EVENTS = ignoring(
-  "open allocate undo ack learn depose join hear miss submit keep trim",
-);
-
-/** Recomputes the log points and acknowledges commits after an update from the segments. */
-const ADVANCE_POINTS = ["advancePgcl", "advanceVcl", "advanceVdl", "acknowledgeCommits"] as const;
-
-/** The writer machine of a volume and a workload. */
-export const writer = (config: WriterConfig) =>
-  setup({
+function rules(config: WriterConfig) {
+  return setup({
     types: {
       context: {} as WriterContext,
       events: {} as WriterEvent,
@@ -252,89 +338,5 @@ export const writer = (config: WriterConfig) =>
         return { type: "note", scn: nextAcknowledged(context, after)! } as const;
       }),
     },
-  }).createMachine({
-    id: "writer",
-    meta: {
-      guards: {
-        isOfThisMembership:
-          "Only acks of this membership epoch count: a copy may have been replaced (derived from S18 §4.1).",
-        isNewMembership: "Only a newer membership replaces the known one (a choice of the model).",
-        isRecovered: "The volume is opened by a recovery (a choice of the model).",
-        hasBatch: "The writer writes only the changes of the scope (a bound of the model).",
-        isWithinLal: "No LSN is given more than LAL above VDL (S17 §4.2.1).",
-        hasCompensation: "There must be a change left to undo (a choice of the model).",
-        isUndoWithinLal:
-          "Undo, too, gets no LSN more than LAL above VDL (derived from S17 §4.2.1).",
-        hasRoom: "A volume has at most 15 replicas (S17 §4.2.4).",
-        isNewReadPoint: "A read point is noted only if it has changed (a choice of the model).",
-        hasRecord: "Only a record that was written can arrive (a choice of the model).",
-        hasMtr: "Only an MTR that was written reaches a replica (a choice of the model).",
-        hasReached: "The writer tells others only of a VDL that it has reached (S18 §3.4).",
-        hasCommit:
-          "A replica hears of acknowledged commits, in their order (a choice of the model).",
-      },
-    },
-    initial: "closed",
-    context: {
-      start: NEW_VOLUME,
-      batch: [],
-      log: [],
-      acks: {},
-      pgcl: Object.fromEntries(Object.keys(config.groups).map((pg) => [pg, NO_LSN])),
-      vcl: NO_LSN,
-      vdl: NO_LSN,
-      commitQueue: [],
-      acknowledged: [],
-      replicaReadPoints: {},
-      members: {},
-      previousIncarnations: [],
-    },
-    // Messages may arrive long after they were sent, even when another writer is open.
-    on: {
-      tellRecord: { guard: "hasRecord", actions: "sendRecord" },
-      tellPgmrpl: { actions: "sendPgmrpl" },
-      fetchPgmrpl: { actions: "answerPgmrpl" },
-      tellMtr: { guard: "hasMtr", actions: "sendMtr" },
-      tellVdl: { guard: "hasReached", actions: "sendVdl" },
-      tellRead: { actions: "sendRead" },
-      tellWindow: { guard: "hasReached", actions: "sendWindow" },
-      tellFork: { guard: "hasReached", actions: "sendFork" },
-      tellCommit: { guard: "hasCommit", actions: "sendCommit" },
-    },
-    states: {
-      closed: {
-        on: {
-          ...IGNORED_EVENTS,
-          open: { target: "open", actions: ["startFrom", "cutBatch"] },
-        },
-      },
-      open: {
-        on: {
-          // The instance crashed and recovered the volume again.
-          open: { guard: "isRecovered", actions: ["startFrom", "cutBatch"] },
-          allocate: {
-            guard: and(["hasBatch", "isWithinLal"]),
-            actions: ["allocateBatch", "queueCommits", "cutBatch"],
-          },
-          undo: {
-            guard: and(["hasCompensation", "isUndoWithinLal"]),
-            actions: ["allocateCompensation", "sendUndone", "cutBatch"],
-          },
-          ack: {
-            guard: "isOfThisMembership",
-            actions: ["countAck", ...ADVANCE_POINTS],
-          },
-          learn: { guard: "isNewMembership", actions: ["learnMembership", "forgetAcks"] },
-          submit: { actions: "takeBatch" },
-          keep: { actions: "moveWindow" },
-          trim: { actions: "trimLog" },
-          join: { guard: "hasRoom", actions: ["gatherReadPoint", "sendStart"] },
-          hear: { guard: "isNewReadPoint", actions: "gatherReadPoint" },
-          miss: { actions: "forgetReader" },
-          depose: { target: "deposed", actions: "loseAcks" },
-        },
-      },
-      // The writer has died, or another writer has opened the volume.
-      deposed: { on: IGNORED_EVENTS },
-    },
   });
+}
