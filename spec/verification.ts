@@ -5,7 +5,7 @@
  * @module
  */
 
-export { type LivenessRequirement, livenessRequirements } from "./search/liveness_properties.ts";
+export { type LivenessRequirement, livenessRequirements } from "./search/liveness_requirements.ts";
 export {
   counterexampleLengths,
   livenessMutants,

@@ -163,11 +163,14 @@ export class TraceValidator {
     }
     // Where the volume grows, an invariant checks that pages stay in their group.
     if (volume.grows) return;
-    const first = volume.first ??= { pg, pages: new Names() };
+    volume.first ??= { pg, pages: new Names() };
+    const { first } = volume;
     const home = first.pages.has(page) ? first.pg : volume.homes?.get(page);
     if (home === undefined && pg === first.pg) first.pages.add(page);
-    else if (home === undefined) (volume.homes ??= new Map()).set(page, pg);
-    else if (home !== pg) {
+    else if (home === undefined) {
+      volume.homes ??= new Map();
+      volume.homes.set(page, pg);
+    } else if (home !== pg) {
       const hint = `an earlier line writes page "${page}" to group ${home}`;
       throw this.#errorAt(located, "page", `a page of group ${pg}`, hint);
     }
@@ -179,7 +182,8 @@ export class TraceValidator {
     switch (event.kind) {
       case "write":
         // Where the volume grows, an invariant checks writes to a group that does not exist yet.
-        return volume.grows ? undefined : this.#use(located, volume, "group", "pg", event.pg);
+        if (!volume.grows) this.#use(located, volume, "group", "pg", event.pg);
+        return;
       case "pgcl":
       case "pgmrpl":
       case "membership-epoch":
@@ -199,21 +203,26 @@ export class TraceValidator {
         // A disk may hold segments of several volumes, so the line need not name one.
         const isShared = event.volume === undefined &&
           this.#volumes.values().some(({ segment }) => segment.has(event.node));
-        return isShared ? undefined : this.#use(located, volume, "segment", "node", event.node);
+        if (!isShared) this.#use(located, volume, "segment", "node", event.node);
+        return;
       }
       case "group":
         return this.#declare(event, volume);
       case "instance":
-        return event.az === undefined ? undefined : volume.az.add(event.az);
+        if (event.az !== undefined) volume.az.add(event.az);
+        return;
       case "geometry-epoch":
-        return void (volume.grows = true);
+        volume.grows = true;
+        return;
       case "clone":
       case "restore":
         this.#volumes.set(event.as, { ...this.#volume(event.as), source: this.#volume(event.of) });
         return;
       case "delete-volume": {
         const deleted = this.#volumes.get(event.name);
-        if (deleted) deleted.first = deleted.homes = undefined;
+        if (deleted === undefined) return;
+        deleted.first = undefined;
+        deleted.homes = undefined;
       }
     }
   }

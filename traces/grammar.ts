@@ -106,8 +106,9 @@ function eventOf(kind: string, byName: ReadonlyMap<string, Build>): Build {
     event["kind"] = kind;
     for (let i = 0; i < names.length; i++) event[names[i]!] = builds[i]!(tokens);
     if (ofVendor.length === 0) return event;
-    const x: Record<string, unknown> = event["x"] = {};
+    const x: Record<string, unknown> = {};
     for (const [name, build] of ofVendor) x[name] = build(tokens);
+    event["x"] = x;
     return event;
   };
 }
@@ -294,7 +295,9 @@ const recent = new Array<string>(4096).fill("");
 function copyString(part: string): string {
   const slot = hashOf(part) & (recent.length - 1);
   if (recent[slot] === part) return recent[slot];
-  return recent[slot] = part.length < SHARED_FROM ? part : JSON.parse(JSON.stringify(part));
+  const copy = part.length < SHARED_FROM ? part : JSON.parse(JSON.stringify(part));
+  recent[slot] = copy;
+  return copy;
 }
 
 /** Explains why the rule `line` failed: it accepts everything but control characters. */

@@ -30,13 +30,16 @@ function split(name: string): CountedName {
   if (name === last.name) return last;
   let start = name.length;
   let number = 0;
-  for (let at = start - 1, unit = 1; at >= 0 && unit < MAX_NUMBER; at--, unit *= 10) {
+  let unit = 1;
+  for (let at = start - 1; at >= 0 && unit < MAX_NUMBER; at--) {
     const digit = name.charCodeAt(at) - ZERO;
     if (digit < 0 || digit > 9) break;
     if (digit > 0) start = at;
     number += digit * unit;
+    unit *= 10;
   }
-  return last = { name, stem: name.slice(0, start), number };
+  last = { name, stem: name.slice(0, start), number };
+  return last;
 }
 
 /** Counts the sorted `bounds` that are at most `number`. The count is odd inside a range. */
@@ -73,8 +76,11 @@ export class Names {
   /** Adds a name. */
   add(name: string): void {
     if (this.has(name)) return;
-    if (++this.size > FEW_NAMES && this.#addToRanges(name)) return;
-    (this.#listed ??= new Set()).add(name);
+    this.size++;
+    const isInRange = this.size > FEW_NAMES && this.#addToRanges(name);
+    if (isInRange) return;
+    this.#listed ??= new Set();
+    this.#listed.add(name);
     this.entries++;
   }
 
@@ -94,10 +100,11 @@ export class Names {
     if (number === 0) return false;
     let bounds = this.#bounds?.get(stem);
     if (bounds === undefined) {
-      // // Start a range only if the preceding number is present: random names may end in digits
-      // too.
+      // Start a range only if the preceding number is present: random names may end in digits too.
       if (!this.#listed!.has(stem + (number - 1))) return false;
-      (this.#bounds ??= new Map()).set(stem, bounds = []);
+      bounds = [];
+      this.#bounds ??= new Map();
+      this.#bounds.set(stem, bounds);
     }
     const at = countUpto(bounds, number);
     if (at < bounds.length - 2 * OPEN_RANGES) return false;

@@ -26,7 +26,7 @@ export interface Located {
   readonly text: string;
 }
 
-// // A class rather than an object literal, for speed. Once early objects of a literal have lived
+// A class rather than an object literal, for speed. Once early objects of a literal have lived
 // long, as they do while a wall-clock trace is sorted, V8 allocates all later ones in the old heap.
 class LocatedEvent implements Located {
   constructor(readonly event: TraceEvent, readonly line: number, readonly text: string) {}

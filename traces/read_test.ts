@@ -37,7 +37,7 @@ async function read(source: ReadableStream<Uint8Array>): Promise<Located[]> {
   return found;
 }
 
-function refusal(bytes: Uint8Array<ArrayBuffer>, size = 1000): Promise<TraceError> {
+function rejection(bytes: Uint8Array<ArrayBuffer>, size = 1000): Promise<TraceError> {
   return assertRejects(() => read(inPieces(bytes, size)), TraceError);
 }
 
@@ -96,7 +96,7 @@ Deno.test("gzip that is cut, damaged or followed by other bytes is refused", asy
   ];
   for (const bytes of wrong) {
     for (const size of [5, 1000]) {
-      const { expected } = await refusal(bytes, size);
+      const { expected } = await rejection(bytes, size);
       assertEquals(expected, "gzip data that is complete and not damaged");
     }
   }
@@ -106,16 +106,16 @@ Deno.test("text that is not UTF-8 is refused at its line and column", async () =
   const good = bytesOf(`${HEADER}crash node="é`);
   const bad = Uint8Array.from([...good, 0xc3, 0x28, ...bytesOf('"\nend\n')]);
   for (const size of [1, 9, 1000]) {
-    const { line, column, expected } = await refusal(bad, size);
+    const { line, column, expected } = await rejection(bad, size);
     assertEquals({ line, column, expected }, { line: 3, column: 14, expected: "UTF-8" });
   }
   const utf16 = Uint8Array.from([0xff, 0xfe, ...[...HEADER].flatMap((c) => [c.charCodeAt(0), 0])]);
-  assertEquals((await refusal(utf16)).message.endsWith("it looks like UTF-16"), true);
+  assertEquals((await rejection(utf16)).message.endsWith("it looks like UTF-16"), true);
 });
 
 Deno.test("a last line that may have been cut is refused, one that cannot have been is taken", async () => {
   for (const last of ["vdl lsn=12", "vdl lsn=", "store"]) {
-    const { line, expected } = await refusal(bytesOf(`${HEADER}vdl lsn=1\n${last}`));
+    const { line, expected } = await rejection(bytesOf(`${HEADER}vdl lsn=1\n${last}`));
     assertEquals({ line, expected }, { line: 4, expected: "a line break" });
   }
   for (const last of ["end", "# and so on", "  "]) {
@@ -123,7 +123,7 @@ Deno.test("a last line that may have been cut is refused, one that cannot have b
     assertEquals(await read(inPieces(bytesOf(text), 9)), locate(text));
   }
   assertEquals(await read(inPieces(bytesOf(jsonl.trimEnd()), 9)), locate(jsonl));
-  const cut = await refusal(bytesOf(jsonl.slice(0, -4)));
+  const cut = await rejection(bytesOf(jsonl.slice(0, -4)));
   assertEquals(cut.expected, "a line break");
 });
 
@@ -141,13 +141,13 @@ Deno.test("a line without end is refused before it fills the memory", async () =
 });
 
 Deno.test("a line of many characters is refused where it should have ended", async () => {
-  const { line, column } = await refusal(bytesOf(`${HEADER}# ${"é".repeat(70_000)}\nend\n`));
+  const { line, column } = await rejection(bytesOf(`${HEADER}# ${"é".repeat(70_000)}\nend\n`));
   assertEquals({ line, column }, { line: 3, column: 65_537 });
 });
 
 Deno.test("a stream without an event is refused", async () => {
   for (const text of ["", "\n\n# nothing\n"]) {
-    const { message } = await refusal(bytesOf(text));
+    const { message } = await rejection(bytesOf(text));
     assertEquals(message.endsWith("the trace is empty"), true);
   }
 });
@@ -170,7 +170,9 @@ Deno.test("the source is cancelled when the reader stops, packed or not", async 
     let cancelled = false;
     const endless = new ReadableStream<Uint8Array>({
       pull: (controller) => controller.enqueue(chunk),
-      cancel: () => void (cancelled = true),
+      cancel() {
+        cancelled = true;
+      },
     });
     for await (const _ of readTrace(endless, { file: "t" })) break;
     assertEquals(cancelled, true);

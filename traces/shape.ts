@@ -48,7 +48,8 @@ export class ShapeBuilder {
   /** As {@link skip}, and captures the match. Returns its index among the tokens. */
   capture(node: ohm.Node): number {
     this.#replace(node, `(${patternOfRule(this.#grammar, node.ctorName)})`);
-    return this.tokens.push(node.sourceString) - 1;
+    this.tokens.push(node.sourceString);
+    return this.tokens.length - 1;
   }
 
   /** The finished shape. The last node passed to `skip` or `capture` must end the line. */
@@ -97,7 +98,7 @@ function patternOf(grammar: ohm.Grammar, expression: Expression): string {
   const inner = (part: Expression) => patternOf(grammar, part);
   const { Terminal, Range, Apply, Seq, Iter, Alt } = ohm.pexprs;
   if (is(Terminal)) return obj.length === 1 ? `[${escaped(obj)}]` : escaped(obj);
-  // // The regular expression matches UTF-16 units, so cap the range at U+FFFF.
+  // The regular expression matches UTF-16 units, so cap the range at U+FFFF.
   if (is(Range)) return `[${escaped(from)}-${escaped(to.length > 1 ? "\uffff" : to)}]`;
   if (is(Apply)) return patternOfRule(grammar, ruleName);
   if (is(Seq)) return factors.map(inner).join("");
@@ -141,7 +142,8 @@ export class ShapeCache<T> {
     }
     const shape = this.#parse(text);
     const value = shape.build(shape.tokens);
-    if (shape.matcher !== undefined && shapes.unshift(shape) > BUCKET_MAX) shapes.pop();
+    if (shape.matcher !== undefined) shapes.unshift(shape);
+    if (shapes.length > BUCKET_MAX) shapes.pop();
     return value;
   }
 }

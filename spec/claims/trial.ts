@@ -116,12 +116,16 @@ function search(system: ObservableSystem, questions: readonly Question[]): Explo
         const results = properties.onTransition(...args);
         for (const witness of results.witnessed) open.delete(Number(properties.sometimes[witness]));
         const violated = results.violation && properties.always[results.violation.property];
-        if (violated) codes.forEach((family, nth) => family.includes(violated) && open.delete(nth));
+        if (!violated) return results;
+        for (const [nth, family] of codes.entries()) {
+          if (family.includes(violated)) open.delete(nth);
+        }
         return results;
       },
     },
   });
-  for (let goesOn = true; goesOn && open.size > 0;) goesOn = running.advance(32);
+  let goesOn = true;
+  while (goesOn && open.size > 0) goesOn = running.advance(32);
   return running.result();
 }
 

@@ -76,7 +76,8 @@ export class Meter {
       case "store":
         // Consecutive records for the same segment count as one batched write (S17 §3.2).
         if (event.seg !== this.#lastCopy) this.#countWrite(event.seg);
-        this.#countLog(this.#lastCopy = event.seg, "redo", event.lsn);
+        this.#lastCopy = event.seg;
+        this.#countLog(event.seg, "redo", event.lsn);
         break;
       case "disk-write":
         this.#countWrite(event.node);

@@ -4,7 +4,7 @@ import { explore } from "../../checker/mod.ts";
 import { storageScopes } from "../../model/basics.ts";
 import { recovery, storageMachines, storageSystem, writerConfig } from "../../model/mod.ts";
 import { allInvariants } from "../invariants/catalogue.ts";
-import { livenessRequirements } from "../search/liveness_properties.ts";
+import { livenessRequirements } from "../search/liveness_requirements.ts";
 import { counterexampleLengths, livenessMutants, mutants } from "../mutants/catalogue.ts";
 import { observableStorage } from "../refinement/storage.ts";
 import { modelProperties } from "../search/properties.ts";

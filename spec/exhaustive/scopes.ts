@@ -2,7 +2,7 @@ import { assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { type ChartCoverage, explore, mergeCoverage } from "../../checker/mod.ts";
 import { unexercised } from "../../model/basics.ts";
-import { livenessRequirements } from "../search/liveness_properties.ts";
+import { livenessRequirements } from "../search/liveness_requirements.ts";
 import { smallScopes, systemOfScope } from "../search/scopes.ts";
 import {
   assertHappensEventually,

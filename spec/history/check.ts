@@ -152,7 +152,8 @@ class Check {
       if (anomaly === undefined) {
         seen.add(value);
         previous = writer;
-        return writer!.isCommitted = true;
+        writer!.isCommitted = true;
+        return true;
       }
       const first = read.diverging
         ? read

@@ -24,7 +24,10 @@ const MAX_DEPTH = 200;
  */
 export function readEvents(text: string, take: (event: HistoryEvent, line: number) => void): void {
   const reader = new Reader(text);
-  const closer = "[(".includes(reader.peek() || "{") ? CLOSERS[reader.next()]! : "";
+  const first = reader.peek();
+  const isList = first === "[" || first === "(";
+  const closer = isList ? CLOSERS[first]! : "";
+  if (isList) reader.next();
   while (reader.peek() !== closer) {
     const line = reader.line;
     take((reader.jsonLine() ?? reader.value(0)) as HistoryEvent, line);
@@ -51,7 +54,8 @@ class Reader {
 
   /** The line of the current position, from 1. */
   get line(): number {
-    for (; this.#lineEnd < this.#at && this.#lineEnd < this.#text.length; this.#line++) {
+    while (this.#lineEnd < this.#at && this.#lineEnd < this.#text.length) {
+      this.#line++;
       this.#lineEnd = this.#endOfLine(this.#lineEnd + 1);
     }
     return this.#line;
@@ -74,8 +78,9 @@ class Reader {
     return this.#text[this.#at] ?? "";
   }
 
-  next(): string {
-    return this.#text[this.#at++]!;
+  /** Skips one character. */
+  next(): void {
+    this.#at++;
   }
 
   /** Parses the rest of the line as one JSON object, if possible. Much faster than `value`. */
@@ -119,7 +124,8 @@ class Reader {
     const closer = CLOSERS[this.peek()];
     if (closer === undefined) throw this.error("expected { after #");
     const items = [];
-    for (this.next(); this.peek() !== closer;) items.push(this.value(depth + 1));
+    this.next();
+    while (this.peek() !== closer) items.push(this.value(depth + 1));
     this.next();
     return items;
   }

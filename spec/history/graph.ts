@@ -100,10 +100,14 @@ export class Graph {
     const order = new Int32Array(size);
     const lowest = new Int32Array(size);
     const unvisited = this.#latest.items.slice(0, size);
-    const [path, open, found]: [number[], number[], number[][]] = [[], [], []];
+    const path: number[] = [];
+    const open: number[] = [];
+    const found: number[][] = [];
     let count = 0;
     const enter = (node: number) => {
-      order[node] = lowest[node] = ++count;
+      count++;
+      order[node] = count;
+      lowest[node] = count;
       path.push(node);
       open.push(node);
     };
@@ -124,8 +128,10 @@ export class Graph {
         }
         path.pop();
         if (lowest[node] !== order[node]) continue;
-        if (open[open.length - 1] === node) lowest[open.pop()!] = size + 1;
-        else {
+        if (open[open.length - 1] === node) {
+          open.pop();
+          lowest[node] = size + 1;
+        } else {
           found.push(open.splice(open.lastIndexOf(node)));
           for (const member of found.at(-1)!) lowest[member] = size + 1;
         }

@@ -75,7 +75,10 @@ export class History {
     if (process === "nemesis") return;
     const pending = this.#pending.get(process);
     if (type === "invoke") {
-      if (pending === undefined) return void this.#pending.set(process, this.#begin(event, line));
+      if (pending === undefined) {
+        this.#pending.set(process, this.#begin(event, line));
+        return;
+      }
       const found =
         `process ${process} begins an operation before that of line ${pending.line} ends`;
       throw new HistoryError(line, found);
@@ -135,7 +138,9 @@ export class History {
     operation.ended = Math.min(operation.ended, this.events);
     operation.isCommitted = true;
     if (this.#now !== this.graph.size - 1) {
-      this.graph.link(this.#now, this.#now = this.graph.add(), "realtime");
+      const next = this.graph.add();
+      this.graph.link(this.#now, next, "realtime");
+      this.#now = next;
     }
     this.graph.link(operation.id, this.#now, "realtime");
   }

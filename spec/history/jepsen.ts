@@ -24,13 +24,18 @@ export function* toJepsen(events: Iterable<HistoryEvent>): Iterable<string> {
   for (const { type, process, f = "txn", value, volume, replica, node, time = 0 } of events) {
     const isOnFirstVolume = (volume ?? FIRST_VOLUME) === FIRST_VOLUME;
     if (f === "backtrack" && isOnFirstVolume) isOnFirstBranch = false;
-    if (type === "invoke" && isOnFirstBranch && isOnFirstVolume && !replica) running.add(process);
-    else if (type === "invoke" || !running.delete(process)) continue;
+    const isIncluded = type === "invoke"
+      ? isOnFirstBranch && isOnFirstVolume && !replica
+      : running.has(process);
+    if (!isIncluded) continue;
+    if (type === "invoke") running.add(process);
+    else running.delete(process);
     const fields = f === "txn"
       ? `:type :${TYPES[type] ?? type}, :process ${process}, :value [${
         value!.map(stepText).join(" ")
       }]`
       : `:type :info, :process :nemesis, :value ${node ? JSON.stringify(node) : "nil"}`;
-    yield `{:index ${index++}, :time ${time}, :f :${f}, ${fields}}\n`;
+    yield `{:index ${index}, :time ${time}, :f :${f}, ${fields}}\n`;
+    index++;
   }
 }

@@ -121,7 +121,8 @@ export class Branch {
     let list = this.lists.get(key);
     if (list !== undefined) return list;
     if (!this.#writers.has(key)) this.#writers.set(key, new Map());
-    this.lists.set(key, list = new List(this, key, this.#writers.get(key)!));
+    list = new List(this, key, this.#writers.get(key)!);
+    this.lists.set(key, list);
     return list;
   }
 }

@@ -1,5 +1,5 @@
 /**
- * Mutants of the volume: bugs in segment placement and in quorum rules.
+ * Mutants of quorums: bugs in segment placement and in quorum rules.
  *
  * @module
  */

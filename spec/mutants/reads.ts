@@ -1,5 +1,5 @@
 /**
- * Mutants of the writer's buffer cache: bugs in read points and in page eviction.
+ * Mutants of reads: bugs in the writer's read points, and in eviction from its buffer cache.
  *
  * @module
  */

@@ -4,6 +4,7 @@
  * @module
  */
 import { memoizeByName } from "../../checker/mod.ts";
+import { getOrAdd } from "../monitor/collections.ts";
 import {
   after,
   type Atom,
@@ -44,15 +45,9 @@ function definitionTest(name: string, isAfter: boolean) {
   const test = compile(isAfter ? after(body) : body);
   const results = new WeakMap<World, Map<string, boolean>>();
   return (world: World, values: readonly Value[]): boolean => {
-    const known = results.get(world) ?? results.set(world, new Map()).get(world)!;
-    const key = values.join();
-    if (!known.has(key)) {
-      known.set(
-        key,
-        test(world, Object.fromEntries(parameters.map((one, i) => [one, values[i]!]))),
-      );
-    }
-    return known.get(key)!;
+    const known = getOrAdd(results, world, () => new Map());
+    const binding = () => Object.fromEntries(parameters.map((one, i) => [one, values[i]!]));
+    return getOrAdd(known, values.join(), () => test(world, binding()));
   };
 }
 

@@ -117,7 +117,8 @@ let parse: ((text: string) => Formula[]) | undefined;
  * @throws {SyntaxError} With the position, if the text is not a formula.
  */
 export function parseFormula(text: string, parameters: readonly string[] = []): Formula {
-  const clauses = (parse ??= parser())(text).map((body): Formula => {
+  parse ??= parser();
+  const clauses = parse(text).map((body): Formula => {
     const variables = freeVariables(body).filter((name) => !parameters.includes(name));
     return variables.length === 0 ? body : { kind: "forall", variables, body };
   });

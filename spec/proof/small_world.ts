@@ -142,11 +142,12 @@ class GroundScript {
     const name = constantOf(relation, values, step);
     if (this.constants.has(name) || this.#defined.has(name)) return name;
     const word = DEFINITIONS.find((one) => signatureOf(one).name === relation);
-    (word ? this.#defined : this.constants).add(name);
     if (word === undefined) {
+      this.constants.add(name);
       this.lines.push(`(declare-const ${name} Bool)`);
       return name;
     }
+    this.#defined.add(name);
     const { parameters } = signatureOf(word);
     const binding = Object.fromEntries(parameters.map((one, i) => [one, values[i]!]));
     const body = this.#term(parseFormula(word.formula!, parameters), binding, step);

@@ -1,6 +1,6 @@
 /**
- * A backtrack of the storage model as events. The backtrack takes the place of the first recovery,
- * and ends with the first recovery that opens the volume.
+ * The refinement mapping of a backtrack. The backtrack takes the place of the first recovery, and
+ * ends with the first recovery that opens the volume.
  *
  * @module
  */
@@ -10,7 +10,7 @@ import type { StorageSystem } from "../../model/mod.ts";
 import type { TraceEvent } from "../../traces/mod.ts";
 import type { Summary } from "../monitor/state_facts.ts";
 import type { StorageStep } from "./observable_system.ts";
-import { finishedRecoveries } from "./recovery.ts";
+import { finishedRecoveries } from "./finished_recoveries.ts";
 
 const targetOf = ({ context }: LocalState): Lsn | undefined => context.rewind?.target;
 

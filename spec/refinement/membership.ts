@@ -26,7 +26,7 @@ import {
 import type { TraceEvent } from "../../traces/mod.ts";
 import { instanceNameOf } from "./cluster.ts";
 import type { StorageStep } from "./observable_system.ts";
-import { currentWriter } from "./recovery.ts";
+import { currentWriter } from "./finished_recoveries.ts";
 
 type MembershipState = { readonly context: MembershipContext };
 

@@ -1,110 +1,70 @@
 /**
- * Helpers that describe the effect of finished recoveries on a state of the model.
+ * The refinement mapping of recoveries: the events of their steps.
  *
  * @module
  */
-import type { GlobalState, LocalState } from "../../checker/mod.ts";
-import {
-  completeUpto,
-  type FinishedRecovery,
-  FIRST_EPOCH,
-  isAnnulled,
-  type Lsn,
-  type RedoRecord,
-  type SegmentContext,
-  type WriterContext,
-} from "../../model/basics.ts";
-import type { StorageSystem, WriterRole } from "../../model/mod.ts";
+import { type ActionLabel, FIRST_EPOCH } from "../../model/basics.ts";
+import { membershipEpochOf, membershipIn, recoveryIn } from "../../model/mod.ts";
+import type { TraceEvent } from "../../traces/mod.ts";
+import { instanceNameOf, takeoverEvents } from "./cluster.ts";
+import { writerNoticeEvents } from "./membership.ts";
+import type { StorageStep } from "./observable_system.ts";
+import { cacheAfterRecoveryEvents } from "./reads.ts";
+import { pointEvents, withPoints } from "./writer.ts";
+import { backtrackEvents } from "./backtrack.ts";
 
-const finishedRecoveriesPart = ({ context }: LocalState): readonly FinishedRecovery[] =>
-  context.finished;
+type RecoveryStep = Extract<ActionLabel, { readonly action: "recover" }>["step"];
 
-const NO_RECOVERIES: readonly FinishedRecovery[] = [];
-
-/** The recoveries that have finished. */
-export function finishedRecoveries(
-  { bounds }: StorageSystem,
-  state: GlobalState,
-): readonly FinishedRecovery[] {
-  return bounds.recovery ? state.part("recovery", finishedRecoveriesPart) : NO_RECOVERIES;
-}
-
-/** The last finished recovery. */
-export function lastRecovery(
-  { bounds }: StorageSystem,
-  state: GlobalState,
-): FinishedRecovery | undefined {
-  return bounds.recovery && state.part("recovery", finishedRecoveriesPart).at(-1);
+/** The events for the transactions whose last remaining change the step undid. */
+export function rollbackEvents({ before, after }: StorageStep): TraceEvent[] {
+  const left = recoveryIn(after).inFlight.map(({ txn }) => txn);
+  return recoveryIn(before).inFlight.filter(({ txn }) => !left.includes(txn))
+    .map(({ txn }) => ({ kind: "rolled-back", txn }) as const);
 }
 
 /**
- * Whether the recovering instance is down after a crash. Always false in scopes with a cluster,
- * whose crashes `unreachableInstances` reports.
+ * The events of a recovery step: the new epoch at the start, a crash, or the recovered points and
+ * annulled range when the volume opens.
  */
-export function isNewWriterDown({ bounds }: StorageSystem, state: GlobalState): boolean {
-  return !bounds.cluster && bounds.recovery !== undefined &&
-    state.part("recovery", hasNewWriterCrashed);
-}
-
-const hasNewWriterCrashed = (recovery: LocalState): boolean =>
-  recovery.matches("closed") && recovery.context.lastEpochAsked > FIRST_EPOCH;
-
-/** The current writer. Points that other writers announce are ignored. */
-export function currentWriter(system: StorageSystem, state: GlobalState): WriterRole {
-  return lastRecovery(system, state) === undefined ? "writer" : "newWriter";
+export function recoveryEvents(step: StorageStep, did: RecoveryStep): TraceEvent[] {
+  const { system: { bounds }, before, after } = step;
+  const { epoch: vepoch, recovered, sentTruncations } = recoveryIn(after);
+  const instance = instanceNameOf(step.system, before, "newWriter");
+  if (did === "start") {
+    const dies = bounds.recovery!.writer === "dead" && vepoch === FIRST_EPOCH + 1;
+    const raised: TraceEvent = { kind: "volume-epoch", vepoch, instance };
+    // In a cluster, earlier events show the loss of the writer and the return of an instance.
+    if (bounds.cluster) return [raised];
+    const isBack = recoveryIn(before).lastEpochAsked > FIRST_EPOCH;
+    return [
+      ...dies ? [{ kind: "crash", node: "writer" } as const] : [],
+      ...isBack ? [{ kind: "restart", node: instance } as const] : [],
+      ...backtrackEvents(step),
+      raised,
+      ...withPoints(step, writerNoticeEvents(step)),
+    ];
+  }
+  if (did === "crash") return [{ kind: "crash", node: instance }];
+  const range = sentTruncations.at(-1)?.ranges.at(-1);
+  if (did !== "open" || range === undefined) return [];
+  const { vcl, vdl } = recovered;
+  return [
+    { kind: "recovery", vepoch, ...respondersOf(step), vcl, vdl, ...range },
+    ...backtrackEvents(step),
+    ...cacheAfterRecoveryEvents(step, instance),
+    ...takeoverEvents(step, vepoch),
+    ...pointEvents(step).filter(({ kind }) => kind === "pgmrpl"),
+  ];
 }
 
 /**
- * A segment's state without annulled records, even if the segment has not learned the range yet.
+ * The segments that answered a recovery. The monitor compares responders with the current members,
+ * so they are not recorded if the members changed after the last request of the recovery.
  */
-export function withoutAnnulledRecords(
-  copy: SegmentContext,
-  after: FinishedRecovery | undefined,
-): SegmentContext {
-  if (after === undefined) return copy;
-  const { ranges } = after;
-  const survives = ({ lsn }: { readonly lsn: Lsn }) => !isAnnulled(ranges, lsn);
-  const {
-    incoming,
-    updateQueue,
-    hotLog,
-    applied,
-    staged,
-    scl,
-    collected,
-    annulledRecords,
-    lastStateByEpoch,
-  } = copy;
-  const log = hotLog.filter(survives);
-  const end = (point: Lsn) => isAnnulled(ranges, point) ? completeUpto(collected, log) : point;
-  return {
-    ...copy,
-    incoming: incoming.filter(survives),
-    updateQueue: updateQueue.filter(survives),
-    hotLog: log,
-    applied: applied.filter((lsn) => survives({ lsn })),
-    staged: end(staged),
-    annulledRecords: annulledRecords.filter((lsn) => survives({ lsn })),
-    // An SCL inside an annulled range falls back to the end of the surviving gap-free chain.
-    scl: end(scl),
-    // Also remove the annulled records from the saved states of earlier epochs.
-    lastStateByEpoch: Object.fromEntries(
-      Object.entries(lastStateByEpoch).map(([epoch, had]) => [epoch, {
-        ...had,
-        held: had.held.filter((lsn) => survives({ lsn })),
-        scl: lastValidLsn(ranges, had.scl),
-      }]),
-    ),
-  };
+function respondersOf({ system, after }: StorageStep): { readonly responders?: string[] } {
+  const isOutdated = system.bounds.membership !== undefined &&
+    after.part("recovery", membershipEpochOf) < membershipIn(after).epoch;
+  return isOutdated
+    ? {}
+    : { responders: Object.keys(recoveryIn(after).recovered.responders).sort() };
 }
-
-/** The highest LSN up to a point that is not annulled. */
-function lastValidLsn(ranges: FinishedRecovery["ranges"], upto: Lsn): Lsn {
-  const range = ranges.find((range) => isAnnulled([range], upto));
-  return range === undefined ? upto : lastValidLsn(ranges, range.from);
-}
-
-/** The log of a writer. */
-export const writerLog = (
-  { context }: { readonly context: WriterContext },
-): readonly RedoRecord[] => context.log;

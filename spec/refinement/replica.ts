@@ -24,7 +24,7 @@ import {
 } from "../../model/mod.ts";
 import type { TraceEvent } from "../../traces/mod.ts";
 import { pageAnswerOf, type StorageStep } from "./observable_system.ts";
-import { writerLog } from "./recovery.ts";
+import { writerLog } from "./finished_recoveries.ts";
 
 /** The replicas that have opened the volume. */
 export function attachedReplicas({ bounds }: StorageSystem, state: GlobalState): InstanceId[] {

@@ -21,7 +21,7 @@ import { segmentIn, type StorageSystem } from "../../model/mod.ts";
 import type { TraceEvent } from "../../traces/mod.ts";
 import { epochEntryEvents } from "./membership.ts";
 import { requestEpochs, type StorageStep } from "./observable_system.ts";
-import { lastRecovery, withoutAnnulledRecords } from "./recovery.ts";
+import { lastRecovery, withoutAnnulledRecords } from "./finished_recoveries.ts";
 
 type SegmentState = { readonly context: SegmentContext };
 

@@ -25,7 +25,7 @@ import {
 import type { ObservableSystem, StorageStep, StorageTransition } from "./observable_system.ts";
 import { cacheReadEvents, evictionEvents, readViewEvents, storageReadEvents } from "./reads.ts";
 import { windowEvents, withBacktrack } from "./backtrack.ts";
-import { recoveryEvents, rollbackEvents } from "./recovery_events.ts";
+import { recoveryEvents, rollbackEvents } from "./recovery.ts";
 import { replicaEvents } from "./replica.ts";
 import {
   baselineEvents,

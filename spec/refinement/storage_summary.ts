@@ -26,6 +26,7 @@ import {
   type VolumeContext,
 } from "../../model/mod.ts";
 import type { EventOf, TraceEvent } from "../../traces/mod.ts";
+import { getOrAdd } from "../monitor/collections.ts";
 import {
   clusterInstanceEvents,
   endpointEvents,
@@ -35,7 +36,7 @@ import {
 } from "./cluster.ts";
 import { changingGroup, countedAckEvents, layoutEvents } from "./membership.ts";
 import type { Summary } from "../monitor/state_facts.ts";
-import { finishedRecoveries, isNewWriterDown, lastRecovery } from "./recovery.ts";
+import { finishedRecoveries, isNewWriterDown, lastRecovery } from "./finished_recoveries.ts";
 import { viewsSummary } from "./reads.ts";
 import { attachedReplicas, crashedReplicas, replicaSummary } from "./replica.ts";
 import { blocksSummary, epochsSummary } from "./segment.ts";
@@ -96,7 +97,7 @@ export function storageSummary(system: StorageSystem, state: GlobalState): Summa
 /** Memoizes a function of immutable values by object identity. */
 function memoizeByIdentity<K extends object, V>(compute: (key: K) => V): (key: K) => V {
   const known = new WeakMap<K, V>();
-  return (key) => known.get(key) ?? known.set(key, compute(key)).get(key)!;
+  return (key) => getOrAdd(known, key, () => compute(key));
 }
 
 const NO_RECORDS: readonly RedoRecord[] = [];

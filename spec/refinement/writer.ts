@@ -23,7 +23,12 @@ import { lowestReadPoint, type StorageSystem } from "../../model/mod.ts";
 import type { TraceEvent } from "../../traces/mod.ts";
 import { instanceNameOf, unreachableInstances } from "./cluster.ts";
 import { type RecordAction, requestEpochs, type StorageStep } from "./observable_system.ts";
-import { currentWriter, lastRecovery, withoutAnnulledRecords, writerLog } from "./recovery.ts";
+import {
+  currentWriter,
+  lastRecovery,
+  withoutAnnulledRecords,
+  writerLog,
+} from "./finished_recoveries.ts";
 import { replicaReadPoints } from "./replica.ts";
 
 /** A writer, for functions that read one part of its state. */

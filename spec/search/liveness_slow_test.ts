@@ -7,7 +7,7 @@ import {
   acksArriveFairly,
   type LivenessRequirement,
   livenessRequirements,
-} from "./liveness_properties.ts";
+} from "./liveness_requirements.ts";
 import { livenessMutants, mutants } from "../mutants/catalogue.ts";
 import { observableStorage } from "../refinement/storage.ts";
 import { assertHappensEventually, quickLivenessScopes, smallestOf } from "../testing/searches.ts";

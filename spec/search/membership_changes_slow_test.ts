@@ -18,7 +18,7 @@ import {
   storageSystem,
 } from "../../model/mod.ts";
 import { print } from "../../traces/mod.ts";
-import { writesGoOnWhileMembersChange } from "./liveness_properties.ts";
+import { writesGoOnWhileMembersChange } from "./liveness_requirements.ts";
 import { observableStorage } from "../refinement/storage.ts";
 import { storageSystemOfScope, systemOfScope } from "./scopes.ts";
 import { alarmsOn } from "../testing/verdicts.ts";

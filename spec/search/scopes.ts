@@ -56,10 +56,11 @@ export const scopes: Readonly<Record<string, Scope>> = {
   ...neighbourScopes,
 };
 
-/** The names of the scopes that are explored by default, and of the large ones. */
-export const [smallScopes, largeScopes] = [false, true].map((large) =>
-  Object.keys(scopes).filter((name) => scopes[name]!.isLarge === large)
-) as [string[], string[]];
+/** The names of the scopes that are explored by default. */
+export const smallScopes: string[] = Object.keys(scopes).filter((name) => !scopes[name]!.isLarge);
+
+/** The names of the scopes that are explored only on request. */
+export const largeScopes: string[] = Object.keys(scopes).filter((name) => scopes[name]!.isLarge);
 
 /** Builds the system of a storage scope, with a mutant applied if one is given. */
 export function storageSystemOfScope(scope: string, mutant?: Mutant): ObservableStorage {

@@ -25,7 +25,7 @@ import {
   type EventualGoal,
   type LivenessRequirement,
   livenessRequirements,
-} from "./liveness_properties.ts";
+} from "./liveness_requirements.ts";
 import type { Mutant } from "../mutants/mutant.ts";
 import { headerOf, type ObservableSystem, stateFactsOf } from "../refinement/observable_system.ts";
 import type { ObservableStorage } from "../refinement/storage.ts";
@@ -141,7 +141,10 @@ export function verifyPath(
   let line = 0;
   const take = (name: string, events: readonly TraceEvent[]): PathStep => {
     const before = line;
-    for (const event of events) monitor.take({ event, line: ++line, text: print(event) });
+    for (const event of events) {
+      line++;
+      monitor.take({ event, line, text: print(event) });
+    }
     return { name, events, broken: monitor.violations.filter((found) => found.line > before) };
   };
   take("header", headerOf(system));

@@ -1,4 +1,4 @@
-import { assert, assertEquals, AssertionError, assertMatch, assertThrows } from "@std/assert";
+import { assertEquals, AssertionError, assertMatch, assertThrows } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { walkPath } from "../../checker/mod.ts";
 import { allInvariants } from "../invariants/catalogue.ts";
@@ -21,7 +21,9 @@ import { refutedClaims, witnesses } from "../witnesses/catalogue.ts";
 
 describe("every invariant holds in every state of", () => {
   for (const scope of quickScopes) {
-    it(scope, () => void assertScopeHolds(scope));
+    it(scope, () => {
+      assertScopeHolds(scope);
+    });
   }
 });
 

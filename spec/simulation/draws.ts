@@ -107,6 +107,10 @@ export function drawOf(seed: number): Draw {
  */
 export function shrunkDraw(seed: number, fails: (draw: Draw) => boolean, most: number): Draw {
   let tried = 0;
-  const holds = fc.property(draws, (draw) => tried++ > most || !fails(draw));
+  const holds = fc.property(draws, (draw) => {
+    if (tried > most) return true;
+    tried++;
+    return !fails(draw);
+  });
   return fc.check(holds, { seed, numRuns: 1 }).counterexample?.[0] ?? drawOf(seed);
 }

@@ -112,12 +112,13 @@ export class CheckedRun {
 
   constructor(plan: Plan, run: RunOptions = {}) {
     const { mutant, rules, invariants = allOfStorage, observer, onLine } = run;
-    const monitor = this.#monitor = new Monitor(rules ? [] : invariants);
+    this.#monitor = new Monitor(rules ? [] : invariants);
     let line = 0;
     const recorder = new Recorder((event) => {
       onLine?.(event);
       if (event.kind === "commit-acked") this.#committing.add(event.volume!);
-      monitor.take(new PrintedOnDemand(event, ++line));
+      line++;
+      this.#monitor.take(new PrintedOnDemand(event, line));
     });
     const options = clusterOptionsOf(plan);
     const mutate = mutant && mutating(mutant, options);
@@ -155,7 +156,9 @@ export class CheckedRun {
    */
   take(step: string): boolean {
     assertWellFormed(this.cluster, step);
-    return takeStep(this.cluster, step) && this.path.push(step) > 0;
+    if (!takeStep(this.cluster, step)) return false;
+    this.path.push(step);
+    return true;
   }
 
   /**
@@ -163,9 +166,9 @@ export class CheckedRun {
    * the seed of the first call is used.
    */
   walk(seed: number, keepGoing: () => boolean): void {
-    const scheduler = this.#scheduler ??= new Scheduler(this.cluster, this.#plan, seed);
+    this.#scheduler ??= new Scheduler(this.cluster, this.#plan, seed);
     while (this.#monitor.violations.length === 0 && !this.#tie?.broken && keepGoing()) {
-      const step = scheduler.step();
+      const step = this.#scheduler.step();
       if (step === undefined) return;
       this.path.push(step);
     }
@@ -180,7 +183,8 @@ export class CheckedRun {
     const stalled = () =>
       this.cluster.volumes.values()
         .find(({ name, origin }) => !this.#committing.has(name) || origin?.waiting.size)?.name;
-    (this.#scheduler ??= new Scheduler(this.cluster, this.#plan, 0)).isSettling = true;
+    this.#scheduler ??= new Scheduler(this.cluster, this.#plan, 0);
+    this.#scheduler.isSettling = true;
     this.#committing.clear();
     this.walk(0, () => this.path.length < limit && stalled() !== undefined);
     if (stalled() === undefined) return;

@@ -4,15 +4,16 @@
  *
  * @module
  */
-import { minimized, simulate, walkPath } from "../../checker/mod.ts";
+import { minimized, simulate } from "../../checker/mod.ts";
 import { type CloneBounds, cloneMachines, describeCloneBounds, omit } from "../../model/mod.ts";
 import { describePlan, type Plan } from "../../model/simulation/mod.ts";
 import type { TraceEvent } from "../../traces/mod.ts";
 import { invariants as allOfStorage } from "../invariants/catalogue.ts";
 import type { Mutant } from "../mutants/mutant.ts";
-import { buildSystem, headerOf } from "../refinement/observable_system.ts";
+import { buildSystem } from "../refinement/observable_system.ts";
 import { modelProperties } from "../search/properties.ts";
 import { cloneKind } from "../search/scopes.ts";
+import { traceOfPath } from "../search/verify.ts";
 import { type Draw, drawOf, shrunkDraw } from "./draws.ts";
 import { CheckedRun, type Failure, type RunOptions, SIMULATED_MACHINES, STALLED } from "./run.ts";
 
@@ -28,9 +29,11 @@ export interface Outcome {
 /** The number of steps in a swarm run before its faults end. */
 const STEPS = 1500;
 
-/** Limits on shrinking: systems tried, seeds for each system, and steps replayed. */
+/** The most systems that shrinking tries. */
 const MAX_DRAWS = 16;
+/** The seeds with which shrinking runs each system. */
 const SEEDS_PER_DRAW = 4;
+/** The most steps that are replayed to shorten a path. */
 const MAX_REPLAYED = 150_000;
 
 /** Describes a generated system in one line. */
@@ -118,7 +121,9 @@ export function shrinkSeed(seed: number, outcome: Outcome, options: RunOptions =
     if (!canRun(draw, options)) return false;
     for (let nth = 0; nth < SEEDS_PER_DRAW; nth++) {
       const again = runDraw(draw, seed + nth, options);
-      if (again.failure?.property === outcome.failure!.property) return Boolean(smallest = again);
+      if (again.failure?.property !== outcome.failure!.property) continue;
+      smallest = again;
+      return true;
     }
     return false;
   }, MAX_DRAWS);
@@ -135,7 +140,8 @@ export function shrinkPath(outcome: Outcome, options: RunOptions = {}): Outcome 
   if ("family" in draw || failure.property === STALLED) return outcome;
   let replayed = 0;
   minimized(failure.path, (path) => {
-    if ((replayed += path.length) > MAX_REPLAYED) return undefined;
+    replayed += path.length;
+    if (replayed > MAX_REPLAYED) return undefined;
     const run = new CheckedRun(draw.plan, options);
     for (const step of path) if (run.failure === undefined) run.take(step);
     if (run.failure?.property !== failure.property) return undefined;
@@ -157,13 +163,7 @@ export function replayDraw(
   { mutant, rules }: Pick<RunOptions, "mutant" | "rules"> = {},
 ): { lines: TraceEvent[]; failure?: Failure } {
   if ("family" in draw) {
-    const system = buildSystem(cloneKind, "swarm", draw.family, mutant);
-    return {
-      lines: [
-        ...headerOf(system),
-        ...walkPath(system, path).flatMap((step) => system.eventsOf(step)),
-      ],
-    };
+    return { lines: traceOfPath(buildSystem(cloneKind, "swarm", draw.family, mutant), path) };
   }
   const lines: TraceEvent[] = [];
   const run = new CheckedRun(draw.plan, { mutant, rules, onLine: (line) => lines.push(line) });

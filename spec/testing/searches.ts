@@ -8,7 +8,7 @@ import { assert, assertEquals } from "@std/assert";
 import { explore } from "../../checker/mod.ts";
 import { print } from "../../traces/mod.ts";
 import { allInvariants } from "../invariants/catalogue.ts";
-import { livenessRequirements } from "../search/liveness_properties.ts";
+import { livenessRequirements } from "../search/liveness_requirements.ts";
 import { counterexampleLengths, mutants } from "../mutants/catalogue.ts";
 import type { Mutant } from "../mutants/mutant.ts";
 import { stateFactsOf } from "../refinement/observable_system.ts";

@@ -144,7 +144,10 @@ export const cloneWitnesses: readonly WitnessDefinition[] = [
     seen: ({ catalog }, { of, pages }) => {
       const written = new Set<PageId | undefined>();
       const { branch, lsn } = catalog.familyNamed(of).root.first.end;
-      branch.find(NO_LSN, lsn, ({ write }) => !written.add(write.page));
+      branch.find(NO_LSN, lsn, ({ write }) => {
+        written.add(write.page);
+        return false;
+      });
       return pages > written.size;
     },
   },

@@ -146,7 +146,10 @@ export const lifecycleWitnesses: readonly WitnessDefinition[] = [
 
 function countInstances({ lifecycle }: Facts, test: (status: InstanceStatus) => boolean): number {
   let count = 0;
-  lifecycle.eachInstance((_, status) => void (count += Number(test(status))));
+  lifecycle.eachInstance((_, status) => {
+    if (test(status)) count++;
+    return true;
+  });
   return count;
 }
 

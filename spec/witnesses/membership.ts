@@ -6,7 +6,6 @@
 import {
   FIRST_EPOCH,
   isMetBy,
-  type Lsn,
   meets,
   type Member,
   type QuorumRule,
@@ -23,9 +22,9 @@ import {
   GroupConfig,
   type LogRecord,
   not,
-  type Position,
   some,
 } from "../monitor/mod.ts";
+import { gcLsn, recordsOf } from "./queries.ts";
 import type { RefutedClaim, WitnessDefinition } from "./witness.ts";
 
 /** The group whose members change in the model. */
@@ -88,7 +87,7 @@ export const membershipWitnesses: readonly WitnessDefinition[] = [
     summary: "A newcomer takes a baseline when a1 and b1 have both collected what it lacks.",
     scopes: ["hydration"],
     on: "baseline",
-    seen: (facts, { upto }) => ["a1", "b1"].every((segment) => gcPoint(facts, segment) >= upto),
+    seen: (facts, { upto }) => ["a1", "b1"].every((segment) => gcLsn(facts, segment) >= upto),
   },
   {
     id: "member-catches-up-by-a-baseline",
@@ -105,7 +104,7 @@ export const membershipWitnesses: readonly WitnessDefinition[] = [
     scopes: ["hydration"],
     on: "ack",
     seen: (facts, { seg, lsn }) =>
-      gcPoint(facts, seg) >= lsn && hasBaseline(facts, seg) && hasOriginalLogs(facts),
+      gcLsn(facts, seg) >= lsn && hasBaseline(facts, seg) && hasOriginalLogs(facts),
   },
   {
     id: "baseline-in-place-of-the-log",
@@ -121,7 +120,7 @@ export const membershipWitnesses: readonly WitnessDefinition[] = [
     summary: "A segment that took a baseline fetches the record above it from a peer.",
     scopes: ["hydration-above"],
     on: "gossip",
-    seen: (facts, { seg, lsn }) => hasBaseline(facts, seg) && lsn > gcPoint(facts, seg),
+    seen: (facts, { seg, lsn }) => hasBaseline(facts, seg) && lsn > gcLsn(facts, seg),
   },
   {
     id: "replaced-by-a-copy-with-a-baseline",
@@ -197,7 +196,8 @@ export const membershipWitnesses: readonly WitnessDefinition[] = [
     summary: "A segment that holds a record is discarded, since another has taken its place.",
     scopes: ["repair"],
     on: "discard",
-    seen: (facts, { seg }) => some(recordsOf(facts), (record) => facts.disk(seg).holds(record)),
+    seen: (facts, { seg }) =>
+      some(recordsOfGroup(facts), (record) => facts.disk(seg).holds(record)),
   },
   {
     id: "writer-learns-the-members",
@@ -243,7 +243,7 @@ export const membershipWitnesses: readonly WitnessDefinition[] = [
     scopes: ["replacement-narrow"],
     on: "membership-epoch",
     seen: (facts, { seg }) =>
-      seg === "c2" && recordsOf(facts).length === 0 && !groupOf(facts).isJoint,
+      seg === "c2" && recordsOfGroup(facts).length === 0 && !groupOf(facts).isJoint,
   },
   {
     id: "epoch-written-by-a-quorum",
@@ -291,7 +291,7 @@ export const membershipWitnesses: readonly WitnessDefinition[] = [
     summary: "A peer serves a baseline at the point up to which it has collected its log.",
     scopes: ["hydration"],
     on: "baseline",
-    seen: (facts, { from, upto }) => gcPoint(facts, from) === upto,
+    seen: (facts, { from, upto }) => gcLsn(facts, from) === upto,
   },
   {
     id: "replaced-beside-a-member-that-lags",
@@ -302,7 +302,7 @@ export const membershipWitnesses: readonly WitnessDefinition[] = [
       newcomersWhoStay(facts, event).length > 0 && wasWrittenBeforeTheChange(facts) &&
       firstMembers(facts).some((segment) =>
         GroupConfig.of(event).has(segment) &&
-        facts.disk(segment).holds(recordsOf(facts)[0]!) === false
+        facts.disk(segment).holds(recordsOfGroup(facts)[0]!) === false
       ),
   },
   {
@@ -355,26 +355,20 @@ const epochOn = ({ layout }: Facts, segment: SegmentId) =>
 
 const hasRecovered = ({ log }: Facts) => (log.newest() as Branch).fork !== undefined;
 
-function gcPoint(facts: Facts, segment: SegmentId): Lsn {
-  return (facts.blocks(segment).collected() as Position | undefined)?.lsn ?? 0n;
-}
-
 const hasBaseline = (facts: Facts, segment: SegmentId) =>
   facts.blocks(segment).hasBaseline() === true;
 
 /** Whether all original members still have their whole logs, with nothing garbage-collected. */
 function hasOriginalLogs(facts: Facts): boolean {
-  return firstMembers(facts).every((segment) => gcPoint(facts, segment) === 0n);
+  return firstMembers(facts).every((segment) => gcLsn(facts, segment) === 0n);
 }
 
-function recordsOf({ log }: Facts): LogRecord[] {
-  const records: LogRecord[] = [];
-  given(log.tip(), (tip) => log.each(0n, tip, (record) => void records.push(record), PG));
-  return records;
+function recordsOfGroup(facts: Facts): LogRecord[] {
+  return recordsOf(facts).filter(({ write }) => write.pg === PG);
 }
 
 function durableRecords(facts: Facts): LogRecord[] {
-  return recordsOf(facts).filter((record) => facts.durability.isDurable(record) === true);
+  return recordsOfGroup(facts).filter((record) => facts.durability.isDurable(record) === true);
 }
 
 /** The members that the group was created with. */

@@ -4,9 +4,8 @@
  * @module
  */
 import { all, derive, type Facts, given, some } from "../monitor/mod.ts";
+import { vdlOf } from "./queries.ts";
 import type { RefutedClaim, WitnessDefinition } from "./witness.ts";
-
-const vdlOf = ({ promises }: Facts) => promises.lastVdl?.lsn ?? 0n;
 
 const latestOf = ({ log, pages }: Facts, page: string) =>
   derive(log.tip(), (tip) => pages.versionAt(page, tip));

@@ -6,7 +6,7 @@
 import { type Lsn, NO_LSN } from "../../model/basics.ts";
 import type { EventOf } from "../../traces/mod.ts";
 import { and, type Facts, type LogRecord, not, some } from "../monitor/mod.ts";
-import { gcLsn, known, recordsOf, segmentsOf } from "./segment_facts.ts";
+import { gcLsn, known, recordsOf, segmentsOf } from "./queries.ts";
 import type { RefutedClaim, WitnessDefinition } from "./witness.ts";
 
 const lastRecovery = ({ recoveries }: Facts) => known(recoveries.last());

@@ -4,9 +4,8 @@
  * @module
  */
 import { all, type Facts, given, some } from "../monitor/mod.ts";
+import { vdlOf } from "./queries.ts";
 import type { RefutedClaim, WitnessDefinition } from "./witness.ts";
-
-const vdlOf = ({ promises }: Facts) => promises.lastVdl?.lsn ?? 0n;
 
 const replicasIn = ({ instances }: Facts) =>
   [...instances.names()].filter((name) => instances.roleOf(name) === "replica");

@@ -5,7 +5,7 @@
  */
 import { some } from "../monitor/mod.ts";
 import type { WitnessDefinition } from "./witness.ts";
-import { gcLsn, recordsOf, segmentsOf } from "./segment_facts.ts";
+import { gcLsn, recordsOf, segmentsOf } from "./queries.ts";
 
 export const segmentWitnesses: readonly WitnessDefinition[] = [
   {

@@ -5,14 +5,8 @@
  * @module
  */
 import { azPlusOne, type Lsn, maxLsn, NO_LSN, type SegmentId } from "../../model/basics.ts";
-import {
-  type Facts,
-  given,
-  type GroupConfig,
-  type Known,
-  type LogRecord,
-  Unknown,
-} from "../monitor/mod.ts";
+import { type Facts, given, type GroupConfig, type LogRecord } from "../monitor/mod.ts";
+import { known, recordsOf } from "./queries.ts";
 import type { RefutedClaim, WitnessDefinition } from "./witness.ts";
 
 export const writerWitnesses: readonly WitnessDefinition[] = [
@@ -59,7 +53,7 @@ export const writerWitnesses: readonly WitnessDefinition[] = [
     seen: (facts, { node }) => {
       const isLive = (segment: SegmentId) => segment !== node && isUp(facts, segment);
       const cannotBecomeDurable = (commit: LogRecord) =>
-        !exact(facts.groups.get(commit.write.pg))
+        !known(facts.groups.get(commit.write.pg))
           .isWriteQuorum((segment) =>
             isLive(segment) || holdersOf(facts, commit).includes(segment)
           );
@@ -104,7 +98,7 @@ export const writerWitnesses: readonly WitnessDefinition[] = [
     summary: "PGCL passes the SCL of every write quorum: a record above a hole counts, too.",
     scopes: ["tiny"],
     on: "pgcl",
-    seen: (facts, { pg, lsn }) => lsn > pgclByScls(facts, exact(facts.groups.get(pg))),
+    seen: (facts, { pg, lsn }) => lsn > pgclByScls(facts, known(facts.groups.get(pg))),
   },
   {
     id: "group-ahead-of-vcl",
@@ -127,19 +121,13 @@ export const writerWitnesses: readonly WitnessDefinition[] = [
     scopes: ["full-tail"],
     on: "commit-acked",
     seen: (facts) =>
-      exact(facts.groups.get("p1")).members.length === 6 &&
+      known(facts.groups.get("p1")).members.length === 6 &&
       facts.durability.holders({ pg: "p1", record: facts.log.position(1n) }).length === 3,
   },
 ];
 
-/** Unwraps a fact. In a state of the model, no fact is unknown. */
-function exact<T>(fact: Known<T>): T {
-  if (fact instanceof Unknown) throw new Error(`unknown in a state of the model: ${fact.unknown}`);
-  return fact;
-}
-
 function groupsOf({ groups }: Facts): GroupConfig[] {
-  return groups.names().map((pg) => exact(groups.get(pg)));
+  return groups.names().map((pg) => known(groups.get(pg)));
 }
 
 function isUp(facts: Facts, segment: SegmentId): boolean {
@@ -154,7 +142,7 @@ function holdersOf({ durability }: Facts, record: LogRecord): SegmentId[] {
 
 /** The commit records of the transactions that wait for an acknowledgement. */
 function waitingCommits({ transactions }: Facts): LogRecord[] {
-  return exact(transactions.waiting()).flatMap(({ name }) =>
+  return known(transactions.waiting()).flatMap(({ name }) =>
     transactions.commitRecordOf(name) ?? []
   );
 }
@@ -163,29 +151,23 @@ function isDurableAboveGap({ durability }: Facts, record: LogRecord): boolean {
   return durability.isDurable(record) === true && durability.firstNotDurable(record) !== undefined;
 }
 
-function recordsUpToVdl({ log, points }: Facts): LogRecord[] {
-  const records: LogRecord[] = [];
-  log.each(
-    NO_LSN,
-    log.position(exact(points.current("vdl"))),
-    (record) => void records.push(record),
-  );
-  return records;
+function recordsUpToVdl(facts: Facts): LogRecord[] {
+  return recordsOf(facts, facts.log.position(known(facts.points.current("vdl"))));
 }
 
 /** The highest SCL that a write quorum has reached. */
 function pgclByScls(facts: Facts, group: GroupConfig): Lsn {
-  const sclOf = (segment: SegmentId) => exact(facts.scl(segment).recorded())?.lsn ?? NO_LSN;
+  const sclOf = (segment: SegmentId) => known(facts.scl(segment).recorded())?.lsn ?? NO_LSN;
   const isReached = (scl: Lsn) => group.isWriteQuorum((segment) => sclOf(segment) >= scl);
   return maxLsn(NO_LSN, ...group.segments.map(sclOf).filter(isReached));
 }
 
 /** The last record of a group up to which each of its records has been on a write quorum. */
 function pgclByRecords({ durability, log }: Facts, { pg }: GroupConfig): Lsn {
-  const tip = exact(log.tip());
-  const missing = exact(durability.firstNotDurable(tip, pg));
+  const tip = known(log.tip());
+  const missing = known(durability.firstNotDurable(tip, pg));
   const upto = missing === undefined ? tip : tip.branch.at(missing.record.lsn - 1n);
-  return exact(log.lastOfGroup(pg, upto))?.lsn ?? NO_LSN;
+  return known(log.lastOfGroup(pg, upto))?.lsn ?? NO_LSN;
 }
 
 /** Plausible claims about quorums, PGCL and VCL that are false. */
@@ -236,7 +218,7 @@ export const refutedAboutWriters: readonly RefutedClaim[] = [
     ],
     holds: ({ groups, points }) =>
       groups.names().every((pg) =>
-        exact(points.current("vcl")) <= exact(points.current("pgcl", pg))
+        known(points.current("vcl")) <= known(points.current("pgcl", pg))
       ),
   },
   {
@@ -261,7 +243,7 @@ export const refutedAboutWriters: readonly RefutedClaim[] = [
     ],
     holds: ({ groups, points }) =>
       groups.names().every((pg) =>
-        exact(points.current("vcl")) >= exact(points.current("pgcl", pg))
+        known(points.current("vcl")) >= known(points.current("pgcl", pg))
       ),
   },
   {
@@ -300,7 +282,7 @@ export const refutedAboutWriters: readonly RefutedClaim[] = [
     ],
     holds: (facts) =>
       recordsUpToVdl(facts).every((record) =>
-        azPlusOne(exact(facts.groups.get(record.write.pg)).members)
+        azPlusOne(known(facts.groups.get(record.write.pg)).members)
           .every((lost) => holdersOf(facts, record).some((segment) => !lost.includes(segment)))
       ),
   },

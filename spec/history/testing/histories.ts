@@ -93,7 +93,8 @@ export function randomHistory(seed: number, errorShare: number) {
   const random = new Random(seed);
   const pick = <T>(items: readonly T[]) => items[Math.floor(random.fraction() * items.length)]!;
   const errs = () => random.fraction() < errorShare;
-  const [events, operations]: [HistoryEvent[], Drawn[]] = [[], []];
+  const events: HistoryEvent[] = [];
+  const operations: Drawn[] = [];
   const lineages: State[][] = [[{}]];
   const volumes: Record<string, number> = { v1: 0 };
   const marks: { name: string; volume: string; fork: Drawn; lineage: State[] }[] = [];
@@ -101,10 +102,12 @@ export function randomHistory(seed: number, errorShare: number) {
   const todo: (() => void)[][] = [];
   let values = 0;
   const open = (event: Partial<HistoryEvent>, one: Drawn, effect: () => void, end = () => {}) => {
-    const process = operations.push(one);
+    operations.push(one);
+    const process = operations.length;
     events.push({ type: "invoke", process, ...event });
     todo.push([effect, () => {
-      one.ended = events.push({ ...event, type: one.outcome, process, value: one.steps });
+      events.push({ ...event, type: one.outcome, process, value: one.steps });
+      one.ended = events.length;
       end();
     }]);
   };
@@ -112,16 +115,18 @@ export function randomHistory(seed: number, errorShare: number) {
     { branch: volumes[volume]!, began: events.length + 1, ended: 0, outcome: "ok", steps: [] }
   );
   const branchOff = (fork: Drawn, lineage: readonly State[], volume: string) => {
-    volumes[volume] = lineages.push([...errs() ? pick(lineages) : lineage]) - 1;
+    volumes[volume] = lineages.length;
+    lineages.push([...errs() ? pick(lineages) : lineage]);
     fork.starts!.push(volumes[volume]);
   };
   const transact = (volume: string, replica: boolean) => {
     const steps = Array.from(
       { length: pick([1, 2, 3]) },
-      (): Step =>
-        replica || pick([true, false])
-          ? ["read", pick([1, 2])]
-          : ["append", pick([1, 2]), ++values],
+      (): Step => {
+        if (replica || pick([true, false])) return ["read", pick([1, 2])];
+        values++;
+        return ["append", pick([1, 2]), values];
+      },
     );
     const outcome = pick(["ok", "ok", "ok", "ok", "unknown", "failed"] as const);
     const one = { ...drawn(volume), replica, steps, outcome };
@@ -139,16 +144,14 @@ export function randomHistory(seed: number, errorShare: number) {
   const fork = (volume: string, name: string, f: string) => {
     const one = { ...drawn(volume), starts: [] };
     let lineage: State[];
-    const end = () =>
-      f === "mark"
-        ? marks.push({ name, volume, fork: one, lineage })
-        : branchOff(one, lineage, name);
-    open(
-      { f, volume, [f === "mark" ? f : "as"]: name },
-      one,
-      () => lineage = [...lineages[one.branch]!],
-      end,
-    );
+    const effect = () => {
+      lineage = [...lineages[one.branch]!];
+    };
+    const end = () => {
+      if (f === "mark") marks.push({ name, volume, fork: one, lineage });
+      else branchOff(one, lineage, name);
+    };
+    open({ f, volume, [f === "mark" ? f : "as"]: name }, one, effect, end);
   };
   while (operations.length < 8 || todo.length > 0) {
     const volume = pick(Object.keys(volumes));

@@ -1,10 +1,10 @@
 /**
- * Helpers for the witnesses of segments and recoveries. In the model, no fact is unknown.
+ * Queries of the facts that witnesses share. In the model, no fact is unknown.
  *
  * @module
  */
 import type { Lsn, SegmentId } from "../../model/basics.ts";
-import { type Facts, type Known, type LogRecord, Unknown } from "../monitor/mod.ts";
+import { type Facts, type Known, type LogRecord, type Position, Unknown } from "../monitor/mod.ts";
 
 /** Unwraps a fact that must be known. */
 export function known<T>(value: Known<T>): T {
@@ -12,11 +12,19 @@ export function known<T>(value: Known<T>): T {
   return value;
 }
 
-/** The records of the newest branch and its ancestors, oldest first. */
-export function recordsOf({ log }: Facts): LogRecord[] {
+/** The records up to a position, by default the tip of the log, oldest first. */
+export function recordsOf({ log }: Facts, upto: Position = known(log.tip())): LogRecord[] {
   const records: LogRecord[] = [];
-  log.each(0n, known(log.tip()), (record) => void records.push(record));
+  log.each(0n, upto, (record) => {
+    records.push(record);
+    return true;
+  });
   return records;
+}
+
+/** The last VDL that was announced. */
+export function vdlOf({ promises }: Facts): Lsn {
+  return promises.lastVdl?.lsn ?? 0n;
 }
 
 /** The members of all groups. */
