@@ -25,21 +25,29 @@ function historyText(transactions: number): string {
   const random = new Random(1);
   const below = (limit: number) => Math.floor(random.fraction() * limit);
   const slots = Array.from({ length: 16 }, (_, key) => ({ key, list: [] as number[] }));
-  const [lines, open]: [string[], string[]] = [[], []];
-  for (let [i, keys, values] = [0, slots.length, 0]; i < transactions; i++) {
+  const lines: string[] = [];
+  const open: string[] = [];
+  let nextKey = slots.length;
+  let values = 0;
+  for (let i = 0; i < transactions; i++) {
     const value = Array.from({ length: 1 + below(4) }, () => {
       const slot = slots[below(slots.length)]!;
       const { key, list } = slot;
       if (below(2) === 0) return ["r", key, [...list]];
-      if (list.push(++values) === 32) Object.assign(slot, { key: keys++, list: [] });
+      values++;
+      list.push(values);
+      if (list.length === 32) {
+        slot.key = nextKey;
+        slot.list = [];
+        nextKey++;
+      }
       return ["append", key, values];
     });
     const process = i % CLIENTS;
     const invoked = value.map((one) => one[0] === "r" ? ["r", one[1], null] : one);
     lines.push(JSON.stringify({ type: "invoke", process, value: invoked }));
-    if (open.push(JSON.stringify({ type: "ok", process, value })) === CLIENTS) {
-      lines.push(open.shift()!);
-    }
+    open.push(JSON.stringify({ type: "ok", process, value }));
+    if (open.length === CLIENTS) lines.push(open.shift()!);
   }
   return [...lines, ...open, ""].join("\n");
 }
@@ -94,8 +102,11 @@ const ADAPTER = [
   createInterface({ input: process.stdin }).on("line", (line) => {
     const { id, op, operations = [] } = JSON.parse(line);
     if (op === "reset") lists.clear();
-    const reads = operations.flatMap(([kind, key, value]) =>
-      kind === "read" ? [lists.get(key) ?? []] : (lists.set(key, [...lists.get(key) ?? [], value]), []));
+    const reads = [];
+    for (const [kind, key, value] of operations) {
+      if (kind === "read") reads.push(lists.get(key) ?? []);
+      else lists.set(key, [...lists.get(key) ?? [], value]);
+    }
     console.log(JSON.stringify(op === "hello" ? { id, ...hello } : { id, outcome: "ok", reads }));
   });`,
 ];
@@ -107,12 +118,16 @@ async function bareLoop(requests: readonly object[]): Promise<void> {
   const child = spawn(ADAPTER[0]!, ADAPTER.slice(1));
   let sent = 0;
   let answered = 0;
-  const send = () => child.stdin.write(`${JSON.stringify({ id: sent, ...requests[sent++] })}\n`);
+  const send = () => {
+    child.stdin.write(`${JSON.stringify({ id: sent, ...requests[sent] })}\n`);
+    sent++;
+  };
   await new Promise<void>((done) => {
     createInterface({ input: child.stdout }).on("line", (line) => {
       JSON.parse(line);
       if (sent < requests.length) send();
-      if (++answered === requests.length) done();
+      answered++;
+      if (answered === requests.length) done();
     });
     while (sent < CLIENTS) send();
   });

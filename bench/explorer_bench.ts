@@ -1,18 +1,13 @@
 /**
- * Measures the explorer in Chromium: the frame rate of the live cluster against an empty animated
- * page, and the time until the first story is ready against an older revision.
+ * Measures the frame rate of the explorer's live cluster in Chromium, beside an empty animated page.
  *
- * deno run --allow-all bench/explorer_bench.ts [REVISION]
+ *     deno run -A bench/explorer_bench.ts
  *
  * @module
  */
-import { execFileSync } from "node:child_process";
-import { join } from "node:path";
 import type { Page } from "playwright-core";
-import { click, launchExplorer, pathOf } from "../conformance/explorer/testing/chromium.ts";
+import { click, launchExplorer } from "../conformance/explorer/testing/chromium.ts";
 
-const [REVISION = "7b83566"] = Deno.args;
-const ROUNDS = 7;
 const SECONDS = 8;
 const MOVING = { reducedMotion: "no-preference" } as const;
 
@@ -24,42 +19,6 @@ const median = (all: number[]) => all.toSorted((one, other) => one - other)[all.
 
 await using explorer = await launchExplorer();
 console.log(`Chromium ${explorer.version}, ${navigator.hardwareConcurrency} cores`);
-
-/** Builds the explorer page of `REVISION` with that revision's CLI, and returns its path. */
-function olderPage(): string {
-  const cwd = explorer.folderOf({ "page.html": "" });
-  const input = execFileSync("git", ["archive", REVISION], { cwd: pathOf(""), maxBuffer: 1e9 });
-  execFileSync("tar", ["-x"], { cwd, input });
-  execFileSync(Deno.execPath(), [
-    "run",
-    "-A",
-    "conformance/cli.ts",
-    "explore",
-    "--out",
-    "page.html",
-  ], { cwd });
-  return join(cwd, "page.html");
-}
-
-/** Measures the time from navigation until the page has no pending requests. Unit: milliseconds. */
-async function timeToReady(file: string): Promise<number> {
-  await using page = await explorer.open("", MOVING, file);
-  return await page.evaluate(() => performance.now());
-}
-
-const older = olderPage();
-const starts = { now: [] as number[], older: [] as number[] };
-for (let round = 0; round < ROUNDS; round++) {
-  starts.older.push(await timeToReady(older));
-  starts.now.push(await timeToReady(explorer.file));
-}
-const now = median(starts.now);
-const before = median(starts.older);
-console.log(
-  `ready: ${now.toFixed()} ms, ${REVISION} ${before.toFixed()} ms, ratio ${
-    (now / before).toFixed(2)
-  }`,
-);
 
 function frameRateOf(page: Page): Promise<number> {
   return page.evaluate(async (seconds) => {

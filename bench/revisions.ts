@@ -5,7 +5,6 @@
  * @module
  */
 import { resolve } from "node:path";
-import { pathToFileURL } from "node:url";
 
 /** The folder of this revision. */
 export const HERE: string = resolve(import.meta.dirname!, "..");
@@ -52,14 +51,6 @@ export async function measure(jobs: readonly Job[]): Promise<Usage[]> {
   return runs.map((usages) => usages.reduce((a, b) => b.seconds < a.seconds ? b : a));
 }
 
-/** A trace in the newest format that a revision reads. */
-async function traceFor(folder: string, fields: string, lines: readonly string[]): Promise<string> {
-  const { VERSION } = await import(pathToFileURL(resolve(folder, "traces/vocabulary.ts")).href);
-  const trace = `trace version=${VERSION} ${fields}\n${lines.join("\n")}\n`;
-  // Version 1 always applies Aurora's limits, and derives the terms that lines leave out.
-  return VERSION > 1 ? trace : trace.replace(/ (profile|p?term)=\S+/g, "");
-}
-
 /** Measures `check` of each revision on the same lines, under a header with the given fields. */
 export async function measureCheck(
   folders: readonly string[],
@@ -68,13 +59,9 @@ export async function measureCheck(
 ): Promise<Usage[]> {
   const directory = await Deno.makeTempDir();
   try {
-    return await measure(
-      await Promise.all(folders.map(async (folder, i): Promise<Job> => {
-        const file = `${directory}/${i}.trace`;
-        await Deno.writeTextFile(file, await traceFor(folder, fields, lines));
-        return [folder, ["check", file]];
-      })),
-    );
+    const file = `${directory}/run.trace`;
+    await Deno.writeTextFile(file, `trace version=2 ${fields}\n${lines.join("\n")}\n`);
+    return await measure(folders.map((folder) => [folder, ["check", file]]));
   } finally {
     await Deno.remove(directory, { recursive: true });
   }
