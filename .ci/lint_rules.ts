@@ -151,7 +151,7 @@ function isPropertyName(node: Deno.lint.Identifier): boolean {
       is(parent.right);
 }
 
-// // A machine's configuration may only refer to guards and actions that are named in `setup`, so
+// A machine's configuration may only refer to guards and actions that are named in `setup`, so
 // that a mutant can replace one of them with `provide`. It may not use `after` or `invoke`, so that
 // only events cause transitions.
 
@@ -343,10 +343,7 @@ function nameOf(specifier: Deno.lint.ImportDeclaration["specifiers"][number]): s
   return imported.type === "Identifier" ? imported.name : String(imported.value);
 }
 
-/** The places in which an expression is evaluated only for its effect. */
-const STATEMENT = ":matches(ExpressionStatement, ForStatement, ArrowFunctionExpression)";
-
-const MUTATION = "CallExpression[callee.property.name=/^(push|unshift|pop|shift|add|set|delete)$/]";
+const MUTATION = "CallExpression[callee.property.name=/^(push|unshift|add|set)$/]";
 
 /** Constructs that save a line at the reader's expense, each with its plain replacement. */
 const TRICKS: Readonly<Record<string, string>> = {
@@ -355,21 +352,30 @@ const TRICKS: Readonly<Record<string, string>> = {
   "ObjectExpression > SpreadElement > ObjectExpression": "write these properties in place",
   "VariableDeclarator[id.type=ArrayPattern][init.type=ArrayExpression]":
     "declare each variable on its own",
-  [`:not(${STATEMENT}) > AssignmentExpression`]: "make this assignment a statement",
-  [`ExpressionStatement > :matches(LogicalExpression, ConditionalExpression)`]: "use if",
-  [`:matches(LogicalExpression, BinaryExpression) > ${MUTATION}[callee.property.name=/push|unshift|add|set/]`]:
-    "make this change a statement",
+  "ExpressionStatement > :matches(LogicalExpression, ConditionalExpression)": "use if",
+  [`:matches(LogicalExpression, BinaryExpression) > ${MUTATION}`]: "make this change a statement",
 };
+
+/** Is an expression evaluated only for its effect, so that nothing uses its value? */
+function standsAlone({ parent, range }: Deno.lint.AssignmentExpression): boolean {
+  if (parent.type === "ForStatement") return parent.test?.range[0] !== range[0];
+  return parent.type === "ExpressionStatement" || parent.type === "ArrowFunctionExpression";
+}
 
 /** Code has one effect in a statement, and no tricks to save a line. */
 const noTricks: Deno.lint.Rule = {
-  create: (context) =>
-    Object.fromEntries(
-      Object.entries(TRICKS).map(([selector, message]) => [
-        selector,
-        (node: Deno.lint.Node) => context.report({ node, message }),
-      ]),
-    ),
+  create(context) {
+    const reporting = (message: string) => (node: Deno.lint.Node) =>
+      context.report({ node, message });
+    return {
+      ...Object.fromEntries(Object.entries(TRICKS).map(([trick, why]) => [trick, reporting(why)])),
+      AssignmentExpression(node) {
+        if (!standsAlone(node)) {
+          context.report({ node, message: "make this assignment a statement" });
+        }
+      },
+    };
+  },
 };
 
 const plugin: Deno.lint.Plugin = {

@@ -21,13 +21,14 @@ const PAGES = {
 };
 
 for (const [page, examples] of Object.entries(PAGES)) {
-  Deno.test(`${page} does what it says`, () => follow(page, examples));
+  Deno.test(`the steps of the how-to ${page} work with a live server`, () =>
+    follow(page, examples));
 }
 
 for (const { path, text } of pages) {
   const blocks = consoleBlocks(text).filter(({ live }) => live);
   if (blocks.length === 0) continue;
-  Deno.test(`${path} records what it says`, async () => {
+  Deno.test(`the commands of ${path} record a live server as that page shows`, async () => {
     await inTempFolder((folder) => runConsole(blocks, "recordings/", folder));
   });
 }

@@ -35,8 +35,8 @@ function linesWith(pattern: RegExp, { path, text }: SourceFile): string[] {
   );
 }
 
-describe("the monitor", () => {
-  it("has no invariant that asks which kinds of events are declared", () => {
+describe("the source code of the monitor and the invariants", () => {
+  it("no invariant asks which kinds of events a trace declares", () => {
     const checks = code.filter((file) =>
       file.path.startsWith("spec/") && !file.path.startsWith("spec/monitor/") &&
       (definesInvariants(file) || file.text.includes("EventChecks"))
@@ -45,7 +45,7 @@ describe("the monitor", () => {
     assertEquals(checks.flatMap((file) => linesWith(DECLARATIONS, file)), []);
   });
 
-  it("names the code of an invariant only where that invariant is defined", () => {
+  it("no source file singles out an invariant by its code, outside its definition", () => {
     const naming = code.filter(({ path }) => !EXPECTATIONS.test(path))
       .flatMap((file) => linesWith(CODE_IN_A_STRING, file))
       .filter((line) =>
@@ -54,7 +54,7 @@ describe("the monitor", () => {
     assertEquals(naming, []);
   });
 
-  it("would be caught breaking either rule", () => {
+  it("the search for special cases in the source code finds two planted ones", () => {
     const file = (text: string) => ({ path: "spec/z.ts", text });
     assertEquals(linesWith(DECLARATIONS, file(`if (this.gap("store")) return;`)).length, 1);
     assertEquals(linesWith(CODE_IN_A_STRING, file(`if (code === "D1a") return;`)).length, 1);

@@ -13,15 +13,15 @@ import {
 for (const { path, text } of pages) {
   const blocks = consoleBlocks(text).filter(({ slow, live }) => !slow && !live);
   if (blocks.length === 0) continue;
-  Deno.test(`${path} shows what its commands print`, async (t) => {
+  Deno.test(`the commands in ${path} print what the page shows`, async (t) => {
     for (const block of blocks) {
-      const name = `line ${block.at}: ${block.commands.map(({ line }) => line).join("; ")}`;
+      const name = `\`${block.commands[0]?.line}\` prints what ${path}:${block.at} shows`;
       await t.step(name, () => assertRunsAsShown(block));
     }
   });
 }
 
-Deno.test("README.md keeps its commands in console blocks, where they are run", () => {
+Deno.test("every command in README.md is in a console block, so that a test runs it", () => {
   const { text } = pages.find(({ path }) => path === "README.md")!;
   assert(consoleBlocks(text).length > 0);
   const others = codeBlocks(text).filter(({ words }) => words[0] !== "console");
@@ -35,8 +35,8 @@ Deno.test("README.md keeps its commands in console blocks, where they are run", 
 
 const fence = "```";
 
-describe("a console block", () => {
-  it("is a list of commands, each with the lines it prints and its status", () => {
+describe("the parser of console examples in Markdown", () => {
+  it("a console example in Markdown parses into commands, their output and their exit codes", () => {
     const text = `Intro\n\n${fence}console\n$ deno task check x\nholds\n\n1 invariant\n` +
       `$ deno task check y\nviolated\n$ echo $?\n1\n${fence}\n`;
     assertEquals(consoleBlocks(text), [{
@@ -49,19 +49,19 @@ describe("a console block", () => {
       ],
     }]);
   });
-  it("may be slow, and stands between other blocks", () => {
+  it("a console example marked `slow` is found among other code blocks", () => {
     const text = `${fence}sh\nls\n${fence}\n${fence}console slow\n$ deno task verify\n${fence}\n`;
     assertEquals(consoleBlocks(text).map(({ slow, at }) => [slow, at]), [[true, 4]]);
   });
-  it("ends", () => {
+  it("a console example without a closing fence is rejected with its line number", () => {
     assertThrows(() => consoleBlocks(`${fence}console\n$ deno task check\n`), Error, "line 1");
   });
-  it("must not print before its first command, nor carry an unknown word", () => {
+  it("a console example is rejected if output precedes its command, or its label is misspelt", () => {
     assertThrows(() => consoleBlocks(`${fence}console\nholds\n${fence}\n`), Error, "line 1");
     assertThrows(() => consoleBlocks(`${fence}console slwo\n$ x\n${fence}\n`), Error, "slwo");
     assertThrows(() => consoleBlocks(`${fence}console\n$ echo $?\n1\n${fence}\n`), Error, "above");
   });
-  it("runs deno tasks, through npx or not, and nothing else", () => {
+  it("a console example may run only Deno tasks, directly or through npx", () => {
     assertEquals(taskOf("deno task check a.trace --json"), "check a.trace --json");
     assertEquals(taskOf("npx -y deno@2.9.6 task demo"), "demo");
     assertThrows(() => taskOf("rm -r traces"), Error, "not a deno task");
@@ -69,7 +69,7 @@ describe("a console block", () => {
   });
 });
 
-const kept: readonly (readonly [string, string])[] = [
+const matching: readonly (readonly [string, string])[] = [
   ["holds", "holds\n"],
   ["holds  \n\n1 invariant", "holds\n\n1 invariant\n"],
   ["ok | ... passed (...)", "ok | 12 passed (3s)"],
@@ -82,7 +82,7 @@ const kept: readonly (readonly [string, string])[] = [
   ["", ""],
 ];
 
-const broken: readonly (readonly [string, string])[] = [
+const differing: readonly (readonly [string, string])[] = [
   ["holds", "violated"],
   ["a", "a\nb"],
   ["a\nb", "a"],
@@ -93,18 +93,18 @@ const broken: readonly (readonly [string, string])[] = [
   ["", "holds"],
 ];
 
-describe("a promise", () => {
-  for (const [promised, printed] of kept) {
-    it(`${JSON.stringify(promised)} is kept by ${JSON.stringify(printed)}`, () => {
-      assertEquals(outputMismatch(promised.split("\n"), printed), undefined);
+describe("the comparison of documented output with real output", () => {
+  for (const [shown, printed] of matching) {
+    it(`documented output ${JSON.stringify(shown)} matches real output ${JSON.stringify(printed)}`, () => {
+      assertEquals(outputMismatch(shown.split("\n"), printed), undefined);
     });
   }
-  for (const [promised, printed] of broken) {
-    it(`${JSON.stringify(promised)} is broken by ${JSON.stringify(printed)}`, () => {
-      assertEquals(typeof outputMismatch(promised.split("\n"), printed), "string");
+  for (const [shown, printed] of differing) {
+    it(`documented output ${JSON.stringify(shown)} does not match ${JSON.stringify(printed)}`, () => {
+      assertEquals(typeof outputMismatch(shown.split("\n"), printed), "string");
     });
   }
-  it("names the line where it breaks", () => {
+  it("a mismatch between documented and real output names the line that differs", () => {
     const why = outputMismatch(["a", "...", "d"], "a\nb\nc\n") ?? "";
     assertStringIncludes(why, "shown:   d");
     assertStringIncludes(outputMismatch(["a"], "a\nb") ?? "", "more than is shown: b");

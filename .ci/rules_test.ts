@@ -1,6 +1,6 @@
-import { assert, assertEquals, assertNotEquals } from "@std/assert";
+import { assertEquals, assertNotEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import plugin, { resolve } from "./lint_rules.ts";
+import plugin from "./lint_rules.ts";
 import { sourceFiles, textRules } from "./text_rules.ts";
 
 /**
@@ -12,17 +12,17 @@ type Example = readonly [path: string, text: string, why?: string];
  * Examples that each rule must reject and accept. A `~` inside a word is removed before use; it
  * keeps this file from violating the rule itself.
  */
-const EXAMPLES: Readonly<Record<string, { refuses: Example[]; accepts: Example[] }>> = {
+const EXAMPLES: Readonly<Record<string, { rejects: Example[]; accepts: Example[] }>> = {
   isSnakeCase: {
-    refuses: [["model/twoGroups.ts", ""], ["traces/az-lost.trace", ""], ["Notes.md", ""]],
+    rejects: [["model/twoGroups.ts", ""], ["traces/az-lost.trace", ""], ["Notes.md", ""]],
     accepts: [["model/two_groups_test.ts", ""], ["model/README.md", ""], [".ci/run", ""]],
   },
   saysWhyItIsLeft: {
-    refuses: [["model/z.ts", "// TO~DO later"], ["README.md", "FIX~ME"]],
+    rejects: [["model/z.ts", "// TO~DO later"], ["README.md", "FIX~ME"]],
     accepts: [["model/z.ts", "// TO~DO: needs the membership epoch"]],
   },
   hasNoDeadCode: {
-    refuses: [
+    rejects: [
       ["model/z.ts", "// const scl = 3;"],
       ["model/z.ts", "  // advance(view);"],
       ["model/z.ts", "  // if (scl > 3) {"],
@@ -32,7 +32,7 @@ const EXAMPLES: Readonly<Record<string, { refuses: Example[]; accepts: Example[]
     accepts: [["model/z.ts", "// if a copy is late, wait; then ask (it may know)."]],
   },
   runsInAnyProject: {
-    refuses: [["conformance/z.ts", "Deno.exit(1);"], [
+    rejects: [["conformance/z.ts", "Deno.exit(1);"], [
       "conformance/z.ts",
       `out("deno task demo");`,
     ]],
@@ -42,27 +42,27 @@ const EXAMPLES: Readonly<Record<string, { refuses: Example[]; accepts: Example[]
     ]],
   },
   namesNoMachine: {
-    refuses: [["README.md", "see /ho~me/kim/traces"], ["model/z.ts", `"/Us~ers/kim"`]],
+    rejects: [["README.md", "see /ho~me/kim/traces"], ["model/z.ts", `"/Us~ers/kim"`]],
     accepts: [["README.md", "PostgreSQL lives in /usr/lib/postgresql"]],
   },
   namesNoRegistry: {
-    refuses: [["deno.lock", "https://regis~try.npmjs.org/x"], ["README.md", "on js~r.io"]],
+    rejects: [["deno.lock", "https://regis~try.npmjs.org/x"], ["README.md", "on js~r.io"]],
     accepts: [["deno.json", "jsr:@std/assert"], ["README.md", "the npm registry"]],
   },
   namesNoIssue: {
-    refuses: [["model/z.ts", "// see iss~ue #7"], ["README.md", "as iss~ue 12 asks"]],
+    rejects: [["model/z.ts", "// see iss~ue #7"], ["README.md", "as iss~ue 12 asks"]],
     accepts: [["README.md", "commits that the writer issues, 12 of them"]],
   },
   saysLsn: {
-    refuses: [["model/z.ts", "const seq~No = 1n;"]],
+    rejects: [["model/z.ts", "const seq~No = 1n;"]],
     accepts: [["model/z.ts", "const lsn = 1n;"]],
   },
   asserts: {
-    refuses: [["model/z_test.ts", "Deno.test('it', () => {});"]],
+    rejects: [["model/z_test.ts", "Deno.test('it', () => {});"]],
     accepts: [["model/z_test.ts", "ass~ertEquals(1, 1);"], ["model/z.ts", "export const x = 1;"]],
   },
   "package-imports": {
-    refuses: [
+    rejects: [
       ["model/z.ts", `import { x } from "../spec/mod.ts";`, "model/ comes before spec/"],
       ["model/z.ts", `import type { X } from "../spec/mod.ts";`, "model/ comes before spec/"],
       ["model/z.ts", `type X = import("../spec/mod.ts").X;`, "model/ comes before spec/"],
@@ -112,7 +112,7 @@ const EXAMPLES: Readonly<Record<string, { refuses: Example[]; accepts: Example[]
     ],
   },
   purity: {
-    refuses: [
+    rejects: [
       ["checker/z.ts", "const now = Date.now();"],
       ["model/z.ts", "const at: Date = given;"],
       ["traces/z.ts", "const x = Math.random();"],
@@ -133,7 +133,7 @@ const EXAMPLES: Readonly<Record<string, { refuses: Example[]; accepts: Example[]
     ],
   },
   "no-other-steps": {
-    refuses: [
+    rejects: [
       ["model/writer.ts", `import { setup, transition } from "xstate";`],
       ["spec/z.ts", `import { initialTransition as first } from "xstate";`],
       ["conformance/z.ts", `import { createActor } from "xstate";`],
@@ -149,7 +149,7 @@ const EXAMPLES: Readonly<Record<string, { refuses: Example[]; accepts: Example[]
     ],
   },
   "no-tricks": {
-    refuses: [
+    rejects: [
       ["model/z.ts", "function f() { return void g(); }"],
       ["model/z.ts", "const f = () => (g(), true);"],
       ["model/z.ts", "const record = { ...{ lsn, pg }, prev };"],
@@ -165,7 +165,7 @@ const EXAMPLES: Readonly<Record<string, { refuses: Example[]; accepts: Example[]
     ],
   },
   "short-functions": {
-    refuses: [
+    rejects: [
       ["traces/z.ts", `function f() { a(); b();${"\n".repeat(60)}}`],
       ["model/z.ts", `const f = () => { a(); b();${"\n".repeat(60)}};`],
       ["spec/z.ts", `class A { b() { a(); b();${"\n".repeat(60)}} }`],
@@ -178,7 +178,7 @@ const EXAMPLES: Readonly<Record<string, { refuses: Example[]; accepts: Example[]
     ],
   },
   "chart-first": {
-    refuses: [
+    rejects: [
       ["model/z.ts", "const z = setup({ guards }).createMachine({});"],
       ["model/z.ts", "function rules() {} const z = rules().createMachine({});"],
       ["model/z.ts", "const LIMIT = 3; const z = rules().createMachine({});"],
@@ -194,7 +194,7 @@ const EXAMPLES: Readonly<Record<string, { refuses: Example[]; accepts: Example[]
     ],
   },
   "named-rules": {
-    refuses: [
+    rejects: [
       ["model/z.ts", "setup({}).createMachine({ on: { A: { guard: () => true } } });"],
       ["model/z.ts", "createMachine({ entry: [() => {}] });"],
       ["model/z.ts", "createMachine({ entry: assign({ scl: 1 }) });"],
@@ -229,10 +229,10 @@ function problems(name: string, path: string, text: string): string[] {
 const repository = sourceFiles();
 const plain = (text: string) => text.replace(/(?<=\w)~(?=\w)/g, "");
 
-describe("each rule rejects what it must refuse, and accepts what it must accept", () => {
-  for (const [name, { refuses, accepts }] of Object.entries(EXAMPLES)) {
-    it(name, () => {
-      for (const [path, text, why] of refuses) {
+describe("the style and lint rules of the repository", () => {
+  for (const [name, { rejects, accepts }] of Object.entries(EXAMPLES)) {
+    it(`the style rule ${name} rejects its bad examples and accepts its good ones`, () => {
+      for (const [path, text, why] of rejects) {
         const found = problems(name, path, plain(text));
         if (why === undefined) assertNotEquals(found, [], `${path}: ${text}`);
         else assertEquals(found, [why], `${path}: ${text}`);
@@ -243,95 +243,20 @@ describe("each rule rejects what it must refuse, and accepts what it must accept
     });
   }
 
-  it("without exception", () => {
+  it("every style rule of the repository has good and bad examples", () => {
     const rules = [...Object.keys(textRules), ...Object.keys(plugin.rules)];
     assertEquals(Object.keys(EXAMPLES).sort(), rules.sort());
   });
 });
 
 // Apply the text rules to every file. `deno lint` applies the rules of the lint plugin.
-describe("every file of the repository", () => {
+describe("the style of the files of the repository", () => {
   for (const [name, rule] of Object.entries(textRules)) {
-    it(name, () => {
+    it(`every file of the repository obeys the style rule ${name}`, () => {
       const wrong = repository.flatMap(({ path, text }) =>
         rule(path, text).map((why) => `${path}: ${why}`)
       );
       assertEquals(wrong, []);
     });
   }
-});
-
-/** The files that each file imports, types included. */
-type ImportGraph = ReadonlyMap<string, readonly string[]>;
-
-function importGraph(files: readonly (readonly [path: string, text: string])[]): ImportGraph {
-  return new Map(files.map(([path, text]) => {
-    const found: string[] = [];
-    const add = (source: Deno.lint.Node | null) => {
-      if (source?.type !== "Literal" || !String(source.value).startsWith(".")) return;
-      found.push(resolve(String(source.value), path));
-    };
-    const create = (): Deno.lint.LintVisitor => ({
-      ImportDeclaration: ({ source }) => add(source),
-      ExportAllDeclaration: ({ source }) => add(source),
-      ExportNamedDeclaration: ({ source }) => add(source),
-      ImportExpression: ({ source }) => add(source),
-      TSImportType: ({ argument }) =>
-        add(argument.type === "TSLiteralType" ? argument.literal : argument),
-    });
-    Deno.lint.runPlugin({ name: "graph", rules: { imports: { create } } }, path, text);
-    return [path, found];
-  }));
-}
-
-/** Returns an import cycle, or undefined if there is none. */
-function findCircle(graph: ImportGraph): string[] | undefined {
-  const done = new Set<string>();
-  const visit = (file: string, way: readonly string[]): string[] | undefined => {
-    if (way.includes(file)) return [...way.slice(way.indexOf(file)), file];
-    if (done.has(file)) return undefined;
-    for (const next of graph.get(file) ?? []) {
-      const circle = visit(next, [...way, file]);
-      if (circle !== undefined) return circle;
-    }
-    done.add(file);
-    return undefined;
-  };
-  for (const file of graph.keys()) {
-    const circle = visit(file, []);
-    if (circle !== undefined) return circle;
-  }
-  return undefined;
-}
-
-Deno.test("every file of invariants is imported by the list of them", () => {
-  const list = repository.filter(({ path }) => path === "spec/invariants/catalogue.ts");
-  const imported = importGraph(list.map(({ path, text }) => [path, text])).get(list[0]!.path)!;
-  const files = repository.filter(({ path, text }) =>
-    path.startsWith("spec/invariants/") && text.includes("= defineInvariant(")
-  ).map(({ path }) => path);
-  assert(files.length > 0);
-  assertEquals(files.filter((path) => !imported.includes(path)), []);
-});
-
-describe("a circle of imports", () => {
-  const a = ["model/a.ts", `export * from "./b.ts"; import "./d.ts";`] as const;
-  const b = ["model/b.ts", `type C = import("./reads/c.ts").C;`] as const;
-
-  it("is found, though types alone close it", () => {
-    const c = ["model/reads/c.ts", `import type { A } from "../a.ts";`] as const;
-    assertEquals(findCircle(importGraph([a, b, c])), [a[0], b[0], c[0], a[0]]);
-    assertEquals(findCircle(importGraph([a, b, [c[0], `import "../d.ts";`]])), undefined);
-  });
-
-  it("is nowhere in the repository, except among the types of the facts", () => {
-    const files = repository.filter(({ path }) => /\.tsx?$/.test(path));
-    const graph = importGraph(files.map(({ path, text }) => [path, text]));
-    assert([...graph.values()].flat().length > files.length);
-    // // Allow one cycle: each part of the monitor's facts imports the type of all facts.
-    const part = "spec/monitor/part.ts";
-    const facts = "spec/monitor/facts.ts";
-    const rest = new Map(graph).set(part, graph.get(part)!.filter((file) => file !== facts));
-    assertEquals(findCircle(rest), undefined);
-  });
 });

@@ -72,7 +72,7 @@ const cases: Record<string, { passes: () => unknown; fails: () => unknown }> = {
 
 describe("the stand-in of @std/assert", () => {
   for (const [name, { passes, fails }] of Object.entries(cases)) {
-    it(`${name} passes what holds and throws an AssertionError at what does not`, async () => {
+    it(`the stand-in for ${name} passes a true assertion and throws on a false one`, async () => {
       await passes();
       let thrown: unknown;
       try {
@@ -84,13 +84,13 @@ describe("the stand-in of @std/assert", () => {
     });
   }
 
-  it("returns the error that it caught", async () => {
+  it("the stand-ins for assertThrows and assertRejects return the error that they caught", async () => {
     assertEquals(assertThrows(boom, RangeError).message, "far too far");
     const error = await assertRejects(() => Promise.reject(new TypeError("odd")), TypeError);
     assertEquals(error.message, "odd");
   });
 
-  it("puts the given message before the reason", () => {
+  it("a failed assertion of the stand-in library starts with the caller's message", () => {
     const error = assertThrows(() => assertEquals(1, 2, "SCL of a1"), AssertionError);
     assertStringIncludes(error.message, "SCL of a1: ");
   });

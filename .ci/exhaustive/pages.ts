@@ -1,7 +1,7 @@
 import { dirname } from "node:path";
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { inTempFolder } from "../../conformance/testing/commands.ts";
-import { checkTrace } from "../../package/monitor.ts";
+import { checkTrace } from "../../conformance/check/check_trace.ts";
 import {
   assertRunsAsShown,
   codeBlocks,
@@ -14,13 +14,13 @@ import { ROOT, sourceFiles } from "../text_rules.ts";
 
 for (const { path, text } of pages) {
   for (const block of consoleBlocks(text).filter(({ slow }) => slow)) {
-    Deno.test(`${path}:${block.at} shows what its slow commands print`, async () => {
+    Deno.test(`the slow commands at ${path}:${block.at} print what the page shows`, async () => {
       await assertRunsAsShown(block);
     });
   }
 }
 
-Deno.test("every TypeScript example runs", async () => {
+Deno.test("every TypeScript example in the documentation runs without an error", async () => {
   const examples = pages.filter(({ text }) =>
     codeBlocks(text).some(({ words }) => words.join(" ") === "ts")
   );
@@ -31,7 +31,7 @@ Deno.test("every TypeScript example runs", async () => {
 });
 
 // Run these examples as separate test files, because tests cannot be registered inside a test.
-Deno.test("every example of a test passes", async () => {
+Deno.test("every example test in the documentation passes", async () => {
   const examples = pages.flatMap(({ text }) =>
     codeBlocks(text).filter(({ words }) => words.join(" ") === "ts ignore")
   );
@@ -51,14 +51,14 @@ Deno.test("every example of a test passes", async () => {
   }
 });
 
-Deno.test("the converter of the first tutorial prints a trace that holds", async () => {
+Deno.test("the first tutorial's log converter prints a trace that passes the check", async () => {
   const { text } = pages.find(({ path }) => path === "docs/check_your_first_log.md")!;
   const { lines } = codeBlocks(text).find(({ words }) => words.join(" ") === "ts")!;
   const { out } = await runDeno(["eval", lines.join("\n")]);
   assertEquals((await checkTrace(out, { only: ["D1"] })).verdict, "holds");
 });
 
-Deno.test("an invariant and its mutant are added as the how-to says", async () => {
+Deno.test("following the how-to adds an invariant that catches a new mutant", async () => {
   const blocks = codeBlocks(pages.find(({ path }) => path === "docs/add_an_invariant.md")!.text);
   const inLanguage = (name: string) =>
     blocks.filter(({ words }) => words[0] === name).map(({ lines }) => lines);

@@ -28,10 +28,11 @@ async function assertEnds(broken: string, how: string, lastLine: string, shown =
 }
 
 if (Deno.build.os === "linux") {
-  Deno.test(".ci/run adds up all tests", () => assertEnds("nothing", "", "35 passed, 0 failed"));
+  Deno.test("the CI script adds up the passed tests of all its test commands", () =>
+    assertEnds("nothing", "", "35 passed, 0 failed"));
 
   for (const task of ["task test", "task test:exhaustive"]) {
-    Deno.test(`.ci/run fails where ${task} has failures, dies at its end, or runs nothing`, async () => {
+    Deno.test(`the CI script fails if \`deno ${task}\` fails, is killed or runs no test`, async () => {
       const summary = "FAILED | 1 passed | 1 failed (2 steps)";
       await assertEnds(task, `echo "${summary}"; exit 1`, "31 passed, 3 failed", summary);
       await assertEnds(task, 'echo "ok | 5 passed | 0 failed"; kill $$', "35 passed, 1 failed");
@@ -39,7 +40,7 @@ if (Deno.build.os === "linux") {
     });
   }
 
-  Deno.test(".ci/run fails where a gate does, also one in the background", async () => {
+  Deno.test("the CI script fails if a check or a background installation fails", async () => {
     for (const gate of ["task types", "apt-get update -qq", "nodejs=22"]) {
       await assertEnds(gate, "echo no luck; exit 1", "35 passed, 1 failed", "no luck");
     }
