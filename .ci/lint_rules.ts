@@ -13,7 +13,7 @@ const PURE_PACKAGES: readonly string[] = PACKAGES.slice(0, 4);
 
 /** The entry points through which other packages must import a package. */
 const DOORS =
-  /^([a-z]+(\/simulation|\/history|\/proof)?\/mod|checker\/tables|model\/basics|spec\/(verification|trial))\.ts$/;
+  /^([a-z]+(\/simulation|\/history|\/proof)?\/mod|checker\/delta_debugger|model\/basics|spec\/(verification|trial))\.ts$/;
 
 /** The npm packages and Node modules that a pure package may import. */
 const ALLOWED_IMPORTS: Readonly<Record<string, RegExp>> = {
@@ -311,9 +311,9 @@ const MACHINE_MAKERS: ReadonlySet<string> = new Set([
 
 /** The files that may run XState transitions, each with the reason. */
 const TAKES_STEPS: Readonly<Record<string, string>> = {
-  "checker/machine_transitions.ts": "asks, for whoever explores",
-  "checker/actor_network.ts": "runs the actors of a simulation",
-  "checker/replay.ts": "plays what was found again, so it must not lean on the one above",
+  "checker/system/machine_transitions.ts": "asks, for whoever explores",
+  "checker/system/actor_network.ts": "runs the actors of a simulation",
+  "checker/search/replay.ts": "plays what was found again, so it must not lean on the one above",
 };
 
 /** Only the files in `TAKES_STEPS` may import the parts of XState that run a machine. */

@@ -41,8 +41,8 @@ export {
   type Progress,
   type Search,
   startSearch,
-} from "./breadth_first_search.ts";
-export { type ChartCoverage, mergeCoverage } from "./coverage.ts";
+} from "./search/breadth_first_search.ts";
+export { type ChartCoverage, mergeCoverage } from "./search/coverage.ts";
 export {
   checkLiveness,
   livenessChecker,
@@ -66,8 +66,8 @@ export {
   weak,
   weakEach,
 } from "./liveness/temporal_properties.ts";
-export { ModelError } from "./model_error.ts";
-export { keyOf } from "./plain_values.ts";
+export { ModelError } from "./system/model_error.ts";
+export { keyOf } from "./system/plain_values.ts";
 export {
   type Counterexample,
   type IsPropertyChecked,
@@ -78,7 +78,7 @@ export {
   type StatePredicate,
   stateProperties,
   type Transition,
-} from "./properties.ts";
+} from "./system/properties.ts";
 export {
   actorStepsOf,
   decodePath,
@@ -93,7 +93,7 @@ export {
   replay,
   type ReplayedTransition,
   type Trail,
-} from "./replay.ts";
+} from "./search/replay.ts";
 export {
   type Arrow,
   type DiagramEnding,
@@ -105,7 +105,7 @@ export {
   sequenceDiagramOf,
   toMermaid,
   violationNote,
-} from "./sequence_diagram.ts";
+} from "./search/sequence_diagram.ts";
 export {
   estimateByRepeatVisits,
   randomWalk,
@@ -114,13 +114,13 @@ export {
   type Simulation,
   type SimulationProgress,
   walkPath,
-} from "./simulate.ts";
+} from "./search/simulate.ts";
 export {
   estimateByLevels,
   estimateSize,
   type SizeEstimate,
   type SizeEstimateOptions,
-} from "./state_space_size.ts";
+} from "./search/state_space_size.ts";
 export {
   type Delivery,
   type Event,
@@ -133,7 +133,7 @@ export {
   type Renaming,
   routed,
   type System,
-} from "./system.ts";
-export { memoizeRule, memoizeTransitionRule } from "./transition_system.ts";
-export { minimized, Random } from "./simulate.ts";
-export { ActorNetwork, type ActorStep } from "./actor_network.ts";
+} from "./system/system.ts";
+export { memoizeRule, memoizeTransitionRule } from "./system/transition_system.ts";
+export { minimized, Random } from "./search/simulate.ts";
+export { ActorNetwork, type ActorStep } from "./system/actor_network.ts";

@@ -8,7 +8,7 @@
  * @module
  */
 import { type AnyStateMachine, assign, setup } from "xstate";
-import type { System } from "../system.ts";
+import type { System } from "../system/system.ts";
 import { forget, type Outbox, peersOf, post, registerSystem, UNWRITTEN } from "./register.ts";
 
 /** A value with its sequence number: write count times server count, plus the writer. */

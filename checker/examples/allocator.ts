@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { GlobalState, LocalState, Move, System } from "../system.ts";
+import type { GlobalState, LocalState, Move, System } from "../system/system.ts";
 import { eachOf, numberedNames, set, subsets, variables } from "./building_blocks.ts";
 
 interface Needs {

@@ -4,7 +4,7 @@
  * @module
  */
 import { type AnyStateMachine, assign, setup } from "xstate";
-import type { Delivery, Renaming } from "../system.ts";
+import type { Delivery, Renaming } from "../system/system.ts";
 
 /** Returns `name1`, `name2`, and so on up to `count`. */
 export function numberedNames(name: string, count: number): string[] {

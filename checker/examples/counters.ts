@@ -4,7 +4,7 @@
  * @module
  */
 import { type AnyStateMachine, assign, setup } from "xstate";
-import type { Move, System } from "../system.ts";
+import type { Move, System } from "../system/system.ts";
 import { eachOf, neighbourSwaps, numberedNames } from "./building_blocks.ts";
 
 const counter = (top: number): AnyStateMachine =>

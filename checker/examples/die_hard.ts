@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { GlobalState, Move, System } from "../system.ts";
+import type { GlobalState, Move, System } from "../system/system.ts";
 import { add, set, variables } from "./building_blocks.ts";
 
 const CAPACITIES = { small: 3, big: 5 } as const;

@@ -6,7 +6,7 @@
  * @module
  */
 import { type AnyStateMachine, setup } from "xstate";
-import type { GlobalState, Move, Renaming, System } from "../system.ts";
+import type { GlobalState, Move, Renaming, System } from "../system/system.ts";
 import { eachOf, numberedNames, rotation, set, variables } from "./building_blocks.ts";
 
 const philosopher: AnyStateMachine = setup({

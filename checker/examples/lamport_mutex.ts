@@ -7,7 +7,7 @@
  * @module
  */
 import { type AnyStateMachine, assign, setup } from "xstate";
-import type { Delivery, Event, GlobalState, Move, System } from "../system.ts";
+import type { Delivery, Event, GlobalState, Move, System } from "../system/system.ts";
 import { eachOf, numberedNames } from "./building_blocks.ts";
 
 interface Process {

@@ -4,7 +4,7 @@
  * @module
  */
 import { type AnyStateMachine, assign, setup } from "xstate";
-import type { Delivery, GlobalState, Move, System } from "../system.ts";
+import type { Delivery, GlobalState, Move, System } from "../system/system.ts";
 import { eachOf, neighbourSwaps, numberedNames, set, variables } from "./building_blocks.ts";
 
 const thread: AnyStateMachine = setup({

@@ -4,7 +4,7 @@
  * @module
  */
 import { type AnyStateMachine, assign, setup } from "xstate";
-import type { GlobalState, Move, System } from "../system.ts";
+import type { GlobalState, Move, System } from "../system/system.ts";
 import { eachOf, neighbourSwaps, numberedNames, set, variables } from "./building_blocks.ts";
 import { forget, type Outbox, peersOf, post, registerSystem } from "./register.ts";
 

@@ -5,7 +5,7 @@
  * @module
  */
 import { type AnyStateMachine, assign, setup } from "xstate";
-import type { GlobalState, Move, System } from "../system.ts";
+import type { GlobalState, Move, System } from "../system/system.ts";
 import { eachOf, set, variables } from "./building_blocks.ts";
 
 interface Count {

@@ -1,8 +1,8 @@
 import { assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import { explore } from "../breadth_first_search.ts";
-import { type StatePredicate, stateProperties } from "../properties.ts";
-import type { LocalState, System } from "../system.ts";
+import { explore } from "../search/breadth_first_search.ts";
+import { type StatePredicate, stateProperties } from "../system/properties.ts";
+import type { LocalState, System } from "../system/system.ts";
 import { withoutSymmetry } from "../testing/systems.ts";
 import { abdRegister } from "./abd_register.ts";
 import { allocator, schedulingAllocator } from "./allocator.ts";

@@ -12,8 +12,8 @@ import {
   weak,
   weakEach,
 } from "../liveness/temporal_properties.ts";
-import type { StatePredicate } from "../properties.ts";
-import type { System } from "../system.ts";
+import type { StatePredicate } from "../system/properties.ts";
+import type { System } from "../system/system.ts";
 import { allocator, needsOf } from "./allocator.ts";
 import { numberedNames } from "./building_blocks.ts";
 import { diningPhilosophers, oneLeftHanded } from "./dining_philosophers.ts";

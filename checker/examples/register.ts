@@ -7,7 +7,7 @@
  * @module
  */
 import { type AnyStateMachine, assign, setup } from "xstate";
-import type { Delivery, Event, GlobalState, Machine, Move, System } from "../system.ts";
+import type { Delivery, Event, GlobalState, Machine, Move, System } from "../system/system.ts";
 
 /** A message in flight. Its fields are strings and numbers. */
 interface Mail {

@@ -4,7 +4,7 @@
  * @module
  */
 import { type AnyStateMachine, setup } from "xstate";
-import type { Delivery, GlobalState, Move, System } from "../system.ts";
+import type { Delivery, GlobalState, Move, System } from "../system/system.ts";
 import { allChoices, eachOf, numberedNames, rotation, set, variables } from "./building_blocks.ts";
 
 const station: AnyStateMachine = setup({

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { Delivery, GlobalState, Move, System } from "../system.ts";
+import type { Delivery, GlobalState, Move, System } from "../system/system.ts";
 import { add, allChoices, eachOf, set, variables } from "./building_blocks.ts";
 
 /** A node. Each specification has some of these variables. */

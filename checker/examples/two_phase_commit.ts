@@ -6,7 +6,7 @@
  * @module
  */
 import { type AnyStateMachine, assign, setup } from "xstate";
-import type { Move, System } from "../system.ts";
+import type { Move, System } from "../system/system.ts";
 import { neighbourSwaps, numberedNames } from "./building_blocks.ts";
 
 /** An event for the transaction manager. Only `prepared` names a resource manager. */

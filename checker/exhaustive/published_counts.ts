@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import { explore } from "../breadth_first_search.ts";
+import { explore } from "../search/breadth_first_search.ts";
 import { ewd998 } from "../examples/termination_detection.ts";
 import { twoPhaseCommit } from "../examples/two_phase_commit.ts";
 

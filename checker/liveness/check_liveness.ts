@@ -3,8 +3,8 @@
  *
  * @module
  */
-import { ModelError } from "../model_error.ts";
-import type { System } from "../system.ts";
+import { ModelError } from "../system/model_error.ts";
+import type { System } from "../system/system.ts";
 import {
   checkLasso,
   type FairBecause,

@@ -1,13 +1,13 @@
 import { assertEquals, assertThrows } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import { explore } from "../breadth_first_search.ts";
+import { explore } from "../search/breadth_first_search.ts";
 import { counters } from "../examples/counters.ts";
 import { lossyPingPong, pingPong } from "../examples/ping_pong.ts";
 import { tokenRing } from "../examples/rings.ts";
 import { twoPhaseCommit } from "../examples/two_phase_commit.ts";
-import { ModelError } from "../model_error.ts";
-import type { StatePredicate } from "../properties.ts";
-import type { Move, System } from "../system.ts";
+import { ModelError } from "../system/model_error.ts";
+import type { StatePredicate } from "../system/properties.ts";
+import type { Move, System } from "../system/system.ts";
 import { machine, smallExamples, withoutSymmetry } from "../testing/systems.ts";
 import { checkLiveness, livenessChecker, type LivenessOptions } from "./check_liveness.ts";
 import type { LivenessProgress } from "./state_graph.ts";

@@ -3,9 +3,9 @@
  *
  * @module
  */
-import { replay } from "../replay.ts";
-import type { GlobalState, System } from "../system.ts";
-import { TransitionSystem } from "../transition_system.ts";
+import { replay } from "../search/replay.ts";
+import type { GlobalState, System } from "../system/system.ts";
+import { TransitionSystem } from "../system/transition_system.ts";
 import {
   type GraphTransition,
   graphTransition,

@@ -3,12 +3,12 @@
  *
  * @module
  */
-import { asModelError } from "../model_error.ts";
-import type { StatePredicate } from "../properties.ts";
-import { doubled } from "../state_compression.ts";
-import { StateStore } from "../state_store.ts";
-import type { Move, System } from "../system.ts";
-import { TransitionSystem, withPath } from "../transition_system.ts";
+import { asModelError } from "../system/model_error.ts";
+import type { StatePredicate } from "../system/properties.ts";
+import { doubled } from "../system/state_compression.ts";
+import { StateStore } from "../search/state_store.ts";
+import type { Move, System } from "../system/system.ts";
+import { TransitionSystem, withPath } from "../system/transition_system.ts";
 
 /**
  * States and the transitions between them, as compressed sparse rows: those from state `at` have

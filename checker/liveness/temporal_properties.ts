@@ -3,9 +3,9 @@
  *
  * @module
  */
-import { ModelError } from "../model_error.ts";
-import type { StatePredicate } from "../properties.ts";
-import type { Move } from "../system.ts";
+import { ModelError } from "../system/model_error.ts";
+import type { StatePredicate } from "../system/properties.ts";
+import type { Move } from "../system/system.ts";
 
 /** A goal that every fair behaviour must reach once the goal is triggered. */
 export interface LivenessProperty {

@@ -4,10 +4,10 @@
  *
  * @module
  */
-import { ModelError } from "../model_error.ts";
-import { doubled, type StateCompression } from "../state_compression.ts";
-import type { Renaming } from "../system.ts";
-import type { TransitionSystem } from "../transition_system.ts";
+import { ModelError } from "../system/model_error.ts";
+import { doubled, type StateCompression } from "../system/state_compression.ts";
+import type { Renaming } from "../system/system.ts";
+import type { TransitionSystem } from "../system/transition_system.ts";
 
 /** The canonical form of the interchangeable actors of a state. */
 interface CanonicalActors {

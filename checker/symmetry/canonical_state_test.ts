@@ -3,11 +3,11 @@ import { assert, assertEquals, assertThrows } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { assign, createMachine } from "xstate";
 import { neighbourSwaps, numberedNames, rotation } from "../examples/building_blocks.ts";
-import { ModelError } from "../model_error.ts";
-import { compressionOf } from "../state_compression.ts";
-import type { Message, Renaming, System } from "../system.ts";
+import { ModelError } from "../system/model_error.ts";
+import { compressionOf } from "../system/state_compression.ts";
+import type { Message, Renaming, System } from "../system/system.ts";
 import { renameValue } from "../testing/plain_search.ts";
-import { TransitionSystem } from "../transition_system.ts";
+import { TransitionSystem } from "../system/transition_system.ts";
 import { CanonicalStates } from "./canonical_state.ts";
 
 /** An actor whose context can be set to any value by an event. */

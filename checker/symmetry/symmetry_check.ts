@@ -4,12 +4,12 @@
  *
  * @module
  */
-import { ModelError } from "../model_error.ts";
-import { keyOf } from "../plain_values.ts";
-import type { IsPropertyChecked, Properties, PropertyResults } from "../properties.ts";
-import { PropertyEvaluator } from "../property_checker.ts";
-import type { Renaming } from "../system.ts";
-import type { TransitionSystem } from "../transition_system.ts";
+import { ModelError } from "../system/model_error.ts";
+import { keyOf } from "../system/plain_values.ts";
+import type { IsPropertyChecked, Properties, PropertyResults } from "../system/properties.ts";
+import { PropertyEvaluator } from "../system/property_checker.ts";
+import type { Renaming } from "../system/system.ts";
+import type { TransitionSystem } from "../system/transition_system.ts";
 import { RenamingGroup, type VectorRenaming } from "./canonical_state.ts";
 
 /** The largest gap between two sampled steps, and between two sampled states. */

@@ -1,14 +1,14 @@
 import fc from "fast-check";
 import { assert, assertEquals, assertStringIncludes, assertThrows } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import { explore } from "../breadth_first_search.ts";
+import { explore } from "../search/breadth_first_search.ts";
 import { neighbourSwaps, numberedNames } from "../examples/building_blocks.ts";
 import { symmetricCounters } from "../examples/counters.ts";
 import { tokenRing } from "../examples/rings.ts";
 import { symmetricTwoPhaseCommit } from "../examples/two_phase_commit.ts";
-import { ModelError } from "../model_error.ts";
-import { type Properties, stateProperties } from "../properties.ts";
-import type { Event, GlobalState, Move, Renaming, System } from "../system.ts";
+import { ModelError } from "../system/model_error.ts";
+import { type Properties, stateProperties } from "../system/properties.ts";
+import type { Event, GlobalState, Move, Renaming, System } from "../system/system.ts";
 import { countOrbits, plainExplore, printState, renameState } from "../testing/plain_search.ts";
 import {
   assigns,

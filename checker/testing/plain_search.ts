@@ -11,7 +11,7 @@ import {
   initialTransition,
   transition,
 } from "xstate";
-import { StateStore } from "../state_store.ts";
+import { StateStore } from "../search/state_store.ts";
 import {
   type GlobalState,
   globalStateOf,
@@ -21,8 +21,8 @@ import {
   type Move,
   type Renaming,
   type System,
-} from "../system.ts";
-import { TransitionSystem } from "../transition_system.ts";
+} from "../system/system.ts";
+import { TransitionSystem } from "../system/transition_system.ts";
 
 /** A state of a system: the snapshot of each actor, and what was sent. */
 interface PlainState {

@@ -6,7 +6,7 @@
  */
 import fc from "fast-check";
 import { type AnyStateMachine, assign, createMachine } from "xstate";
-import { type Exploration, explore } from "../breadth_first_search.ts";
+import { type Exploration, explore } from "../search/breadth_first_search.ts";
 import { allocator } from "../examples/allocator.ts";
 import { followers, symmetricCounters } from "../examples/counters.ts";
 import { diningPhilosophers, oneLeftHanded } from "../examples/dining_philosophers.ts";
@@ -16,9 +16,9 @@ import { lossyPingPong, pingPong } from "../examples/ping_pong.ts";
 import { dieHard } from "../examples/die_hard.ts";
 import { tokenRing } from "../examples/rings.ts";
 import { symmetricTwoPhaseCommit } from "../examples/two_phase_commit.ts";
-import { MachineTransitions, REFUSED } from "../machine_transitions.ts";
-import { type Properties, type StatePredicate, stateProperties } from "../properties.ts";
-import type { GlobalState, Move, System } from "../system.ts";
+import { MachineTransitions, REFUSED } from "../system/machine_transitions.ts";
+import { type Properties, type StatePredicate, stateProperties } from "../system/properties.ts";
+import type { GlobalState, Move, System } from "../system/system.ts";
 
 /** The arguments of a guard or an action. */
 export interface RuleInput {

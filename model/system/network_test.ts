@@ -1,7 +1,7 @@
 import { assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import type { AnyMachineSnapshot } from "xstate";
-import { globalStateOf } from "../../checker/system.ts";
+import { globalStateOf } from "../../checker/system/system.ts";
 import { segment } from "../segment/segment.ts";
 import { segmentLocations } from "./segment_locations.ts";
 import type { SegmentEvent } from "../segment/segment_state.ts";

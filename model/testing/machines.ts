@@ -16,7 +16,7 @@ import {
   transition,
 } from "xstate";
 import { emittedBy, keyOf } from "../../checker/mod.ts";
-import { deepFreeze } from "../../checker/plain_values.ts";
+import { deepFreeze } from "../../checker/system/plain_values.ts";
 
 /** The initial state, and the state after each event. A rule that mutates an old context throws. */
 export function statesOf(

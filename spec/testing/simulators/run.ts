@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { Random } from "../../../checker/simulate.ts";
+import { Random } from "../../../checker/search/simulate.ts";
 
 /** A seeded source of random choices. */
 export class Dice extends Random {

@@ -12,10 +12,10 @@ import {
   type MemoizedRule,
   nextAnswerTree,
   type VariablePart,
-} from "./memoized_rule.ts";
-import type { CountedResults, PropertyChecker } from "./property_checker.ts";
-import { doubled, PairTable } from "./state_compression.ts";
-import type { TransitionSystem, VectorTransition } from "./transition_system.ts";
+} from "../system/memoized_rule.ts";
+import type { CountedResults, PropertyChecker } from "../system/property_checker.ts";
+import { doubled, PairTable } from "../system/state_compression.ts";
+import type { TransitionSystem, VectorTransition } from "../system/transition_system.ts";
 
 /** A partly evaluated rule: either a move's plan, or the properties of a transition. */
 interface PendingRule {

@@ -3,12 +3,12 @@ import { assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { explore } from "./breadth_first_search.ts";
 import { DecisionTree, NO_NODE } from "./decision_tree.ts";
-import { noProperties, type Properties } from "./properties.ts";
+import { noProperties, type Properties } from "../system/properties.ts";
 import { Random } from "./simulate.ts";
 import { StateStore } from "./state_store.ts";
-import type { GlobalState, LocalState, System } from "./system.ts";
-import { assigns, machine } from "./testing/systems.ts";
-import { TransitionSystem } from "./transition_system.ts";
+import type { GlobalState, LocalState, System } from "../system/system.ts";
+import { assigns, machine } from "../testing/systems.ts";
+import { TransitionSystem } from "../system/transition_system.ts";
 
 /**
  * A counter bound above `MAX_VALUES_AT_ONCE`, so that the tree tests parts of a counter's state.

@@ -12,10 +12,10 @@
  * reads, a is enabled in t' and leads to the same state as b from t. That state is stored, because
  * t' is expanded before t. The inverse of a also sleeps in t, because s is stored.
  */
-import type { ReadSets } from "./memoized_rule.ts";
-import { doubled } from "./state_compression.ts";
+import type { ReadSets } from "../system/memoized_rule.ts";
+import { doubled } from "../system/state_compression.ts";
 import type { StateStore } from "./state_store.ts";
-import type { TransitionSystem, TransitionTable } from "./transition_system.ts";
+import type { TransitionSystem, TransitionTable } from "../system/transition_system.ts";
 
 /** Memory limit in words, 256 MB: states that are found beyond it get no sleep set. */
 const MAX_WORDS = 1 << 26;

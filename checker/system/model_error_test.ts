@@ -1,11 +1,11 @@
 import { assertEquals, assertInstanceOf, assertStringIncludes, assertThrows } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { type AnyStateMachine, fromPromise, raise, sendTo } from "xstate";
-import { explore } from "./breadth_first_search.ts";
+import { explore } from "../search/breadth_first_search.ts";
 import { MachineTransitions } from "./machine_transitions.ts";
 import { ModelError } from "./model_error.ts";
 import type { Move, System } from "./system.ts";
-import { assigns, counts, machine, type RuleInput } from "./testing/systems.ts";
+import { assigns, counts, machine, type RuleInput } from "../testing/systems.ts";
 
 const bug = (): never => {
   throw new RangeError("out of cheese");

@@ -1,10 +1,10 @@
 import { assert, assertEquals, assertThrows } from "@std/assert";
 import { it } from "@std/testing/bdd";
 import { type AnyMachineSnapshot, createMachine, stateIn } from "xstate";
-import { explore } from "./breadth_first_search.ts";
-import { twoPhaseCommit } from "./examples/two_phase_commit.ts";
-import { checkLiveness } from "./liveness/check_liveness.ts";
-import { eventually } from "./liveness/temporal_properties.ts";
+import { explore } from "../search/breadth_first_search.ts";
+import { twoPhaseCommit } from "../examples/two_phase_commit.ts";
+import { checkLiveness } from "../liveness/check_liveness.ts";
+import { eventually } from "../liveness/temporal_properties.ts";
 import { stateProperties } from "./properties.ts";
 import type { GlobalState, Machine } from "./system.ts";
 

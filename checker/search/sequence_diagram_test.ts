@@ -1,9 +1,9 @@
 import { assertEquals, assertMatch } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { createMachine, emit } from "xstate";
-import { lossyPingPong } from "./examples/ping_pong.ts";
-import { dieHard } from "./examples/die_hard.ts";
-import { twoPhaseCommit } from "./examples/two_phase_commit.ts";
+import { lossyPingPong } from "../examples/ping_pong.ts";
+import { dieHard } from "../examples/die_hard.ts";
+import { twoPhaseCommit } from "../examples/two_phase_commit.ts";
 import { replay } from "./replay.ts";
 import {
   type DiagramRow,
@@ -11,8 +11,8 @@ import {
   sequenceDiagramOf,
   toMermaid,
 } from "./sequence_diagram.ts";
-import type { System } from "./system.ts";
-import { assigns, machine } from "./testing/systems.ts";
+import type { System } from "../system/system.ts";
+import { assigns, machine } from "../testing/systems.ts";
 
 /** The trimmed Mermaid lines of a diagram, without the four header lines. */
 function lines(sequence: SequenceDiagram): string[] {

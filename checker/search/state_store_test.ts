@@ -1,7 +1,7 @@
 import { assert, assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import fc from "fast-check";
-import { compressionOf, PairTable } from "./state_compression.ts";
+import { compressionOf, PairTable } from "../system/state_compression.ts";
 import { ParentLinks } from "./state_store.ts";
 
 const number = fc.oneof(fc.nat(30), fc.nat(2 ** 30));

@@ -3,10 +3,10 @@
  *
  * @module
  */
-import { keyOf } from "./plain_values.ts";
-import type { Counterexample } from "./properties.ts";
+import { keyOf } from "../system/plain_values.ts";
+import type { Counterexample } from "../system/properties.ts";
 import type { ReplayedTransition } from "./replay.ts";
-import type { Event, LocalState, System } from "./system.ts";
+import type { Event, LocalState, System } from "../system/system.ts";
 
 /** One column of a diagram. */
 export interface Participant {

@@ -1,25 +1,25 @@
 import { assert, assertEquals, assertThrows } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { explore, type Progress, startSearch } from "./breadth_first_search.ts";
-import { counters } from "./examples/counters.ts";
-import { dieHard, litresIn } from "./examples/die_hard.ts";
-import { diningPhilosophers } from "./examples/dining_philosophers.ts";
-import { ModelError } from "./model_error.ts";
+import { counters } from "../examples/counters.ts";
+import { dieHard, litresIn } from "../examples/die_hard.ts";
+import { diningPhilosophers } from "../examples/dining_philosophers.ts";
+import { ModelError } from "../system/model_error.ts";
 import {
   type Properties,
   type PropertyResults,
   type StatePredicate,
   stateProperties,
-} from "./properties.ts";
-import type { GlobalState, System } from "./system.ts";
+} from "../system/properties.ts";
+import type { GlobalState, System } from "../system/system.ts";
 import {
   globalStateIn,
   plainExplore,
   plainSteps,
   plainWalk,
   printState,
-} from "./testing/plain_search.ts";
-import { machine, smallExamples, withoutSymmetry } from "./testing/systems.ts";
+} from "../testing/plain_search.ts";
+import { machine, smallExamples, withoutSymmetry } from "../testing/systems.ts";
 
 /** Predicates about all actors at once, so that they treat interchangeable actors alike. */
 function predicatesOf({ actors }: System): Record<string, StatePredicate> {

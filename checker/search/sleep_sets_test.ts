@@ -2,12 +2,12 @@ import fc from "fast-check";
 import { assert, assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { StateExpansion } from "./breadth_first_search.ts";
-import { counters, followers, symmetricCounters } from "./examples/counters.ts";
-import { noProperties } from "./properties.ts";
-import { PropertyChecker } from "./property_checker.ts";
+import { counters, followers, symmetricCounters } from "../examples/counters.ts";
+import { noProperties } from "../system/properties.ts";
+import { PropertyChecker } from "../system/property_checker.ts";
 import { Dependence, SleepSets } from "./sleep_sets.ts";
 import { StateStore } from "./state_store.ts";
-import type { GlobalState, LocalState, Machine, Move, System } from "./system.ts";
+import type { GlobalState, LocalState, Machine, Move, System } from "../system/system.ts";
 import {
   assigns,
   friendsCases,
@@ -15,8 +15,8 @@ import {
   machine,
   type RuleInput,
   smallExamples,
-} from "./testing/systems.ts";
-import { TransitionSystem } from "./transition_system.ts";
+} from "../testing/systems.ts";
+import { TransitionSystem } from "../system/transition_system.ts";
 
 const numberOf = ({ context }: LocalState): number => context.n;
 

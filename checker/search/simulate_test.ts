@@ -2,14 +2,14 @@ import fc from "fast-check";
 import { assert, assertEquals, assertNotEquals, assertThrows } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { explore } from "./breadth_first_search.ts";
-import { counters } from "./examples/counters.ts";
-import { dieHard, litresIn } from "./examples/die_hard.ts";
-import { diningPhilosophers } from "./examples/dining_philosophers.ts";
-import { isInside, peterson } from "./examples/mutual_exclusion.ts";
-import { pingPong } from "./examples/ping_pong.ts";
-import { twoPhaseCommit } from "./examples/two_phase_commit.ts";
-import { ModelError } from "./model_error.ts";
-import { type Properties, type StatePredicate, stateProperties } from "./properties.ts";
+import { counters } from "../examples/counters.ts";
+import { dieHard, litresIn } from "../examples/die_hard.ts";
+import { diningPhilosophers } from "../examples/dining_philosophers.ts";
+import { isInside, peterson } from "../examples/mutual_exclusion.ts";
+import { pingPong } from "../examples/ping_pong.ts";
+import { twoPhaseCommit } from "../examples/two_phase_commit.ts";
+import { ModelError } from "../system/model_error.ts";
+import { type Properties, type StatePredicate, stateProperties } from "../system/properties.ts";
 import {
   estimateByRepeatVisits,
   minimized,
@@ -19,9 +19,9 @@ import {
   walkPath,
 } from "./simulate.ts";
 import { estimateByLevels, estimateSize } from "./state_space_size.ts";
-import type { GlobalState, Move, System } from "./system.ts";
-import { globalStateIn, plainWalk, printState } from "./testing/plain_search.ts";
-import { assigns, machine, smallExamples, withoutSymmetry } from "./testing/systems.ts";
+import type { GlobalState, Move, System } from "../system/system.ts";
+import { globalStateIn, plainWalk, printState } from "../testing/plain_search.ts";
+import { assigns, machine, smallExamples, withoutSymmetry } from "../testing/systems.ts";
 
 const never = (is: StatePredicate): Properties =>
   stateProperties({ "it never happens": (state) => !is(state) });

@@ -11,20 +11,20 @@ import {
   noProperties,
   type Properties,
   type PropertyResults,
-} from "./properties.ts";
+} from "../system/properties.ts";
 import {
   type FirstObservation,
   type ObservedIn,
   PropertyChecker,
   PropertyEvaluator,
-} from "./property_checker.ts";
+} from "../system/property_checker.ts";
 import { confirmByReplay } from "./replay.ts";
 import { Successors } from "./decision_tree.ts";
 import { SleepSets } from "./sleep_sets.ts";
 import { StateStore } from "./state_store.ts";
-import { SymmetryCheck, SymmetryError } from "./symmetry/symmetry_check.ts";
-import type { System } from "./system.ts";
-import { TransitionSystem, withPath } from "./transition_system.ts";
+import { SymmetryCheck, SymmetryError } from "../symmetry/symmetry_check.ts";
+import type { System } from "../system/system.ts";
+import { TransitionSystem, withPath } from "../system/transition_system.ts";
 
 /**
  * Explores a system to the end, to a violated property, or to a limit.

@@ -5,7 +5,7 @@
  */
 import { explore } from "./breadth_first_search.ts";
 import { simulate } from "./simulate.ts";
-import type { System } from "./system.ts";
+import type { System } from "../system/system.ts";
 
 /** The sample sizes and seed of a size estimate. */
 export interface SizeEstimateOptions {

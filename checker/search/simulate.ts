@@ -4,20 +4,20 @@
  * @module
  */
 import { type ChartCoverage, chartCoverageOf } from "./coverage.ts";
-import { EMIT, type MachineTransitions, REFUSED } from "./machine_transitions.ts";
-import type { CoverageMark } from "./chart_parts.ts";
-import { ModelError } from "./model_error.ts";
+import { EMIT, type MachineTransitions, REFUSED } from "../system/machine_transitions.ts";
+import type { CoverageMark } from "../system/chart_parts.ts";
+import { ModelError } from "../system/model_error.ts";
 import {
   type Counterexample,
   noProperties,
   type Properties,
   type Transition,
-} from "./properties.ts";
-import { type ObservedIn, PropertyChecker, PropertyEvaluator } from "./property_checker.ts";
+} from "../system/properties.ts";
+import { type ObservedIn, PropertyChecker, PropertyEvaluator } from "../system/property_checker.ts";
 import { confirmByReplay } from "./replay.ts";
 import { StateStore } from "./state_store.ts";
-import { type Event, type Move, routed, type System } from "./system.ts";
-import { TransitionSystem, type VectorTransition, withPath } from "./transition_system.ts";
+import { type Event, type Move, routed, type System } from "../system/system.ts";
+import { TransitionSystem, type VectorTransition, withPath } from "../system/transition_system.ts";
 
 /** The seed, limits and properties of a simulation. */
 export interface SimulateOptions {

@@ -11,11 +11,16 @@ import {
   initialTransition,
   transition,
 } from "xstate";
-import type { ActorStep } from "./actor_network.ts";
-import { messageName } from "./message_set.ts";
-import { ModelError } from "./model_error.ts";
-import { keyOf } from "./plain_values.ts";
-import type { Counterexample, Properties, PropertyResults, Transition } from "./properties.ts";
+import type { ActorStep } from "../system/actor_network.ts";
+import { messageName } from "../system/message_set.ts";
+import { ModelError } from "../system/model_error.ts";
+import { keyOf } from "../system/plain_values.ts";
+import type {
+  Counterexample,
+  Properties,
+  PropertyResults,
+  Transition,
+} from "../system/properties.ts";
 import {
   type Delivery,
   type Event,
@@ -26,7 +31,7 @@ import {
   type Move,
   routed,
   type System,
-} from "./system.ts";
+} from "../system/system.ts";
 
 /** One step of a replay. */
 export interface ReplayedTransition extends Transition {

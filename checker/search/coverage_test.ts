@@ -3,8 +3,8 @@ import { describe, it } from "@std/testing/bdd";
 import type { AnyStateMachine } from "xstate";
 import { explore } from "./breadth_first_search.ts";
 import { type ChartCoverage, mergeCoverage } from "./coverage.ts";
-import { symmetricTwoPhaseCommit } from "./examples/two_phase_commit.ts";
-import { exploreAlone, machine, withoutSymmetry } from "./testing/systems.ts";
+import { symmetricTwoPhaseCommit } from "../examples/two_phase_commit.ts";
+import { exploreAlone, machine, withoutSymmetry } from "../testing/systems.ts";
 
 /** The covered and uncovered parts of a machine that may receive `types` at any time. */
 function coverageOf(subject: AnyStateMachine, ...types: string[]) {

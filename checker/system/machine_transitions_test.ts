@@ -11,7 +11,7 @@ import {
   type RuleInput,
   statesAlong,
   valuesAlong,
-} from "./testing/systems.ts";
+} from "../testing/systems.ts";
 
 const door = machine({
   id: "door",

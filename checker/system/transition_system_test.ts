@@ -2,14 +2,14 @@ import { assertEquals, assertInstanceOf, assertThrows } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import fc from "fast-check";
 import { assign, emit, setup } from "xstate";
-import { explore } from "./breadth_first_search.ts";
+import { explore } from "../search/breadth_first_search.ts";
 import { messageName } from "./message_set.ts";
 import { ModelError } from "./model_error.ts";
 import { keyOf } from "./plain_values.ts";
 import { stateProperties } from "./properties.ts";
-import { replay } from "./replay.ts";
+import { replay } from "../search/replay.ts";
 import type { GlobalState, Message, Move, System } from "./system.ts";
-import { machine } from "./testing/systems.ts";
+import { machine } from "../testing/systems.ts";
 import { MoveOrder, TransitionSystem } from "./transition_system.ts";
 
 const light = machine({

@@ -2,11 +2,11 @@ import fc from "fast-check";
 import { assertEquals, assertMatch, assertThrows } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { explore } from "./breadth_first_search.ts";
-import { dieHard, litresIn } from "./examples/die_hard.ts";
-import { diningPhilosophers } from "./examples/dining_philosophers.ts";
-import { twoPhaseCommit } from "./examples/two_phase_commit.ts";
-import { ModelError } from "./model_error.ts";
-import { type Counterexample, type Properties, stateProperties } from "./properties.ts";
+import { dieHard, litresIn } from "../examples/die_hard.ts";
+import { diningPhilosophers } from "../examples/dining_philosophers.ts";
+import { twoPhaseCommit } from "../examples/two_phase_commit.ts";
+import { ModelError } from "../system/model_error.ts";
+import { type Counterexample, type Properties, stateProperties } from "../system/properties.ts";
 import {
   confirmByReplay,
   decodePath,
@@ -19,9 +19,9 @@ import {
   type Trail,
 } from "./replay.ts";
 import { randomWalk } from "./simulate.ts";
-import type { GlobalState, System } from "./system.ts";
-import { plainSteps, plainWalk, printState } from "./testing/plain_search.ts";
-import { machine, smallExamples, withoutSymmetry } from "./testing/systems.ts";
+import type { GlobalState, System } from "../system/system.ts";
+import { plainSteps, plainWalk, printState } from "../testing/plain_search.ts";
+import { machine, smallExamples, withoutSymmetry } from "../testing/systems.ts";
 
 describe("a replay", () => {
   it("shows the states of a plain walk, what can happen at its end, and whether that is terminal", () => {

@@ -4,11 +4,16 @@
  *
  * @module
  */
-import { ModelError } from "./model_error.ts";
-import { compressionOf, doubled, PairTable, type StateCompression } from "./state_compression.ts";
-import { CanonicalStates } from "./symmetry/canonical_state.ts";
-import type { Machine } from "./system.ts";
-import type { TransitionSystem, VectorTransition } from "./transition_system.ts";
+import { ModelError } from "../system/model_error.ts";
+import {
+  compressionOf,
+  doubled,
+  PairTable,
+  type StateCompression,
+} from "../system/state_compression.ts";
+import { CanonicalStates } from "../symmetry/canonical_state.ts";
+import type { Machine } from "../system/system.ts";
+import type { TransitionSystem, VectorTransition } from "../system/transition_system.ts";
 
 /** `ParentLinks` keeps a mark (the number of the first child) for one in this many states. */
 const STATES_PER_MARK = 256;

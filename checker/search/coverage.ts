@@ -4,10 +4,10 @@
  *
  * @module
  */
-import { type CoverageMark, visitChart } from "./chart_parts.ts";
-import type { MachineTransitions } from "./machine_transitions.ts";
-import type { Machine } from "./system.ts";
-import type { TransitionSystem } from "./transition_system.ts";
+import { type CoverageMark, visitChart } from "../system/chart_parts.ts";
+import type { MachineTransitions } from "../system/machine_transitions.ts";
+import type { Machine } from "../system/system.ts";
+import type { TransitionSystem } from "../system/transition_system.ts";
 
 /** How much of one chart was exercised. */
 export interface ChartCoverage {
