@@ -4,17 +4,18 @@
  * @module
  */
 import type { TraceEvent } from "../../traces/mod.ts";
-import { Facts, type FactSource, PART_NAMES, type PartName, PARTS } from "./facts.ts";
+import { Facts, PARTS } from "./facts.ts";
 import type { Naming } from "./naming.ts";
-import type { Part, PartType } from "./part.ts";
+import { type Part, Parts, type PartSource, type PartType } from "./part.ts";
 import type { Line, Volumes } from "./volumes.ts";
 
 const TYPES: readonly PartType[] = Object.values(PARTS);
 
 const typesByKind = Map.groupBy(
-  TYPES.flatMap(({ kinds, keyOf, isShared }, number) =>
-    kinds.map((kind) => ({ kind: kind as string, number, keyOf, isShared }))
-  ),
+  TYPES.flatMap((type) => {
+    const { kinds, number, keyOf, isShared } = type;
+    return kinds.map((kind) => ({ kind: kind as string, type, number, keyOf, isShared }));
+  }),
   ({ kind }) => kind,
 );
 
@@ -27,9 +28,9 @@ export function concernsAllVolumes({ kind, volume }: TraceEvent): boolean {
 }
 
 /** The facts of a trace: each part is the fold of the lines of its kinds. */
-export class FactStore implements FactSource {
+export class FactStore implements PartSource {
   line!: Line;
-  readonly #facts = new Map<Naming, Facts>();
+  readonly #parts = new Map<Naming, Parts>();
   /** The `delete-volume` lines of the volumes whose facts are to be dropped. */
   readonly #deletions: Line[] = [];
   readonly #shared: Part[] = [];
@@ -37,25 +38,34 @@ export class FactStore implements FactSource {
   constructor(readonly volumes: Volumes) {}
 
   /** The facts about a volume. */
-  readonly factsOf = (volume: Naming): Facts =>
-    this.#facts.get(volume) ?? this.#facts.set(volume, new Facts(this, volume)).get(volume)!;
+  factsOf(volume: Naming): Facts {
+    return new Facts(this.partsOf(volume));
+  }
 
-  create(number: number, volume: Naming, key: string, keep: (part: Part) => void): Part {
-    const type = TYPES[number]!;
-    const { factsOf, volumes, volumes: { recording, clock } } = this;
+  partsOf(volume: Naming): Parts {
+    let parts = this.#parts.get(volume);
+    if (parts === undefined) {
+      parts = new Parts(this, volume, TYPES.length);
+      this.#parts.set(volume, parts);
+    }
+    return parts;
+  }
+
+  create(type: PartType, volume: Naming, key: string, keep: (part: Part) => void): Part {
+    const { volumes, volumes: { recording, clock } } = this;
+    const { number, isShared } = type;
     const shared = this.#shared[number];
-    const owner = type.isShared && !shared ? volumes.named("") : volume;
-    const facts = factsOf(owner);
-    const part = shared ??
-      new type({ recording, clock, volumes, volume: owner, facts, key, factsOf });
-    if (type.isShared) this.#shared[number] = part;
+    const owner = isShared && !shared ? volumes.named("") : volume;
+    const parts = this.partsOf(owner);
+    const part = shared ?? new type({ recording, clock, volumes, volume: owner, parts, key });
+    if (isShared) this.#shared[number] = part;
     keep(part);
-    if (!shared) this.initialise(part, PART_NAMES[number]!, volume, key);
+    if (!shared) this.initialise(part, type, volume, key);
     return part;
   }
 
   /** Called once for each new part. */
-  protected initialise(_part: Part, _name: PartName, _volume: Naming, _key: string): void {}
+  protected initialise(_part: Part, _type: PartType, _volume: Naming, _key: string): void {}
 
   /**
    * Called after a line is checked. Drops the facts of deleted volumes that no check can still
@@ -66,7 +76,7 @@ export class FactStore implements FactSource {
     if (line.event.kind === "delete-volume") this.#deletions.push(line);
     while (this.#deletions.length > 0 && this.#deletions[0]!.at.reached + error < horizon) {
       const { volume } = this.#deletions.shift()!;
-      if (!volume.hasHeirs && volumes.find(volume.name) !== volume) this.#facts.delete(volume);
+      if (!volume.hasHeirs && volumes.find(volume.name) !== volume) this.#parts.delete(volume);
     }
   }
 
@@ -99,18 +109,18 @@ export class FactStore implements FactSource {
     const types = typesByKind.get(event.kind) ?? [];
     const volumes = this.volumesOf(line);
     for (const volume of volumes) {
-      const facts = this.factsOf(volume);
-      for (const { number, keyOf, isShared } of types) {
+      const parts = this.partsOf(volume);
+      for (const { type, number, keyOf, isShared } of types) {
         const key = keyOf?.(event);
         if (keyOf && key === undefined || isShared && volume !== volumes[0]) continue;
-        Facts.part(facts, number, key).apply(event, line);
+        parts.at(number, type, key).apply(event, line);
       }
     }
   }
 
   /** Prunes from every part the data that only checks of lines up to `index` need. */
   prune(index: number): void {
-    const all = this.volumes.all().flatMap((volume) => Facts.parts(this.factsOf(volume)));
+    const all = this.volumes.all().flatMap((volume) => this.partsOf(volume).all());
     for (const part of new Set(all)) part.prune(index);
   }
 }

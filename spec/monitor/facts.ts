@@ -35,8 +35,7 @@ import { Catalog, type Volume } from "./facts/catalog.ts";
 import { PhysicalPages } from "./facts/physical.ts";
 import { Past } from "./facts/past.ts";
 import { Backtracks } from "./facts/backtracks.ts";
-import type { Naming } from "./naming.ts";
-import type { Part } from "./part.ts";
+import type { Part, Parts, PartType } from "./part.ts";
 import type { Line } from "./volumes.ts";
 
 /** The class of parts for each subject. A line is applied to them in this order. */
@@ -121,86 +120,48 @@ export type Subjects = {
     : InstanceType<typeof PARTS[N]>;
 };
 
-/** The names in `PARTS`. An index here is the class's number, which is faster to look up. */
+/** The names in `PARTS`, indexed by class number. */
 export const PART_NAMES = Object.keys(PARTS) as PartName[];
 
-/** Where facts come from: the lines of a trace, or a state of the model. */
-export interface FactSource {
-  /** The line that is being checked. */
-  readonly line: Line;
-  /** The facts about another volume. */
-  factsOf(volume: Naming): Facts;
-  /**
-   * Creates a part of the class `PART_NAMES[number]` and applies any earlier lines to it. Calls
-   * `keep` first, so that queries made while those lines are applied find the part.
-   */
-  create(number: number, volume: Naming, key: string, keep: (part: Part) => void): Part;
-  /** Evaluates a query with the current line already applied. */
-  after<T>(ask: () => T): T;
-}
+for (const [number, name] of PART_NAMES.entries()) PARTS[name].number = number;
 
 /** The facts about one volume: a property or a method for each of the {@link Subjects}. */
 export interface Facts extends Subjects {}
 
 /** @ignore Documented by the interface of the same name. */
 export class Facts {
-  readonly #source: FactSource;
-  readonly #volume: Naming;
-  /** The parts that have a key, indexed by class number and then by key. */
-  readonly #parts = new Array<Map<string, Part> | undefined>(PART_NAMES.length);
-  readonly #single = new Array<Part | undefined>(PART_NAMES.length);
+  readonly #parts: Parts;
 
   /** @internal */
-  constructor(source: FactSource, volume: Naming) {
-    this.#source = source;
-    this.#volume = volume;
+  constructor(parts: Parts) {
+    this.#parts = parts;
   }
 
   static {
     for (const [number, name] of PART_NAMES.entries()) {
+      const type: PartType = PARTS[name];
       const get = function (this: Facts): Part {
-        return this.#single[number] ?? this.#create(number);
+        return this.#parts.at(number, type);
       };
       const value = function (this: Facts, key = ""): Part {
-        return this.#parts[number]?.get(key) ?? this.#create(number, key);
+        return this.#parts.at(number, type, key);
       };
-      Object.defineProperty(this.prototype, name, "keyOf" in PARTS[name] ? { value } : { get });
+      Object.defineProperty(this.prototype, name, type.keyOf ? { value } : { get });
     }
-  }
-
-  /** Returns a part, creating it on first use. */
-  static part(facts: Facts, number: number, key?: string): Part {
-    const part = key === undefined ? facts.#single[number] : facts.#parts[number]?.get(key);
-    return part ?? facts.#create(number, key);
-  }
-
-  #create(number: number, key?: string): Part {
-    return this.#source.create(number, this.#volume, key ?? "", (part) => {
-      if (key === undefined) this.#single[number] = part;
-      else (this.#parts[number] ??= new Map()).set(key, part);
-    });
-  }
-
-  /** The parts that have been used, for the monitor to prune. */
-  static parts(facts: Facts): Part[] {
-    return [
-      ...facts.#parts.flatMap((parts) => [...parts!.values()]),
-      ...facts.#single.flat(),
-    ] as Part[];
   }
 
   /** The line that is being checked, and its place in the tree. */
   get line(): Omit<Line, "volume" | "created"> {
-    return this.#source.line;
+    return this.#parts.source.line;
   }
 
   /** Evaluates a query as of the moment after the line that is being checked. */
   after<T>(ask: () => T): T {
-    return this.#source.after(ask);
+    return this.#parts.source.after(ask);
   }
 
   /** The facts about another volume of the catalog. */
   of({ naming }: Volume): Facts {
-    return this.#source.factsOf(naming);
+    return new Facts(this.#parts.source.partsOf(naming));
   }
 }

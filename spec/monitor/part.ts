@@ -1,11 +1,11 @@
 /**
  * The building blocks of facts. A part accumulates the events of some kinds in tables, whose
- * answers are three-valued.
+ * answers are three-valued. A part queries another part by its class, so the imports in `facts/`
+ * show which facts depend on which.
  *
  * @module
  */
 import type { EventKind, TraceEvent } from "../../traces/mod.ts";
-import type { Facts } from "./facts.ts";
 import type { Naming } from "./naming.ts";
 import type { Recording } from "./recording.ts";
 import { type Clock, Timeline } from "./time.ts";
@@ -20,17 +20,17 @@ export interface PartContext {
   readonly volumes: Volumes;
   /** The part's volume. A shared part must use the volume of each line instead. */
   readonly volume: Naming;
-  /** The other facts about the part's volume. */
-  readonly facts: Facts;
+  /** All parts of the part's volume. */
+  readonly parts: Parts;
   /** The segment or instance that the part is about, if its class has `keyOf`. */
   readonly key: string;
-  /** The facts of another volume. */
-  factsOf(volume: Naming): Facts;
 }
 
 /** A class of parts. */
 export interface PartType<P extends Part = Part> {
   new (context: PartContext): P;
+  /** The index of the class in `PARTS`, which is faster to look up than the class or its name. */
+  number: number;
   /** The kinds of events that change the part. */
   readonly kinds: readonly EventKind[];
   /** True if all volumes share one part. */
@@ -42,8 +42,63 @@ export interface PartType<P extends Part = Part> {
   keyOf?(event: TraceEvent): string | undefined;
 }
 
+/** Where parts come from: the lines of a trace, or a state of the model. */
+export interface PartSource {
+  /** The line that is being checked. */
+  readonly line: Line;
+  /** The parts of a volume. */
+  partsOf(volume: Naming): Parts;
+  /**
+   * Creates a part and applies any earlier lines to it. Calls `keep` first, so that queries made
+   * while those lines are applied find the part.
+   */
+  create(type: PartType, volume: Naming, key: string, keep: (part: Part) => void): Part;
+  /** Evaluates a query with the current line already applied. */
+  after<T>(ask: () => T): T;
+}
+
+/** The parts of one volume. Each part is created on first use. */
+export class Parts {
+  /** The parts that have a key, indexed by class number and then by key. */
+  readonly #keyed: (Map<string, Part> | undefined)[];
+  /** The other parts, indexed by class number. */
+  readonly #single: (Part | undefined)[];
+
+  constructor(readonly source: PartSource, private readonly volume: Naming, classes: number) {
+    this.#keyed = new Array(classes);
+    this.#single = new Array(classes);
+  }
+
+  /** The part of a class. Give `key` if and only if the class has `keyOf`. */
+  get<P extends Part>(type: PartType<P>, key?: string): P {
+    return this.at(type.number, type, key) as P;
+  }
+
+  /** Like {@link get}, for callers that already have the number of the class. */
+  at(number: number, type: PartType, key?: string): Part {
+    const part = key === undefined ? this.#single[number] : this.#keyed[number]?.get(key);
+    return part ?? this.#create(type, key);
+  }
+
+  #create(type: PartType, key?: string): Part {
+    return this.source.create(type, this.volume, key ?? "", (part) => {
+      if (key === undefined) this.#single[type.number] = part;
+      else (this.#keyed[type.number] ??= new Map()).set(key, part);
+    });
+  }
+
+  /** The parts that have been used. */
+  all(): Part[] {
+    const keyed = this.#keyed.flatMap((parts) => [...parts!.values()]);
+    return [...keyed, ...this.#single.flat()] as Part[];
+  }
+}
+
 /** One group of facts. Its public methods answer as of the moment before the current line. */
 export abstract class Part {
+  /** See {@link PartType.number}. Set by `facts.ts`. */
+  static number: number;
+
   constructor(protected readonly context: PartContext) {}
 
   /** Applies a line of one of the part's kinds. For the monitor, not for invariants. */
@@ -51,6 +106,24 @@ export abstract class Part {
 
   /** Prunes the data that only checks of lines up to `index` need. Called by the monitor. */
   prune(_index: number): void {}
+
+  /** Another part of the same volume. */
+  protected part<P extends Part>(type: PartType<P> & { keyOf?: undefined }): P;
+  /** The part of the same volume that is about one segment or instance. */
+  protected part<P extends Part>(type: PartType<P> & { keyOf: unknown }, key: string): P;
+  protected part<P extends Part>(type: PartType<P>, key?: string): P {
+    return this.context.parts.get(type, key);
+  }
+
+  /** The parts of another volume. */
+  protected partsOf(volume: Naming): Parts {
+    return this.context.parts.source.partsOf(volume);
+  }
+
+  /** The line that is being checked or applied. */
+  protected get line(): Line {
+    return this.context.parts.source.line;
+  }
 
   /** Creates a value with a history of changes. */
   protected timeline<T>(initial: T): Timeline<T> {
@@ -103,9 +176,12 @@ export class Table<T> {
 
   /** Changes a value, as of the current line. */
   set(key: string, value: T): void {
-    const timelines = this.#timelines ??= new Map();
-    let timeline = timelines.get(key);
-    if (!timeline) timelines.set(key, timeline = new Timeline(this.context.clock, UNSET));
+    this.#timelines ??= new Map();
+    let timeline = this.#timelines.get(key);
+    if (timeline === undefined) {
+      timeline = new Timeline<T | typeof UNSET>(this.context.clock, UNSET);
+      this.#timelines.set(key, timeline);
+    }
     timeline.set(value);
   }
 

@@ -7,7 +7,7 @@
  */
 import type { EventKind, TraceEvent } from "../../traces/mod.ts";
 import { concernsAllVolumes, FactStore } from "./fact_store.ts";
-import { type Facts, type PartName, PARTS } from "./facts.ts";
+import { type Facts, PART_NAMES, type PartName } from "./facts.ts";
 import type { Naming } from "./naming.ts";
 import type { Part, PartType } from "./part.ts";
 import { Recording } from "./recording.ts";
@@ -62,11 +62,11 @@ class StateStore extends FactStore {
     this.moveTo(this.#step.at(-1)!);
   }
 
-  protected override initialise(part: Part, name: PartName, volume: Naming, key: string): void {
-    const { kinds, keyOf, isShared }: PartType = PARTS[name];
+  protected override initialise(part: Part, type: PartType, volume: Naming, key: string): void {
+    const { kinds, number, keyOf, isShared } = type;
     if (kinds.length === 0) return;
     const { line: current, volumes } = this;
-    const own = this.#summary[name]?.(key, volume.name, current);
+    const own = this.#summary[PART_NAMES[number]!]?.(key, volume.name, current);
     const past = own === undefined ? this.#history : place(volumes, own, PART_INDEX);
     for (const line of [...past, ...this.#step]) {
       const { event } = line;

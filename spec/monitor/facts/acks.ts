@@ -12,6 +12,10 @@ import { type RecordSet, runWith, withPrefix, withRecord } from "../record_set.t
 import { commonLsn, type LogRecord, type Position } from "../tree.ts";
 import { derive, given, type Known, or, type Truth, Unknown } from "../truth.ts";
 import type { Line } from "../volumes.ts";
+import { Groups } from "./groups.ts";
+import { Instances } from "./instances.ts";
+import { Layout } from "./layout.ts";
+import { Log } from "./log.ts";
 
 /** A membership epoch that an instance has learned, linked to the epochs that it knew before. */
 interface Learned {
@@ -46,8 +50,8 @@ export class Acks extends Part {
   }
 
   #count({ seg, lsn, scl, mepoch = Infinity }: EventOf<"ack">): void {
-    const { groups, log } = this.context.facts;
-    const pg = this.#hasEpochs ? groups.homeOf(seg) : undefined;
+    const log = this.part(Log);
+    const pg = this.#hasEpochs ? this.part(Groups).homeOf(seg) : undefined;
     const epoch = typeof pg === "string" ? this.#learned.latest(this.#writerIn(pg)).epoch : 0;
     if (mepoch < epoch) return;
     const last = this.#acked.latest(seg);
@@ -59,8 +63,7 @@ export class Acks extends Part {
 
   /** The key of the writer of the current line. A writer that no line names is called `writer`. */
   #writerIn(pg: PgId): string {
-    const { line, instances } = this.context.facts;
-    const writer = line.event.by ?? instances.writer();
+    const writer = this.line.event.by ?? this.part(Instances).writer();
     return `${pg} ${typeof writer === "string" ? writer : "writer"}`;
   }
 
@@ -78,17 +81,16 @@ export class Acks extends Part {
 
   /** Has a write quorum acknowledged a record, in the membership that the writer knew then? */
   hasQuorum(record: LogRecord): Truth {
-    const { groups, layout, line, instances } = this.context.facts;
     const { pg } = record.write;
     const hasQuorumIn = ({ epoch, earlier }: Learned): Truth => {
       const isMet = (group: GroupConfig) =>
         group.writeQuorum((segment) => this.has(segment, record, epoch));
-      const known = epoch === 0 ? undefined : layout.groupIn(pg, epoch);
-      const truth = known ? isMet(known) : groups.someSince(pg, record.at, isMet);
+      const known = epoch === 0 ? undefined : this.part(Layout).groupIn(pg, epoch);
+      const truth = known ? isMet(known) : this.part(Groups).someSince(pg, record.at, isMet);
       return truth === true || earlier === undefined ? truth : or(truth, hasQuorumIn(earlier));
     };
     if (!this.#hasEpochs) return hasQuorumIn({ epoch: 0 });
-    const writer = line.event.by ?? instances.writer();
+    const writer = this.line.event.by ?? this.part(Instances).writer();
     if (writer instanceof Unknown && writer.candidates) return new Unknown(writer.unknown);
     return given(this.#learned.recorded(this.#writerIn(pg)), hasQuorumIn);
   }
@@ -98,8 +100,8 @@ export class Acks extends Part {
    * or the LSN that the line's writer started from if that is higher.
    */
   settledBelow(pg: PgId, position: Position): Known<Lsn> {
-    const { volume: { start }, facts: { line: { writer } } } = this.context;
-    const inherited = maxLsn(start?.lsn ?? 0n, writer.fork?.lsn ?? 0n);
+    const { start } = this.context.volume;
+    const inherited = maxLsn(start?.lsn ?? 0n, this.line.writer.fork?.lsn ?? 0n);
     return derive(
       this.#pgcl.recorded(pg),
       (pgcl) => maxLsn(inherited, pgcl === undefined ? 0n : commonLsn(pgcl, position)),

@@ -8,7 +8,11 @@ import type { EventOf } from "../../../traces/mod.ts";
 import { Part } from "../part.ts";
 import type { Moment } from "../time.ts";
 import { all, and, given, not, or, some, type Truth, Unknown } from "../truth.ts";
-import type { ClientRequest } from "./transactions.ts";
+import { Faults } from "./faults.ts";
+import { Groups } from "./groups.ts";
+import { Instances } from "./instances.ts";
+import { Promises } from "./promises.ts";
+import { type ClientRequest, Transactions } from "./transactions.ts";
 
 /** The availability of a volume. */
 export class Availability extends Part {
@@ -52,22 +56,25 @@ export class Availability extends Part {
    * over.
    */
   isWriterUp(): Truth {
-    const { facts, recording } = this.context;
-    const { term = 1, writer } = facts.line.writer;
+    const { recording } = this.context;
+    const { term = 1, writer } = this.line.writer;
     const mayBeDeposed = this.gap("commit-unknown") && (recording.hasTerms || this.gap("recovery"))
       ? this.gap("volume-epoch")
       : undefined;
     return not(or(
       this.#epoch > term || (mayBeDeposed ?? false),
       this.isChangingWriter(),
-      facts.promises.isRewinding() === true,
+      this.part(Promises).isRewinding() === true,
       writer === undefined ? this.#mayWriterBeDown() : this.#isGone(writer, this.#since),
     ));
   }
 
   #mayWriterBeDown(): Truth {
-    const { groups, instances, transactions } = this.context.facts;
-    const clients = new Set([...transactions.all()].map(({ request }) => request?.event.by));
+    const groups = this.part(Groups);
+    const instances = this.part(Instances);
+    const clients = new Set(
+      [...this.part(Transactions).all()].map(({ request }) => request?.event.by),
+    );
     const mayBeWriter = (node: string) =>
       !instances.hasOpened(node) && !clients.has(node) && groups.homeOf(node) instanceof Unknown;
     const suspects = [...this.#faulty.keys()]
@@ -85,13 +92,15 @@ export class Availability extends Part {
 
   /** Has a node crashed since a moment, or is it out of reach now? */
   #isGone(node: string, since: Moment | undefined): Truth {
-    const { clock, facts: { faults, instances } } = this.context;
+    const { clock } = this.context;
+    const faults = this.part(Faults);
+    const attributes = this.part(Instances).attributesOf(node);
     const crash = this.#faulty.get(node);
     return or(
       crash !== undefined && (since === undefined || clock.before(since, crash)),
       faults.isFrozen(node),
       faults.isPartitioned(node),
-      given(instances.attributesOf(node), ({ az }) => az !== undefined && faults.isAzDown(az)),
+      given(attributes, ({ az }) => az !== undefined && faults.isAzDown(az)),
       this.gap("crash") ?? false,
     );
   }
@@ -106,7 +115,8 @@ export class Availability extends Part {
 
   /** Does every group have a write quorum of segments that are up? */
   areWriteQuorumsUp(): Truth {
-    const { groups, faults } = this.context.facts;
+    const groups = this.part(Groups);
+    const faults = this.part(Faults);
     return all(groups.names(), (pg) =>
       given(groups.get(pg), (group) => {
         const azOf = (segment: string) => group.members.find((one) => one.segment === segment)?.az;

@@ -9,6 +9,7 @@ import { Part } from "../part.ts";
 import { contains, type LogRecord, type Position } from "../tree.ts";
 import { derive, type Known, type Truth } from "../truth.ts";
 import type { Line } from "../volumes.ts";
+import { Log } from "./log.ts";
 
 /** The last backtrack, and the furthest position that a forward backtrack could return to. */
 type Backtrack = Readonly<{ line?: Line; furthest: Position }>;
@@ -51,15 +52,15 @@ export class Backtracks extends Part {
 
   /** The end of the log, including undone records that a forward backtrack would bring back. */
   furthest(): Known<Position> {
-    const tip = this.context.facts.log.tip();
+    const tip = this.part(Log).tip();
     return derive(tip, (tip) => derive(this.#last.get(), (last) => this.#furthest(tip, last)));
   }
 
   /** Was no other transaction open when a commit record was written? */
   isQuiet(commit: LogRecord): Truth {
-    const { volume: { source, origin }, factsOf } = this.context;
+    const { source, origin } = this.context.volume;
     const isInherited = source && contains(origin!, commit) === true;
-    if (isInherited) return factsOf(source).backtracks.isQuiet(commit);
+    if (isInherited) return this.partsOf(source).get(Backtracks).isQuiet(commit);
     return this.#busy.has(commit) ? this.gap("rolled-back") ?? false : this.unknownStart ?? true;
   }
 }

@@ -104,9 +104,9 @@ export class Blocks extends Part {
   }
 
   #inheritedGcPoint(volume: Naming): Known<Position | undefined> {
-    const { clock, factsOf, key } = this.context;
+    const { clock, key } = this.context;
     for (let clone = volume; clone.source !== undefined; clone = clone.source) {
-      const all = factsOf(clone.source).blocks(key).#collections;
+      const all = this.partsOf(clone.source).get(Blocks, key).#collections;
       const last = all[countWhile(all, ({ rank }) => rank < clone.first.rank) - 1];
       if (last === undefined) continue;
       if (clock.isBefore(last.at, clone.createdAt)) return last.upto;

@@ -132,7 +132,7 @@ export class Catalog extends Part {
 
   /** The volume that the current line is about; for a clone or a restore, its source. */
   get current(): Volume {
-    return this.entryOf((this.context.facts.line as Line).volume);
+    return this.entryOf(this.line.volume);
   }
 
   /** Has a volume or a snapshot been created, and not been deleted? */

@@ -12,6 +12,7 @@ import type { Moment } from "../time.ts";
 import { contains, isRecord, type LogRecord, type Position } from "../tree.ts";
 import type { Known } from "../truth.ts";
 import type { Line } from "../volumes.ts";
+import { Transactions } from "./transactions.ts";
 
 /** The changes of one transaction to one page that are not undone, newest first. */
 interface Stack {
@@ -67,12 +68,12 @@ export class Changes extends Part {
   }
 
   #remaining(txn: string, page: PageId | undefined, tip: Position): Stack | undefined {
-    const { clock, facts } = this.context;
+    const { clock } = this.context;
     const step = this.#steps.get(txn)?.get(page)?.findLast(({ position, at }) =>
       !clock.isFuture(at) && contains(tip, position) === true
     );
     const stack = step?.remaining;
-    return stack && facts.transactions.owns(txn, stack.change) === true ? stack : undefined;
+    return stack && this.part(Transactions).owns(txn, stack.change) === true ? stack : undefined;
   }
 
   override prune(index: number): void {
@@ -103,7 +104,7 @@ export class Changes extends Part {
 
   /** The last change of a transaction to a page that is not undone. */
   lastRemaining(txn: string, page: PageId | undefined): LogRecord | undefined {
-    return this.#remaining(txn, page, this.context.facts.line.writer.end)?.change;
+    return this.#remaining(txn, page, this.line.writer.end)?.change;
   }
 
   /**
@@ -126,16 +127,15 @@ export class Changes extends Part {
 
   /** The commit record of a transaction in the log of the writer. */
   commitOf(txn: string): LogRecord | undefined {
-    const { transactions, line } = this.context.facts;
-    const commit = transactions.commitRecordOf(txn);
-    return commit && contains(line.writer.end, commit) === true ? commit : undefined;
+    const commit = this.part(Transactions).commitRecordOf(txn);
+    return commit && contains(this.line.writer.end, commit) === true ? commit : undefined;
   }
 
   /**
    * One change that is not undone, for each transaction that an earlier writer left uncommitted.
    */
   orphans(): Known<LogRecord[]> {
-    const { writer } = this.context.facts.line;
+    const { writer } = this.line;
     const orphanOf = (txn: string) => {
       const change = this.#anyRemaining(txn);
       if (change === undefined || change.branch === writer) return [];

@@ -14,6 +14,7 @@ import type { Moment } from "../time.ts";
 import { contains, isRecord, NO_LIMIT, type Position, UNKNOWN_START } from "../tree.ts";
 import { given, type Truth, Unknown } from "../truth.ts";
 import type { Line } from "../volumes.ts";
+import { Log } from "./log.ts";
 
 const NO_HOLDINGS = undeclared("`store`, `scl` or `ack`");
 const LOWER_BOUND = new Unknown(
@@ -98,7 +99,7 @@ export class Disk extends Part {
   }
 
   #acknowledge(lsn: bigint, scl: bigint): void {
-    const { log } = this.context.facts;
+    const log = this.part(Log);
     const record = log.position(lsn);
     const add = (set: RecordSet) =>
       withPrefix(record.lsn === lsn ? withRecord(set, record) : set, log.position(scl));

@@ -11,7 +11,10 @@ import type { Moment } from "../time.ts";
 import { isRecord, type LogRecord, type Position } from "../tree.ts";
 import { given, type Known, some, type Truth, Unknown } from "../truth.ts";
 import { decide, type GroupConfig } from "../group_config.ts";
-import type { Sense } from "./disk.ts";
+import { Disk, type Sense } from "./disk.ts";
+import { Groups } from "./groups.ts";
+import { Log } from "./log.ts";
+import { Promises } from "./promises.ts";
 
 /** A record that fails a durability test, and the record's group. */
 export interface Shortfall {
@@ -43,16 +46,15 @@ export class Durability extends Part {
 
   /** Is a record durable, and the log up to `upto` (default: the end of its mini-transaction)? */
   isSettled(record: Position, upto?: Position): Truth {
-    const end = upto ?? this.context.facts.log.endOfMtr(record);
+    const end = upto ?? this.part(Log).endOfMtr(record);
     const isDurable = !isRecord(record) || this.isDurable(record);
     if (isDurable !== true) return isDurable;
     return end !== undefined && given(this.firstNotDurable(end), (missing) => !missing);
   }
 
   #passes(record: LogRecord, test: GroupTest): Truth {
-    const { facts } = this.context;
-    const has = (segment: SegmentId) => facts.disk(segment).held(record);
-    return facts.groups.someSince(record.write.pg, record.at, (group) => test(group, has));
+    const has = (segment: SegmentId) => this.part(Disk, segment).held(record);
+    return this.part(Groups).someSince(record.write.pg, record.at, (group) => test(group, has));
   }
 
   /**
@@ -83,7 +85,7 @@ export class Durability extends Part {
     upto: Position,
     only?: PgId,
   ): Known<Shortfall | undefined> {
-    const { facts, volume, recording } = this.context;
+    const { volume, recording } = this.context;
     const record = prefix.firstFailing(upto, only) as LogRecord | Unknown<never> | undefined;
     if (!(record instanceof Unknown)) return record && { record, pg: record.write.pg };
     const [pg, ...others] = only === undefined ? volume.groups : [only];
@@ -92,22 +94,21 @@ export class Durability extends Part {
     }
     // Without `write` lines, the positions of the segments can still decide for a single group.
     const passes = (has: (segment: SegmentId) => Truth, since?: Moment) =>
-      facts.groups.someSince(pg, since, (group) => test(group, has));
+      this.part(Groups).someSince(pg, since, (group) => test(group, has));
     const isComplete = (segment: SegmentId) =>
-      facts.disk(segment).reach(upto, "held")! <= (volume.start?.lsn ?? 0n);
+      this.part(Disk, segment).reach(upto, "held")! <= (volume.start?.lsn ?? 0n);
     // After an unrecorded recovery, a higher position may lie on another branch.
-    const mayBeForked = !recording.hasTerms && facts.promises.mayHaveRecovered;
-    if (passes(isComplete, facts.line.at) === true) return mayBeForked ? record : undefined;
-    const own = passes((segment) => facts.disk(segment).held(upto));
+    const mayBeForked = !recording.hasTerms && this.part(Promises).mayHaveRecovered;
+    if (passes(isComplete, this.line.at) === true) return mayBeForked ? record : undefined;
+    const own = passes((segment) => this.part(Disk, segment).held(upto));
     return own === false ? { record: upto, pg } : own === true ? record : own as Unknown<never>;
   }
 
   /** The group members that have certainly held a record. Used in the text of a violation. */
   holders({ record, pg }: Shortfall): SegmentId[] {
-    const { facts } = this.context;
-    const group = facts.groups.get(pg);
+    const group = this.part(Groups).get(pg);
     const { segments = [] } = group instanceof Unknown ? group.candidates?.[0] ?? {} : group;
-    return segments.filter((segment) => facts.disk(segment).held(record) === true);
+    return segments.filter((segment) => this.part(Disk, segment).held(record) === true);
   }
 
   /**
@@ -115,13 +116,14 @@ export class Durability extends Part {
    * the `Disk` method that decides whether the segment has a record.
    */
   lastLacking(segment: SegmentId, upto: Position, sense: Sense): Known<Position | undefined> {
-    const { facts, facts: { groups, log: { startLsn } } } = this.context;
-    const disk = facts.disk(segment);
+    const { startLsn } = this.part(Log);
+    const groups = this.part(Groups);
+    const disk = this.part(Disk, segment);
     if (upto.lsn <= startLsn || disk.reach(upto, sense)! <= startLsn) return undefined;
     const stored = disk.stored(upto);
     const pg = stored instanceof Unknown && stored.isUndeclared ? stored : groups.homeOf(segment);
     if (pg instanceof Unknown) return pg as Unknown<never>;
-    const last = facts.log.lastOfGroup(pg, upto);
+    const last = this.part(Log).lastOfGroup(pg, upto);
     if (!last || !(last instanceof Unknown) && disk.reach(last, sense)! <= startLsn) {
       return undefined;
     }
@@ -140,12 +142,12 @@ export class Durability extends Part {
     sense: Sense,
     areEnough = (has: (segment: SegmentId) => boolean): boolean => segments.some(has),
   ): Known<Position | undefined> {
-    const { facts, volume } = this.context;
-    const last = facts.log.lastOfGroup(pg, upto);
+    const { volume } = this.context;
+    const last = this.part(Log).lastOfGroup(pg, upto);
     let record = last instanceof Unknown ? upto : last;
     while (record !== undefined && record.lsn > 0n) {
       const top = record;
-      const reachOf = (segment: SegmentId) => facts.disk(segment).reach(top, sense);
+      const reachOf = (segment: SegmentId) => this.part(Disk, segment).reach(top, sense);
       const coverDownTo = (lsn: Lsn) => areEnough((segment) => reachOf(segment)! <= lsn);
       if (coverDownTo(0n)) return undefined;
       const reach = segments.flatMap((segment) => reachOf(segment) ?? [])
@@ -156,7 +158,7 @@ export class Durability extends Part {
     if (record === undefined || record.lsn === 0n) return undefined;
     const missing = record;
     if (isRecord(missing) && missing.write.pg !== pg && last instanceof Unknown) return last;
-    const isThere = decide((segment) => facts.disk(segment)[sense](missing), areEnough);
+    const isThere = decide((segment) => this.part(Disk, segment)[sense](missing), areEnough);
     const exists = isRecord(missing) || missing === upto && volume.groups.size === 1 ||
       missing.branch.gap(missing.lsn - 1n, missing.lsn)!;
     const isMissing = isThere === false ? exists : given(isThere, () => false);

@@ -85,11 +85,11 @@ export class Epochs extends Part {
   }
 
   #mayBeUnrecorded(kind: "volume-epoch" | "truncate", vepoch: number): Truth {
-    const { recording, facts, key } = this.context;
+    const { recording, key } = this.context;
     if (this.gap(kind)) return this.gap(kind)!;
     if (recording.unrecordedSegments.has(key)) return new Unknown(`record the events of ${key}`);
     // No event of an epoch can precede the line that raises the epoch.
-    return this.unknownStart !== undefined && facts.epochs().#highest.least < vepoch &&
+    return this.unknownStart !== undefined && this.part(Epochs, "").#highest.least < vepoch &&
       this.unknownStart;
   }
 }

@@ -10,6 +10,8 @@ import type { Moment } from "../time.ts";
 import { type Branch, NO_LIMIT, type Position } from "../tree.ts";
 import type { Known } from "../truth.ts";
 import type { Line } from "../volumes.ts";
+import { Promises } from "./promises.ts";
+import { Transactions } from "./transactions.ts";
 
 /** The commit record of a failed transaction. */
 export interface Failure {
@@ -30,7 +32,7 @@ export class Failures extends Part {
     const { txn } = event;
     this.#hasFailures ||= event.kind === "commit-failed";
     if (!this.#hasFailures || txn === undefined || event.kind === "write" && !event.commit) return;
-    if (this.context.facts.transactions.get(txn)?.answer?.event.kind !== "commit-failed") return;
+    if (this.part(Transactions).get(txn)?.answer?.event.kind !== "commit-failed") return;
     const position = written?.record ?? this.#positionOf(txn);
     if (position === undefined) return;
     const failures = getOrAdd(this.#lowest, position.branch, () => []);
@@ -39,7 +41,7 @@ export class Failures extends Part {
   }
 
   #positionOf(txn: string): Position | undefined {
-    const { transactions } = this.context.facts;
+    const transactions = this.part(Transactions);
     if (!this.gap("write")) return transactions.commitRecordOf(txn);
     const { scn, writer } = transactions.get(txn)?.lastRequest ?? {};
     // An SCN identifies a record only if every recovery is recorded.
@@ -61,7 +63,8 @@ export class Failures extends Part {
    * below earlier promises are skipped, because they were searched when those promises were made.
    */
   firstUpTo(position: Position): Failure | undefined {
-    const { clock, facts: { promises } } = this.context;
+    const { clock } = this.context;
+    const promises = this.part(Promises);
     const [acked, announced] = [promises.acked, promises.announced]
       .map((mark) => mark.preceding?.position.lsn ?? 0n);
     let first: Failure | undefined;

@@ -53,7 +53,7 @@ export class Faults extends Part {
 
   /** Has a node crashed, and not restarted? */
   isCrashed(node: string): Truth {
-    const applies = (one?: string) => !one || one === this.context.facts.line.event.volume;
+    const applies = (one?: string) => !one || one === this.line.event.volume;
     return given(
       this.#crashed.recorded(node),
       (volumes) => this.#lasts(volumes.some(applies), "restart") || (this.gap("crash") ?? false),

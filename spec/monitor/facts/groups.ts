@@ -11,6 +11,7 @@ import { Part } from "../part.ts";
 import { undeclared } from "../recording.ts";
 import type { Moment } from "../time.ts";
 import { and, each, type Finding, given, type Known, not, or, type Truth } from "../truth.ts";
+import { Layout } from "./layout.ts";
 
 const NO_GROUP = undeclared("a `group` line with the members and quorums");
 
@@ -48,8 +49,8 @@ export class Groups extends Part {
   }
 
   get #inherited(): Groups | undefined {
-    const { volume: { source }, factsOf } = this.context;
-    return source && factsOf(source).groups;
+    const { source } = this.context.volume;
+    return source && this.partsOf(source).get(Groups);
   }
 
   /** The names of the groups that any line has described. */
@@ -62,9 +63,9 @@ export class Groups extends Part {
    * one.
    */
   each(check: (group: GroupConfig) => Finding): Finding {
-    const { layout, line: { event } } = this.context.facts;
+    const { event } = this.line;
     const instance = "instance" in event ? event.instance : event.by;
-    const known = (pg: PgId) => layout.groupKnownTo(pg, instance) ?? this.get(pg);
+    const known = (pg: PgId) => this.part(Layout).groupKnownTo(pg, instance) ?? this.get(pg);
     const names = this.names();
     return names.length === 0 ? NO_GROUP : each(names, (pg) => given(known(pg), check));
   }

@@ -9,6 +9,8 @@ import { Part } from "../part.ts";
 import type { Moment } from "../time.ts";
 import { and, derive, given, type Known, not, or, type Truth, Unknown } from "../truth.ts";
 import type { Line } from "../volumes.ts";
+import { Faults } from "./faults.ts";
+import { Lifecycle } from "./lifecycle.ts";
 
 /** The role of an instance. A `replaced` writer may not know yet that it was replaced. */
 export type Role = "writer" | "replica" | "replaced" | "closed";
@@ -57,7 +59,8 @@ export class Instances extends Part {
 
   #leavesWriterOut(): boolean {
     const writer = this.#writer.latest;
-    return writer !== undefined && this.context.facts.after(() => this.isOut(writer)) === true;
+    const { source } = this.context.parts;
+    return writer !== undefined && source.after(() => this.isOut(writer)) === true;
   }
 
   #changedBy(event: TraceEvent): string[] {
@@ -69,7 +72,7 @@ export class Instances extends Part {
     const isBack = (name: string) =>
       event.kind === "az-up"
         ? this.#attributes.latest(name).az === event.az
-        : this.context.facts.faults.isPartitioned(name) !== false;
+        : this.part(Faults).isPartitioned(name) !== false;
     return event.kind === "az-up" || event.kind === "heal" ? [...this.names()].filter(isBack) : [];
   }
 
@@ -116,7 +119,8 @@ export class Instances extends Part {
 
   /** Is an instance unreachable, or in a status in which it serves nobody? */
   isOut(instance: string): Truth {
-    const { faults, lifecycle } = this.context.facts;
+    const faults = this.part(Faults);
+    const lifecycle = this.part(Lifecycle);
     return or(
       given(this.attributesOf(instance), ({ az }) => faults.isDown(instance, az)),
       given(lifecycle.statusOf(instance), (status) => IDLE_STATUS.test(status ?? "")),
@@ -125,7 +129,7 @@ export class Instances extends Part {
 
   /** Has an instance opened the volume in one of these roles, and is it reachable and available? */
   isServing(instance: string, ...roles: Role[]): Truth {
-    const { lifecycle } = this.context.facts;
+    const lifecycle = this.part(Lifecycle);
     return and(
       given(this.roleOf(instance), (role) => roles.includes(role)),
       given(lifecycle.statusOf(instance), (status = "available") => status === "available"),

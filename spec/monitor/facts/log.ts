@@ -66,7 +66,7 @@ export class Log extends Part {
 
   /** The last position at or below an LSN of the current line, in the log that the line names. */
   position(lsn: Lsn): Position {
-    const { volume, facts: { line } } = this.context;
+    const { line, context: { volume } } = this;
     if (line.position?.lsn === lsn) return line.position;
     if (!this.hasTerms) return volume.resolve(lsn, undefined);
     const isNamed = line.position === undefined || termOf(line.event) === line.writer.term;

@@ -17,6 +17,7 @@ import {
 } from "../tree.ts";
 import { given, type Known, some, type Truth, Unknown } from "../truth.ts";
 import type { Line } from "../volumes.ts";
+import { Log } from "./log.ts";
 
 /** A `read` line. */
 export type Read = EventOf<"read">;
@@ -40,7 +41,7 @@ const NO_VALUE = new Unknown(
 export class Pages extends Part {
   static readonly kinds = ["initial"] as const;
   readonly #source: Pages | undefined = this.context.volume.source &&
-    this.context.factsOf(this.context.volume.source).pages;
+    this.partsOf(this.context.volume.source).get(Pages);
   /** The start state of each page that a line has named. */
   readonly #initial: Map<PageId, Version> = this.#source ? this.#source.#initial : new Map();
   /** The value of a page that was never written. Version 1 of the format did not define it. */
@@ -59,8 +60,8 @@ export class Pages extends Part {
 
   /** The version of a page as of a position. */
   versionAt(page: PageId, position: Position): Known<Version> {
-    const { volume, facts } = this.context;
-    const record = facts.log.versionOf(page, position);
+    const { volume } = this.context;
+    const record = this.part(Log).versionOf(page, position);
     if (record instanceof Unknown) {
       const initial = record === UNKNOWN_START ? this.#initial.get(page) : undefined;
       if (initial?.branch === position.branch.root && initial.lsn <= position.lsn) return initial;
@@ -135,7 +136,7 @@ export class Pages extends Part {
 
   /** Unknown if the record at an LSN names no page and is not a commit record; otherwise false. */
   #lacksPage(lsn: Lsn): Truth {
-    const record = this.context.facts.line.writer.at(lsn);
+    const record = this.line.writer.at(lsn);
     const isUnnamed = isRecord(record) && record.write.page === undefined && !record.write.commit;
     return isUnnamed && record.lsn === lsn && NO_PAGES;
   }

@@ -10,6 +10,10 @@ import { Part } from "../part.ts";
 import { contains, type Position } from "../tree.ts";
 import { all, and, derive, given, type Known, some, type Truth, Unknown } from "../truth.ts";
 import type { Line } from "../volumes.ts";
+import { Blocks } from "./blocks.ts";
+import { Groups } from "./groups.ts";
+import { Log } from "./log.ts";
+import { Times } from "./times.ts";
 
 /** A range of states that a volume can go back to. Times use the clock of the commit records. */
 export interface Window {
@@ -35,7 +39,7 @@ export class Past extends Part {
   apply(event: EventOf<typeof Past.kinds[number]>, { position, writer: { end } }: Line): void {
     if (event.kind === "backtrack-window") return void (this.keeps = event.keeps);
     const { earliest, latest } = event;
-    const { times } = this.context.facts;
+    const times = this.part(Times);
     const from = position || earliest === undefined ? position : times.positionAt(earliest, end);
     if (from !== undefined && !(from instanceof Unknown)) from.branch.pin(from.lsn);
     const window = { earliest, latest, from, isEmpty: (from ?? latest) === undefined };
@@ -73,7 +77,7 @@ export class Past extends Part {
     if (!this.#restorable.most && !this.#rewindable.most) return [];
     const restorable = derive(this.restorable(), (window) => {
       if (window?.from === undefined || contains(end, version) === false) return undefined;
-      const next = this.context.facts.times.nextCommit(version.lsn - 1n, end);
+      const next = this.part(Times).nextCommit(version.lsn - 1n, end);
       const isTooLate = (time: bigint) => time > (window.latest ?? time);
       const commit = derive(next, (one) => one && isTooLate(one.write.time!) ? undefined : one);
       return derive(window.from, (from) => from.lsn >= version.lsn ? from : commit);
@@ -90,7 +94,8 @@ export class Past extends Part {
 
   /** Has the log reached an LSN of the current line? An LSN may lie between two records. */
   hasReached(lsn: Lsn): Truth {
-    const { facts: { log }, volume } = this.context;
+    const { volume } = this.context;
+    const log = this.part(Log);
     const position = log.position(lsn);
     if (this.gap("write")) return this.gap("write")!;
     if (lsn <= (volume.start?.lsn ?? 0n)) return true;
@@ -105,14 +110,14 @@ export class Past extends Part {
   }
 
   #isStaged(pg: PgId, position: Position): Truth {
-    const { facts, volume: { start } } = this.context;
-    const last = facts.log.lastOfGroup(pg, position);
+    const { start } = this.context.volume;
+    const last = this.part(Log).lastOfGroup(pg, position);
     if (last instanceof Unknown && last === position.branch.root.unlisted && start) return true;
     return given(last, (record) =>
-      record === undefined || facts.groups.someSince(
+      record === undefined || this.part(Groups).someSince(
         pg,
         undefined,
-        ({ segments }) => some(segments, (segment) => facts.blocks(segment).hasStaged(record)),
+        ({ segments }) => some(segments, (segment) => this.part(Blocks, segment).hasStaged(record)),
       ));
   }
 
@@ -126,13 +131,13 @@ export class Past extends Part {
    * versions.
    */
   isCollected(pg: PgId, position: Position): Truth {
-    const { facts } = this.context;
     const hasLaterRecord = (point: Position | undefined) =>
-      !point || given(facts.log.lastOfGroup(pg, point), (last) => (last?.lsn ?? 0n) > position.lsn);
+      !point ||
+      given(this.part(Log).lastOfGroup(pg, point), (last) => (last?.lsn ?? 0n) > position.lsn);
     return this.gap("collect") ??
-      given(facts.groups.get(pg), ({ segments }) =>
+      given(this.part(Groups).get(pg), ({ segments }) =>
         all(segments, (segment) => {
-          const blocks = facts.blocks(segment);
+          const blocks = this.part(Blocks, segment);
           return and(blocks.hasCollectedPast(position), given(blocks.collected(), hasLaterRecord));
         }));
   }

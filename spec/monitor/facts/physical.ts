@@ -28,7 +28,9 @@ import {
   when,
 } from "../truth.ts";
 import type { Line } from "../volumes.ts";
-import type { Family, Volume } from "./catalog.ts";
+import { Backtracks } from "./backtracks.ts";
+import { Catalog, type Family, type Volume } from "./catalog.ts";
+import { Past } from "./past.ts";
 
 /** A physical page, from its first `page` line until it is freed. */
 interface PhysicalPage {
@@ -75,7 +77,7 @@ interface Allocation {
 export class PhysicalPages extends Part {
   static readonly kinds = ["page", "free"] as const;
   static readonly isShared = true;
-  readonly #catalog = this.context.facts.catalog;
+  readonly #catalog = this.part(Catalog);
   readonly #byName = this.table<PhysicalPage | undefined>([], undefined);
   readonly #tables = new WeakMap<Volume, PageTable>();
   readonly #allocations = new Map<Family, Allocation>();
@@ -143,7 +145,7 @@ export class PhysicalPages extends Part {
       const rewound = () => this.#storedAt(volume, page, backtrack.position!, backtrack.at);
       return derive(isNewer as Known<boolean>, (is) => is ? own : rewound());
     };
-    const last = this.context.factsOf(naming).backtracks.last();
+    const last = this.partsOf(naming).get(Backtracks).last();
     return derive(stored, (own) => derive(last, (backtrack) => pointer(own, backtrack)));
   }
 
@@ -242,7 +244,7 @@ export class PhysicalPages extends Part {
       (one) => check("snapshot", one.name, one.position, this.#catalog.exists(one)),
     );
     const states = exists
-      ? this.context.factsOf(naming).past.firstStatesWith(version, naming.newest.most.end)
+      ? this.partsOf(naming).get(Past).firstStatesWith(version, naming.newest.most.end)
       : [];
     return and(
       own,

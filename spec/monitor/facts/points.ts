@@ -11,6 +11,7 @@ import { Part, segmentOf, type Table } from "../part.ts";
 import { type Branch, NO_LIMIT, type Position, UNKNOWN_START } from "../tree.ts";
 import { derive, type Known, type Truth, Unknown } from "../truth.ts";
 import type { Line } from "../volumes.ts";
+import { Groups } from "./groups.ts";
 
 /** A line on which a writer announces a point. */
 export type Announcement = EventOf<"pgcl" | "vcl" | "vdl">;
@@ -33,13 +34,14 @@ export class Points extends Part {
 
   /** The last line on which the writer announced a point, ignoring possible unrecorded changes. */
   recorded(kind: Announcement["kind"], pg?: PgId): Known<Announcement | undefined> {
-    const table = this.#byWriter.get(this.context.facts.line.writer);
+    const table = this.#byWriter.get(this.line.writer);
     return table?.recorded(kind === "pgcl" ? pg! : KEYS[kind]);
   }
 
   /** The current VCL, VDL or PGCL. Before the first announcement, the writer's starting LSN. */
   current(kind: Announcement["kind"], pg?: PgId): Known<Lsn> {
-    const { facts: { line: { writer } }, volume } = this.context;
+    const { writer } = this.line;
+    const { volume } = this.context;
     const start = (writer.fork ?? volume.start)?.lsn ?? UNKNOWN_START;
     return this.gap(kind) ?? derive(this.recorded(kind, pg), (last) => last?.lsn ?? start);
   }
@@ -49,7 +51,8 @@ export class Points extends Part {
    * annulled, or else the LSN just below the current writer's first record.
    */
   lastSkipped(): Lsn {
-    const { facts: { line: { writer } }, volume } = this.context;
+    const { writer } = this.line;
+    const { volume } = this.context;
     if (writer.fork === undefined && volume.start?.lsn === 0n && !this.gap("recovery")) return 0n;
     return this.#annulled.get(writer) ??
       (writer.find(writer.fork?.lsn ?? 0n, NO_LIMIT, () => true)?.lsn ?? 1n) - 1n;
@@ -68,7 +71,7 @@ export class Scl extends Part {
     if (event.kind === "scl") this.#scl.set({ branch: position!.branch, lsn: event.lsn });
     else if (event.kind !== "truncate") this.#scl.set(undefined);
     else if (scl && scl.lsn > event.from && (scl.lsn <= event.to || scl.branch.hasTerms)) {
-      const pg = this.context.facts.groups.homeOf(event.seg);
+      const pg = this.part(Groups).homeOf(event.seg);
       const kept = pg instanceof Unknown ? undefined : scl.branch.last("pg", pg, event.from);
       this.#scl.set(kept instanceof Unknown ? undefined : kept);
     }

@@ -12,6 +12,7 @@ import { type Branch, contains, isRecord, type Position } from "../tree.ts";
 import { and, given, type Known, not, or, type Truth, Unknown } from "../truth.ts";
 import { text } from "../violation.ts";
 import type { Line } from "../volumes.ts";
+import { Recoveries } from "./recoveries.ts";
 
 /** A position that must stay in the log, with all its ancestors. */
 export interface Promised {
@@ -86,7 +87,7 @@ export class Promises extends Part {
       case "open":
         // An elected leader opens the volume with records that may not be committed yet.
         if (event.role === "replica" || writer.fork === undefined) return;
-        if (!this.context.facts.recoveries.hasAnnulled) return;
+        if (!this.part(Recoveries).hasAnnulled) return;
         return this.#promise(this.#announced, writer.fork, line);
       case "start":
         if (event.op !== "backtrack") return;
@@ -148,13 +149,13 @@ export class Promises extends Part {
 
   /** Has VDL reached a position, by an announcement or as the result of a recovery? */
   vdlHasReached(position: Position): Truth {
-    const { volume, facts: { line } } = this.context;
+    const { volume } = this.context;
     const reaches = (vdl?: Position) => vdl !== undefined && contains(vdl, position);
     const isReached = position.lsn === 0n || given(this.#vdl.get(), reaches);
     if (isReached === true) return true;
     // If a trace starts mid-run, a VDL from another node may come from a replaced writer.
     const mayBeStale = !this.#vdl.least || this.#leader.most === volume.first &&
-        this.#announced.most?.event?.by !== line.event.by;
+        this.#announced.most?.event?.by !== this.line.event.by;
     const gap = this.gap("vdl") ?? (mayBeStale && !isRecord(position) && this.unknownStart);
     const isStray = given(this.#strayVdl.get(), reaches);
     return or(isReached, isStray, this.#mayBeRecovered(position), gap ?? false);
@@ -172,11 +173,11 @@ export class Promises extends Part {
    * suggests.
    */
   #mayBeRecovered(position: Position): Truth {
-    const { recording, volume, facts } = this.context;
+    const { recording, volume } = this.context;
     const gap = recording.hasTerms ? undefined : this.gap("recovery");
     if (gap === undefined) return false;
     // In Aurora, replicas learn the VDL of a recovery immediately, and clients are disconnected.
-    if (recording.isAurora && facts.line.event.kind !== "commit-acked") return gap;
+    if (recording.isAurora && this.line.event.kind !== "commit-acked") return gap;
     const { fork, rank } = volume.newest.most;
     const isKept = fork && rank > position.branch.rank && contains(fork, position) !== false;
     return (isKept || this.#newWriter.most > (isRecord(position) ? position.at.index : 0)) && gap;

@@ -11,6 +11,7 @@ import type { Moment } from "../time.ts";
 import type { Branch, Position } from "../tree.ts";
 import { each, type Finding, given, type Known, unless, when } from "../truth.ts";
 import type { Line } from "../volumes.ts";
+import { Promises } from "./promises.ts";
 
 /** A read view, as the line that opened it describes it. */
 export interface ReadView {
@@ -47,7 +48,7 @@ export class ReadViews extends Part {
 
   #take({ instance, view: name, at: lsn, closed }: EventOf<"read-view">, line: Line): void {
     const point = line.position!;
-    const leader = this.context.facts.promises.certainLeader;
+    const leader = this.part(Promises).certainLeader;
     const view = { name, instance, lsn, point, opened: line.at, leader };
     this.#byName.set(keyOf(instance, name), closed ? undefined : view);
     if (closed) return;

@@ -10,9 +10,12 @@ import type { Moment } from "../time.ts";
 import type { Branch, Position } from "../tree.ts";
 import { and, derive, given, type Known, not, or, type Truth, Unknown } from "../truth.ts";
 import type { Line } from "../volumes.ts";
+import { Backtracks } from "./backtracks.ts";
+import { Instances } from "./instances.ts";
 import type { Read } from "./pages.ts";
-import type { Promised } from "./promises.ts";
-import type { ReadView } from "./read_views.ts";
+import { type Promised, Promises } from "./promises.ts";
+import { type ReadView, ReadViews } from "./read_views.ts";
+import { Replica } from "./replica.ts";
 
 /** The state of the volume when a transaction began. */
 interface Beginning {
@@ -29,29 +32,29 @@ export class Readers extends Part {
   readonly #beginnings = this.table<Beginning | undefined>([], undefined);
 
   apply({ txn }: EventOf<"begin">, { at }: Line): void {
-    const { recording, facts } = this.context;
+    const { recording } = this.context;
     if (!recording.declares("read") && !recording.declares("backtrack")) return;
-    const { acked, certainLeader: leader } = facts.promises;
+    const { acked, certainLeader: leader } = this.part(Promises);
     this.#beginnings.set(txn, { at, acked: acked.get(), leader });
   }
 
   /** The instance that reads, if the line names one: `by` may also name a segment or a client. */
   instanceOf({ instance, by }: Read): string | undefined {
     if (instance !== undefined || by === undefined) return instance;
-    const { volume, facts } = this.context;
-    const isInstance = volume.branchOf(by) !== undefined || facts.instances.hasOpened(by);
+    const { volume } = this.context;
+    const isInstance = volume.branchOf(by) !== undefined || this.part(Instances).hasOpened(by);
     return isInstance ? by : undefined;
   }
 
   /** The open read view that a read names. */
   viewOf(read: Read): Known<ReadView | undefined> {
     const instance = read.view === undefined ? undefined : this.instanceOf(read);
-    return instance === undefined ? undefined : this.context.facts.views.find(instance, read.view!);
+    return instance === undefined ? undefined : this.part(ReadViews).find(instance, read.view!);
   }
 
   /** The read point of a read, from `at` or from its view; `undefined` for the latest value. */
   pointOf(read: Read): Known<Position | undefined> {
-    return this.context.facts.line.position ?? derive(this.viewOf(read), (view) => view?.point);
+    return this.line.position ?? derive(this.viewOf(read), (view) => view?.point);
   }
 
   /** Whether the reader is the current writer. A read that names no instance is the writer's. */
@@ -59,7 +62,7 @@ export class Readers extends Part {
     const instance = this.instanceOf(read);
     const own = this.#ownLog(read);
     const isReplaced = own !== undefined && own.rank < this.context.volume.newest.most.rank &&
-      given(this.context.facts.promises.leader(), ({ rank }) => own.rank < rank);
+      given(this.part(Promises).leader(), ({ rank }) => own.rank < rank);
     return and(not(isReplaced), instance === undefined || this.#hasRole(instance, "writer"));
   }
 
@@ -68,14 +71,14 @@ export class Readers extends Part {
    * `term` is not used, because it identifies the record that was read.
    */
   #ownLog(read: Read): Branch | undefined {
-    const { facts, volume } = this.context;
+    const { volume } = this.context;
     return read.vepoch === undefined
       ? volume.branchOf(this.instanceOf(read) ?? "")
-      : facts.line.writer;
+      : this.line.writer;
   }
 
   #hasRole(instance: string, role: string): Truth {
-    return given(this.context.facts.instances.roleOf(instance), (actual) => actual === role);
+    return given(this.part(Instances).roleOf(instance), (actual) => actual === role);
   }
 
   /** Did a transaction begin before a moment, and not again after it? */
@@ -89,7 +92,7 @@ export class Readers extends Part {
    * outside a transaction, before the read.
    */
   withAckedBefore({ txn }: Read, test: (acked: Promised | undefined) => Truth): Truth {
-    const now = () => given(this.context.facts.promises.acked.get(), test);
+    const now = () => given(this.part(Promises).acked.get(), test);
     const result = txn === undefined ? now() : given(
       this.#beginnings.recorded(txn),
       (beginning) => beginning === undefined ? or(now(), NO_BEGIN) : given(beginning.acked, test),
@@ -119,17 +122,16 @@ export class Readers extends Part {
 
   /** Whether the reader may follow a log. If not, the reader cannot follow any older log either. */
   #mayFollow(read: Read, instance: string | undefined, { rank }: Branch): Truth {
-    const { facts } = this.context;
-    if (rank >= facts.promises.certainLeader.rank) return true;
+    if (rank >= this.part(Promises).certainLeader.rank) return true;
     const wasCurrent = read.txn !== undefined && given(
       this.#beginnings.recorded(read.txn),
       (beginning) => beginning === undefined ? NO_BEGIN : rank >= beginning.leader.rank,
     );
-    const isKept = given(facts.backtracks.last(), (last) => rank >= (last?.writer.rank ?? 0));
+    const isKept = given(this.part(Backtracks).last(), (last) => rank >= (last?.writer.rank ?? 0));
     const lags = instance !== undefined &&
-      and(isKept, this.#hasRole(instance, "replica"), facts.replica(instance).mayFollow(rank));
+      and(isKept, this.#hasRole(instance, "replica"), this.part(Replica, instance).mayFollow(rank));
     const isInView = given(this.viewOf(read), (view) => !!view && rank >= view.leader.rank);
-    return or(facts.promises.hasStartedRewinding, wasCurrent, lags, isInView);
+    return or(this.part(Promises).hasStartedRewinding, wasCurrent, lags, isInView);
   }
 
   override prune(index: number): void {

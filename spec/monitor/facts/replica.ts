@@ -10,6 +10,7 @@ import { Part } from "../part.ts";
 import { type Branch, contains, isRecord, NO_LIMIT, type Position } from "../tree.ts";
 import { derive, given, type Known, or, type Truth, Unknown } from "../truth.ts";
 import type { Line } from "../volumes.ts";
+import { Promises } from "./promises.ts";
 
 /**
  * A page that a replica may have cached. The page has all its records up to `least`, and no record
@@ -73,7 +74,7 @@ export class Replica extends Part {
     this.#isOpened.set(kind === "open");
     for (const timeline of [this.#vdl, this.#applied, this.#noted]) timeline.set(undefined);
     this.#notedSingly.clear();
-    if (kind === "open") this.follow(this.context.facts.promises.certainLeader);
+    if (kind === "open") this.follow(this.part(Promises).certainLeader);
     this.#cache.set(this.table([], undefined));
   }
 

@@ -17,8 +17,12 @@ import {
 } from "../tree.ts";
 import { derive, given, type Known, not, or, type Truth, Unknown } from "../truth.ts";
 import type { Line } from "../volumes.ts";
-import type { Read, Version } from "./pages.ts";
-import type { Promised, Watermark } from "./promises.ts";
+import { Log } from "./log.ts";
+import { Pages, type Read, type Version } from "./pages.ts";
+import { type Promised, Promises, type Watermark } from "./promises.ts";
+import { Readers } from "./readers.ts";
+import { Replica } from "./replica.ts";
+import { Transactions } from "./transactions.ts";
 
 /** A read, and when it happened. */
 export interface EarlierRead {
@@ -42,9 +46,7 @@ interface ReadList extends EarlierRead {
 export class Seen extends Part {
   static readonly kinds = ["read", "crash", "open", "backtrack"] as const;
   /** The first read of each version. A clone shares the versions of its source. */
-  readonly #values: WeakMap<Version, EarlierRead> = this.context.volume.source
-    ? this.context.factsOf(this.context.volume.source).seen.#values
-    : new WeakMap();
+  readonly #values: WeakMap<Version, EarlierRead> = this.#inheritedValues() ?? new WeakMap();
   readonly #sessions = this.table<Session | undefined>([], undefined);
   /** The number of restarts of each instance. A restart ends the instance's sessions. */
   readonly #restarts = this.table([], 0);
@@ -59,11 +61,15 @@ export class Seen extends Part {
     if (instance) this.#restarts.set(instance, this.#restarts.latest(instance) + 1);
   }
 
+  #inheritedValues(): WeakMap<Version, EarlierRead> | undefined {
+    const { source } = this.context.volume;
+    return source && this.partsOf(source).get(Seen).#values;
+  }
+
   #take(read: Read, at: Moment): void {
-    const { facts } = this.context;
     const version = this.#found(read);
-    const instance = facts.readers.instanceOf(read);
-    if (version && instance !== undefined) facts.replica(instance).follow(version.branch);
+    const instance = this.part(Readers).instanceOf(read);
+    if (version && instance !== undefined) this.part(Replica, instance).follow(version.branch);
     const claimed = read.value === undefined ? undefined : this.versionOf(read);
     if (claimed && !(claimed instanceof Unknown) && !this.#values.has(claimed)) {
       this.#values.set(claimed, { read, at });
@@ -81,7 +87,7 @@ export class Seen extends Part {
   #advance(key: string, read: Read, at: Moment): void {
     const session = this.#sessions.latest(key);
     const floors: Position[] = [];
-    this.context.facts.readers.onSomeLog(read, (log) => {
+    this.part(Readers).onSomeLog(read, (log) => {
       const floor = this.#floorAfter(session, read, log);
       if (floor) floors.push(floor instanceof Unknown ? this.#floorOn(session, log) : floor);
       return false;
@@ -96,7 +102,7 @@ export class Seen extends Part {
 
   /** The session key of a read; `undefined` if the read names a read point or has no session. */
   #keyOf(read: Read): string | undefined {
-    const { readers } = this.context.facts;
+    const readers = this.part(Readers);
     const instance = readers.instanceOf(read);
     const isAlone = (read.view ?? read.txn ?? instance) === undefined;
     if (isAlone || readers.pointOf(read) !== undefined) return undefined;
@@ -109,7 +115,7 @@ export class Seen extends Part {
    * outdated and lacks the floor although the leader's log has it.
    */
   #hasPassed({ floor }: Session, log: Branch): boolean {
-    const { certainLeader } = this.context.facts.promises;
+    const { certainLeader } = this.part(Promises);
     return log.rank < floor.branch.rank || log.rank < certainLeader.rank &&
         contains(log.end, floor) === false && contains(certainLeader.end, floor) === true;
   }
@@ -121,7 +127,8 @@ export class Seen extends Part {
 
   /** The session's floor after a read, if the reader follows `log`; `undefined` if none fits. */
   #floorAfter(session: Session | undefined, read: Read, log: Branch): Known<Position | undefined> {
-    const { facts, facts: { pages }, clock } = this.context;
+    const { clock } = this.context;
+    const pages = this.part(Pages);
     if (session !== undefined && this.#hasPassed(session, log)) return undefined;
     let floor = this.#floorOn(session, log);
     let pending: ReadList | undefined = { read, at: clock.now, previous: undefined };
@@ -131,7 +138,7 @@ export class Seen extends Part {
       if (isRecord(version) && clock.isBefore(pending.at, version.at)) return undefined;
       const isRaised: boolean = version.lsn > floor.lsn;
       // A reader sees a mini-transaction atomically, once all its records are written.
-      const end = isRaised ? facts.log.endOfMtr(version, log) : undefined;
+      const end = isRaised ? this.part(Log).endOfMtr(version, log) : undefined;
       if (isRaised) floor = end && isRecord(end) && clock.isPast(end.at) ? end : version;
       // All reads of a view are as of one point, so they must fit the higher floor, too.
       pending = isRaised && session?.reads
@@ -152,11 +159,11 @@ export class Seen extends Part {
    * instance may have restarted unrecorded, or if the reads may be concurrent.
    */
   continues(session: Session, read: Read): Truth {
-    const { facts: { readers, pages }, clock } = this.context;
-    const goesOn = readers.onSomeLog(read, (log) => {
+    const { clock } = this.context;
+    const goesOn = this.part(Readers).onSomeLog(read, (log) => {
       if (read.view !== undefined) return given(this.#floorAfter(session, read, log), Boolean);
       return !this.#hasPassed(session, log) &&
-        pages.fitsSince(read, log, this.#floorOn(session, log));
+        this.part(Pages).fitsSince(read, log, this.#floorOn(session, log));
     });
     if (goesOn === true) return this.gap("write") ?? true;
     if (read.view !== undefined) return goesOn;
@@ -167,7 +174,8 @@ export class Seen extends Part {
 
   /** The version that a read identifies by its read point or LSN; `undefined` if neither does. */
   versionOf(read: Read): Known<Version | undefined> {
-    const { readers, pages } = this.context.facts;
+    const readers = this.part(Readers);
+    const pages = this.part(Pages);
     const { page, lsn } = read;
     return derive(readers.pointOf(read), (point) => {
       if (point === undefined) return lsn === undefined ? undefined : this.#oldestFit(read);
@@ -178,7 +186,8 @@ export class Seen extends Part {
 
   /** The oldest version that matches a read, if all logs that the reader may follow agree on it. */
   #oldestFit(read: Read): Known<Version | undefined> {
-    const { readers, pages } = this.context.facts;
+    const readers = this.part(Readers);
+    const pages = this.part(Pages);
     const versions = new Set<Known<Version>>();
     readers.onSomeLog(read, (log) => {
       const version = pages.oldestFit(read, log, log.at(0n));
@@ -187,7 +196,7 @@ export class Seen extends Part {
     });
     // If the leader's log has none of these versions, each proves that the reader saw a lost
     // record.
-    const { end } = this.context.facts.promises.certainLeader;
+    const { end } = this.part(Promises).certainLeader;
     const isLost = (one: Known<Version>) =>
       !(one instanceof Unknown) && contains(end, one) === false;
     return versions.size === 1 || versions.values().every(isLost) ? [...versions][0] : undefined;
@@ -200,7 +209,8 @@ export class Seen extends Part {
 
   /** The record whose version a read has certainly found. */
   #found(read: Read): LogRecord | undefined {
-    const { readers, pages } = this.context.facts;
+    const readers = this.part(Readers);
+    const pages = this.part(Pages);
     const isLatest = readers.pointOf(read) === undefined;
     const version = isLatest ? this.#oldestFit(read) : this.versionOf(read);
     if (!version || version instanceof Unknown || !isRecord(version)) return undefined;
@@ -214,7 +224,8 @@ export class Seen extends Part {
   }
 
   #commitShown(read: Read, version: LogRecord): Position | undefined {
-    const { readers, pages } = this.context.facts;
+    const readers = this.part(Readers);
+    const pages = this.part(Pages);
     const point = readers.pointOf(read);
     const isOwn = read.txn !== undefined && version.write.txn === read.txn;
     const commit = isOwn ? undefined : pages.commitOf(version);
@@ -226,7 +237,7 @@ export class Seen extends Part {
   /** Whether a commit was acknowledged as `async`, and so may be visible before it is durable. */
   #isAsync(commit: Position): boolean {
     const txn = isRecord(commit) ? commit.write.txn : undefined;
-    const answer = txn === undefined ? undefined : this.context.facts.transactions.get(txn)?.answer;
+    const answer = txn === undefined ? undefined : this.part(Transactions).get(txn)?.answer;
     return answer !== undefined && "async" in answer.event && answer.event.async === true;
   }
 

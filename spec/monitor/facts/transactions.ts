@@ -12,7 +12,8 @@ import type { Moment } from "../time.ts";
 import { type Branch, contains, type LogRecord, type Position, PRUNED } from "../tree.ts";
 import { type Known, not, type Truth } from "../truth.ts";
 import type { Line } from "../volumes.ts";
-import type { Promised } from "./promises.ts";
+import { Log } from "./log.ts";
+import { type Promised, Promises } from "./promises.ts";
 
 /** A `begin` or `commit-requested` line. */
 export interface ClientRequest {
@@ -75,7 +76,7 @@ export class Transactions extends Part {
     const { at, writer, position } = line;
     const transaction = this.#transactionOf(event, at);
     if (event.kind === "begin" || event.kind === "commit-requested") {
-      const follows = this.context.facts.promises.acked.least;
+      const follows = this.part(Promises).acked.least;
       if (event.kind === "begin") return void (transaction.begin = { event, at, writer, follows });
       transaction.lastRequest = { event, at, writer, follows, scn: event.scn };
       return void (transaction.request ??= transaction.lastRequest);
@@ -133,7 +134,7 @@ export class Transactions extends Part {
    * least that of `commit`; otherwise false.
    */
   mayFollowRival({ at }: ClientRequest, commit: Position): Truth {
-    const rival = this.context.facts.promises.acked.preceding?.position;
+    const rival = this.part(Promises).acked.preceding?.position;
     if (!rival || rival.lsn < commit.lsn || contains(rival, commit) === true) return false;
     const answer = this.#byScn.get(rival.lsn)?.[0];
     const isEarlier = answer !== undefined && this.context.clock.before(answer.at, at);
@@ -187,7 +188,7 @@ export class Transactions extends Part {
 
   /** The last commit record of a transaction, on any branch. */
   commitRecordOf(name: string): LogRecord | undefined {
-    const record = this.context.facts.log.commitRecordOf(name);
+    const record = this.part(Log).commitRecordOf(name);
     return record && this.owns(name, record) === true ? record : undefined;
   }
 
