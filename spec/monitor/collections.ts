@@ -24,7 +24,16 @@ export function getOrAdd<K, V>(
   key: K,
   create: () => NoInfer<V>,
 ): V {
-  let value = map.get(key);
-  if (value === undefined) map.set(key, value = create());
+  const known = map.get(key);
+  if (known !== undefined) return known;
+  const value = create();
+  map.set(key, value);
   return value;
+}
+
+/** Appends an element to the list of a key, and starts the list if the map has none. */
+export function addToList<K, V>(lists: Map<K, V[]>, key: K, element: V): void {
+  const list = lists.get(key);
+  if (list === undefined) lists.set(key, [element]);
+  else list.push(element);
 }

@@ -15,6 +15,7 @@ import {
   type SegmentId,
   segmentsByAz,
 } from "../../model/basics.ts";
+import { getOrAdd } from "./collections.ts";
 import { type Truth, Unknown } from "./truth.ts";
 
 /** What a `group` line states. */
@@ -57,7 +58,7 @@ export class GroupConfig implements Group {
 
   /** The configuration that a `group` line states. */
   static of(line: GroupLine): GroupConfig {
-    return configs.get(line) ?? configs.set(line, new GroupConfig(line)).get(line)!;
+    return getOrAdd(configs, line, () => new GroupConfig(line));
   }
 
   private constructor({ pg, members, write, read }: GroupLine) {

@@ -139,7 +139,8 @@ export class Monitor {
     if (kind === "trace" && event.clock === "wall") this.#useWallClocks(Number(event.error));
     try {
       if (this.#schedule !== undefined) return this.#schedule.take(located);
-      this.#clock.horizon = ++this.#index;
+      this.#index++;
+      this.#clock.horizon = this.#index;
       this.#check(located, this.#process(located, orderedMoment(this.#index, located.line)));
     } catch (error) {
       throw this.#located(error);
@@ -229,11 +230,15 @@ export class Monitor {
       tally.unknowns++;
     } else if (!isFalse(finding)) {
       throw new TypeError(`${invariant.id} returned ${String(finding)}, which is not a finding`);
-    } else if (tally.violations++ === 0) {
-      const violation = (finding || new Violation(invariant.statement)).printed(
-        this.#isHex ?? false,
-      );
-      this.violations.push(tally.found = { invariant, line, text: located.text, event, violation });
+    } else {
+      if (tally.violations === 0) {
+        const violation = (finding || new Violation(invariant.statement)).printed(
+          this.#isHex ?? false,
+        );
+        tally.found = { invariant, line, text: located.text, event, violation };
+        this.violations.push(tally.found);
+      }
+      tally.violations++;
     }
     this.#isTriggered ||= !HEADER_KINDS.has(event.kind);
   }
@@ -241,7 +246,8 @@ export class Monitor {
   /** Keeps a record. Once `2 * retain` records are kept, prunes the older half. */
   #retain(record: LogRecord, volume: Naming): void {
     const { retain = RETAINED_RECORDS } = this.#options;
-    if (this.#retained.push({ record, volume }) < 2 * retain) return;
+    this.#retained.push({ record, volume });
+    if (this.#retained.length < 2 * retain) return;
     const checkpoints = new Map<Branch, LogRecord>();
     const pruned = this.#retained.splice(0, retain);
     for (const { record, volume } of pruned) {

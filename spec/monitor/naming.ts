@@ -7,7 +7,7 @@
 import { type Lsn, maxLsn } from "../../model/basics.ts";
 import type { Epochs, EventOf, TraceEvent } from "../../traces/mod.ts";
 import type { Recording } from "./recording.ts";
-import { countWhile } from "./collections.ts";
+import { addToList, countWhile } from "./collections.ts";
 import { type Clock, type Moment, Timeline } from "./time.ts";
 import {
   Branch,
@@ -116,7 +116,8 @@ export class Naming {
     this.hasCpls = source?.hasCpls ?? false;
     this.hasPages = source?.hasPages ?? false;
     this.#history = [this.#branchAt(origin)];
-    this.first.rank = ++context.rank;
+    context.rank++;
+    this.first.rank = context.rank;
     this.newest = new Timeline(context.clock, this.first);
   }
 
@@ -288,7 +289,8 @@ export class Naming {
   #claim(term: number): Branch | undefined {
     const latest = this.#latest;
     if (latest.term !== undefined || term < this.#highestTerm) return undefined;
-    latest.term = this.#highestTerm = term;
+    latest.term = term;
+    this.#highestTerm = term;
     this.#byTerm.set(term, latest);
     return latest;
   }
@@ -300,7 +302,8 @@ export class Naming {
     if (term !== undefined) this.#byTerm.set(term, branch);
     if (isOutdated) return branch;
     this.#highestTerm = term ?? this.#highestTerm;
-    branch.rank = ++this.#context.rank;
+    this.#context.rank++;
+    branch.rank = this.#context.rank;
     branch.floor = maxLsn(this.highest, this.#latest.floor, branch.floor);
     this.#history.push(branch);
     this.newest.set(branch);
@@ -502,8 +505,9 @@ export class Naming {
     if (lsn > this.highest) this.highest = lsn;
     if (commit && txn !== undefined) this.commits.set(txn, record);
     const isIndexed = branch.hasTerms || branch !== latest && branch !== this.#allocatorOf(lsn);
-    if (!isIndexed || this.#byLsn?.get(lsn)?.push(record)) return;
-    (this.#byLsn ??= new Map()).set(lsn, [record]);
+    if (!isIndexed) return;
+    this.#byLsn ??= new Map();
+    addToList(this.#byLsn, lsn, record);
   }
 
   /** Removes a pruned record from the name indexes. */

@@ -82,8 +82,12 @@ export class Parts {
 
   #create(type: PartType, key?: string): Part {
     return this.source.create(type, this.volume, key ?? "", (part) => {
-      if (key === undefined) this.#single[type.number] = part;
-      else (this.#keyed[type.number] ??= new Map()).set(key, part);
+      const { number } = type;
+      if (key === undefined) this.#single[number] = part;
+      else {
+        this.#keyed[number] ??= new Map();
+        this.#keyed[number].set(key, part);
+      }
     });
   }
 

@@ -44,8 +44,12 @@ export class Prefix {
     if (after >= lsn) return undefined;
     let truth: Truth = branch.gap(after, lsn) ?? true;
     if (truth === true) {
-      const open = branch.find(after, lsn, (record) => (truth = this.test(record)) !== true, pg);
-      this.#advance(certain, branch, after = open === undefined ? lsn : open.lsn - 1n);
+      const open = branch.find(after, lsn, (record) => {
+        truth = this.test(record);
+        return truth !== true;
+      }, pg);
+      after = open === undefined ? lsn : open.lsn - 1n;
+      this.#advance(certain, branch, after);
       if (open === undefined || !truth) return open;
     }
     // The answer is unknown at best, but a later record may still fail.

@@ -45,7 +45,11 @@ export class Recording {
 
   /** Returns an `Unknown` if events of this kind may be unrecorded; otherwise `undefined`. */
   gap(kind: EventKind): Unknown<never> | undefined {
-    const gap = this.#gaps.get(kind) ?? this.#gaps.set(kind, undeclared(`\`${kind}\``)).get(kind);
+    let gap = this.#gaps.get(kind);
+    if (gap === undefined) {
+      gap = undeclared(`\`${kind}\``);
+      this.#gaps.set(kind, gap);
+    }
     return gap || undefined;
   }
 

@@ -69,7 +69,8 @@ export class Schedule<T> {
     const { event } = located;
     const node = event.t === undefined ? "" : recorderOf(event);
     const untimed = HEADER_KINDS.has(event.kind) ? -Infinity : Infinity;
-    const own = event.t === undefined ? untimed : Number(event.t - (this.#epoch ??= event.t));
+    this.#epoch ??= event.t;
+    const own = event.t === undefined ? untimed : Number(event.t - this.#epoch!);
     const last = this.#lastOf.get(node);
     const t = Math.max(own, last?.t ?? own);
     if (t < this.#released) {
@@ -80,7 +81,10 @@ export class Schedule<T> {
     const lines = this.#buffered;
     let i = lines.length;
     for (; i > 0 && lines[i - 1]!.t > t; i--) lines[i] = lines[i - 1]!;
-    this.#lastOf.set(node, lines[i] = new Timed(located, last?.node ?? ++this.#nodes, t));
+    if (last === undefined) this.#nodes++;
+    const line = new Timed(located, last?.node ?? this.#nodes, t);
+    lines[i] = line;
+    this.#lastOf.set(node, line);
     const limit = this.#index === 0 ? SHORT_TRACE : 2 * SORTED_WITHIN;
     if (lines.length >= limit) this.#release(SORTED_WITHIN);
   }
@@ -95,9 +99,11 @@ export class Schedule<T> {
   /** Releases the earliest buffered lines, keeping the last `kept`. */
   #release(kept: number): void {
     for (const line of this.#buffered.splice(0, this.#buffered.length - kept)) {
-      this.#advanceTo(this.#released = line.t);
-      if (this.#waiting.find((lines) => lines[0]!.node === line.node)?.push(line)) continue;
-      if (Number.isFinite(line.t) && this.stages.lacksCause(line.located)) {
+      this.#released = line.t;
+      this.#advanceTo(line.t);
+      const queue = this.#waiting.find((lines) => lines[0]!.node === line.node);
+      if (queue !== undefined) queue.push(line);
+      else if (Number.isFinite(line.t) && this.stages.lacksCause(line.located)) {
         this.#waiting.push([line]);
       } else {
         this.#process(line);
@@ -134,7 +140,11 @@ export class Schedule<T> {
   /** Processes the waiting lines whose causes have come. */
   #resume(): void {
     const isReady = (lines: Timed[]) => !this.stages.lacksCause(lines[0]!.located);
-    for (let ready; (ready = this.#waiting.find(isReady));) this.#processNextOf(ready);
+    let ready = this.#waiting.find(isReady);
+    while (ready !== undefined) {
+      this.#processNextOf(ready);
+      ready = this.#waiting.find(isReady);
+    }
   }
 
   #processNextOf(lines: Timed[]): void {
@@ -144,12 +154,14 @@ export class Schedule<T> {
 
   #process({ located, node, t }: Timed): void {
     this.#reached = Math.max(this.#reached, t);
-    const at = new Moment(located.line, node, t, ++this.#index, this.#reached);
+    this.#index++;
+    const at = new Moment(located.line, node, t, this.#index, this.#reached);
     this.#unchecked.push({ located, at, processed: this.stages.process(located, at) });
   }
 
   #checkNext(): void {
-    const { located, at, processed } = this.#unchecked[this.#checked++]!;
+    const { located, at, processed } = this.#unchecked[this.#checked]!;
+    this.#checked++;
     if (2 * this.#checked > this.#unchecked.length) {
       this.#unchecked.splice(0, this.#checked);
       this.#checked = 0;

@@ -33,8 +33,9 @@ export type Summary =
     ]?: (key: string, volume: string, checked: Line) => readonly TraceEvent[];
   };
 
-/** First line indexes. Lines are ordered: the history, a part's own events, the checked step. */
+/** The first line index of a part's own events, which follow the history. */
 const PART_INDEX = 2 ** 20;
+/** The first line index of the checked step, which follows the events of all parts. */
 const STEP_INDEX = 2 ** 21;
 
 interface Tree {

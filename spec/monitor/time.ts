@@ -107,16 +107,24 @@ export class Timeline<T> {
   set(value: T): void {
     const { now: at, horizon } = this.#clock;
     const last = this.#last;
-    if (last === undefined) return void (this.#changes = [this.#last = { at, value }]);
+    if (last === undefined) {
+      this.#last = { at, value };
+      this.#changes = [this.#last];
+      return;
+    }
     if (this.#changes.length === 1 && last.at.reached < horizon) {
       // With one clock this branch is always taken, and reusing the change saves an allocation.
       this.#initial = last.value;
       last.at = at;
     }
-    if (last.at === at) return void (last.value = value);
+    if (last.at === at) {
+      last.value = value;
+      return;
+    }
     if (this.#changes.length >= this.#trimAt) this.#trim();
     if (last.at.node !== at.node) this.#hasSeveralNodes = true;
-    this.#changes.push(this.#last = { at, value });
+    this.#last = { at, value };
+    this.#changes.push(this.#last);
   }
 
   /** The value before the current line; unknown, with candidates, if it depends on the clocks. */

@@ -7,7 +7,7 @@
  */
 import type { Lsn } from "../../model/basics.ts";
 import type { EventOf } from "../../traces/mod.ts";
-import { countWhile } from "./collections.ts";
+import { addToList, countWhile } from "./collections.ts";
 import type { Moment } from "./time.ts";
 import { type Known, type Truth, Unknown } from "./truth.ts";
 
@@ -207,8 +207,8 @@ export class Branch {
   }
 
   #addTo(index: Index, key: string, record: LogRecord): void {
-    const lists = this.#indexes[index] ??= new Map();
-    if (lists.get(key)?.push(record) === undefined) lists.set(key, [record]);
+    this.#indexes[index] ??= new Map();
+    addToList(this.#indexes[index], key, record);
   }
 
   /** The last record with this key in an index, in the branch's log up to an LSN. */
@@ -225,7 +225,8 @@ export class Branch {
       }
       found = child.fork.branch.#lastOwn(index, key, child.fork.lsn);
     }
-    (branch.#inherited ??= new Map()).set(name, found);
+    branch.#inherited ??= new Map();
+    branch.#inherited.set(name, found);
     return found;
   }
 
@@ -280,7 +281,9 @@ export class Branch {
 
   /** Keeps the page versions as of an LSN of this branch available when records are pruned. */
   pin(lsn: Lsn): void {
-    if (lsn >= this.checkpoint) (this.#pins ??= new Set()).add(lsn);
+    if (lsn < this.checkpoint) return;
+    this.#pins ??= new Set();
+    this.#pins.add(lsn);
   }
 
   /**

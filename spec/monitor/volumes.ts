@@ -6,6 +6,7 @@
  */
 import { type Lsn, maxLsn } from "../../model/basics.ts";
 import type { EventOf, TraceEvent } from "../../traces/mod.ts";
+import { getOrAdd } from "./collections.ts";
 import { Naming, type NamingContext, termOf, type Written } from "./naming.ts";
 import type { Recording } from "./recording.ts";
 import type { Clock, Moment } from "./time.ts";
@@ -84,7 +85,7 @@ export class Volumes implements NamingContext {
    * The volume with this name. A volume that no line has named yet is created with an unknown past.
    */
   named(name: string): Naming {
-    return this.#byName.get(name) ?? this.#byName.set(name, new Naming(name, this)).get(name)!;
+    return getOrAdd(this.#byName, name, () => new Naming(name, this));
   }
 
   #volumeOf(event: TraceEvent): Naming {
@@ -157,7 +158,10 @@ export class Volumes implements NamingContext {
       return line;
     }
     volume.hasHeirs = true;
-    if (kind === "snapshot") return this.#snapshots.set(event.name, line) && line;
+    if (kind === "snapshot") {
+      this.#snapshots.set(event.name, line);
+      return line;
+    }
     const created = new Naming(event.as, this, volume, position);
     this.#byName.set(event.as, created);
     return { ...line, created };

@@ -25,7 +25,10 @@ export class Backtracks extends Part {
   readonly #busy = new WeakSet<LogRecord>();
 
   apply(event: EventOf<typeof Backtracks.kinds[number]>, line: Line): void {
-    if (event.kind === "rolled-back") return void this.#open.delete(event.txn);
+    if (event.kind === "rolled-back") {
+      this.#open.delete(event.txn);
+      return;
+    }
     if (event.kind === "start" && event.op === "backtrack") {
       const furthest = this.#furthest(this.context.volume.newest.latest.end, this.#last.latest);
       return this.#last.set({ ...this.#last.latest, furthest });
@@ -37,7 +40,10 @@ export class Backtracks extends Part {
       return this.#last.set({ line, furthest });
     }
     if (!this.#isDeclared || event.kind === "start") return;
-    if (event.txn !== undefined) this.#open[event.commit ? "delete" : "add"](event.txn);
+    if (event.txn !== undefined) {
+      if (event.commit) this.#open.delete(event.txn);
+      else this.#open.add(event.txn);
+    }
     if (event.commit && this.#open.size > 0) this.#busy.add(line.written!.record);
   }
 

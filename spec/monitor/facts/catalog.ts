@@ -63,7 +63,10 @@ export class Catalog extends Part {
   cloneLimit: number | undefined;
 
   apply(event: EventOf<typeof Catalog.kinds[number]>, line: Line): void {
-    if (event.kind === "clone-limit") return void (this.cloneLimit = event.clones);
+    if (event.kind === "clone-limit") {
+      this.cloneLimit = event.clones;
+      return;
+    }
     if (event.kind === "delete-volume") return this.#delete(event);
     const volume = this.entryOf(line.volume);
     const name = "of" in event ? event.of : event.volume;
@@ -73,13 +76,13 @@ export class Catalog extends Part {
     if (event.kind === "snapshot") return this.#addSnapshot(event.name, volume, line);
     if (line.created === undefined) return;
     const parent = event.kind === "clone" && !event.full ? volume : undefined;
-    const created = this.#add(line.created, line.at, parent);
+    const created = this.#register(line.created, line.at, parent);
     this.#byName.set(created.name, [created]);
     parent?.clones.push(created);
     parent?.family.clones.set(parent.family.clones.latest + 1);
   }
 
-  #add(naming: Naming, created?: Moment, parent?: Volume): Volume {
+  #register(naming: Naming, created?: Moment, parent?: Volume): Volume {
     const family = parent?.family ?? { root: naming, clones: this.timeline(0) };
     const { name } = naming;
     const volume = { name, created, naming, parent, family, clones: [], snapshots: [] };
@@ -127,7 +130,7 @@ export class Catalog extends Part {
 
   /** The catalog entry of a volume. For use by other parts, not by invariants. */
   entryOf(naming: Naming): Volume {
-    return this.#volumes.get(naming) ?? this.#add(naming);
+    return this.#volumes.get(naming) ?? this.#register(naming);
   }
 
   /** The volume that the current line is about; for a clone or a restore, its source. */

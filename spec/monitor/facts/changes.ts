@@ -6,6 +6,7 @@
  */
 import type { PageId } from "../../../model/basics.ts";
 import type { EventOf } from "../../../traces/mod.ts";
+import { addToList, getOrAdd } from "../collections.ts";
 import { Part } from "../part.ts";
 import { undeclared } from "../recording.ts";
 import type { Moment } from "../time.ts";
@@ -54,7 +55,10 @@ export class Changes extends Part {
     const { undoes, commit } = record.write;
     const { txn, page } = undoes === undefined ? record.write : this.undoneBy(record);
     if (txn === undefined) return;
-    if (commit) return void (this.#steps.has(txn) && this.#commits.set(txn, record));
+    if (commit) {
+      if (this.#steps.has(txn)) this.#commits.set(txn, record);
+      return;
+    }
     let remaining = this.#remaining(txn, page, parent);
     if (undoes === undefined) remaining = { change: record, below: remaining };
     else {
@@ -62,9 +66,8 @@ export class Changes extends Part {
       this.#hasCompensations = true;
     }
     this.#hasPages ||= page !== undefined;
-    const pages = this.#steps.get(txn) ?? this.#steps.set(txn, new Map()).get(txn)!;
-    const step = { position: record, at: record.at, remaining };
-    if (!pages.get(page)?.push(step)) pages.set(page, [step]);
+    const pages = getOrAdd(this.#steps, txn, () => new Map());
+    addToList(pages, page, { position: record, at: record.at, remaining });
   }
 
   #remaining(txn: string, page: PageId | undefined, tip: Position): Stack | undefined {
@@ -89,7 +92,9 @@ export class Changes extends Part {
         if (isOver(steps.at(-1)!)) pages.delete(page);
         else steps.splice(0, steps.findLastIndex(({ at }) => at.index <= index));
       }
-      if (pages.size === 0 && this.#steps.delete(txn)) this.#commits.delete(txn);
+      if (pages.size > 0) continue;
+      this.#steps.delete(txn);
+      this.#commits.delete(txn);
     }
   }
 

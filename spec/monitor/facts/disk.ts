@@ -63,11 +63,11 @@ export class Disk extends Part {
       case "baseline":
         return this.#add(withPrefix, position!);
       case "scl":
-        return this.#hasStores ? undefined : this.#report(position!, at);
+        if (!this.#hasStores) this.#report(position!, at);
+        return;
       case "ack":
-        return this.#hasStores && at.node === 0
-          ? undefined
-          : this.#acknowledge(event.lsn, event.scl);
+        if (!this.#hasStores || at.node !== 0) this.#acknowledge(event.lsn, event.scl);
+        return;
       case "truncate": {
         const to = this.context.recording.hasTerms ? NO_LIMIT : event.to;
         return this.#drop(truncated(this.#now.latest, event.from, to));

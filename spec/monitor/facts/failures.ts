@@ -65,13 +65,13 @@ export class Failures extends Part {
   firstUpTo(position: Position): Failure | undefined {
     const { clock } = this.context;
     const promises = this.part(Promises);
-    const [acked, announced] = [promises.acked, promises.announced]
-      .map((mark) => mark.preceding?.position.lsn ?? 0n);
+    const acked = promises.acked.preceding?.position.lsn ?? 0n;
+    const announced = promises.announced.preceding?.position.lsn ?? 0n;
     let first: Failure | undefined;
     for (let at: Position | undefined = position; at !== undefined; at = at.branch.fork) {
       const lowest = this.#lowest.get(at.branch)?.findLast((one) => !clock.isFuture(one.at));
       if (lowest !== undefined && lowest.position.lsn <= at.lsn) first = lowest;
-      if (at.lsn <= acked! || at.lsn <= announced!) break;
+      if (at.lsn <= acked || at.lsn <= announced) break;
     }
     return first;
   }

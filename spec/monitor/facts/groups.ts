@@ -115,12 +115,13 @@ export class Groups extends Part {
     let membership = this.#history.get(pg);
     if (membership === undefined) return this.#inherited?.someSince(pg, since, test) ?? NO_GROUP;
     if (membership.previous === undefined) return test(membership.config);
-    let [result, isLateEnough]: Truth[] = [false, true];
+    let result: Truth = false;
+    let isLateEnough: Truth = true;
     for (; membership && result !== true && isLateEnough; membership = membership.previous) {
       const hasBegun = membership.previous === undefined || clock.hasHappened(membership.from);
-      if (hasBegun) result = or(result!, and(hasBegun, isLateEnough, test(membership.config)));
+      if (hasBegun) result = or(result, and(hasBegun, isLateEnough, test(membership.config)));
       isLateEnough = since === undefined || not(clock.before(membership.from, since));
     }
-    return result!;
+    return result;
   }
 }

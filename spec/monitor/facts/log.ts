@@ -135,7 +135,10 @@ export class Log extends Part {
    */
   each(after: Lsn, upto: Position, check: (record: LogRecord) => Finding, pg?: PgId): Finding {
     let result: Finding = upto.branch.gap(after, upto.lsn);
-    upto.branch.find(after, upto.lsn, (record) => isFalse(result = and(result, check(record))), pg);
+    upto.branch.find(after, upto.lsn, (record) => {
+      result = and(result, check(record));
+      return isFalse(result);
+    }, pg);
     return result;
   }
 }

@@ -178,7 +178,13 @@ export function isTied({ tier, writer = false }: EventOf<"capacity">): boolean {
 }
 
 function transaction({ open }: Neighbours, txn: TxnId): Transaction {
-  return open[txn] ??= { pages: table(), changes: 0 };
+  open[txn] ??= { pages: table(), changes: 0 };
+  return open[txn];
+}
+
+function pushAt<Value>(lists: Table<Value[]>, key: string, value: Value): void {
+  lists[key] ??= [];
+  lists[key].push(value);
 }
 
 function append(known: Neighbours, event: EventOf<"log-append">): void {
@@ -192,7 +198,7 @@ function append(known: Neighbours, event: EventOf<"log-append">): void {
     own.pages[page] = true;
     own.changes++;
     known.changed.push(page);
-    (known.changes[page] ??= []).push(lsn);
+    pushAt(known.changes, page, lsn);
   }
   if (!commit) return;
   delete known.open[txn];
@@ -200,10 +206,11 @@ function append(known: Neighbours, event: EventOf<"log-append">): void {
 }
 
 function addCommit({ commits, placesOf, versions }: Neighbours, commit: Commit): void {
-  const place = commits.push(commit) - 1;
-  (placesOf.txn[commit.txn] ??= []).push(place);
-  if (commit.session !== undefined) (placesOf.session[commit.session] ??= []).push(place);
-  for (const page in commit.pages) (versions[page] ??= []).push(commit.scn);
+  const place = commits.length;
+  commits.push(commit);
+  pushAt(placesOf.txn, commit.txn, place);
+  if (commit.session !== undefined) pushAt(placesOf.session, commit.session, place);
+  for (const page in commit.pages) pushAt(versions, page, commit.scn);
 }
 
 /**
@@ -230,7 +237,8 @@ function cut(known: Neighbours, above: Lsn): void {
   const { changed, changes, written } = known;
   dropCommits(known, above + 1n);
   while (changed.length > 0 && changes[changed.at(-1)!]!.at(-1)! > above) {
-    changes[changed.pop()!]!.pop();
+    const page = changed.pop()!;
+    changes[page]!.pop();
   }
   for (const what of ["redo", "binlog"] as const) {
     for (const node of disksWith(known, what, above)) written[what][node] = above;
@@ -264,7 +272,8 @@ const EFFECTS: Effects = {
   },
   "crash-redo"(known, { node, to }) {
     if (isPrimary(known, node)) {
-      cut(known, known.redone = to);
+      known.redone = to;
+      cut(known, to);
       return abandon(known);
     }
     delete known.redone;
@@ -272,7 +281,8 @@ const EFFECTS: Effects = {
   },
   "txn-snapshot": (known, { txn, at }) => transaction(known, txn).at = at,
   vote({ ballots }, { node, txn, of }) {
-    const ballot = ballots[txn] ??= { shards: table() };
+    ballots[txn] ??= { shards: table() };
+    const ballot = ballots[txn];
     // A vote after a failure is either late or part of a retry. Distinguishing the two would
     // multiply the states, so earlier votes of the listed shards are kept and the earlier decision
     // is dropped.
@@ -283,8 +293,10 @@ const EFFECTS: Effects = {
     for (const shard of of) ballot.shards[shard] ??= false;
     ballot.shards[node] = true;
   },
-  decide: ({ ballots }, { txn, abort }) =>
-    (ballots[txn] ??= { shards: table() }).decision ??= abort ? "aborts" : "commits",
+  decide({ ballots }, { txn, abort }) {
+    ballots[txn] ??= { shards: table() };
+    ballots[txn].decision ??= abort ? "aborts" : "commits";
+  },
   "txn-replay"(known, { node, txn }) {
     const place = nextPlace(known, node, txn) ?? -1;
     if (known.commits[place]?.txn === txn) known.replayed[node] = place + 1;
@@ -294,7 +306,8 @@ const EFFECTS: Effects = {
     const lost = commits[commits.length - lagOf(known, node)];
     if (primary !== undefined) replayed[primary] = commits.length;
     if (lost !== undefined) cut(known, lost.scn - 1n);
-    dropFollower(known, known.primary = node);
+    known.primary = node;
+    dropFollower(known, node);
     abandon(known);
     delete known.lagLimit;
   },

@@ -37,7 +37,10 @@ export class NeighbourFacts extends Part {
   #pending: Line | undefined;
 
   apply(event: TraceEvent & { readonly [STATE]?: Neighbours }, line: Line): void {
-    if (event[STATE] !== undefined) return void (this.#state = copyOf(event[STATE]));
+    if (event[STATE] !== undefined) {
+      this.#state = copyOf(event[STATE]);
+      return;
+    }
     if (this.#state === undefined && !(event.kind in NEIGHBOUR_EVENTS)) return;
     this.#applyPending();
     this.#pending = line;

@@ -73,8 +73,8 @@ export class Pages extends Part {
     const blank = { branch: position.branch.root, lsn: 0n, value: this.#blank };
     // A page that is blank at LSN 0 may have been written before the trace began.
     if (blank.branch.unlisted !== undefined) return blank;
-    if (initial === undefined) return this.#initial.set(page, blank).get(page)!;
-    return initial.lsn === 0n ? initial : blank;
+    if (initial === undefined) this.#initial.set(page, blank);
+    return initial?.lsn === 0n ? initial : blank;
   }
 
   /**

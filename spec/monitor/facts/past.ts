@@ -37,7 +37,10 @@ export class Past extends Part {
   keeps: bigint | undefined;
 
   apply(event: EventOf<typeof Past.kinds[number]>, { position, writer: { end } }: Line): void {
-    if (event.kind === "backtrack-window") return void (this.keeps = event.keeps);
+    if (event.kind === "backtrack-window") {
+      this.keeps = event.keeps;
+      return;
+    }
     const { earliest, latest } = event;
     const times = this.part(Times);
     const from = position || earliest === undefined ? position : times.positionAt(earliest, end);

@@ -75,7 +75,8 @@ export class Promises extends Part {
     if (showsNewWriter(event)) this.#newWriter.set(at.index);
     switch (event.kind) {
       case "commit-acked":
-        return position && !event.async ? this.#promise(this.#acked, position, line) : undefined;
+        if (position && !event.async) this.#promise(this.#acked, position, line);
+        return;
       case "vdl":
         this.#promise(this.#announced, position!, line);
         return this.#raiseVdl(position!);
@@ -83,7 +84,8 @@ export class Promises extends Part {
         if (writer.rank < this.#leader.latest.rank) return;
         this.#leader.set(writer);
         // An elected leader may keep records that are not committed yet.
-        return writer.hasTerms ? undefined : this.#vdl.set(position);
+        if (!writer.hasTerms) this.#vdl.set(position);
+        return;
       case "open":
         // An elected leader opens the volume with records that may not be committed yet.
         if (event.role === "replica" || writer.fork === undefined) return;

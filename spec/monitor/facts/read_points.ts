@@ -33,7 +33,8 @@ export class ReadPoints extends Part {
       case "open":
         return this.#open(event.instance, event.role === "replica");
       case "promote":
-        return void this.#replicas.delete(event.instance);
+        this.#replicas.delete(event.instance);
+        return;
       case "crash":
         if (!this.#instances.has(event.node)) return;
         this.#isOpen.set(event.node, false);

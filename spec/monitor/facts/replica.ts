@@ -88,7 +88,10 @@ export class Replica extends Part {
     if (!highest || contains(highest, commit) !== true) highest = commit;
     if (commit.lsn > prefix) this.#notedSingly.add(commit.lsn);
     const next = () => highest.branch.first("commit", "", prefix)?.lsn;
-    for (let lsn = next(); lsn && this.#notedSingly.delete(lsn); lsn = next()) prefix = lsn;
+    for (let lsn = next(); lsn && this.#notedSingly.has(lsn); lsn = next()) {
+      this.#notedSingly.delete(lsn);
+      prefix = lsn;
+    }
     this.#noted.set({ prefix, highest });
   }
 

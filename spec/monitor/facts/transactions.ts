@@ -7,6 +7,7 @@
  */
 import type { Lsn } from "../../../model/basics.ts";
 import { type EventOf, Names } from "../../../traces/mod.ts";
+import { addToList } from "../collections.ts";
 import { Part } from "../part.ts";
 import type { Moment } from "../time.ts";
 import { type Branch, contains, type LogRecord, type Position, PRUNED } from "../tree.ts";
@@ -72,22 +73,27 @@ export class Transactions extends Part {
   #backtrack: Line | undefined;
 
   apply(event: EventOf<typeof Transactions.kinds[number]>, line: Line): void {
-    if (event.kind === "backtrack") return void (this.#backtrack = line);
+    if (event.kind === "backtrack") {
+      this.#backtrack = line;
+      return;
+    }
     const { at, writer, position } = line;
     const transaction = this.#transactionOf(event, at);
     if (event.kind === "begin" || event.kind === "commit-requested") {
       const follows = this.part(Promises).acked.least;
-      if (event.kind === "begin") return void (transaction.begin = { event, at, writer, follows });
-      transaction.lastRequest = { event, at, writer, follows, scn: event.scn };
-      return void (transaction.request ??= transaction.lastRequest);
+      if (event.kind === "begin") transaction.begin = { event, at, writer, follows };
+      else {
+        transaction.lastRequest = { event, at, writer, follows, scn: event.scn };
+        transaction.request ??= transaction.lastRequest;
+      }
+      return;
     }
     transaction.end ??= at;
     if (event.kind !== "commit-acked" && event.kind !== "commit-failed") return;
     const answer = { event, at, position };
     transaction.answer ??= answer;
     if (event.kind === "commit-failed" || event.async || position === undefined) return;
-    const scn = event.scn ?? position.lsn;
-    if (!this.#byScn.get(scn)?.push(answer)) this.#byScn.set(scn, [answer]);
+    addToList(this.#byScn, event.scn ?? position.lsn, answer);
   }
 
   #transactionOf({ kind, txn: name }: ClientEvent, since: Moment): Transaction {
