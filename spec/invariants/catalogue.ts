@@ -12,13 +12,14 @@ import * as lifecycle from "./lifecycle.ts";
 import * as membership from "./membership.ts";
 import type { Invariant } from "../monitor/mod.ts";
 import * as followers from "./neighbours/followers.ts";
-import * as classic from "./neighbours/log.ts";
-import * as services from "./neighbours/services.ts";
-import * as quorum from "./quorum/groups.ts";
+import * as wal from "./neighbours/wal_and_transactions.ts";
+import * as services from "./neighbours/serverless_and_encryption.ts";
+import * as points from "./quorum/points.ts";
+import * as quorum from "./quorum/rules.ts";
 import * as reads from "./reads/read_points.ts";
 import * as results from "./reads/results.ts";
 import * as fencing from "./recovery/fencing.ts";
-import * as recovery from "./recovery/truncation.ts";
+import * as recovery from "./recovery/kept_and_annulled.ts";
 import * as replica from "./replica.ts";
 import * as blocks from "./segment/blocks.ts";
 import * as segment from "./segment/records.ts";
@@ -27,7 +28,7 @@ import * as commits from "./writer/commits.ts";
 import * as log from "./writer/log.ts";
 import * as undo from "./writer/undo.ts";
 
-const ofLog = [quorum, membership, growth, log, segment, blocks, recovery, fencing];
+const ofLog = [quorum, points, membership, growth, log, segment, blocks, recovery, fencing];
 const ofClients = [commits, answers, undo, reads, results, replica];
 const ofVolumes = [cluster, lifecycle, backup, clones, backtrack];
 
@@ -51,7 +52,7 @@ const sorted = (...files: Record<string, Invariant>[]) =>
 export const invariants: readonly Invariant[] = sorted(...ofLog, ...ofClients, ...ofVolumes);
 
 /** The invariants that only the neighbouring designs have. */
-export const neighbourInvariants: readonly Invariant[] = sorted(classic, followers, services);
+export const neighbourInvariants: readonly Invariant[] = sorted(wal, followers, services);
 
 /** The invariants of a store, and those of the neighbouring designs. */
 export const allInvariants: readonly Invariant[] = [...invariants, ...neighbourInvariants];

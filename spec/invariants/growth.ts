@@ -15,7 +15,7 @@ import {
   violation,
   when,
 } from "../monitor/mod.ts";
-import { checkNextEpoch } from "./quorum/checks.ts";
+import { checkNextEpoch } from "./shared/quorums_and_epochs.ts";
 
 /** Writes must go to groups in the geometry, because a recovery reads no other groups. */
 export const writesGoToExistingGroups = defineInvariant({

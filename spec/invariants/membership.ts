@@ -21,7 +21,7 @@ import {
   unless,
   violation,
 } from "../monitor/mod.ts";
-import { checkNextEpoch, checkOverlap } from "./quorum/checks.ts";
+import { checkNextEpoch, checkOverlap } from "./shared/quorums_and_epochs.ts";
 
 /**
  * A membership change needs a new epoch, so that segments can reject requests that use old rules.

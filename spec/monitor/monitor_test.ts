@@ -13,30 +13,30 @@ function assertRejected(trace: string, line: number, remedy: string): void {
   assertEquals(error.line, line);
 }
 
-describe("a name that fits several records is rejected", () => {
+describe("LSNs that match several records", () => {
   const twoTerms = [commit(1, "term=1"), "write lsn=1 pg=p0 prev=0 cpl term=2"];
 
-  it("on a line without a term", () => {
+  it("the monitor rejects a `store` without `term=` if two terms have written its LSN", () => {
     const trace = (term: string) =>
       traceOf("write,store; terms", THREE_COPIES, ...twoTerms, `store seg=a1 lsn=1 ${term}`);
     assertRejected(trace(""), 6, "`term=`");
     assertEquals(alarmsOn(trace("term=1")), []);
   });
 
-  it("as the parent of the first record of a term", () => {
+  it("the monitor rejects a term's first record without `pterm=` if its parent is ambiguous", () => {
     const trace = (pterm: string) =>
       traceOf("write; terms", ...twoTerms, commit(2, `term=3 ${pterm}`));
     assertRejected(trace(""), 5, "`pterm=`");
     assertEquals(alarmsOn(trace("pterm=1")), []);
   });
 
-  it("where a new writer reuses an LSN, unless Aurora's rules make that a violation", () => {
+  it("a reused LSN without `terms` is rejected, or in Aurora violates lsns-increase (L1)", () => {
     const lines = [commit(1), "recovery vepoch=2 from=0", "write lsn=1 pg=p0 prev=0 cpl"];
     assertRejected(traceOf("write,recovery", ...lines), 5, "`terms`");
     assertEquals(verdictOn("L1", traceOf("write,recovery; profile=aurora", ...lines)), "violated");
   });
 
-  it("where a new writer of several groups does not say what it continues", () => {
+  it("the monitor rejects a new writer's first record without `vprev=` if there are two groups", () => {
     const lines = [
       TWO_GROUPS,
       "write lsn=1 pg=p1 prev=0 vepoch=1",
@@ -45,7 +45,7 @@ describe("a name that fits several records is rejected", () => {
     assertRejected(traceOf("write", ...lines), 6, "`vprev=`");
   });
 
-  it("where the second record is written concurrently", () => {
+  it("the monitor rejects a `store` without `term=` if a second term writes its LSN concurrently", () => {
     const lines = [
       THREE_COPIES,
       commit(1, "term=1 by=w1 t=0"),
@@ -55,7 +55,7 @@ describe("a name that fits several records is rejected", () => {
     assertRejected(traceOf("write,store; clock=wall error=10 terms", ...lines), 5, "`term=`");
   });
 
-  it("where a clone writes a name that it has inherited", () => {
+  it("the monitor rejects a clone's write that reuses an inherited term and LSN", () => {
     const trace = (term: number) =>
       traceOf(
         "write,clone,start,backtrack; terms",
@@ -68,14 +68,14 @@ describe("a name that fits several records is rejected", () => {
     assertEquals(alarmsOn(trace(2)), []);
   });
 
-  it("in version 1, where two terms compete for the parent", () => {
+  it("the monitor rejects a version 1 write without `pterm=` if two terms have its parent LSN", () => {
     const lines = [...twoTerms, "store seg=a1 lsn=1 term=1", commit(2, "term=2")];
     const trace = traceOf("write,store; terms", THREE_COPIES, ...lines);
     assertRejected(trace.replace("version=2", "version=1"), 7, "`pterm=`");
   });
 });
 
-describe("with wall clocks", () => {
+describe("the monitor on traces with wall clocks", () => {
   const run = (error: number, ...more: string[]) =>
     traceOf(
       `write,store,ack,commit-acked; clock=wall error=${error}`,
@@ -86,20 +86,20 @@ describe("with wall clocks", () => {
       "commit-acked txn=t1 scn=1 by=w t=200",
     );
 
-  it("a verdict stands only if the clocks decide the order", () => {
+  it("a verdict is unknown if it depends on the order of events within the clock error", () => {
     const verdicts = (t: number) =>
       [50, 150].map((error) => verdictOn("C2", run(error, `store seg=b1 lsn=1 t=${t}`)));
     assertEquals(verdicts(100), ["holds", "unknown"]);
     assertEquals(verdicts(300), ["violated", "unknown"]);
   });
 
-  it("an ack orders its store before the lines that follow the ack", () => {
+  it("a segment's ack proves an earlier store, unless wall clocks clearly contradict it", () => {
     const lines = ["store seg=b1 lsn=1 t=300", "ack seg=b1 lsn=1 scl=1 by=w t=190"];
     assertEquals(verdictOn("C2", run(150, ...lines)), "holds");
     assertEquals(verdictOn("C2", run(50, ...lines)), "violated");
   });
 
-  it("a line waits for the record that it names", () => {
+  it("the monitor accepts a `store` timed before its `write`, within the clock error", () => {
     const lines = ["store seg=a1 lsn=1 t=0", "store seg=b1 lsn=1 t=1", commit(1, "by=w t=9")];
     const trace = traceOf(
       "write,store,commit-acked; clock=wall error=10",
@@ -110,7 +110,7 @@ describe("with wall clocks", () => {
     assertEquals([alarmsOn(trace), verdictOn("C2", trace)], [[], "holds"]);
   });
 
-  it("a line waits for its record, even if its term has opened the volume", () => {
+  it("the monitor accepts a `store` timed between its writer's `open` and `write`", () => {
     const trace = traceOf(
       "write,store,open; clock=wall error=10 terms",
       THREE_COPIES,
@@ -135,7 +135,7 @@ describe("with wall clocks", () => {
       ...lines,
     );
 
-  it("a write waits for the line that starts its branch", () => {
+  it("the monitor accepts a write timed just before the backtrack that starts its branch", () => {
     const trace = rewound(
       "write lsn=2 pg=p0 prev=1 page=x value=new cpl term=2 by=w t=195",
       "store seg=c1 lsn=2 term=2 t=192",
@@ -144,7 +144,7 @@ describe("with wall clocks", () => {
     assertEquals([alarmsOn(trace), verdictOn("P1a", trace)], [[], "holds"]);
   });
 
-  it("segments may truncate as a backtrack ends, but not below its target", () => {
+  it("segments may truncate acknowledged commits during a backtrack, but not below its target", () => {
     const truncating = (from: number, t: number) =>
       rewound(
         ...["a1", "b1"].map((seg) => `truncate seg=${seg} vepoch=2 from=${from} to=2 t=${t}`),
@@ -153,14 +153,14 @@ describe("with wall clocks", () => {
     assertEquals(verdictOn("D1c", truncating(0, 150)), "violated");
   });
 
-  it("a long trace must be roughly sorted by time", () => {
+  it("the monitor rejects a wall-clock trace with a line 21,000 lines out of order", () => {
     const lines = Array.from({ length: 21_000 }, (_, i) => `x-tick by=a t=${i + 10}`);
     const trace = traceOf("x-tick; clock=wall error=1", ...lines, "x-tick by=b t=0");
     assertRejected(trace, 21_003, "sort the file");
   });
 });
 
-describe("the checkpoint", () => {
+describe("the monitor's checkpoint, below which records are not kept", () => {
   const commits = (from: number, to: number) =>
     Array.from({ length: to - from + 1 }, (_, i) => from + i).flatMap((lsn) => [
       commit(lsn, `page=${lsn === 1 ? "cold" : "hot"} value=v${lsn}`),
@@ -170,13 +170,13 @@ describe("the checkpoint", () => {
     ]);
   const KINDS = "write,store,commit-acked,read";
 
-  it("is given by the header, or else unknown", () => {
+  it("durability in a trace that starts mid-log is unknown unless an `initial` line is given", () => {
     assertEquals(verdictOn("C2", traceOf(KINDS, THREE_COPIES, ...commits(5, 6))), "unknown");
     const trace = traceOf(KINDS, THREE_COPIES, "initial lsn=4", ...commits(5, 6));
     assertEquals(verdictOn("C2", trace), "holds");
   });
 
-  it("advances, keeps the latest version of each page, and makes older questions unknown", () => {
+  it("after pruning, a read of a current page is checked and a read of an old one is unknown", () => {
     const outcome = (read: string) =>
       verdictsOn(traceOf(KINDS, THREE_COPIES, ...commits(1, 30), read), invariants, { retain: 4 })
         .flatMap(({ verdict, undecided }) =>
@@ -188,21 +188,21 @@ describe("the checkpoint", () => {
   });
 });
 
-describe("a verdict", () => {
+describe("the monitor's verdicts", () => {
   const trace = traceOf("write,commit-acked", commit(1), "commit-acked txn=t1");
   const durable = invariants.filter(({ code }) => code === "C2");
 
-  it("is not applicable where its events are not declared, unless the user asked for it", () => {
+  it("an invariant whose events are not declared is not applicable, or unknown if required", () => {
     assertEquals(verdictsOn(trace, durable)[0]!.verdict, "not-applicable");
     assertEquals(verdictsOn(trace, durable, { required: durable })[0]!.verdict, "unknown");
   });
 
-  it("on the header alone does not count as a check of the run", () => {
+  it("a trace with only header lines does not count as triggering any invariant", () => {
     assertEquals(monitorAfter(traceOf("write", THREE_COPIES)).isTriggered, false);
     assertEquals(monitorAfter(trace).isTriggered, true);
   });
 
-  it("writes LSNs as the trace does", () => {
+  it("a violation prints LSNs in the trace's notation, such as 2/A", () => {
     const lines = ["write lsn=2/A pg=p0 prev=0 txn=t cpl commit", "commit-acked txn=t"];
     const [verdict] = verdictsOn(
       traceOf("write,store,commit-acked", THREE_COPIES, ...lines),

@@ -16,7 +16,7 @@ const CORRECT: readonly (readonly [name: string, kinds: string, ...lines: string
     "recovery vepoch=2 from=0 to=50 by=w2", write(1, 0, "by=w1"), write(51, 0, "by=w2")],
   ["an elected leader opens the volume with a record that the next one lacks", "write,vdl,recovery,open",
     write(11, 0), "recovery vepoch=2 from=11", "open instance=b role=writer vepoch=2", "recovery vepoch=3 from=0"],
-  ["a node is down for another volume only", "write,store,crash,restart", `${THREE_COPIES} volume=v`,
+  ["a segment stores a record while its node is down for another volume only", "write,store,crash,restart", `${THREE_COPIES} volume=v`,
     write(1, 0, "volume=v"), "crash node=a1 volume=w", "store seg=a1 lsn=1 volume=v"],
   ["the first record of the trace starts a term", "write; terms", write(7, 6, "term=2 pterm=1")],
   ["two terms have started before the trace", "write,commit-acked; terms",
@@ -24,31 +24,31 @@ const CORRECT: readonly (readonly [name: string, kinds: string, ...lines: string
   ["a disk with the annulled range is lost before the first write", "write,truncate,recovery,disk-loss; profile=aurora",
     THREE_COPIES, "initial lsn=0", "truncate seg=a1 vepoch=2 from=0 to=50", "truncate seg=b1 vepoch=2 from=0 to=50",
     "recovery vepoch=2 from=0 to=50", "disk-loss node=a1", write(51, 0)],
-  ["a replica gets the VDL of a recovery that has no line", "write,vdl,replica-vdl; profile=aurora",
+  ["a replica gets the VDL of an unrecorded recovery", "write,vdl,replica-vdl; profile=aurora",
     write(1, 0), "replica-vdl instance=r lsn=1"],
 ];
 
-describe("a correct run violates nothing if", () => {
+describe("correct runs that are only partly recorded", () => {
   for (const [name, ...trace] of CORRECT) {
-    it(name, () => {
+    it(`no invariant is violated if ${name}`, () => {
       assertEquals(alarmsOn(traceOf(...trace)).filter((alarm) => alarm.endsWith("violated")), []);
     });
   }
 });
 
-it("a commit that a writer without a `recovery` line lacks is unknown", () => {
+it("acked-commit-survives (D1a) is unknown if a writer with no recorded recovery lacks it", () => {
   const lines = [write(1, 0, "term=1"), write(2, 1, "term=2 pterm=1"), write(3, 1, "term=1")];
   const trace = traceOf("write,commit-acked; terms", ...lines, "commit-acked txn=t3 scn=3 term=1");
   assertEquals(verdictOn("D1a", trace), "unknown");
 });
 
-it("a commit that a replaced writer acknowledges above the new branch is unknown without `write`", () => {
+it("acked-commit-survives (D1a) is unknown for a replaced writer's ack without `write` lines", () => {
   const recoveries = ["recovery vepoch=2 from=1 by=a", "recovery vepoch=3 from=1 by=b"];
   const trace = traceOf("recovery,commit-acked", ...recoveries, "commit-acked txn=t scn=2 by=a");
   assertEquals(verdictOn("D1a", trace), "unknown");
 });
 
-it("a value that only annulled records have is violated, whichever of them a replica has read", () => {
+it("what-was-read-survives (P7) is violated if a replica reads a value of only annulled records", () => {
   const lost = (term: number) => [
     write(1, 0, `page=x value=a term=${term}`),
     `recovery vepoch=${term + 1} from=0`,
@@ -62,7 +62,7 @@ it("a value that only annulled records have is violated, whichever of them a rep
   assertEquals(verdictOn("P7", trace), "violated");
 });
 
-it("a trace that starts with the record of a replaced writer is rejected", () => {
+it("the monitor asks for `initial` if a trace starts with the record of a replaced writer", () => {
   const record = write(3, 2);
   const ack = "commit-acked txn=u scn=52";
   for (const lines of [[record, ack], [ack, record]]) {

@@ -53,7 +53,7 @@ function senselessTrace(dice: Dice): string {
   ].join("\n");
 }
 
-it("the monitor gives verdicts on a senseless trace or rejects it, and never fails", () => {
+it("the monitor checks or rejects a trace of random lines, and never crashes", () => {
   let checked = 0;
   for (let seed = 1; seed <= 600; seed++) {
     const dice = new Dice(seed);

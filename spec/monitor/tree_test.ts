@@ -33,8 +33,8 @@ const trees = fc.array(fc.tuple(fc.nat(), fc.nat(3), fc.nat(2)), { minLength: 1,
 
 const seed = 2017;
 
-describe("the tree", () => {
-  it("knows the ancestors of a record, and the last change of a page among them", () => {
+describe("the monitor's log tree", () => {
+  it("the log tree finds the ancestors of a record, and a page's last change among them", () => {
     fc.assert(
       fc.property(trees, (paths) => {
         for (const [tip, path] of paths) {
@@ -45,7 +45,10 @@ describe("the tree", () => {
           const version = path.findLast(({ write }) => write.page === "1");
           assertEquals(tip.branch.last("page", "1", tip.lsn) === version, true);
           const visited: LogRecord[] = [];
-          tip.branch.find(2n, tip.lsn, (record) => visited.push(record) < 0);
+          tip.branch.find(2n, tip.lsn, (record) => {
+            visited.push(record);
+            return false;
+          });
           assertEquals(
             visited.map(({ lsn }) => lsn),
             path.flatMap(({ lsn }) => lsn > 2n ? lsn : []),
@@ -56,7 +59,7 @@ describe("the tree", () => {
     );
   });
 
-  it("is right or unknown after pruning, and right about the last record of each branch", () => {
+  it("a pruned log tree finds a page's last change, or says unknown below the checkpoint", () => {
     fc.assert(
       fc.property(trees, fc.nat(), (paths, choice) => {
         const records = [...paths.keys()];
@@ -72,8 +75,8 @@ describe("the tree", () => {
   });
 });
 
-describe("a set of records", () => {
-  it("has exactly the records and the prefixes that were added", () => {
+describe("the monitor's set of log records", () => {
+  it("a record set contains exactly the records and prefixes that were added and not truncated", () => {
     fc.assert(
       fc.property(trees, fc.array(fc.tuple(fc.nat(), fc.nat(4))), (paths, steps) => {
         const records = [...paths.keys()];
@@ -82,12 +85,15 @@ describe("a set of records", () => {
         for (const [choice, step] of steps) {
           const record = records[choice % records.length]!;
           if (step === 0) {
-            [set, plain] = [withPrefix(set, record), [...plain, ...paths.get(record)!]];
-          } else if (step < 4) [set, plain] = [withRecord(set, record), [...plain, record]];
-          else {[set, plain] = [
-              truncated(set, record.lsn, 99n),
-              plain.filter((r) => r.lsn <= record.lsn),
-            ];}
+            set = withPrefix(set, record);
+            plain.push(...paths.get(record)!);
+          } else if (step < 4) {
+            set = withRecord(set, record);
+            plain.push(record);
+          } else {
+            set = truncated(set, record.lsn, 99n);
+            plain = plain.filter((r) => r.lsn <= record.lsn);
+          }
           assertEquals(
             records.map((r) => !!runWith(set, r)),
             records.map((r) => plain.includes(r)),

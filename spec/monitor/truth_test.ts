@@ -33,31 +33,31 @@ const table = (connect: (a: typeof TRUTHS[0], b: typeof TRUTHS[0]) => Finding) =
   TRUTHS.map((a) => TRUTHS.map((b) => letter(connect(a, b))).join("")).join(" ");
 
 describe("three-valued logic", () => {
-  it("has Kleene's connectives, and keeps the reason that is most worth acting on", () => {
+  it("three-valued `and`, `or` and `not` follow Kleene's tables and keep the most useful reason", () => {
     assertEquals(table((a, b) => and(a, b)), "TF?m FFFF ?F?m mFmm");
     assertEquals(table((a, b) => or(a, b)), "TTTT TF?m T??? Tm?m");
     assertEquals(TRUTHS.map(not).map(letter).join(""), "FT?m");
   });
 
-  it("tells an empty conjunction from a check that was never triggered", () => {
+  it("three-valued `all` of nothing is true, while `each` of nothing is not triggered", () => {
     assertEquals([all([], () => false), some([], () => true)], [true, false]);
     assertEquals(each([1, 2], () => undefined), undefined);
     assertStrictEquals(each([unknown, violated, true], (finding) => finding), violated);
   });
 
-  it("weighs a violation by its premise and by its excuse", () => {
+  it("`when` and `unless` make a violation unknown if its premise or its excuse is unknown", () => {
     assertEquals(table((premise, finding) => when(premise, () => finding)), "TF?m ---- T??m Tm?m");
     assertEquals(table((excuse, finding) => unless(() => excuse, finding)), "T--- TF?m T??m T??m");
   });
 
-  it("decides on an unknown value if all its candidates agree", () => {
+  it("a test of an unknown value has a definite result if all candidate values agree", () => {
     const value = new Unknown("?", [2, 3]);
     assertEquals([1, 2, 3].map((limit) => letter(given(value, (n) => n > limit))), ["T", "?", "F"]);
     assertEquals(derive(value, (n) => n > 1), true);
     assertStrictEquals(given(missing, () => true), missing);
   });
 
-  it("does not let an unknown pass for a number", () => {
+  it("comparing an unknown fact with a number throws a TypeError", () => {
     assertThrows(() => (unknown as unknown as number) >= 1, TypeError, "given()");
   });
 });

@@ -1,6 +1,5 @@
 import { describe, it } from "@std/testing/bdd";
 import fc from "fast-check";
-import { conforming, satisfying, violating } from "../testing/examples.ts";
 import { examples } from "../testing/runs.ts";
 import { histories } from "../testing/simulators/branching_store.ts";
 import { Dice } from "../testing/simulators/run.ts";
@@ -16,24 +15,15 @@ function assertSomeKeepVerdicts(trace: string, dice: Dice, name: string): void {
   full.assertNoReversal(some, name);
 }
 
-describe("fewer kinds of events, a later start or a larger clock error reverse no verdict", () => {
-  for (const [folder, traces] of Object.entries({ satisfying, violating, conforming })) {
-    it(`on traces/${folder}`, () => {
-      for (const [name, trace] of traces) {
-        const full = new FullRecording(trace);
-        full.assertNoReversal(Object.values(full.weakenings).flat(), name);
-      }
-    });
-  }
-
-  it("on histories with clones, backtracks and restores", () => {
+describe("weaker recordings: fewer kinds of events, a later start or a larger clock error", () => {
+  it("recording less reverses no verdict on histories with clones, backtracks and restores", () => {
     fc.sample(histories, { numRuns: examples(300, 20), seed: 1 }).forEach(({ lines }, i) => {
       assertSomeKeepVerdicts(`${lines.join("\n")}\n`, new Dice(i), `history ${i}`);
     });
   });
 
   for (const [name, store] of Object.entries(STORES)) {
-    it(`on correct and faulty runs of a store like ${name}`, () => {
+    it(`recording less reverses no verdict on simulated runs of a store like ${name}`, () => {
       for (let seed = 1; seed <= examples(200, 20); seed++) {
         const dice = new Dice(seed);
         const clock = seed % 4 === 0 ? "wall" as const : "order" as const;
@@ -46,7 +36,7 @@ describe("fewer kinds of events, a later start or a larger clock error reverse n
   }
 });
 
-describe("no weakening reverses a verdict on a run that once had a reversal", () => {
+describe("simulated runs whose verdicts are sensitive to weaker recordings", () => {
   const runs = [
     ["Aurora", 3170, "low-cut"],
     ["Aurora", 3533, "low-cut"],
@@ -55,7 +45,7 @@ describe("no weakening reverses a verdict on a run that once had a reversal", ()
     ["PostgreSQL", 1212, "early-ack"],
   ] as const;
   for (const [name, seed, fault] of runs) {
-    it(`${name}, ${fault}`, () => {
+    it(`recording less reverses no verdict on ${name} run ${seed} with the fault ${fault}`, () => {
       const { trace } = new Trial({ store: STORES[name]!, seed, clock: "order", fault });
       const full = new FullRecording(trace);
       full.assertNoReversal(Object.values(full.weakenings).flat(), `seed ${seed}`);

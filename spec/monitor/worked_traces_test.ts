@@ -41,38 +41,38 @@ function recoveryIn(text: string): EventOf<"recovery"> {
   return parse(text).find((event) => event.kind === "recovery") as EventOf<"recovery">;
 }
 
-describe("an ordered commit over two groups (A1)", () => {
-  it("is acknowledged by nobody while three copies have the first record", () => {
+describe("two commits in different protection groups", () => {
+  it("a record on three of six segments is not durable, though the other group's record is", () => {
     assertEquals(firstNotDurable(ordered, "store seg=c1 lsn=1"), 1n);
     assertEquals(firstNotDurable(ordered, "store seg=c1 lsn=1", "p1"), undefined);
   });
 
-  it("comes with the fourth copy: VCL and VDL are 2, and both commits go", () => {
+  it("two commits may be acknowledged once the first record reaches its fourth segment", () => {
     assertEquals(firstNotDurable(ordered), undefined);
     assertEquals(broken(ordered), []);
   });
 
-  it("is broken where the second is acknowledged by its own record", () => {
+  it("ack-waits-for-vdl (C1) is violated if a commit waits only for its own group", () => {
     const early = "pgcl pg=p1 lsn=2\ncommit-acked txn=t2 scn=2";
     assertEquals(broken(changed(ordered, "pgcl pg=p1 lsn=2", early))[0], "C1");
   });
 });
 
-describe("a mini-transaction that is cut (A2)", () => {
+describe("a recovery that cuts an unfinished mini-transaction", () => {
   const { vcl, vdl, from, to } = recoveryIn(mtrCut);
 
-  it("leaves VCL 2 and VDL 1, annuls up to 1 + LAL, and the next LSN lies above", () => {
+  it("a recovery may cut an unfinished mini-transaction at VDL and resume above the annulled range", () => {
     assertEquals([vcl, vdl, from, to], [2n, 1n, 1n, 1n + 10n]);
     const lsns = parse(mtrCut).flatMap((event) => event.kind === "write" ? [event.lsn] : []);
     assertEquals(lsns.find((lsn) => lsn > 3n), 2n + 10n);
     assertEquals(broken(mtrCut), []);
   });
 
-  it("was 2 durable and 3 not, before anybody recovered anything", () => {
+  it("the monitor finds the first non-durable record of a mini-transaction before the crash", () => {
     assertEquals(firstNotDurable(mtrCut, "crash"), 3n);
   });
 
-  it("must not be cut at VCL, nor one CPL lower", () => {
+  it("the monitor reports a recovery that cuts the log at VCL, or one CPL below VDL", () => {
     const at = (points: string, range: string) =>
       broken(changed(mtrCut, "vcl=2 vdl=1 from=1 to=11", `${points} ${range}`))[0];
     assertEquals(at("vcl=2 vdl=2", "from=2 to=12"), "R2");
@@ -80,11 +80,11 @@ describe("a mini-transaction that is cut (A2)", () => {
     assertMatch(at("vcl=2 vdl=0", "from=0 to=10")!, /D1|R7/);
   });
 
-  it("must be annulled as far as the dead writer can have come", () => {
+  it("annulled-range-covers-old-writers (R5) is violated if the range ends at the last write", () => {
     assertEquals(broken(changed(mtrCut, "from=1 to=11", "from=1 to=3"))[0], "R5");
   });
 
-  it("stays dead: a copy that knows takes no late record of it, and no new one bears its LSN", () => {
+  it("the monitor reports a late store of an annulled record, and the reuse of its LSN", () => {
     const late = "fence seg=c1 vepoch=1 lsn=3\nstore seg=c1 lsn=3 vepoch=2";
     assertEquals(broken(changed(mtrCut, "fence seg=c1 vepoch=1 lsn=3", late))[0], "R1");
     const reused = mtrCut.replaceAll("lsn=12", "lsn=4").replaceAll("scl=12", "scl=4");
@@ -92,8 +92,8 @@ describe("a mini-transaction that is cut (A2)", () => {
   });
 });
 
-describe("a commit that nobody was told of (A3)", () => {
-  it("survives if one copy of the read quorum has it: VCL and VDL are 3", () => {
+describe("a recovery of an unacknowledged commit", () => {
+  it("a recovery may keep an unacknowledged commit that one segment of its read quorum has", () => {
     const { vcl, vdl, from, to } = recoveryIn(kept);
     assertEquals([vcl, vdl, from, to], [3n, 3n, 3n, 13n]);
     assertEquals(firstNotDurable(kept, "crash"), 3n);
@@ -101,14 +101,14 @@ describe("a commit that nobody was told of (A3)", () => {
     assertEquals(broken(kept), []);
   });
 
-  it("is written back to a write quorum before the volume opens", () => {
+  it("opened-volume-is-durable (D2) is violated if a recovered commit is not written back", () => {
     const hasty = changed(kept, "gossip seg=b1 from=c1 lsn=3 vepoch=2\n", "")
       .replace("scl seg=b1 lsn=3\n", "").replace("gossip seg=a2 from=c1 lsn=3 vepoch=2\n", "")
       .replace("scl seg=a2 lsn=3\n", "");
     assertEquals(broken(hasty)[0], "D2");
   });
 
-  it("may be cut as well, by a recovery that does not hear of it", () => {
+  it("a recovery may annul an unacknowledged commit that its read quorum lacks", () => {
     const deaf = kept.slice(0, kept.indexOf("# Written back"))
       .replace(
         "responders=a1,b1,c1 vcl=3 vdl=3 from=3 to=13",
@@ -118,13 +118,13 @@ describe("a commit that nobody was told of (A3)", () => {
   });
 });
 
-describe("Figure 3 of the 2018 paper (A5)", () => {
-  it("has PGCL 103 and 104, counted record by record, and VCL 104", () => {
+describe("Figure 3 of the 2018 Aurora paper", () => {
+  it("the monitor finds PGCLs 103 and 104 in Figure 3 of the 2018 Aurora paper", () => {
     assertEquals(["PG1", "PG2"].map((pg) => firstNotDurable(figure3, undefined, pg)), [105n, 106n]);
     assertEquals(broken(figure3), []);
   });
 
-  it("has no VCL 105, which three copies have, and no PGCL 105", () => {
+  it("announcing VCL or PGCL 105 in Figure 3 of the 2018 Aurora paper is a violation", () => {
     assertEquals(broken(changed(figure3, "vcl lsn=104", "vcl lsn=105"))[0], "L4");
     assertEquals(broken(changed(figure3, "pgcl pg=PG1 lsn=103", "pgcl pg=PG1 lsn=105"))[0], "L3");
   });

@@ -199,7 +199,8 @@ class HistoryWriter {
     this.isOpen = true;
     this.answers = [];
     this.#kept = this.log.length;
-    this.#announced = this.#acked = this.#points.vdl;
+    this.#announced = this.#points.vdl;
+    this.#acked = this.#points.vdl;
     if (this.range === undefined) return;
     this.next = (isRangeGivenAgain ? this.range.from : this.range.to) + 1;
     const dead = [...this.seen.values()].find(({ lsn }) => lsn > this.range!.from);
@@ -335,7 +336,8 @@ export class CrashHistory {
       const cpl = i === groups.length - 1;
       const vprev = writer.log.at(-1)?.lsn ?? 0;
       const prev = writer.log.findLast((record) => record.pg === pg)?.lsn ?? 0;
-      const record: HistoryRecord = { lsn: writer.next++, pg, prev, vprev, cpl };
+      const record: HistoryRecord = { lsn: writer.next, pg, prev, vprev, cpl };
+      writer.next++;
       const txn = `t${record.lsn}-${writer.name}`;
       const lsn = BigInt(record.lsn);
       const by = writer.name;

@@ -42,17 +42,7 @@ write lsn=3 pg=p0 prev=2 page=x txn=t3 cpl commit`;
 export const THREE_TIMED_COMMITS = THREE_COMMITS.split("\n")
   .map((line, i) => `${line} time=${i + 1}0`).join("\n");
 
-/** A volume of one page, and a clone of it. */
-export const CLONED_VOLUME = `write lsn=1 pg=p0 prev=0 page=7 cpl volume=v1
-vdl lsn=1 volume=v1
-clone of=v1 as=v2 at=1`;
-
 /** A volume of one page and its clone, with the page stored in physical page A. */
 export const CLONED_PAGE = `write lsn=1 pg=p0 prev=0 page=7 cpl volume=v1
 page page=7 physical=A lsn=1 volume=v1
 clone of=v1 as=v2 at=1`;
-
-/** Builds a trace from its declared kinds, separated by commas, and its body lines. */
-export function exampleTrace(kinds: string, ...lines: readonly string[]): string {
-  return ["trace version=1 clock=order", `declares kinds=${kinds}`, ...lines, ""].join("\n");
-}

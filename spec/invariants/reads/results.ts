@@ -30,7 +30,7 @@ import {
   type Version,
   violation,
 } from "../../monitor/mod.ts";
-import { checkKept, staysInTheLog } from "../recovery/survival.ts";
+import { checkKept, staysInTheLog } from "../shared/survival.ts";
 
 const SOURCE = "S17 §3.2, §4.2.3; S18 §3.1";
 
@@ -192,7 +192,11 @@ export const writerReadsAreFresh = defineInvariant({
     const isWriter = readers.isWriter(read);
     if (isWriter === false && inherited === undefined) return undefined;
     let missed: Promised;
-    const shows = (acked?: Promised) => acked === undefined || isFresh(facts, read, missed = acked);
+    const shows = (acked?: Promised) => {
+      if (acked === undefined) return true;
+      missed = acked;
+      return isFresh(facts, read, acked);
+    };
     const truth = isWriter === false ? shows(inherited) : readers.withAckedBefore(read, shows);
     const finding = must(truth, () =>
       violation(at === undefined ? "page" : "at")`

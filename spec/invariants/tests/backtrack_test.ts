@@ -1,6 +1,5 @@
-import { assertEquals } from "@std/assert";
 import { THREE_COMMITS, THREE_TIMED_COMMITS } from "../../testing/example_lines.ts";
-import { alarmsOn, traceOf } from "../../testing/verdicts.ts";
+import { testAlarms } from "../../testing/case_table.ts";
 
 const KINDS = "write,read,backtrack,rewindable,rolled-back";
 const AURORA = `${KINDS}; profile=aurora`;
@@ -12,132 +11,49 @@ const FOUR_DAYS = "rewindable earliest=0 latest=345600000000";
 const since = (time: number) => `rewindable earliest=${time}`;
 const back = (target: number, actual = target) => `backtrack target=${target} actual=${actual}`;
 
-/** Each case has a description, all expected alarms, the declared kinds, and the lines. */
-const cases: readonly (readonly [string, string, string, ...string[]])[] = [
-  ["a commit too many is kept", "B1 violated", KINDS, THREE_COMMITS, back(2, 3)],
-  ["a backtrack forward stops short", "B1 violated", KINDS, THREE_COMMITS, back(1), back(3, 2)],
-  [
-    "a commit amid an open transaction is passed over",
-    "",
-    KINDS,
-    THREE_COMMITS,
-    OPEN,
-    COMMIT,
-    back(5, 3),
-  ],
-  [
-    "a commit after a rollback is passed over",
+// deno-fmt-ignore
+testAlarms([
+  ["a backtrack keeps a commit beyond its target", "B1 violated", KINDS, THREE_COMMITS, back(2, 3)],
+  ["a forward backtrack stops short of its target", "B1 violated",
+    KINDS, THREE_COMMITS, back(1), back(3, 2)],
+  ["a backtrack skips a commit that was made while another transaction was open", "",
+    KINDS, THREE_COMMITS, OPEN, COMMIT, back(5, 3)],
+  ["a backtrack skips a commit that was made after the other transaction rolled back",
     "B1 violated",
-    KINDS,
-    THREE_COMMITS,
-    OPEN,
-    "write lsn=5 pg=p0 prev=4 txn=t4 undoes=4 cpl",
-    "rolled-back txn=t4",
-    "write lsn=6 pg=p0 prev=5 txn=t5 cpl commit",
-    back(6, 3),
-  ],
-  [
-    "a target before the window ends at its start",
-    "",
-    KINDS,
-    THREE_COMMITS,
-    "rewindable at=2",
-    back(0, 2),
-  ],
-  [
-    "a target that a recovery annulled is not reached",
-    "",
-    `${KINDS},recovery`,
-    THREE_COMMITS,
-    "recovery vepoch=2 from=2 to=12",
-    "rewindable at=0",
-    back(12, 2),
-  ],
-  [
-    "the recovery of a backtrack annuls its target",
-    "B1 violated",
-    `${KINDS},start,recovery`,
-    THREE_COMMITS,
-    "start op=backtrack",
-    "recovery vepoch=2 from=1 to=12",
-    back(2, 1),
-  ],
-  [
-    "an abandoned branch comes back",
-    "",
-    KINDS,
-    THREE_COMMITS,
-    back(1),
-    "write lsn=4 pg=p0 prev=1 page=x cpl",
-    back(3),
-    "read page=x at=3 lsn=3",
-  ],
-  [
-    "a new term reuses an LSN",
-    "",
-    `${KINDS}; terms`,
-    "write lsn=10 pg=p prev=0 cpl term=1",
-    "write lsn=30 pg=p prev=10 cpl term=1",
-    back(10),
-    "write lsn=20 pg=p prev=10 cpl term=2",
-  ],
-  [
-    "Aurora reuses an undone LSN",
-    "L1 violated",
-    AURORA,
-    THREE_COMMITS,
-    back(1),
-    "write lsn=2 pg=p0 prev=1 cpl",
-  ],
-  [
-    "the time is before the window",
-    "B2a violated",
-    KINDS,
-    THREE_TIMED_COMMITS,
-    "rewindable earliest=20 at=1",
-    "backtrack actual=1 time=19",
-  ],
-  [
-    "the LSN is before the time of the window",
-    "B2a violated",
-    KINDS,
-    THREE_TIMED_COMMITS,
-    "rewindable earliest=25",
-    back(1),
-  ],
-  ["the window is empty", "B2a violated", KINDS, THREE_COMMITS, "rewindable", back(1)],
-  [
-    "a store states a window of a week",
-    "",
-    KINDS,
-    "backtrack-window keeps=604800000000",
-    FOUR_DAYS,
-  ],
-  ["Aurora keeps more than 72 hours", "B2b violated", AURORA, FOUR_DAYS],
-  ["another store opens a window later", "", KINDS, "rewindable", "rewindable earliest=9"],
-  ["the window grows backwards", "B2b violated", KINDS, since(10), since(9)],
-  [
-    "an earlier commit is acknowledged late",
-    "",
-    SESSIONS,
-    "begin txn=t1",
-    FIRST,
-    back(1),
-    "commit-acked txn=t1",
-  ],
-  [
-    "only the acknowledgement shows the commit",
+    KINDS, THREE_COMMITS, OPEN, "write lsn=5 pg=p0 prev=4 txn=t4 undoes=4 cpl",
+    "rolled-back txn=t4", "write lsn=6 pg=p0 prev=5 txn=t5 cpl commit", back(6, 3)],
+  ["a backtrack to a target before the window ends at the window's start", "",
+    KINDS, THREE_COMMITS, "rewindable at=2", back(0, 2)],
+  ["a backtrack stops below a target that a recovery annulled", "",
+    `${KINDS},recovery`, THREE_COMMITS, "recovery vepoch=2 from=2 to=12", "rewindable at=0",
+    back(12, 2)],
+  ["the recovery of a backtrack annuls its target", "B1 violated",
+    `${KINDS},start,recovery`, THREE_COMMITS, "start op=backtrack",
+    "recovery vepoch=2 from=1 to=12", back(2, 1)],
+  ["a backtrack returns to a branch that an earlier backtrack abandoned", "",
+    KINDS, THREE_COMMITS, back(1), "write lsn=4 pg=p0 prev=1 page=x cpl", back(3),
+    "read page=x at=3 lsn=3"],
+  ["a new term reuses an LSN range that a backtrack undid", "",
+    `${KINDS}; terms`, "write lsn=10 pg=p prev=0 cpl term=1",
+    "write lsn=30 pg=p prev=10 cpl term=1", back(10), "write lsn=20 pg=p prev=10 cpl term=2"],
+  ["Aurora reuses an LSN that a backtrack undid", "L1 violated",
+    AURORA, THREE_COMMITS, back(1), "write lsn=2 pg=p0 prev=1 cpl"],
+  ["the target time is before the backtrack window", "B2a violated",
+    KINDS, THREE_TIMED_COMMITS, "rewindable earliest=20 at=1", "backtrack actual=1 time=19"],
+  ["the target LSN was committed before the backtrack window", "B2a violated",
+    KINDS, THREE_TIMED_COMMITS, "rewindable earliest=25", back(1)],
+  ["a volume is backtracked while its backtrack window is empty", "B2a violated",
+    KINDS, THREE_COMMITS, "rewindable", back(1)],
+  ["a store declares a backtrack window of a week and offers four days", "",
+    KINDS, "backtrack-window keeps=604800000000", FOUR_DAYS],
+  ["Aurora offers a backtrack window of more than 72 hours", "B2b violated", AURORA, FOUR_DAYS],
+  ["a store other than Aurora opens its backtrack window late", "",
+    KINDS, "rewindable", "rewindable earliest=9"],
+  ["the backtrack window grows into the past", "B2b violated", KINDS, since(10), since(9)],
+  ["a commit that a backtrack kept is acknowledged after the backtrack", "",
+    SESSIONS, "begin txn=t1", FIRST, back(1), "commit-acked txn=t1"],
+  ["a transaction that began before a backtrack commits after it, with no writes recorded",
     "B3 violated",
-    "begin,commit-acked,backtrack",
-    "initial lsn=0",
-    "begin txn=t1",
-    back(0),
-    "commit-acked txn=t1 scn=2",
-  ],
-];
-
-for (const [situation, expected, kinds, ...lines] of cases) {
-  Deno.test(`backtracks: ${situation}`, () => {
-    assertEquals(alarmsOn(traceOf(kinds, ...lines)).join(", "), expected);
-  });
-}
+    "begin,commit-acked,backtrack", "initial lsn=0", "begin txn=t1", back(0),
+    "commit-acked txn=t1 scn=2"],
+]);

@@ -18,97 +18,85 @@ const GONE = [turns("w", "deleting"), turns("r1", "deleted")];
 const DELETE = asks("delete-cluster snapshot=s");
 const COMMIT = ["write lsn=1 pg=p0 prev=0 txn=t cpl commit", "commit-acked txn=t scn=1"];
 
+// deno-fmt-ignore
 testCases(`${KINDS}; profile=aurora`, ["initial lsn=0", ...TWO], [
-  ["E3a", "violated", "deleted while stopped", is("stopped"), DELETE],
-  ["E3a", "holds", "still stopping", is("stopping"), DELETE],
-  ["E3a", "not-applicable", "rejected", is("stopped"), `${DELETE} refused`],
-  [
-    "E3b",
-    "violated",
-    "counted from the first line",
-    on(1, "stopped"),
-    on(5, "stopped"),
-    on(9, "stopped"),
-  ],
-  [
-    "E3b",
-    "holds",
-    "stopped twice",
-    on(1, "stopped"),
-    on(2, "available"),
-    on(3, "stopped"),
-    on(10, "stopped"),
-  ],
-  ["E3b", "not-applicable", "two clocks", on(1, "stopped"), on(9, "stopped", "n")],
-  ["E3b", "not-applicable", "the start is recorded late", on(1, "stopped"), on(9, "starting")],
-  [
-    "E7",
-    "holds",
-    "a repeated status",
-    is("stopping"),
-    turns("r1", "stopped"),
-    is("starting"),
-    turns("r1", "stopped"),
-  ],
-  ["E7", "violated", "a reader is still stopping", turns("r1", "stopping"), turns("w", "stopped")],
-  ["E7", "holds", "a failed reader", turns("r1", "incompatible-network"), turns("w", "stopped")],
-  [
-    "E7",
-    "not-applicable",
-    "a former writer",
-    turns("r1", "available writer"),
-    turns("w", "stopping"),
-  ],
-  [
-    "E7",
-    "holds",
-    "a reader is being deleted",
-    turns("r1", "deleting"),
-    turns("w", "stopped"),
-    is("stopped"),
-  ],
-  [
-    "E7",
-    "violated",
-    "a reader is stopped",
-    is("starting"),
-    turns("r1", "stopped"),
-    is("available"),
-  ],
-  ["E8", "not-applicable", "no status yet", asks("stop-cluster")],
-  ["E7", "violated", "a single instance", is("available"), turns("r1", "stopping")],
-  ["E7", "violated", "stopped while they run", is("stopping"), is("stopped")],
-  ["E8", "violated", "busy", is("backing-up"), asks("stop-cluster")],
-  ["E8", "violated", "global", "cluster global", asks("stop-cluster")],
-  ["E8", "violated", "serverless", "cluster serverless", asks("stop-cluster")],
-  ["E8", "holds", "protected", "cluster protected", asks("stop-cluster")],
-  ["E9", "violated", "the name is taken", ...GONE, "snapshot name=s at=0", DELETE],
-  ["E9", "violated", "a reader is left", turns("w", "deleting"), DELETE],
-  [
-    "E9",
-    "holds",
-    "the name is free again",
-    ...GONE,
-    "snapshot name=s at=0",
-    "delete-volume name=s",
-    DELETE,
-  ],
-  ["E10", "violated", "a commit is missing", ...COMMIT, DELETE, "snapshot name=s at=0"],
-  ["E10", "not-applicable", "another snapshot", ...COMMIT, DELETE, "snapshot name=x at=0"],
-  ["E10", "violated", "another snapshot", DELETE, "snapshot name=x at=0", is("deleted")],
-  ["E10", "not-applicable", "a rejected request", `${DELETE} refused`, is("deleted")],
-  ["E11", "violated", "created again", is("available"), is("creating")],
+  ["E3a", "violated", "a stopped cluster is deleted", is("stopped"), DELETE],
+  ["E3a", "holds", "a cluster is deleted while it is still stopping", is("stopping"), DELETE],
+  ["E3a", "not-applicable", "a request to delete a stopped cluster is rejected",
+    is("stopped"), `${DELETE} refused`],
+  ["E3b", "violated",
+    "a cluster is still stopped eight days after it was first reported as stopped",
+    on(1, "stopped"), on(5, "stopped"), on(9, "stopped")],
+  ["E3b", "holds", "a cluster stops twice, for at most seven days each time",
+    on(1, "stopped"), on(2, "available"), on(3, "stopped"), on(10, "stopped")],
+  ["E3b", "not-applicable", "two nodes with different clocks report the cluster as stopped",
+    on(1, "stopped"), on(9, "stopped", "n")],
+  ["E3b", "not-applicable", "the start of a stopped cluster is recorded after eight days",
+    on(1, "stopped"), on(9, "starting")],
+  ["E7", "holds", "a reader repeats its `stopped` status while the cluster starts",
+    is("stopping"), turns("r1", "stopped"), is("starting"), turns("r1", "stopped")],
+  ["E7", "violated", "the writer stops while a reader is still stopping",
+    turns("r1", "stopping"), turns("w", "stopped")],
+  ["E7", "holds", "the writer stops while a reader is in a failed status",
+    turns("r1", "incompatible-network"), turns("w", "stopped")],
+  ["E7", "not-applicable", "a former writer stops after another instance has become the writer",
+    turns("r1", "available writer"), turns("w", "stopping")],
+  ["E7", "holds", "the cluster stops while a reader is being deleted",
+    turns("r1", "deleting"), turns("w", "stopped"), is("stopped")],
+  ["E7", "violated", "the cluster becomes available while a reader is stopped",
+    is("starting"), turns("r1", "stopped"), is("available")],
+  ["E8", "not-applicable", "a stop is requested before any status is recorded",
+    asks("stop-cluster")],
+  ["E7", "violated", "one instance stops while the cluster is available",
+    is("available"), turns("r1", "stopping")],
+  ["E7", "violated", "the cluster is stopped while its instances run",
+    is("stopping"), is("stopped")],
+  ["E8", "violated", "a cluster is stopped during a backup",
+    is("backing-up"), asks("stop-cluster")],
+  ["E8", "violated", "a member of a global database is stopped",
+    "cluster global", asks("stop-cluster")],
+  ["E8", "violated", "a serverless cluster is stopped", "cluster serverless", asks("stop-cluster")],
+  ["E8", "holds", "a cluster with deletion protection is stopped",
+    "cluster protected", asks("stop-cluster")],
+  ["E9", "violated", "the name of the final snapshot is already taken",
+    ...GONE, "snapshot name=s at=0", DELETE],
+  ["E9", "violated", "a cluster is deleted while it still has a reader",
+    turns("w", "deleting"), DELETE],
+  ["E9", "holds", "the final snapshot reuses the name of a deleted snapshot",
+    ...GONE, "snapshot name=s at=0", "delete-volume name=s", DELETE],
+  ["E10", "violated", "the final snapshot lacks an acknowledged commit",
+    ...COMMIT, DELETE, "snapshot name=s at=0"],
+  ["E10", "not-applicable", "a snapshot other than the final one lacks a commit",
+    ...COMMIT, DELETE, "snapshot name=x at=0"],
+  ["E10", "violated", "a cluster is deleted with only a snapshot of another name",
+    DELETE, "snapshot name=x at=0", is("deleted")],
+  ["E10", "not-applicable", "the request for deletion with a final snapshot was rejected",
+    `${DELETE} refused`, is("deleted")],
+  ["E11", "violated", "an available cluster goes back to `creating`",
+    is("available"), is("creating")],
 ]);
 
+// deno-fmt-ignore
 testCases("cluster-status,admin polled=cluster-status; profile=aurora", [], [
-  ["E3a", "unknown", "a polled status may be out of date", is("stopped"), DELETE],
-  ["E3b", "unknown", "it may have run between two polls", on(1, "stopped"), on(9, "stopped")],
-  ["E10", "not-applicable", "snapshots are not declared", DELETE, is("deleted")],
-  ["E11", "holds", "polling misses statuses", is("creating"), is("stopped"), is("deleted")],
-  ["E11", "violated", "no status leads back", is("deleting"), is("available")],
+  ["E3a", "unknown", "a cluster is deleted whose polled status was `stopped`",
+    is("stopped"), DELETE],
+  ["E3b", "unknown", "two polls eight days apart both find the cluster stopped",
+    on(1, "stopped"), on(9, "stopped")],
+  ["E10", "not-applicable", "a cluster is deleted, and snapshots are not recorded",
+    DELETE, is("deleted")],
+  ["E11", "holds", "polling misses intermediate statuses",
+    is("creating"), is("stopped"), is("deleted")],
+  ["E11", "violated", "polling finds a cluster available after it was being deleted",
+    is("deleting"), is("available")],
 ]);
 
-testCases(KINDS, [], [["E3a", "not-applicable", "the policy is Aurora's", is("stopped"), DELETE]]);
+testCases(KINDS, [], [[
+  "E3a",
+  "not-applicable",
+  "a store other than Aurora deletes a stopped cluster",
+  is("stopped"),
+  DELETE,
+]]);
 
 const chart = lifecycle({ relations: [], protection: false });
 const statuses = Object.keys(chart.states).filter((name) => name !== "absent");
@@ -134,12 +122,12 @@ function reachedFrom(status: string, reached: readonly string[] = [status]): rea
 /** Guards that are always false, and exist only for mutants to replace. */
 const NEVER = ["mayBeChanged", "mayBeDecrypted"];
 
-describe("the chart of a cluster", () => {
-  it("has the statuses that a trace can tell, and one before there is any", () => {
+describe("the state machine of a cluster's lifecycle", () => {
+  it("the model's cluster has exactly the statuses that the trace format defines", () => {
     assertEquals(statuses.toSorted(), CLUSTER_STATUSES.toSorted());
   });
 
-  it("leads where an invariant says that statuses may lead", () => {
+  it("the model's cluster reaches exactly the statuses that status-transition-is-valid allows", () => {
     for (const before of statuses as ClusterStatus[]) {
       const told = statuses.filter((after) => mayStatusFollow(before, after as ClusterStatus));
       assertEquals(reachedFrom(before).toSorted(), told.toSorted(), before);
@@ -147,8 +135,8 @@ describe("the chart of a cluster", () => {
   });
 });
 
-describe("the chart of an instance", () => {
-  it("has statuses that a trace can tell, and one before there is any", () => {
+describe("the state machine of an instance's lifecycle", () => {
+  it("the model's instance has only statuses that the trace format defines", () => {
     const words: readonly string[] = INSTANCE_STATUSES;
     const own = Object.keys(instance.states).filter((name) => name !== "absent");
     assertEquals(own.filter((name) => !words.includes(name)), []);

@@ -7,16 +7,15 @@ import {
   SIX_COPIES,
   THREE_COPIES as OLD,
 } from "../../testing/example_lines.ts";
-import { alarmsOn, traceOf, verdictOn } from "../../testing/verdicts.ts";
+import { type Expected, testVerdict } from "../../testing/case_table.ts";
+import { alarmsOn, traceOf } from "../../testing/verdicts.ts";
 
-type Row = [name: string, code: string, verdict: string, ...lines: string[]];
+type Row = [situation: string, code: string, Expected, ...lines: string[]];
 
-function checkRows(subject: string, kinds: string, start: string[], rows: Row[]): void {
-  describe(subject, () => {
-    for (const [name, code, verdict, ...lines] of rows) {
-      it(name, () => assertEquals(verdictOn(code, traceOf(kinds, ...start, ...lines)), verdict));
-    }
-  });
+function checkRows(kinds: string, start: string[], rows: Row[]): void {
+  for (const [situation, code, verdict, ...lines] of rows) {
+    testVerdict(code, verdict, situation, traceOf(kinds, ...start, ...lines));
+  }
 }
 
 const epoch = (mepoch: number, who = "") => `membership-epoch pg=p0 mepoch=${mepoch} ${who}`;
@@ -29,34 +28,35 @@ const FOUR = "group pg=p0 members=a1@A,a2@A,b1@B,b2@B write=3/all read=2/all";
 const REORDERED = "group pg=p0 members=c2@C,c1@C,b1@B,a1@A " +
   "write=2/{c2,b1,a1}&2/{c1,a1,b1} read=2/{b1,a1,c2}|2/{a1,c1,b1}";
 
-checkRows("a membership epoch", "write,membership-epoch,store,disk-loss", [
+// deno-fmt-ignore
+checkRows("write,membership-epoch,store,disk-loss", [
   epoch(7),
   JOINT,
   FIRST_RECORD,
 ], [
-  ["is not repeated", "M1", "violated", epoch(7)],
-  ["may skip a number", "M1", "holds", epoch(9)],
-  ["may be learned late", "M1", "holds", epoch(8), epoch(7, "seg=a1"), epoch(7, "instance=w")],
-  ["stays if a group is only restated", "M1", "not-applicable", REORDERED],
-  ["rises if only a rule changes", "M1", "violated", REORDERED.replace("2/{c2", "3/{c2")],
-  [
-    "is lost with the disk",
-    "M7",
-    "not-applicable",
-    epoch(7, "seg=a1"),
-    "disk-loss node=a1",
-    "store seg=a1 lsn=1 mepoch=6",
-  ],
+  ["a membership epoch is repeated", "M1", "violated", epoch(7)],
+  ["a store other than Aurora skips a membership epoch", "M1", "holds", epoch(9)],
+  ["a segment and an instance learn a membership epoch late", "M1", "holds",
+    epoch(8), epoch(7, "seg=a1"), epoch(7, "instance=w")],
+  ["a group is declared again with its members in another order", "M1", "not-applicable",
+    REORDERED],
+  ["a quorum rule changes without a new membership epoch", "M1", "violated",
+    REORDERED.replace("2/{c2", "3/{c2")],
+  ["a segment accepts an old membership epoch after losing its disk", "M7", "not-applicable",
+    epoch(7, "seg=a1"), "disk-loss node=a1", "store seg=a1 lsn=1 mepoch=6"],
 ]);
 
-checkRows("in Aurora, a membership epoch", "membership-epoch; profile=aurora", [], [
-  ["skips no number", "M1", "violated", epoch(7), epoch(9)],
-  ["may have risen before the trace", "M1", "unknown", OLD, JOINT],
-  ["is needed in a new volume", "M1", "violated", "initial lsn=0", OLD, JOINT],
+// deno-fmt-ignore
+checkRows("membership-epoch; profile=aurora", [], [
+  ["Aurora skips a membership epoch", "M1", "violated", epoch(7), epoch(9)],
+  ["members change, and the epoch may have risen before the trace", "M1", "unknown", OLD, JOINT],
+  ["a new Aurora volume changes members without a new epoch", "M1", "violated",
+    "initial lsn=0", OLD, JOINT],
 ]);
 
 const LEARNS = epoch(2, "instance=writer");
-checkRows("an ack of the old epoch", "write,ack,pgcl,recovery,membership-epoch", [
+// deno-fmt-ignore
+checkRows("write,ack,pgcl,recovery,membership-epoch", [
   epoch(1),
   OLD,
   FIRST_RECORD,
@@ -64,64 +64,62 @@ checkRows("an ack of the old epoch", "write,ack,pgcl,recovery,membership-epoch",
   epoch(2),
   JOINT,
 ], [
-  ["counts until the writer learns the new one", "Q3", "holds", ack("c1", 1), PGCL],
-  ["still counts afterwards", "Q3", "holds", ack("c1", 1), LEARNS, PGCL],
-  ["does not count if it arrives afterwards", "Q3", "violated", LEARNS, ack("b1", 1), PGCL],
-  ["counts with a new ack", "Q3", "holds", LEARNS, ack("b1", 2), PGCL],
-  ["counts with a new ack only by the new rules", "Q3", "violated", LEARNS, ack("c1", 2), PGCL],
+  ["PGCL counts old-epoch acks before the writer learns the new membership", "Q3", "holds",
+    ack("c1", 1), PGCL],
+  ["PGCL counts old-epoch acks that arrived before the writer learned the new membership", "Q3",
+    "holds",
+    ack("c1", 1), LEARNS, PGCL],
+  ["PGCL counts an old-epoch ack that arrived after the writer learned the new membership", "Q3",
+    "violated",
+    LEARNS, ack("b1", 1), PGCL],
+  ["an old-epoch ack and a new-epoch ack meet the new quorum rule", "Q3", "holds",
+    LEARNS, ack("b1", 2), PGCL],
+  ["an old-epoch ack and a new-epoch ack meet only the old quorum rule", "Q3", "violated",
+    LEARNS, ack("c1", 2), PGCL],
 ]);
 
 const recovery = (responders: string) => `recovery vepoch=2 responders=${responders} from=1`;
-checkRows(
-  "a newcomer",
-  "write,store,vdl,recovery,disk-loss",
-  [OLD, FIRST_RECORD, stores("a1 c1")],
-  [
-    ["may be empty during the change", "M3", "holds", VDL, JOINT],
-    ["may be empty while it replaces a lost disk", "M3", "holds", VDL, "disk-loss node=c1", JOINT],
-    ["may not be empty after a single step", "M3", "violated", VDL, FINAL],
-    ["may be empty if the others have the record", "M3", "holds", VDL, stores("b1"), FINAL],
-    ["needs a record that is announced later", "M3", "violated", JOINT, FINAL, VDL],
-    ["needs no record that is never announced", "M3", "not-applicable", JOINT, FINAL],
-    [
-      "needs the older records, too",
-      "M3",
-      "violated",
-      JOINT,
-      "write lsn=2 pg=p0 prev=1 cpl",
-      stores("a1 b1 c2", 2),
-      "vdl lsn=2",
-      FINAL,
-    ],
-    [
-      "is not blamed for an early VDL",
-      "M3",
-      "not-applicable",
-      JOINT,
-      FINAL,
-      "write lsn=2 pg=p0 prev=1 cpl",
-      "vdl lsn=2",
-    ],
-    ["need not answer a recovery", "M3", "holds", VDL, JOINT, recovery("b1,c1")],
-    ["may not answer a recovery while empty", "M3", "violated", VDL, JOINT, recovery("b1,c2")],
-  ],
-);
+// deno-fmt-ignore
+checkRows("write,store,vdl,recovery,disk-loss", [OLD, FIRST_RECORD, stores("a1 c1")], [
+  ["a new segment is empty during a joint membership", "M3", "holds", VDL, JOINT],
+  ["an empty new segment joins to replace a lost disk", "M3", "holds",
+    VDL, "disk-loss node=c1", JOINT],
+  ["an empty segment replaces a holder of a durable record in one step", "M3", "violated",
+    VDL, FINAL],
+  ["a new segment is empty, but the other members have the record", "M3", "holds",
+    VDL, stores("b1"), FINAL],
+  ["a new segment lacks a record that is announced as durable after the change", "M3", "violated",
+    JOINT, FINAL, VDL],
+  ["a new segment lacks a record that is never announced as durable", "M3", "not-applicable",
+    JOINT, FINAL],
+  ["a new segment has the latest durable record but lacks an older one", "M3", "violated",
+    JOINT, "write lsn=2 pg=p0 prev=1 cpl", stores("a1 b1 c2", 2), "vdl lsn=2", FINAL],
+  ["VDL is announced too early after a membership change", "M3", "not-applicable",
+    JOINT, FINAL, "write lsn=2 pg=p0 prev=1 cpl", "vdl lsn=2"],
+  ["an empty new segment does not answer a recovery", "M3", "holds", VDL, JOINT, recovery("b1,c1")],
+  ["a recovery counts the answer of an empty new segment", "M3", "violated",
+    VDL, JOINT, recovery("b1,c2")],
+]);
 
-checkRows("giving up an AZ", "write,store,vdl", [
+// deno-fmt-ignore
+checkRows("write,store,vdl", [
   SIX_COPIES,
   FIRST_RECORD,
   stores("a1 b1 c1 c2"),
   VDL,
 ], [
-  ["loses a record that is on two of four", "M3", "violated", FOUR],
-  ["keeps a record that is on three of four", "M3", "holds", stores("a2"), FOUR],
+  ["dropping an AZ leaves a durable record on two of four segments", "M3", "violated", FOUR],
+  ["dropping an AZ leaves a durable record on three of four segments", "M3", "holds",
+    stores("a2"), FOUR],
 ]);
 
-checkRows("a newcomer whose disk is not recorded", "write,ack,vdl", [OLD, FIRST_RECORD], [
-  ["may be hydrated", "M3", "unknown", ack("a1", 1), ack("c1", 1), VDL, FINAL],
+// deno-fmt-ignore
+checkRows("write,ack,vdl", [OLD, FIRST_RECORD], [
+  ["the records that a new segment stores are not recorded", "M3", "unknown",
+    ack("a1", 1), ack("c1", 1), VDL, FINAL],
 ]);
 
-describe("other stores raise no alarm", () => {
+describe("membership changes in other stores", () => {
   const commit = (lsn: number, segments: string) => [
     `write lsn=${lsn} pg=p0 prev=${lsn - 1} txn=t${lsn} cpl commit`,
     stores(segments, lsn),
@@ -135,7 +133,7 @@ describe("other stores raise no alarm", () => {
       `${i ? "read" : "write"}=${typeof rule === "number" ? `${rule}/all` : rule}`
     ).join(" ");
   const runs: Record<string, string[]> = {
-    "in-sync replicas shrink and grow": [
+    "Kafka's in-sync replicas shrink and grow": [
       group("a,b,c", 3, 1),
       ...commit(1, "a b c"),
       group("a,b", 2, 1),
@@ -155,7 +153,7 @@ describe("other stores raise no alarm", () => {
       group("b,c,d", 2),
       ...commit(3, "b d"),
     ],
-    "Raft uses joint consensus": [
+    "Raft replaces a voter by joint consensus": [
       group("a,b,c", 2),
       ...commit(1, "a c"),
       group("a,b,c,d", "2/{a,b,c}&2/{a,b,d}"),
@@ -164,9 +162,11 @@ describe("other stores raise no alarm", () => {
       group("a,b,d", 2),
       ...commit(3, "a d"),
     ],
-    "a bucket is the only member": [group("s", 1), ...commit(1, "s")],
+    "an object storage bucket is the only member of a group": [group("s", 1), ...commit(1, "s")],
   };
   for (const [name, lines] of Object.entries(runs)) {
-    it(name, () => assertEquals(alarmsOn(traceOf("write,store,commit-acked", ...lines)), []));
+    it(`no invariant is violated if ${name}`, () => {
+      assertEquals(alarmsOn(traceOf("write,store,commit-acked", ...lines)), []);
+    });
   }
 });

@@ -1,17 +1,18 @@
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { neighbourInvariants } from "../catalogue.ts";
 import cases from "../../testing/neighbour_cases.txt" with { type: "text" };
+import { describeVerdict } from "../../testing/case_table.ts";
 import { traceOf, verdictsOn } from "../../testing/verdicts.ts";
 
 const HEADER = "trace version=2 clock=order profile=neighbours";
 
 // Each case begins with a comment that gives the invariant, the verdict, a count (of checks if the
-// invariant holds, of violations if there are several) and a title. A `# says:` line gives a part
-// of the expected explanation.
+// invariant holds, of violations if there are several) and a situation. A `# says:` line gives a
+// part of the expected explanation.
 for (const text of cases.split("\n\n")) {
-  const [, title, code, expected] = /^# ((\w+) (.+?): .+)/.exec(text)!;
+  const [, code, expected, situation] = /^# (\w+) (.+?): (.+)/.exec(text)!;
   const [, says = ""] = /^# says: (.+)/m.exec(text) ?? [];
-  Deno.test(title!, () => {
+  Deno.test(`${describeVerdict(code!, expected!.split(" ")[0]!)} if ${situation}`, () => {
     const asked = neighbourInvariants.filter((invariant) => invariant.code === code);
     const { verdict, checks, violations, found } = verdictsOn(`${HEADER}\n${text}\n`, asked)[0]!;
     const count = verdict === "holds" ? ` ${checks}` : violations > 1 ? ` ${violations}` : "";
@@ -20,7 +21,7 @@ for (const text of cases.split("\n\n")) {
   });
 }
 
-Deno.test("a storage trace triggers no invariant of the neighbours", () => {
+Deno.test("a storage trace triggers no invariant of the neighbouring designs, such as a classic WAL", () => {
   const trace = traceOf("commit-acked,crash", "commit-acked txn=t1 scn=1", "crash node=w", "end");
   const verdicts = verdictsOn(trace, neighbourInvariants).map(({ verdict }) => verdict);
   assertEquals(new Set(verdicts), new Set(["not-applicable"]));

@@ -27,7 +27,7 @@ import {
   violation,
   when,
 } from "../../monitor/mod.ts";
-import { staysInTheLog } from "../recovery/survival.ts";
+import { staysInTheLog } from "../shared/survival.ts";
 
 type Ack = EventOf<"commit-acked">;
 

@@ -191,11 +191,9 @@ class Segment extends Process {
   }
 }
 
-/**
- * The LSN allocation limit (LAL), and how far above VDL a writer may get before it stops starting
- * new work.
- */
+/** The LSN allocation limit (LAL). */
 const LAL = 50;
+/** How far above VDL a writer may get before it stops starting new work. */
 const MOST_AHEAD = 20;
 
 class Writer extends Process {
@@ -261,7 +259,8 @@ class Writer extends Process {
     const { log, volume } = this;
     const { txn, undoes, ends, group = volume.dice.pick(volume.groups) } = change;
     const page = ends === "commit" ? undefined : change.page ?? group.somePage();
-    const lsn = ++this.#allocated;
+    this.#allocated++;
+    const lsn = this.#allocated;
     const prev = lastLsn(log, (it) => it.group === group);
     const fields = [
       `write lsn=${lsn} pg=${group.name} prev=${prev}`,
@@ -303,7 +302,7 @@ class Writer extends Process {
   /** Receives up to `most` acks, usually in the order in which they were sent. */
   hearAcks(most: number): void {
     const { acks, volume } = this;
-    while (most-- > 0 && acks.length > 0) {
+    for (let heard = 0; heard < most && acks.length > 0; heard++) {
       const next = volume.dice.chance(0.8) ? 0 : volume.dice.below(acks.length);
       const { segment, record, scl, mepoch } = acks.splice(next, 1)[0]!;
       if (mepoch !== this.members.get(segment.group)!.epoch) continue;
@@ -468,7 +467,10 @@ class Replica extends Process {
     if (segment.scl < lastLsn(visible)) return;
     const page = segment.group.somePage();
     const changes = visible.filter((record) => record.page === page);
-    if (fault === "stale-page" && changes.pop()) broken.set("P1", `${page} is stale at ${at}`);
+    if (fault === "stale-page" && changes.length > 0) {
+      changes.pop();
+      broken.set("P1", `${page} is stale at ${at}`);
+    }
     const fields = `instance=${this} view=${name} lsn=${lastLsn(changes)} vepoch=${writer.epoch}`;
     segment.say(`read page=${page} at=${at} seg=${segment} ${fields}`);
   }
@@ -532,7 +534,7 @@ class Volume extends Run {
   play(steps: number): this {
     this.writer.say(`open instance=${this.writer} role=writer vepoch=1`);
     this.#replica.say(`open instance=${this.#replica} role=replica vepoch=1`);
-    while (steps-- > 0) this.#step();
+    for (let step = 0; step < steps; step++) this.#step();
     if (this.dice.chance(0.6) || this.fault) {
       for (const segment of this.#segments) segment.restart();
       if (this.fault) this.#failOver();

@@ -52,7 +52,8 @@ class Volume {
   replica: { shows: State; atLeast: State };
 
   constructor(readonly name: string, readonly origin: State, public term: number) {
-    this.tip = this.committed = origin;
+    this.tip = origin;
+    this.committed = origin;
     this.history = new Set([origin]);
     this.highestLsn = origin.lsn;
     this.replica = { shows: origin, atLeast: EMPTY };
@@ -110,8 +111,9 @@ export class BranchingStore {
     const { hasTerms, repeatsValues } = this.#options;
     const { tip: parent, term } = volume;
     const page = dice.pick(PAGES);
-    const time = ++this.#counter;
-    const lsn = hasTerms ? parent.lsn + 1 : ++volume.highestLsn;
+    const time = this.#nextNumber();
+    if (!hasTerms) volume.highestLsn++;
+    const lsn = hasTerms ? parent.lsn + 1 : volume.highestLsn;
     const version = { lsn, value: `a${repeatsValues ? dice.below(3) : time}` };
     volume.tip = { lsn, term, parent, time, pages: new Map(parent.pages).set(page, version) };
     volume.undecided.push(volume.tip);
@@ -124,6 +126,12 @@ export class BranchingStore {
       `page=${page} txn=t${time} cpl commit time=${time}${pterm} value=${version.value}`;
     this.#record(volume, `write lsn=${lsn} pg=g prev=${parent.lsn} ${fields}`, volume.tip);
     if (dice.chance(0.7)) this.#commit(volume);
+  }
+
+  /** A number that no time or name has used yet. */
+  #nextNumber(): number {
+    this.#counter++;
+    return this.#counter;
   }
 
   #commit(volume: Volume): void {
@@ -144,29 +152,32 @@ export class BranchingStore {
     const from = dice.pick([volume.committed, ...volume.undecided]);
     if (!this.#options.hasTerms) volume.undecided = path(volume.committed, from).slice(1);
     [volume.tip, volume.waiting] = [from, []];
-    this.#record(volume, `recovery vepoch=${++volume.term} from=${from.lsn}`, from);
+    volume.term++;
+    this.#record(volume, `recovery vepoch=${volume.term} from=${from.lsn}`, from);
     this.#openWriter(volume);
   }
 
   /** Backtracks a volume to an earlier state, a later state, or an abandoned branch. */
   backtrack(volume: Volume, dice: Dice): void {
     const state = dice.pick([...volume.history]);
-    volume.tip = volume.committed = state;
-    [volume.undecided, volume.waiting] = [[], []];
+    volume.tip = state;
+    volume.committed = state;
+    volume.undecided = [];
+    volume.waiting = [];
     volume.replica = { shows: state, atLeast: EMPTY };
     if (this.#options.hasTerms) volume.term++;
     this.#record(volume, `backtrack target=${state.lsn} actual=${state.lsn}`, state);
   }
 
   clone(source: Volume, dice: Dice): void {
-    const name = `v${++this.#counter}`;
+    const name = `v${this.#nextNumber()}`;
     const state = this.#somePoint(source, dice);
     this.lines.push(`clone of=${source.name} as=${name} at=${state.lsn}${this.#termOf(state)}`);
     this.#add(new Volume(name, state, source.term + dice.below(2)));
   }
 
   snapshot(volume: Volume, dice: Dice): void {
-    const name = `s${++this.#counter}`;
+    const name = `s${this.#nextNumber()}`;
     const state = this.#somePoint(volume, dice);
     this.#snapshots.push({ name, of: volume, state });
     this.#record(volume, `snapshot name=${name} at=${state.lsn}`, state);
@@ -177,7 +188,7 @@ export class BranchingStore {
     const snapshot = dice.chance(0.7) ? dice.pick(this.#snapshots) : undefined;
     const { of, state } = snapshot ?? { of: volume, state: this.#somePoint(volume, dice) };
     if (!snapshot && state === volume.origin) return;
-    const name = `v${++this.#counter}`;
+    const name = `v${this.#nextNumber()}`;
     const fields = snapshot ? `snapshot=${snapshot.name}` : `time=${state.time}`;
     this.lines.push(
       `restore of=${of.name} as=${name} at=${state.lsn} ${fields}${this.#termOf(state)}`,
@@ -229,7 +240,8 @@ export class BranchingStore {
     const allowed = candidates.map((candidate) => lineOf(versionIn(candidate, page)));
     const falsified = [...new Set(this.#versions.map(lineOf)).difference(new Set(allowed))];
     const line = lineOf(versionIn(state, page));
-    this.reads.push({ index: this.lines.push(line) - 1, falsified });
+    this.reads.push({ index: this.lines.length, falsified });
+    this.lines.push(line);
     // A read point may lie anywhere, so it says nothing about the latest state of its reader.
     return possible[allowed.indexOf(line)]!;
   }

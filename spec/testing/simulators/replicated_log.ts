@@ -89,7 +89,7 @@ abstract class ReplicatedLog extends Run {
     this.#leaders.push(new Leader(this, 1, this.members, this.firstHost));
     this.leader.say(`open instance=${this.leader} role=writer vepoch=1`);
     for (const member of this.members) member.follows = this.leader;
-    while (steps-- > 0) this.#step();
+    for (let step = 0; step < steps; step++) this.#step();
     if (this.dice.chance(0.7) || this.fault) this.#finish();
     // A trace may not name a spare server that no `group` line has.
     const spares = this.servers.filter((server) => !this.#everMembers.has(server));
@@ -153,7 +153,8 @@ abstract class ReplicatedLog extends Run {
     const { log, epoch } = leader;
     const position = (log.at(-1)?.position ?? this.origin) + this.dice.pick(this.entrySizes);
     const lsn = this.lsnOf(leader, position);
-    const txn = isCommit ? `t${++this.#txns}` : undefined;
+    if (isCommit) this.#txns++;
+    const txn = isCommit ? `t${this.#txns}` : undefined;
     const entry = { index: log.length + 1, position, lsn, epoch, txn, holders: new Set<Server>() };
     if (txn) leader.client.say(`commit-requested txn=${txn}`);
     const marks = txn ? `txn=${txn} cpl commit` : "cpl";
@@ -345,7 +346,8 @@ abstract class ReplicatedLog extends Run {
   }
 
   protected regroup(next: Server[], by: Process): void {
-    const line = `membership-epoch pg=g mepoch=${++this.#mepoch}`;
+    this.#mepoch++;
+    const line = `membership-epoch pg=g mepoch=${this.#mepoch}`;
     by.say(line);
     for (const server of new Set([...this.members, ...next])) {
       this.#everMembers.add(server);

@@ -28,7 +28,11 @@ export class Dice extends Random {
   /** Runs one of the steps, chosen with the given probabilities in percent. */
   takeOne(...steps: readonly (readonly [percent: number, step: () => void])[]): void {
     let left = this.below(100);
-    steps.find(([percent]) => (left -= percent) < 0)![1]();
+    for (const [percent, step] of steps) {
+      if (left < percent) return step();
+      left -= percent;
+    }
+    throw new RangeError("the probabilities add up to less than 100");
   }
 }
 
@@ -171,8 +175,9 @@ function withoutRedundantTerms(line: string, run: Run, kinds: ReadonlySet<string
   return line.replace(/^((?:store|ack|baseline) .*) term=\d+/, "$1");
 }
 
-/** The time between two events, and the bound on clock offsets. Unit: microseconds. */
+/** The time between two events, in microseconds. */
 const TICK = 100;
+/** The bound on clock offsets, in microseconds. */
 const CLOCK_ERROR = 300;
 
 /** The trace that a recorder writes of a run. */

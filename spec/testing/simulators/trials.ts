@@ -77,11 +77,12 @@ export class Trial {
   /** The verdicts, or the error with which the monitor rejects the trace. */
   get outcome(): readonly Verdict[] | TraceError {
     try {
-      return this.#outcome ??= verdictsOn(this.trace);
+      this.#outcome ??= verdictsOn(this.trace);
     } catch (error) {
-      if (error instanceof TraceError) return this.#outcome = error;
-      throw error;
+      if (!(error instanceof TraceError)) throw error;
+      this.#outcome = error;
     }
+    return this.#outcome;
   }
 
   /** The verdicts, or an empty list if the trace is rejected. */

@@ -26,7 +26,7 @@ import {
   violation,
   when,
 } from "../../monitor/mod.ts";
-import { staysInTheLog } from "./survival.ts";
+import { staysInTheLog } from "../shared/survival.ts";
 
 /**
  * S18 truncates above VCL, and S17 above VDL. With multi-record mini-transactions, only VDL is

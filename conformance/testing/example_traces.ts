@@ -3,9 +3,9 @@
  *
  * @module
  */
-import type { InvariantStatement } from "../monitor/mod.ts";
+import type { InvariantStatement } from "../../spec/monitor/mod.ts";
 
-/** The traces in a folder, by file name. Called at load time, before tests drop read permission. */
+/** The traces in a folder, by file name. */
 function tracesIn(folder: string): ReadonlyMap<string, string> {
   const url = new URL(`../../traces/${folder}/`, import.meta.url);
   const names = [...Deno.readDirSync(url)].map(({ name }) => name).sort();

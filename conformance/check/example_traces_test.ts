@@ -1,26 +1,26 @@
 import { assert, assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import { type EventOf, locate, parse } from "../../../traces/mod.ts";
-import { allInvariants, invariantsFor } from "../catalogue.ts";
-import { examplesOf, fileNameOf, satisfying, violating } from "../../testing/examples.ts";
-import { unbreakable } from "../../testing/one_line_changes.ts";
-import { verdictsOn } from "../../testing/verdicts.ts";
+import { type EventOf, locate, parse } from "../../traces/mod.ts";
+import { allInvariants, invariantsFor } from "../../spec/invariants/catalogue.ts";
+import { examplesOf, fileNameOf, satisfying, violating } from "../testing/example_traces.ts";
+import { unbreakable } from "../../spec/testing/one_line_changes.ts";
+import { verdictsOn } from "../../spec/testing/verdicts.ts";
 
 const verdictsOf = (trace: string) =>
   verdictsOn(trace, invariantsFor(parse(trace)[0] as EventOf<"trace">));
 
 describe("the catalogue of invariants", () => {
-  it("has an id and a code of its own for each", () => {
+  it("no two invariants share a name or a code", () => {
     assertEquals(new Set(allInvariants.map(({ id }) => id)).size, allInvariants.length);
     assertEquals(new Set(allInvariants.map(({ code }) => code)).size, allInvariants.length);
   });
 
-  it("has a satisfying and a violating trace for each, and no others", () => {
+  it("every invariant has one satisfying and one violating example trace, and there are no others", () => {
     const names = allInvariants.map(fileNameOf).sort();
     assertEquals([[...satisfying.keys()], [...violating.keys()]], [names, names]);
   });
 
-  it("states each in one sentence with a source", () => {
+  it("every invariant is stated in one sentence and names its source", () => {
     for (const { code, id, statement, source } of allInvariants) {
       assert(
         /^[A-Z].*[^.]\.$/.test(statement) && !statement.includes(". "),
@@ -33,20 +33,20 @@ describe("the catalogue of invariants", () => {
 });
 
 for (const invariant of allInvariants) {
-  const { code, id } = invariant;
+  const name = `${invariant.id} (${invariant.code})`;
   const { validTrace, violatingTrace } = examplesOf(invariant);
-  describe(`${code} ${id}`, () => {
-    it("holds on its valid trace, which violates nothing", () => {
+  describe(`the example traces of ${name}`, () => {
+    it(`${name} holds on its satisfying example, which violates no invariant`, () => {
       const verdicts = verdictsOf(validTrace);
       assertEquals(verdicts.flatMap(({ found }) => found?.invariant.code ?? []), []);
       assertEquals(verdicts.find((one) => one.invariant === invariant)!.verdict, "holds");
     });
 
-    it("is violated by a change of one line of that trace", () => {
+    it(`${name} can be violated by changing one line of its satisfying example`, () => {
       assertEquals(unbreakable(parse(validTrace), [invariant]), []);
     });
 
-    it("is violated by the last line of the other trace, which violates nothing earlier", () => {
+    it(`${name} is violated on the last line of its violating example, not earlier`, () => {
       const last = locate(violatingTrace).at(-1)!.line;
       const all = verdictsOf(violatingTrace).flatMap(({ found }) => found ?? []);
       assertEquals(all.filter(({ line }) => line < last).map((one) => one.invariant.code), []);
