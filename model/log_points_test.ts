@@ -4,6 +4,7 @@ import { describe, it } from "@std/testing/bdd";
 import { completeUpto, type Link, pgclByRecord, vclOf, vdlOf } from "./log_points.ts";
 import { fourOfSix, meets } from "./quorum/quorum.ts";
 import { type Lsn, NO_LSN, type PgId, type RedoRecord, type SegmentId } from "./terms.ts";
+import { runs } from "./testing/samples.ts";
 import { membersDrawn, subsetsOf } from "./testing/small_volumes.ts";
 
 /** A well-formed chain through these LSNs. */
@@ -28,34 +29,34 @@ const chainAndHeld = fc.uniqueArray(fc.integer({ min: 1, max: 60 }), { maxLength
 
 const has = (held: readonly Link[], lsn: Lsn) => held.some((record) => record.lsn === lsn);
 
-describe("completeUpto", () => {
-  it("follows back-links: the LSNs of a group are not consecutive", () => {
+describe("the computation of a segment's SCL", () => {
+  it("the SCL computation follows back-links through LSNs that are not consecutive", () => {
     assertEquals(completeUpto(NO_LSN, odd), 107n);
   });
 
-  it("is inclusive, and stops at the first missing record", () => {
+  it("the SCL computation returns the last record before the first missing record", () => {
     assertEquals(completeUpto(NO_LSN, [r101]), 101n);
     assertEquals(completeUpto(NO_LSN, [r101, r105, r107]), 101n);
     assertEquals(completeUpto(NO_LSN, [r103]), NO_LSN);
     assertEquals(completeUpto(NO_LSN, []), NO_LSN);
   });
 
-  it("starts behind what is known to be complete", () => {
+  it("the SCL computation continues from an LSN that is already known to be complete", () => {
     assertEquals(completeUpto(103n, [r105, r107]), 107n);
     assertEquals(completeUpto(103n, [r101, r107]), 103n);
   });
 
-  it("crosses a range that a recovery annulled, for the next record links to the survivor", () => {
+  it("the SCL computation crosses an annulled range by the next record's back-link", () => {
     const next: Link = { lsn: 10_000_102n, prev: 101n };
     assertEquals(completeUpto(NO_LSN, [r101, next]), 10_000_102n);
   });
 
-  it("ends even if a link points to itself or ahead", () => {
+  it("the SCL computation terminates on a back-link that points to itself or forward", () => {
     assertEquals(completeUpto(NO_LSN, [{ lsn: 0n, prev: 0n }]), NO_LSN);
     assertEquals(completeUpto(7n, [{ lsn: 9n, prev: 7n }, { lsn: 7n, prev: 9n }]), 9n);
   });
 
-  it("finds the last record up to which all are held, in any order and twice (property)", () => {
+  it("the SCL computation matches its definition on shuffled and duplicated records", () => {
     fc.assert(
       fc.property(chainAndHeld, ({ chain, held }) => {
         const ends = chain.filter(({ lsn }) =>
@@ -63,7 +64,7 @@ describe("completeUpto", () => {
         );
         assertEquals(completeUpto(NO_LSN, held), ends.at(-1)?.lsn ?? NO_LSN);
       }),
-      { seed: 2018, numRuns: 1000 },
+      { seed: 2018, numRuns: runs(1000) },
     );
   });
 });
@@ -119,11 +120,11 @@ const sclsOf = (records: readonly Stored[]) =>
   );
 
 function holdsFor(check: (log: Stored[]) => void): void {
-  fc.assert(fc.property(anyLog, check), { seed: 2018, numRuns: 1000 });
+  fc.assert(fc.property(anyLog, check), { seed: 2018, numRuns: runs(1000) });
 }
 
-describe("the points of any log agree with their definitions read plainly (property)", () => {
-  it("PGCL by records: the highest record with all of its group up to it on 4 copies", () => {
+describe("the log points of random logs", () => {
+  it("a group's complete LSN (PGCL) is the last record up to which all are on a write quorum", () => {
     holdsFor((log) => {
       const records = of(log, "pg1");
       const complete = records.filter(({ lsn }) =>
@@ -133,13 +134,13 @@ describe("the points of any log agree with their definitions read plainly (prope
     });
   });
 
-  it("PGCL by SCL is never above PGCL by records", () => {
+  it("a PGCL computed from segments' SCLs is never above the PGCL computed record by record", () => {
     holdsFor((log) => {
       assertEquals(pgclByScl(sclsOf(of(log, "pg1"))) <= byRecord(log, "pg1"), true);
     });
   });
 
-  it("VCL: the highest record with all of the volume up to it on 4 copies", () => {
+  it("VCL is the last record up to which all records of the volume are on a write quorum", () => {
     holdsFor((log) => {
       const complete = log.filter(({ lsn }) =>
         log.every((record) => record.lsn > lsn || record.on.length >= 4)
@@ -148,7 +149,7 @@ describe("the points of any log agree with their definitions read plainly (prope
     });
   });
 
-  it("VCL: the predecessor of the least record above the PGCL of its group", () => {
+  it("VCL is the record just before the first record that is above its group's PGCL", () => {
     holdsFor((log) => {
       const next = ["pg1", "pg2"]
         .map((pg) => of(log, pg).find(({ lsn }) => lsn > byRecord(log, pg)))
@@ -158,7 +159,7 @@ describe("the points of any log agree with their definitions read plainly (prope
     });
   });
 
-  it("VDL: a CPL at or below VCL with no CPL between them", () => {
+  it("VDL is the highest consistency point at or below VCL", () => {
     holdsFor((log) => {
       const vcl = vclOf(log, (pg) => byRecord(log, pg));
       const cpls = log.filter(({ lsn, cpl }) => cpl && lsn <= vcl).map(({ lsn }) => lsn);
@@ -166,7 +167,7 @@ describe("the points of any log agree with their definitions read plainly (prope
     });
   });
 
-  it("VCL and VDL of a log cut at VDL are those of the whole log", () => {
+  it("dropping the log up to VDL changes neither VCL nor VDL", () => {
     holdsFor((log) => {
       const pgcl = (pg: PgId) => byRecord(log, pg);
       const vcl = vclOf(log, pgcl);
@@ -178,7 +179,7 @@ describe("the points of any log agree with their definitions read plainly (prope
     });
   });
 
-  it("PGCL from any record below it is the same, and asks nothing about what lies below", () => {
+  it("computing PGCL from a later starting LSN gives the same result without the earlier records", () => {
     holdsFor((log) => {
       const records = of(log, "pg1");
       const pgcl = byRecord(log, "pg1");
@@ -191,19 +192,19 @@ describe("the points of any log agree with their definitions read plainly (prope
   });
 });
 
-describe("what lies at or below the start is taken as given", () => {
-  it("VCL steps over records that their group does not cover", () => {
+describe("log points computed from a starting LSN", () => {
+  it("VCL treats records at or below its starting LSN as durable", () => {
     const log = [{ lsn: 4n, pg: "pg1" }, { lsn: 5n, pg: "pg2" }];
     assertEquals(vclOf(log, (pg) => pg === "pg2" ? 5n : NO_LSN, 4n), 5n);
   });
 
-  it("VDL does not fall back to a CPL below it", () => {
+  it("VDL never falls to a consistency point below its starting LSN", () => {
     assertEquals(vdlOf([{ lsn: 5n, cpl: true }], 9n, 7n), 7n);
   });
 });
 
-describe("the points of a log without records", () => {
-  it("are the LSN before the first, or where it starts", () => {
+describe("the log points of an empty log", () => {
+  it("PGCL, VCL and VDL of an empty log are zero, or the starting LSN if one is given", () => {
     assertEquals(pgclByRecord([], () => true), NO_LSN);
     assertEquals([vclOf([], () => 9n), vdlOf([], 9n)], [NO_LSN, NO_LSN]);
     assertEquals([vclOf([], () => 9n, 7n), vdlOf([], 9n, 7n)], [7n, 7n]);
@@ -253,58 +254,58 @@ const pgclInFigure = (pg: PgId) =>
 const byScl = (pg: PgId) =>
   pgclByScl(Object.fromEntries([..."ABCDEF"].map((copy) => [copy, scl(pg, copy)])));
 
-describe("Figure 3 of S18", () => {
-  it("the SCLs that the figure prints", () => {
+describe("the log points in Figure 3 of the 2018 Aurora paper", () => {
+  it("the computed SCLs match Figure 3 of the 2018 Aurora paper", () => {
     const scls = (pg: PgId) => [..."ABCDEF"].map((copy) => scl(pg, copy));
     assertEquals(scls("pg1"), [101n, 105n, 107n, 103n, 103n, 101n]);
     assertEquals(scls("pg2"), [106n, 100n, 102n, 100n, 102n, 106n]);
   });
 
-  it("record by record: PGCL 103 and 104, VCL 104, as the figure says", () => {
+  it("counting quorums per record gives the PGCLs and VCL of Figure 3 (Aurora 2018)", () => {
     assertEquals([pgclInFigure("pg1"), pgclInFigure("pg2")], [103n, 104n]);
     assertEquals(vclOf(log, pgclInFigure), 104n);
   });
 
-  it("by the fourth-highest SCL: PGCL 103 and 102, VCL 103, as the prose would have it", () => {
+  it("taking the fourth-highest SCL as PGCL gives VCL 103, not the 104 of Figure 3 (Aurora 2018)", () => {
     assertEquals([byScl("pg1"), byScl("pg2")], [103n, 102n]);
     assertEquals(vclOf(log, byScl), 103n);
   });
 
-  it("VCL is not the least PGCL: 104, not 103", () => {
+  it("VCL can be higher than the lowest PGCL of a volume's groups", () => {
     assertEquals([pgclInFigure("pg1"), vclOf(log, pgclInFigure)], [103n, 104n]);
   });
 
-  it("VCL is not the greatest PGCL: with 106 durable PGCL2 is 106, and VCL still 104", () => {
+  it("VCL can be lower than the highest PGCL of a volume's groups", () => {
     const pgcl: Record<PgId, Lsn> = { pg1: pgclInFigure("pg1"), pg2: 106n };
     assertEquals(vclOf(log, (pg) => pgcl[pg]!), 104n);
   });
 });
 
-describe("recovery of PG2 of Figure 3 from each of the 20 read quorums", () => {
+describe("recovery of group 2 in Figure 3 (Aurora 2018) from each read quorum", () => {
   const quorums = subsetsOf("ABCDEF").filter((set) => set.length === 3);
   const highestScl = (copies: string) =>
     [...copies].map((copy) => scl("pg2", copy)).reduce((one, other) => one > other ? one : other);
   const union = (copies: string) =>
     completeUpto(0n, [...copies].flatMap((copy) => held("pg2", copy)));
 
-  it("by the highest SCL: BCD, BCE, BDE and CDE fall back to 102 and lose the durable 104", () => {
+  it("recovering from the highest SCL loses a durable record of Figure 3 in 4 of 20 read quorums", () => {
     const found = quorums.filter((copies) => highestScl(copies) < pgclInFigure("pg2"));
     assertEquals(found.sort(), ["BCD", "BCE", "BDE", "CDE"]);
     assertEquals(found.map(highestScl), [102n, 102n, 102n, 102n]);
   });
 
-  it("by the highest SCL: sound for the PGCL of the prose, none falls below 102", () => {
+  it("recovering from the highest SCL is safe in Figure 3 if PGCL is also computed from SCLs", () => {
     assertEquals(quorums.filter((copies) => highestScl(copies) < byScl("pg2")), []);
   });
 
-  it("by the union of records: every one of the 20 reaches 104 or more", () => {
+  it("recovering from the union of records keeps all durable records of Figure 3 in every read quorum", () => {
     assertEquals(quorums.length, 20);
     assertEquals(quorums.filter((copies) => union(copies) < pgclInFigure("pg2")), []);
   });
 });
 
-describe("worked examples", () => {
-  it("S17 §4.1: complete to 1007, CPLs 900, 1000 and 1100: VCL 1007, VDL 1000", () => {
+describe("worked examples of VCL and VDL", () => {
+  it("a log complete to LSN 1007 with consistency points 900, 1000 and 1100 has VDL 1000", () => {
     const records = Array.from({ length: 1100 }, (_, i): RedoRecord => ({
       lsn: BigInt(i + 1),
       pg: i % 2 ? "pg2" : "pg1",
@@ -318,7 +319,7 @@ describe("worked examples", () => {
     assertEquals([vcl, vdlOf(records, vcl)], [1007n, 1000n]);
   });
 
-  it("ordered commit: LSN 2 on four copies waits for LSN 1, and one ack moves VDL over both", () => {
+  it("VDL waits for an earlier record of another group, then advances over both records at once", () => {
     const records: RedoRecord[] = [
       { lsn: 1n, pg: "pg1", prev: 0n, cpl: true, commits: "t1" },
       { lsn: 2n, pg: "pg2", prev: 0n, cpl: true, commits: "t2" },
@@ -335,7 +336,7 @@ describe("worked examples", () => {
     assertEquals(points({ 1: "ABCD", 2: "ABCD" }), [2n, 2n]);
   });
 
-  it("MTR cut: of the MTR {2, 3} only 2 is durable: VCL 2, VDL 1; with 3 durable both are 3", () => {
+  it("VDL stays below a mini-transaction until all of its records are durable", () => {
     const records: RedoRecord[] = [
       { lsn: 1n, pg: "pg1", prev: 0n, cpl: true },
       { lsn: 2n, pg: "pg1", prev: 1n, cpl: false },

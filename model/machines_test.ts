@@ -148,7 +148,7 @@ describe("the machines of a volume", () => {
     eventsOf("loseAz regainAz", { az: ["A", "B"] }),
   );
 
-  it("would be caught changing an old context", () => {
+  it("the test harness detects an action that mutates an earlier context", () => {
     const careless = segment.provide({
       actions: {
         applyNext: assign(({ context }) => {
@@ -162,7 +162,7 @@ describe("the machines of a volume", () => {
   });
 });
 
-describe("the machines of instances", () => {
+describe("the machines of database instances and clusters", () => {
   machineLaws(
     "reader",
     reader,
@@ -302,7 +302,7 @@ describe("the machines of clones and of growth", () => {
   );
 });
 
-it("a machine with an empty action, or an event that it never takes, is found", () => {
+it("the test harness detects actions without effect, and events that no state handles", () => {
   const mute = setup({
     types: { events: {} as { readonly type: "store" | "acknowledge" } },
     actions: {

@@ -2,6 +2,7 @@ import { assert, assertEquals, assertFalse } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { explore, type GlobalState, stateProperties } from "../../checker/mod.ts";
 import { play } from "../testing/machines.ts";
+import { sampleOf } from "../testing/samples.ts";
 import {
   archive,
   type ArchiveEvent,
@@ -39,39 +40,39 @@ const windowAfter = (...events: readonly ArchiveEvent[]) => {
   return [earliest, latest];
 };
 
-describe("what can be made of a backup", () => {
-  it("is the log up to a CPL that was written by the time that is asked for", () => {
+describe("the contents of a restore", () => {
+  it("a restore to a time ends at the last consistency point written by that time", () => {
     assertEquals([0, 1, 9].map((time) => consistentPointAt(contents, time)), [1n, 3n, 3n]);
     assertEquals(consistentPointAt({ ...contents, log: log.slice(0, 2) }, 9), 1n);
     assertEquals(consistentPointAt({ ...contents, log: [] }, 9), 0n);
   });
 
-  it("has of each block the last record up to there", () => {
+  it("a restore gives each page its last record at or below the restore point", () => {
     assertEquals(replayLog({}, log, 1n), { x: 1n });
     assertEquals(replayLog({ x: 1n, z: 1n }, log, 3n), { x: 2n, y: 3n, z: 1n });
   });
 
-  it("needs of each group what it has of the log up to there", () => {
+  it("a restore point names the last record that it needs from each protection group", () => {
     assertEquals(markOf(log, 3n), { at: 3n, last: { p1: 2n, p2: 3n } });
     assertEquals(markOf(log, 0n), { at: 0n, last: {} });
   });
 });
 
 describe("the backup store", () => {
-  it("has no window before all of a time that is over is staged", () => {
+  it("the backup store has no restorable time until the whole log of a past tick is staged", () => {
     assertEquals(windowAfter(), [undefined, undefined]);
     assertEquals(windowAfter(refresh(1)), [undefined, undefined]);
     assertEquals(windowAfter(staged("p2"), refresh(2)), [undefined, undefined]);
     assertEquals(windowAfter(staged("p1"), refresh(1)), [0, 0]);
   });
 
-  it("lets the latest time wait for every group, and for the end of the tick", () => {
+  it("the latest restorable time waits for every group's log and for the end of the tick", () => {
     assertEquals(windowAfter(staged("p1"), refresh(2)), [0, 0]);
     assertEquals(windowAfter(staged("p1"), staged("p2"), refresh(2)), [1, 1]);
     assertEquals(windowAfter(staged("p1"), staged("p2"), refresh(1)), [0, 0]);
   });
 
-  it("drops what is older than the retention, but not what comes after the latest time", () => {
+  it("the backup store folds expired log into its base image, but keeps the latest restorable time", () => {
     const { base, log: kept } = play(
       archive({ retention: 1 }),
       staged("p1"),
@@ -83,7 +84,7 @@ describe("the backup store", () => {
     assertEquals(windowAfter(staged("p1"), refresh(9)), [0, 0]);
   });
 
-  it("keeps a snapshot with blocks of its own, once all of it is staged", () => {
+  it("a snapshot completes once its log is staged, and outlives the retention period", () => {
     const before = [staged("p1"), refresh(1)];
     const take: ArchiveEvent = { type: "takeSnapshot", name: "s1", mark: markOf(log, 3n) };
     assertFalse(play(archive({ retention: 1 }), ...before).can(take));
@@ -94,7 +95,7 @@ describe("the backup store", () => {
     });
   });
 
-  it("restores to a time in its window, and from a snapshot that it has", () => {
+  it("the backup store rejects a restore outside the restorable window or from an unknown snapshot", () => {
     const store = play(archive({ retention: 1 }), staged("p1"), staged("p2"), refresh(2));
     const can = (time: number) => store.can({ type: "restoreTo", time });
     assertEquals([can(0), can(1), can(2)], [false, true, false]);
@@ -102,10 +103,10 @@ describe("the backup store", () => {
   });
 });
 
-describe("a volume", () => {
+describe("the database in the backup model", () => {
   const restore: DatabaseEvent = { type: "restore", wanted: { time: 1 }, contents, since: 3n };
 
-  it("gives LSNs in order, links them within their group, ends an MTR with a CPL", () => {
+  it("the backup model's database links records within each group and marks mini-transaction ends", () => {
     assertEquals(log.map(({ lsn, prev, cpl }) => [lsn, prev, cpl]), [
       [1n, 0n, true],
       [2n, 1n, false],
@@ -113,7 +114,7 @@ describe("a volume", () => {
     ]);
   });
 
-  it("is made anew by a restore, and takes none once it is there", () => {
+  it("a restore creates a new database, and never overwrites an existing one", () => {
     const { context } = play(database, restore);
     assertEquals([context.at, context.blocks], [3n, { x: 2n, y: 3n }]);
     assertFalse(play(database, restore).can(restore));
@@ -121,7 +122,7 @@ describe("a volume", () => {
     assertFalse(play(database, { type: "create" }, { type: "stop" }).can(restore));
   });
 
-  it("writes only while it runs", () => {
+  it("the backup model's database accepts writes only while it is running", () => {
     const write: DatabaseEvent = { type: "write", batch: [{ pg: "p1" }], now: 0 };
     assertFalse(play(database).can(write));
     assertFalse(play(database, { type: "create" }, { type: "stop" }).can(write));
@@ -130,8 +131,8 @@ describe("a volume", () => {
   });
 });
 
-describe("a copy", () => {
-  it("lets go of what it has staged, of nothing else, and stages what is new", () => {
+describe("a storage node in the backup model", () => {
+  it("a storage node stages each record for backup once, and garbage-collects only staged records", () => {
     const collect = { type: "collect" };
     const store = { type: "store", records: [{ lsn: 2n }] };
     const stage = { type: "stage" };
@@ -145,7 +146,7 @@ describe("a copy", () => {
   });
 });
 
-describe("every reachable state of", () => {
+describe("the reachable states of the backup model", () => {
   const isConsistent = (state: GlobalState) => {
     const { base, log, earliest, latest } = archiveIn(state);
     const { now } = state.local("clock").context;
@@ -157,8 +158,8 @@ describe("every reachable state of", () => {
       : earliest <= latest && latest < now;
   };
 
-  for (const [name, { bounds }] of Object.entries(backupScopes)) {
-    it(`${name} has a window that lies before now, and blocks as of a CPL`, () => {
+  for (const [name, { bounds }] of sampleOf(backupScopes, "backup")) {
+    it(`in scope ${name}, the restorable window is in the past and the base image is consistent`, () => {
       const properties = stateProperties({ isConsistent });
       const { complete, violation } = explore(
         backupSystem(name, bounds),

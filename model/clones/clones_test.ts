@@ -1,6 +1,7 @@
 import { assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { explore, walkPath } from "../../checker/mod.ts";
+import { sampleOf } from "../testing/samples.ts";
 import { pagesAt } from "./branch.ts";
 import { rootOf, volumesPointingAt } from "./pages.ts";
 import { branchIn, cloneScopes, cloneSystem, pageTableIn } from "./system.ts";
@@ -26,8 +27,8 @@ function after(...path: readonly string[]) {
   return pageTableIn(walkPath(cloneSystem("two pages", TWO_PAGES), path).at(-1)!.after);
 }
 
-describe("a clone", () => {
-  it("points at the pages of its source", () => {
+describe("the pages of a cloned volume", () => {
+  it("a new clone shares all pages of its source and uses no extra storage", () => {
     const { pointers, contents, charged } = after(...FIRST_MTR, "v2.clones.v1");
     assertEquals(pointers["v2"], { p1: "v1.p1.1", p2: "v1.p2.2" });
     assertEquals(pointers["v2"], pointers["v1"]);
@@ -35,7 +36,7 @@ describe("a clone", () => {
     assertEquals(charged, { v1: 2 });
   });
 
-  it("and its source get a page of their own where they write", () => {
+  it("a clone and its source each copy a shared page when they write to it", () => {
     const { pointers, contents, charged } = after(
       ...FIRST_MTR,
       "v2.clones.v1",
@@ -50,7 +51,7 @@ describe("a clone", () => {
     assertEquals(charged, { v1: 4 });
   });
 
-  it("begins at VDL, though VCL may be ahead", () => {
+  it("a clone starts at the VDL of its source, even if VCL is higher", () => {
     const system = cloneSystem("VCL ahead", {
       ...TWO_PAGES,
       volumes: { ...TWO_PAGES.volumes, v1: { workload: [["p1"], ["p1", "p2"]] } },
@@ -64,7 +65,7 @@ describe("a clone", () => {
     assertEquals(pagesAt(source, 3n), { p1: 2n, p2: 3n });
   });
 
-  it("beyond the limit has copies, and a limit of its own", () => {
+  it("a clone beyond the sharing limit gets a full copy of its source's pages", () => {
     const system = cloneSystem("no sharing", { ...TWO_PAGES, sharing: 0 });
     const { after } = walkPath(system, [...FIRST_MTR, "v2.clones.v1"]).at(-1)!;
     const { pointers, contents, sources, charged } = pageTableIn(after);
@@ -73,9 +74,9 @@ describe("a clone", () => {
   });
 });
 
-describe("in every state of a family", () => {
-  for (const [name, { bounds }] of Object.entries(cloneScopes)) {
-    it(`${name}, each page is as its volume wrote it, and is shared within the family only`, () => {
+describe("the reachable states of a volume and its clones", () => {
+  for (const [name, { bounds }] of sampleOf(cloneScopes, "clone-rewound")) {
+    it(`in scope ${name}, each volume sees its own page versions, and only related clones share pages`, () => {
       const found = explore(cloneSystem(name, bounds), {
         properties: {
           always: ["pages"],

@@ -18,29 +18,29 @@ function inLine(readers: ClusterConfig["instances"], ...before: readonly Cluster
   return Object.keys(readers).filter((instance) => gone.can({ type: "choose", instance }));
 }
 
-describe("who takes the place of the writer", () => {
-  it("is of the lowest tier, whatever the sizes", () => {
+describe("the choice of a failover target", () => {
+  it("failover promotes the reader with the lowest tier number, whatever its size", () => {
     assertEquals(inLine({ r1: shape(2, 64), r2: shape(1, 2), r3: shape(15, 2) }), ["r2"]);
   });
 
-  it("is the largest of its tier, or any of those", () => {
+  it("within a tier, failover may promote any of the largest readers", () => {
     assertEquals(inLine({ r1: shape(1, 2), r2: shape(1, 4), r3: shape(2, 64) }), ["r2"]);
     assertEquals(inLine({ r1: shape(1, 4), r2: shape(1, 4), r3: shape(1, 2) }), ["r1", "r2"]);
   });
 
-  it("goes by the tiers of now", () => {
+  it("failover uses the current promotion tiers, not the initial ones", () => {
     const readers = { r1: shape(1, 2), r2: shape(2, 2) };
     assertEquals(inLine(readers, { type: "retier", instance: "r2", tier: 0 }), ["r2"]);
   });
 
-  it("is there", () => {
+  it("failover does not promote an unreachable reader", () => {
     const readers = { r1: shape(0, 2), r2: shape(1, 2) };
     const lost: ClusterEvent = { type: "lose", instance: "r1" };
     assertEquals(inLine(readers, lost), ["r2"]);
     assertEquals(inLine(readers, lost, { type: "attach", instance: "r1" }), ["r1"]);
   });
 
-  it("is the primary itself, made anew, where there is nobody else", () => {
+  it("failover recreates the writer instance only if there is no reader", () => {
     const recreate: ClusterEvent = { type: "recreate", instance: "w" };
     const alone = play(clusterOf({}), { type: "create" }, { type: "lose", instance: "w" });
     assertEquals(alone.can(recreate), true);
@@ -49,7 +49,7 @@ describe("who takes the place of the writer", () => {
     assertEquals(other.can(recreate), false);
   });
 
-  it("is one at a time", () => {
+  it("failover chooses another reader only after abandoning the first", () => {
     const lost = [{ type: "create" }, { type: "lose", instance: "w" }] as const;
     const machine = clusterOf({ r1: shape(1, 2), r2: shape(1, 2) });
     const chosen = play(machine, ...lost, { type: "choose", instance: "r1" });
@@ -60,7 +60,7 @@ describe("who takes the place of the writer", () => {
   });
 });
 
-describe("the cache that follows that of the writer", () => {
+describe("cluster cache management", () => {
   const follows = (instances: ClusterConfig["instances"], ...events: readonly ClusterEvent[]) => {
     const config = { instances, writer: "w" };
     return readerWithManagedCache(
@@ -71,7 +71,7 @@ describe("the cache that follows that of the writer", () => {
   const first = shape(0, 2);
   const second = shape(1, 2);
 
-  it("is that of the only reader of tier 0, if the writer is of tier 0 and as large", () => {
+  it("the writer's cache is mirrored only to a sole tier-0 reader of a tier-0 writer of equal size", () => {
     assertEquals(follows({ w: first, r1: first, r2: second }), "r1");
     assertEquals(follows({ w: first, r1: first, r2: first }), undefined);
     assertEquals(follows({ w: second, r1: first }), undefined);
@@ -79,7 +79,7 @@ describe("the cache that follows that of the writer", () => {
     assertEquals(follows({ w: first, r1: second }), undefined);
   });
 
-  it("is another when tiers change, or a reader is lost", () => {
+  it("the reader that mirrors the writer's cache changes with tier changes and lost readers", () => {
     const two = { w: first, r1: first, r2: second };
     const retier = (instance: string, tier: number) =>
       ({ type: "retier", instance, tier }) as const;
@@ -89,7 +89,7 @@ describe("the cache that follows that of the writer", () => {
   });
 });
 
-describe("a cluster", () => {
+describe("the status and endpoints of a cluster", () => {
   const machine = clusterOf({ r1: shape(0, 2), r2: shape(1, 2) });
   const failedOver = [
     { type: "create" },
@@ -98,12 +98,12 @@ describe("a cluster", () => {
     { type: "promote", epoch: 2 },
   ] as const;
 
-  it("does not fail over because a tier was changed", () => {
+  it("changing a promotion tier does not cause a failover", () => {
     const changed = play(machine, { type: "create" }, { type: "retier", instance: "r1", tier: 9 });
     assertEquals([changed.value, changed.context.writer], ["available", "w"]);
   });
 
-  it("is available again once the chosen one has the volume with an epoch of its own", () => {
+  it("a failover ends only when the chosen reader is promoted with a new volume epoch", () => {
     const chosen = play(machine, ...failedOver.slice(0, 3));
     assertEquals([chosen.value, chosen.can({ type: "promote", epoch: 1 })], [
       "failing-over",
@@ -113,7 +113,7 @@ describe("a cluster", () => {
     assertEquals([value, context.writer, context.epoch], ["available", "r1", 2]);
   });
 
-  it("moves its endpoints then: readers are led to the writer where there are no others", () => {
+  it("after a failover the endpoints move, and the reader endpoint falls back to the writer", () => {
     const endpoints = (...events: readonly ClusterEvent[]) => {
       const { context } = play(machine, ...failedOver, ...events);
       return [context.writerEndpoint, context.readerEndpoint];
@@ -126,7 +126,7 @@ describe("a cluster", () => {
   });
 });
 
-describe("an endpoint that a user made", () => {
+describe("custom endpoints of a cluster", () => {
   const custom = {
     one: { type: "reader", members: ["r1"] },
     rest: { type: "reader", excluded: ["r1"] },
@@ -151,18 +151,18 @@ describe("an endpoint that a user made", () => {
     { type: "promote", epoch: 2 },
   ];
 
-  it("leads to those on its list that are there, and have the role that it is for", () => {
+  it("a custom endpoint points to the listed instances that are reachable and have the right role", () => {
     assertEquals(endpoints(), { one: ["r1"], rest: ["r2"], any: ["r2", "w"] });
     assertEquals(endpoints(lose("r2")), { one: ["r1"], rest: [], any: ["w"] });
   });
 
-  it("keeps its list when roles change: it leads nowhere, or to who reads now", () => {
+  it("after a failover, a custom endpoint keeps its list and follows the instances' new roles", () => {
     assertEquals(endpoints(...failover), { one: [], rest: ["r2"], any: ["r2"] });
     const back = endpoints(...failover, { type: "attach", instance: "w" });
     assertEquals(back, { one: [], rest: ["r2", "w"], any: ["r2", "w"] });
   });
 
-  it("is moved only where it leads elsewhere", () => {
+  it("a custom endpoint is updated only when its targets have changed", () => {
     const created = play(machine, { type: "create" });
     assertEquals(created.can({ type: "pointCustom", endpoint: "one" }), false);
     const lost = play(machine, { type: "create" }, lose("r1"));
@@ -170,7 +170,7 @@ describe("an endpoint that a user made", () => {
     assertEquals(lost.can({ type: "pointCustom", endpoint: "rest" }), false);
   });
 
-  it("is there beside one for each instance, which stays with it", () => {
+  it("each instance endpoint still points to its own instance after a failover", () => {
     const { instanceEndpoints } = play(machine, { type: "create" }, ...failover).context;
     assertEquals(instanceEndpoints, { w: ["w"], r1: ["r1"], r2: ["r2"] });
   });

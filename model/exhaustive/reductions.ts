@@ -7,9 +7,9 @@ import { assert, assertEquals, assertGreater } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { explore } from "../../checker/mod.ts";
 import { countOrbits } from "../../checker/testing/plain_search.ts";
-import type { Bounds } from "../system/bounds.ts";
 import { storageScopes } from "../scopes/scopes.ts";
 import { durableRecords } from "../segment/segment_state.ts";
+import type { Bounds } from "../system/bounds.ts";
 import { storageSystem } from "../system/system.ts";
 import { onlyHearing, withExplicitMessages } from "../testing/explicit_network.ts";
 import { type LocalView, Names, reachableSets, whole } from "../testing/reachable.ts";
@@ -24,8 +24,8 @@ const merged: LocalView = (snapshot, actor) => {
   return [snapshot.value, durableRecords(snapshot.context).map(({ lsn }) => lsn)];
 };
 
-describe("steps taken as one", () => {
-  it("change nothing in what is durable, what the writer knows, its points, and what is down", () => {
+describe("the merging of a segment's receive, persist and sort steps", () => {
+  it("merging a segment's receive, persist and sort steps preserves the reachable durable states", () => {
     const bounds = { ...three, faults: { azs: 0, copies: 1 } };
     const names = new Names();
     const one = reachableSets(withoutSymmetry("merged", bounds), merged, names);
@@ -42,16 +42,16 @@ describe("steps taken as one", () => {
   });
 });
 
-describe("exchanges of copies and AZs", () => {
+describe("symmetry reduction over segments and AZs", () => {
   const { volume, ...rest } = { ...six, workload: commits(1) };
   const cases: Record<string, Bounds> = {
-    mtr: storageScopes["mtr"]!.bounds,
-    three,
-    "three, steps apart": { ...three, workload: commits(1), steps: "apart" },
-    "three, one down": { ...three, faults: { azs: 0, copies: 1 } },
-    "three, in the background": { ...three, workload: commits(1), background: true },
-    "six": { volume, ...rest },
-    "six, full and tail": { ...rest, volume: { groups: { "1": "fullAndTail" } } },
+    "a mini-transaction of two records": storageScopes["mtr"]!.bounds,
+    "three segments": three,
+    "three segments, unmerged steps": { ...three, workload: commits(1), steps: "apart" },
+    "three segments, one down": { ...three, faults: { azs: 0, copies: 1 } },
+    "three segments, garbage collection": { ...three, workload: commits(1), background: true },
+    "six segments": { volume, ...rest },
+    "full and tail segments": { ...rest, volume: { groups: { "1": "fullAndTail" } } },
     "two groups": {
       ...rest,
       volume: { groups: { "1": "threeCopies", "2": "threeCopies" } },
@@ -59,7 +59,7 @@ describe("exchanges of copies and AZs", () => {
     },
   };
   for (const [name, bounds] of Object.entries(cases)) {
-    it(`lose no state and invent none: ${name}`, () => {
+    it(`symmetry reduction finds exactly one state for each class of equivalent states (${name})`, () => {
       const system = storageSystem(name, bounds);
       assertEquals(countOrbits(system), { orbits: explore(system).states, areAlike: true });
     });
@@ -77,40 +77,40 @@ interface Case {
 }
 
 const cases: Case[] = [
-  { summary: "steps merged", bounds: three, heard: ["a1", "b1", "c1"] },
+  { summary: "merged steps", bounds: three, heard: ["a1", "b1", "c1"] },
   {
-    summary: "steps merged, with crashes",
+    summary: "merged steps, with crashes",
     bounds: { ...three, faults: crashes },
     heard: ["a1", "b1"],
   },
   {
-    summary: "steps merged, three records, with crashes",
+    summary: "merged steps, three records, with crashes",
     bounds: { ...three, workload: commits(3), faults: crashes },
     heard: ["a1"],
   },
   {
-    summary: "steps merged, four records",
+    summary: "merged steps, four records",
     bounds: { ...three, workload: commits(4) },
     heard: ["a1"],
   },
   {
-    summary: "steps merged, in the background",
+    summary: "merged steps, with garbage collection",
     bounds: { ...three, background: true },
     heard: ["a1", "b1"],
   },
   {
-    summary: "steps apart, one record, collected while a peer lacks it",
+    summary: "unmerged steps, one record, collected while a peer lacks it",
     bounds: { ...apart, workload: commits(1), background: true },
     heard: ["a1", "b1", "c1"],
   },
   {
     // The second mini-transaction fits within LAL only after the first is durable.
-    summary: "steps merged, an MTR that LAL keeps waiting",
+    summary: "merged steps, a write blocked by the allocation limit",
     bounds: { ...three, lal: 2n, workload: [[{ pg: "1" }, { pg: "1" }], [{ pg: "1" }]] },
     heard: ["a1", "b1", "c1"],
   },
   {
-    summary: "steps merged, two groups",
+    summary: "merged steps, two groups",
     bounds: {
       ...three,
       volume: { groups: { "1": "threeCopies", "2": "threeCopies" } },
@@ -119,28 +119,28 @@ const cases: Case[] = [
     heard: ["a1", "b1", "a2"],
   },
   {
-    summary: "steps apart, one record, with crashes",
+    summary: "unmerged steps, one record, with crashes",
     bounds: { ...apart, workload: commits(1), faults: crashes },
     heard: ["a1", "b1", "c1"],
   },
   {
     // A segment may persist and acknowledge record 2 before receiving record 1 from a peer.
-    summary: "steps apart, two records, with crashes",
+    summary: "unmerged steps, two records, with crashes",
     bounds: { ...apart, faults: crashes },
     heard: ["a1", "b1"],
   },
   {
-    summary: "steps apart, three records, with crashes",
+    summary: "unmerged steps, three records, with crashes",
     bounds: { ...apart, workload: commits(3), faults: crashes },
     heard: ["a1"],
   },
   {
-    summary: "steps apart, in the background",
+    summary: "unmerged steps, with garbage collection",
     bounds: { ...apart, background: true },
     heard: ["a1", "b1"],
   },
   {
-    summary: "steps apart, commits that LAL keeps waiting",
+    summary: "unmerged steps, commits blocked by the allocation limit",
     bounds: { ...apart, workload: commits(3), lal: 1n },
     heard: ["a1", "b1"],
   },
@@ -157,9 +157,9 @@ const look: LocalView = (
   { value, context: { sentAcks: _, sentRecords: __, ...context } },
 ) => [value, context];
 
-describe("a network in which a later acknowledgement takes the place of an earlier one", () => {
+describe("a network in which a later acknowledgement replaces an earlier one", () => {
   for (const { summary, bounds, heard } of cases) {
-    it(`reaches the same states as one that keeps every message: ${summary}`, () => {
+    it(`the model's network reaches the same states as one that keeps every message (${summary})`, () => {
       const system = storageSystem(summary, bounds);
       const names = new Names();
       const merged = reachableSets(onlyHearing(system, heard), look, names);

@@ -42,8 +42,8 @@ function outages(budget: FaultBudget): Set<string> {
   return outages;
 }
 
-describe("faults", () => {
-  it("may take an AZ and one copy besides, AZ+1, in each of 12 ways (facts 3.2)", () => {
+describe("the fault budget", () => {
+  it("a fault budget of one AZ and one segment reaches all 12 AZ+1 outages", () => {
     const reached = outages({ azs: 1, copies: 1 });
     for (const loss of azPlusOne(sixMembers)) {
       const names = sixMembers.map(({ segment }) => segment).filter((name) => loss.includes(name));
@@ -51,13 +51,13 @@ describe("faults", () => {
     }
   });
 
-  it("never take AZ+2 with that budget: nothing, 6 copies, 3 AZs, 12 times AZ+1", () => {
+  it("a fault budget of one AZ and one segment never takes down more than three segments", () => {
     const sizes = [...outages({ azs: 1, copies: 1 })].map((names) => names.split(" ").length);
     assertEquals(Math.max(...sizes), 3);
     assertEquals(sizes.length, 1 + 6 + 3 + 12);
   });
 
-  it("take no more than what may be down at once, and that again and again", () => {
+  it("the fault budget limits simultaneous faults, but not the total number of faults", () => {
     const budget = { azs: 1, copies: 1 };
     assertFalse(may(budget, crash("b1"), crash("a1")));
     assertFalse(may(budget, lose("B"), lose("A")));
@@ -66,11 +66,11 @@ describe("faults", () => {
     assertEquals(may(budget, lose("B"), lose("A"), regain("A")), true);
   });
 
-  it("take nothing without a budget", () => {
+  it("a fault budget of zero allows no fault", () => {
     for (const event of everything) assertFalse(may({ azs: 0, copies: 0 }, event), event.type);
   });
 
-  it("do not crash what is down, nor restart what is up or without its AZ", () => {
+  it("the fault model crashes only running segments, and restarts only crashed ones whose AZ is up", () => {
     const budget = { azs: 1, copies: 2 };
     assertFalse(may(budget, crash("a1"), crash("a1")));
     assertFalse(may(budget, crash("a1"), lose("A")));
@@ -79,7 +79,7 @@ describe("faults", () => {
     assertFalse(may(budget, regain("A")));
   });
 
-  it("leave a copy down that had crashed before its AZ was lost and came back", () => {
+  it("a crashed segment stays down when its AZ fails and comes back", () => {
     const { context } = play(faults({ azs: 1, copies: 1 }), crash("a1"), lose("A"), regain("A"));
     assertEquals(down(context), "a1");
   });

@@ -19,21 +19,21 @@ const can = (...path: readonly string[]) => {
 };
 
 describe("a volume that grows", () => {
-  it("has one group more in each epoch, and a place for the pages of that group", () => {
+  it("a growing volume adds one protection group per epoch, whose pages then become writable", () => {
     assertEquals([can(...OPEN, "writer.writes.b"), can(...OPEN, "writer.writes.c")], [true, false]);
     const state = after(growthSystem("growth", bounds), ...GROWN, "writer.writes.c");
     assertEquals(geometryIn(state), { epoch: 2, groups: 2 });
     assertEquals(engineIn(state, "writer").log.map(({ pg }) => pg), ["p2"]);
   });
 
-  it("grows once for a request that comes twice", () => {
+  it("a volume grows only once for a duplicated growth request", () => {
     const twice = growthSystem("twice", growthScopes["growth-twice"]!.bounds);
     const path = [...GROWN, "volume.grows.at.epoch.2"];
     assertEquals(geometryIn(after(twice, ...path)), { epoch: 3, groups: 3 });
     assertEquals(can(...GROWN, "volume.grows.at.epoch.1"), false);
   });
 
-  it("refuses more when it is full, not before, and takes what there is room for", () => {
+  it("a volume rejects growth only at its size limit, and still accepts writes to existing groups", () => {
     const refused = "writer.is.refused.more";
     assertEquals([can(...OPEN, refused), can(...GROWN, refused)], [false, true]);
     assertEquals(can(...GROWN, refused, "writer.writes.c"), true);
@@ -41,13 +41,13 @@ describe("a volume that grows", () => {
     assertEquals(can(...GROWN, refused, "writer.crashes", "writer.opens"), true);
   });
 
-  it("is found as it was after a crash", () => {
+  it("a grown volume keeps its groups and records after the writer crashes", () => {
     const path = [...GROWN, "writer.writes.a", "writer.writes.c", "writer.crashes", "writer.opens"];
     const { log, groups } = engineIn(after(growthSystem("growth", bounds), ...path), "writer");
     assertEquals([log.length, groups], [2, 2]);
   });
 
-  it("loses what was written to a group that no epoch has", () => {
+  it("without the placement check, a write to a group that does not exist yet is lost in a crash", () => {
     const machines = growthMachines(bounds);
     const early = engine(bounds.pagesPerGroup).provide({ guards: { isPlaced: () => true } });
     const system = growthSystem("early", bounds, { ...machines, engine: early });

@@ -18,14 +18,14 @@ function clusterAfter(
   return play(lifecycle({ relations, protection: false }), ...events);
 }
 
-describe("a cluster", () => {
-  it("is written to by the instance that joined first", () => {
+describe("the lifecycle of a cluster", () => {
+  it("the first instance to join a cluster becomes its only writer", () => {
     const { context } = clusterAfter(two);
     assertEquals(context.writer, ["i1"]);
     assertEquals(clusterAfter(two).can({ type: "write", instance: "i2" }), false);
   });
 
-  it("fails over when its writer is removed and a reader runs, and is empty without any", () => {
+  it("removing a cluster's writer causes a failover if a reader runs, and else leaves the cluster empty", () => {
     const removed = clusterAfter([...two, of("remove", "i1")]);
     assertEquals([removed.value, removed.context.writer], ["failing-over", []]);
     const over = clusterAfter([...two, of("remove", "i1"), { type: "takeOver", instance: "i2" }]);
@@ -36,7 +36,7 @@ describe("a cluster", () => {
     assertEquals(empty.can(of("add", "i1")), true);
   });
 
-  it("stops its readers before its writer", () => {
+  it("a stopping cluster stops its readers before its writer", () => {
     const stopping = clusterAfter([...two, { type: "stop" }]);
     assertEquals(stopping.can(of("halt", "i1")), false);
     assertEquals(stopping.can(of("halt", "i2")), true);
@@ -45,7 +45,7 @@ describe("a cluster", () => {
     assertEquals(last.can(settle), false);
   });
 
-  it("is not stopped while it is bound to others", () => {
+  it("a cluster cannot be stopped while it is global, replicating or serverless", () => {
     for (const relation of ["global", "replication", "serverless"] as const) {
       assertEquals(clusterAfter(two, [relation]).can({ type: "stop" }), false);
     }
@@ -54,7 +54,7 @@ describe("a cluster", () => {
     assertEquals(clusterAfter(two).can({ type: "promote" }), false);
   });
 
-  it("takes nothing but a start while it is stopped", () => {
+  it("a stopped cluster rejects every change except a start", () => {
     const stopped = clusterAfter([make, settle, { type: "stop" }, settle]);
     assertEquals(stopped.value, "stopped");
     const asked = ["modify", "rename", "delete", "stop", "snapshot", "backUp"] as const;
@@ -65,10 +65,10 @@ describe("a cluster", () => {
   });
 });
 
-describe("what is in storage", () => {
+describe("the stored data of a cluster", () => {
   const present = [{ type: "make" }, { type: "write" }] as const;
 
-  it("does not change with instances", () => {
+  it("adding or removing an instance does not change a cluster's stored data", () => {
     const { context } = play(store, ...present);
     const join = { type: "join", from: "i1" } as const;
     const joined = play(store, ...present, join).context;
@@ -76,7 +76,7 @@ describe("what is in storage", () => {
     assertEquals(play(store, ...present, join, { ...join, type: "leave" }).context, context);
   });
 
-  it("is kept by a final snapshot, under a name that is free", () => {
+  it("deleting a cluster keeps its data in a final snapshot, whose name must be unused", () => {
     const deleted = play(store, ...present, { type: "delete", final: "s1" });
     assertEquals([deleted.value, deleted.context.snapshots], ["gone", { s1: 1n }]);
     const taken = play(store, ...present, { type: "snapshot", name: "s1" });

@@ -67,32 +67,32 @@ const after = (...events: readonly MembershipEvent[]) => {
 const begins = asks("suspect", 1, ABCDEF, ABCDEG);
 const joint = [...begins, ...enter(2, "c1 c2", "a1 a2")];
 
-describe("a change of members", () => {
-  it("stands once a write quorum has entered its epoch, and not before", () => {
+describe("a membership change in a protection group", () => {
+  it("a membership change takes effect only once a write quorum has entered its epoch", () => {
     const waiting = after(...begins, ...enter(2, "c1 c2", "a1"));
     assertEquals([waiting.state, waiting.epoch], ["stable", 1]);
     assertEquals(after(...joint), { state: "joint", epoch: 2, stands: 2, requiredLsns: [1n] });
   });
 
-  it("counts each segment once, in the epoch that is asked for", () => {
+  it("a membership change counts each segment once, and only for the proposed epoch", () => {
     const can = (event: MembershipEvent) => play(machine, ...begins).can(event);
     assertEquals([can(enter(2, "a1")[0]!), can(enter(1, "a1")[0]!)], [true, false]);
     assertEquals(play(machine, ...begins, ...enter(2, "a1")).can(enter(2, "a1")[0]!), false);
   });
 
-  it("waits for those whom the monitor has found up", () => {
+  it("a membership change also waits for the segments that its request names as awaited", () => {
     const asked = { ...begins[0]!, awaited: of("a1 b2") } as MembershipEvent;
     assertEquals(after(asked, ...enter(2, "a1 a2 b1 c1 c2")).state, "stable");
     assertEquals(after(asked, ...enter(2, "a1 a2 b1 c1 c2 b2")).state, "joint");
   });
 
-  it("is asked for by who has seen what stands", () => {
+  it("a membership change request with a stale epoch is ignored", () => {
     const all = enter(3, "a1 a2 b1 b2 c1 c2");
     assertEquals(after(...joint, ...asks("reverse", 1, ABCDEF), ...all).state, "joint");
     assertEquals(after(...joint, ...asks("reverse", 2, ABCDEF), ...all).state, "stable");
   });
 
-  it("is completed only when the newcomer has what the copies had that entered", () => {
+  it("a replacement completes only when the new segment has every possibly durable record", () => {
     const all = enter(3, "a1 a2 b1 b2 c1 c2 c3");
     const ends = (reports?: Readonly<Record<string, SegmentReport>>) =>
       after(...joint, ...completes(2, ABCDEG, reports), ...all).state;
@@ -107,7 +107,7 @@ describe("a change of members", () => {
     assertEquals([done.state, done.epoch, done.stands], ["stable", 3, 1]);
   });
 
-  it("is completed only with a baseline, where those that entered had collected their logs", () => {
+  it("a replacement needs a baseline on the new segment if the old members have garbage-collected", () => {
     const report = { ...NOTHING, records: [{ lsn: 2n, prev: 1n }] };
     const begun = [
       ...begins,
@@ -124,14 +124,14 @@ describe("a change of members", () => {
     assertEquals([ends(1n, records), ends(2n)], ["stable", "stable"]);
   });
 
-  it("is written to a write quorum of each membership", () => {
+  it("completing a replacement needs a write quorum of both the old and the new membership", () => {
     const asked = [...joint, ...completes(2, ABCDEG, { c3: FIRST })];
     const halfway = [...asked, ...enter(3, "a1 a2 c2 c1")];
     assertEquals(after(...halfway).state, "joint", "three of the new one");
     assertEquals(after(...halfway, ...enter(3, "c3")).state, "stable");
   });
 
-  it("is completed only when a write quorum knows the volume epoch of before", () => {
+  it("a replacement completes only when a write quorum of the new members knows the volume epoch", () => {
     const aware = { ...NOTHING, epoch: 2, truncationEpoch: 2 };
     const fenced = [...begins, ...entering(2, SIX.join(" "), aware)];
     const ends = (names: string) => {
@@ -144,7 +144,7 @@ describe("a change of members", () => {
     assertEquals(ends("a1 a2 b1 c3"), "stable");
   });
 
-  it("can be taken back, alone or when a second fault came", () => {
+  it("a replacement can be reversed, even while another replacement is in progress", () => {
     const back = after(...joint, ...asks("reverse", 2, ABCDEF), ...enter(3, "a1 a2 b1 b2"));
     assertEquals([back.state, back.epoch, back.stands], ["stable", 3, 1]);
     const H = of("a1 a2 b1 b3 c1 c2");
@@ -163,7 +163,7 @@ describe("a change of members", () => {
     assertEquals([once.state, once.epoch, once.stands], ["joint", 4, 2]);
   });
 
-  it("throws nothing away that may be needed", () => {
+  it("a segment can be discarded only if it is not a member and no replacement is in progress", () => {
     const discard = (segment: string) => ({ type: "discard", segment }) as const;
     const can = (segment: string, ...events: readonly MembershipEvent[]) =>
       play(machine, ...events).can(discard(segment));
@@ -174,23 +174,22 @@ describe("a change of members", () => {
       ...enter(3, "a1 a2 b1 c1"),
     ];
     assertEquals([can("c2", ...done), can("c3", ...done)], [true, false]);
-    const G = ABCDEG;
     const GH = of("a1 a2 b1 b3 c1 c3");
-    const again = [...done, ...asks("suspect", 3, G, GH)];
+    const again = [...done, ...asks("suspect", 3, ABCDEG, GH)];
     assertEquals([can("b3", ...done), can("b3", ...again)], [true, false], "it is asked for");
     const repaired = can("c2", ...again, ...enter(4, "a1 a2 b1 c1"));
     assertEquals(repaired, false, "another fault is not repaired");
   });
 });
 
-describe("an AZ that is gone for long", () => {
+describe("the removal of an AZ after a long outage", () => {
   const leaving = [...asks("giveUp", 1, ABCDEF, ABCD), ...enter(2, "a1 b1", "a2 b2")];
   const spread = { a1: FIRST, b1: FIRST, a2: FIRST, b2: NOTHING };
   const given = [...leaving, ...completes(2, ABCD, spread)];
   const away = [...given, ...enter(3, "a1 a2 b1 b2")];
   const coming = [...away, ...asks("takeBack", 3, ABCD, ABCDEF), ...enter(4, "a1 a2 b1")];
 
-  it("is given up when each record is on three of the four that are left", () => {
+  it("an AZ is removed only when each record is on three of the four remaining segments", () => {
     assertEquals(after(...leaving).state, "leaving");
     const few = completes(2, ABCD, { a1: FIRST, b1: FIRST });
     assertEquals(after(...leaving, ...few, ...enter(3, "a1 a2 b1 b2")).state, "leaving");
@@ -199,7 +198,7 @@ describe("an AZ that is gone for long", () => {
     assertEquals(after(...away).state, "degraded");
   });
 
-  it("is back when its copies have what was written meanwhile", () => {
+  it("a removed AZ rejoins only when its segments have the records written in the meantime", () => {
     assertEquals(after(...coming).state, "returning");
     const backWith = (reports: Readonly<Record<string, SegmentReport>>) =>
       after(...coming, ...completes(4, ABCDEF, reports), ...enter(5, "a1 a2 b1 c1"));
@@ -212,7 +211,7 @@ describe("an AZ that is gone for long", () => {
     });
   });
 
-  it("need not be given up after all, and may be gone again", () => {
+  it("both the removal and the return of an AZ can be reversed before they complete", () => {
     const kept = after(...leaving, ...asks("reverse", 2, ABCDEF), ...enter(3, "a1 a2 b1 b2"));
     assertEquals([kept.state, kept.epoch], ["stable", 3]);
     const gone = after(...coming, ...asks("reverse", 4, ABCD), ...enter(5, "a1 a2 b1 b2"));
@@ -220,7 +219,7 @@ describe("an AZ that is gone for long", () => {
   });
 });
 
-describe("a repair after the loss of an AZ and one more segment (facts 3.2)", () => {
+describe("a repair after the loss of an AZ and one more segment", () => {
   const REPAIRED = of("a1 a2 b1 b3 c3 c4");
   const placement = { ...EIGHT_SEGMENTS, c4: { segment: "c4", az: "C", kind: "full" } } as const;
   const group = membership({ pg: "p1", members: SIX, placement });
@@ -228,12 +227,12 @@ describe("a repair after the loss of an AZ and one more segment (facts 3.2)", ()
   const asked = asks("repair", 1, ABCDEF, REPAIRED);
   const repairing = [...asked, ...enter(2, "b1", "a1 a2")];
 
-  it("begins on a read quorum of the old members, in which no newcomer counts", () => {
+  it("a repair after AZ+1 begins on a read quorum of the old members, without counting new segments", () => {
     assertEquals(stateAfter(...asked, ...enter(2, "b1", "a1 b3 c3 c4")), "stable");
     assertEquals(stateAfter(...repairing), "repairing");
   });
 
-  it("ends only when every newcomer has what one survivor had", () => {
+  it("a repair after AZ+1 ends only when every new segment has the surviving records", () => {
     const ends = (c4: SegmentReport) =>
       stateAfter(
         ...repairing,
@@ -243,7 +242,7 @@ describe("a repair after the loss of an AZ and one more segment (facts 3.2)", ()
     assertEquals([ends(NOTHING), ends(FIRST)], ["repairing", "stable"]);
   });
 
-  it("is not begun a second time by the other half of a partition", () => {
+  it("the other half of a partition cannot start a second repair of the same group", () => {
     const [rival] = asks("repair", 1, ABCDEF, of("a3 a4 b2 b4 c1 c2"));
     const ends = [
       ...completes(2, REPAIRED, { b3: FIRST, c3: FIRST, c4: FIRST }),
@@ -274,7 +273,7 @@ const answer = (
   inBlocks: [],
 });
 
-describe("the answers that a recovery may read from", () => {
+describe("the read quorum of a recovery during a membership change", () => {
   const isRead = (names: string, last: RecoveryAnswer, truncationEpoch = 1) => {
     const copies = names.split(" ");
     const answers = Object.fromEntries(copies.map((copy) => [copy, answer([])]));
@@ -288,28 +287,28 @@ describe("the answers that a recovery may read from", () => {
     );
   };
 
-  it("are none of a newcomer that lacks a required record (facts A4)", () => {
+  it("a read quorum does not count a new segment that lacks a required record", () => {
     assertEquals(isRead("a1 a2 c3", answer([])), false);
     assertEquals(isRead("a1 a2 c3", answer([RECORD])), true);
     assertEquals(isRead("a1 a2 c2", answer([])), true, "an older member tells that it has nothing");
   });
 
-  it("are of a newcomer that knows that a required record was annulled", () => {
+  it("a read quorum counts a new segment that knows that a required record was annulled", () => {
     assertEquals(isRead("a1 a2 c3", answer([], [{ from: 0n, to: 2n }])), true);
     assertEquals(isRead("a1 a2 c3", answer([], [{ from: 1n, to: 2n }])), false);
   });
 
-  it("are none of a newcomer that does not know what the last recovery annulled", () => {
+  it("a read quorum does not count a new segment that lacks the last recovery's truncation", () => {
     assertEquals(isRead("a1 a2 c3", answer([RECORD]), 2), false);
     assertEquals(isRead("a1 a2 c3", { ...answer([RECORD]), truncationEpoch: 2 }, 2), true);
   });
 
-  it("are a read quorum of one membership, not of all together", () => {
+  it("a read quorum must lie within one membership, not across the old and the new members", () => {
     assertEquals(isRead("a1 c2 c3", answer([RECORD])), false);
   });
 });
 
-describe("a recovery that is told of other members", () => {
+describe("a recovery that learns of a membership change", () => {
   const groups = {
     p1: groupOf(layoutOf("threeCopies", 0)),
   };
@@ -348,7 +347,7 @@ describe("a recovery that is told of other members", () => {
     return { state: value, context: context as RecoveryContext };
   };
 
-  it("asks them all, in its own epoch", () => {
+  it("a recovery that learns of new members fences them too, in the same volume epoch", () => {
     assertEquals(run(...asked("a1 c1")).state, "truncating");
     const again = run(...asked("a1 c1"), told);
     assertEquals([again.state, again.context.epoch], ["fencing", 2]);
@@ -356,11 +355,11 @@ describe("a recovery that is told of other members", () => {
     assertEquals(run(...asked("a1 c1"), told, ...asked("a1 c1 c2", 2)).state, "truncating");
   });
 
-  it("counts no answer to a request of the older membership epoch", () => {
+  it("a recovery ignores answers to requests from an older membership epoch", () => {
     assertEquals(run(told, ...asked("a1 c1 c2", 1)).state, "collecting");
   });
 
-  it("finds no more than what it has annulled already leaves", () => {
+  it("a recovery that restarts with new members does not revive records that it already annulled", () => {
     const events = [...asked("a1 c1"), told, ...each("fenced", "a1 c1 c2")];
     const late = {
       type: "answer",

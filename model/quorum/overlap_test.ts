@@ -3,6 +3,7 @@ import { assert, assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import type { Member } from "../terms.ts";
 import { anyRule, disjointPairs, minimalSets } from "../testing/quorum_sets.ts";
+import { runs } from "../testing/samples.ts";
 import { membersDrawn, subsetsOf } from "../testing/small_volumes.ts";
 import { blockingRule, disjointQuorums, TOO_COMPLEX } from "./overlap.ts";
 import { meets, type QuorumRule } from "./quorum.ts";
@@ -22,8 +23,8 @@ function crowd(size: number): Member[] {
   }));
 }
 
-describe("quorums that have no copy in common", () => {
-  it("are found by arithmetic where a list of all sets has some (property)", () => {
+describe("the search for disjoint quorums", () => {
+  it("the search for disjoint quorums agrees with brute-force enumeration on random rules", () => {
     fc.assert(
       fc.property(anyRule(six), anyRule(six), anyMembers, anyMembers, (write, read, old, next) => {
         const listed = disjointPairs(minimalSets(write, old), minimalSets(read, next));
@@ -34,11 +35,11 @@ describe("quorums that have no copy in common", () => {
         const isListed = listed.some((pair) => `${pair.join("/")}` === found?.join("/"));
         assertEquals(isListed, found !== undefined);
       }),
-      { seed: 2017, numRuns: 2000 },
+      { seed: 2017, numRuns: runs(2000) },
     );
   });
 
-  it("are found among hundreds of copies, whatever parts a rule is joined of", () => {
+  it("the search for disjoint quorums handles nested rules over 400 segments", () => {
     const members = crowd(400);
     const names = (from: number, to: number) => members.slice(from, to).map(segmentOf);
     const thirds = [names(0, 130), names(130, 260), names(260, 400)];
@@ -61,7 +62,7 @@ describe("quorums that have no copy in common", () => {
     }
   });
 
-  it("are given up where rules count too many different sets", () => {
+  it("the search for disjoint quorums gives up on rules that count too many different sets", () => {
     const members = crowd(60);
     const copy = (i: number) => members[i % 60]!.segment;
     const somewhere = members.map((_, i): QuorumRule => ({
@@ -81,7 +82,7 @@ describe("quorums that have no copy in common", () => {
   });
 });
 
-it("a rule is blocked by exactly the sets whose complement does not meet it (property)", () => {
+it("a set of segments blocks a quorum rule exactly if the other segments do not meet the rule", () => {
   fc.assert(
     fc.property(anyRule(six), anyMembers, (rule, members) => {
       const blocking = blockingRule(rule, members);
@@ -90,6 +91,6 @@ it("a rule is blocked by exactly the sets whose complement does not meet it (pro
         assertEquals(meets(blocking, set, members), !meets(rule, others, members));
       }
     }),
-    { seed: 2018, numRuns: 200 },
+    { seed: 2018, numRuns: runs(200) },
   );
 });

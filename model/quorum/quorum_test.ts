@@ -1,9 +1,9 @@
 import { assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import fc from "fast-check";
 import { groupFor, segmentSet, withReplacement } from "../membership/membership_state.ts";
 import type { Member } from "../terms.ts";
 import { disjointPairs, minimalSets } from "../testing/quorum_sets.ts";
+import { runs } from "../testing/samples.ts";
 import { membersDrawn, setsAsWords, subsetsOf } from "../testing/small_volumes.ts";
 import {
   fourOfSix,
@@ -13,6 +13,7 @@ import {
   threeOfFour,
   twoOfThree,
 } from "./quorum.ts";
+import fc from "fast-check";
 
 /**
  * A simple reference implementation: counts the segments of a set that are among the given letters.
@@ -56,28 +57,28 @@ const table: [
     41,
   ],
   [
-    "joint write, one fault",
+    "joint write, one replacement",
     seven,
     oneFault.write,
     (set) => among("ABCDEF", set) >= 4 && among("ABCDEG", set) >= 4,
     34,
   ],
   [
-    "joint read, one fault",
+    "joint read, one replacement",
     seven,
     oneFault.read,
     (set) => among("ABCDEF", set) >= 3 || among("ABCDEG", set) >= 3,
     94,
   ],
   [
-    "joint write, two faults",
+    "joint write, two replacements",
     eight,
     twoFaults.write,
     (set) => ["EF", "EG", "HF", "HG"].every((rest) => among("ABCD" + rest, set) >= 4),
     50,
   ],
   [
-    "joint read, two faults",
+    "joint read, two replacements",
     eight,
     twoFaults.read,
     (set) => ["EF", "EG", "HF", "HG"].some((rest) => among("ABCD" + rest, set) >= 3),
@@ -85,10 +86,10 @@ const table: [
   ],
 ];
 
-describe("a quorum rule, on every subset of its members, agrees with a plain count", () => {
+describe("quorum rules on every subset of their members", () => {
   for (const [name, members, rule, plain, met] of table) {
     const subsets = subsetsOf(members.map(({ segment }) => segment).join(""));
-    it(`${name}: met by ${met} of ${subsets.length}`, () => {
+    it(`the quorum rule "${name}" is met by the expected ${met} of ${subsets.length} sets of segments`, () => {
       const found = subsets.filter((set) => meets(rule, set, members));
       assertEquals(found, subsets.filter(plain));
       assertEquals(found.length, met);
@@ -96,36 +97,36 @@ describe("a quorum rule, on every subset of its members, agrees with a plain cou
   }
 });
 
-describe("a quorum counts distinct, current members only", () => {
-  it("a copy named twice counts once", () => {
+describe("the segments that count towards a quorum", () => {
+  it("a segment that responds twice counts once towards a quorum", () => {
     assertEquals(meets(fourOfSix.write, "AAAA", six), false);
     assertEquals(meets(fourOfSix.write, "ABCC", six), false);
     assertEquals(meets(fourOfSix.write, "ABCCD", six), true);
   });
 
-  it("a member listed twice counts once", () => {
+  it("a segment listed twice as a member counts once towards a quorum", () => {
     assertEquals(meets(fourOfSix.write, "ABC", [...six, six[0]!]), false);
   });
 
-  it("a copy that is no member counts for nothing", () => {
+  it("a segment that is not a member does not count towards a quorum", () => {
     assertEquals(meets(fourOfSix.write, "ABCG", six), false);
     assertEquals(meets(fourOfSix.write, "ABCDG", six), true);
   });
 
-  it("a rule that names a retired copy does not bring it back", () => {
+  it("a retired segment does not count towards a quorum, even if the rule names it", () => {
     assertEquals(meets({ count: 3, of: [..."ABF"] }, "ABF", six), true);
     assertEquals(meets({ count: 3, of: [..."ABF"] }, "ABF", membersDrawn("AB CD E")), false);
   });
 
-  it("a read of an unhydrated newcomer is refused when only the hydrated are passed as members", () => {
+  it("a joint read quorum does not count a new segment that is left out of the member list", () => {
     assertEquals(meets(oneFault.read, "ABG", seven), true);
     assertEquals(meets(oneFault.read, "ABG", six), false);
     assertEquals(meets(oneFault.read, "ABC", six), true);
   });
 });
 
-describe("a quorum rule", () => {
-  it("stays met when a copy is added (property)", () => {
+describe("general properties of quorum rules", () => {
+  it("a quorum stays a quorum when a segment is added", () => {
     fc.assert(
       fc.property(
         fc.constantFrom(...table),
@@ -134,11 +135,11 @@ describe("a quorum rule", () => {
         ([, members, rule], set, more) =>
           !meets(rule, set, members) || meets(rule, [...set, more], members),
       ),
-      { seed: 2017, numRuns: 1000 },
+      { seed: 2017, numRuns: runs(1000) },
     );
   });
 
-  it("of no parts: AND asks nothing, OR is never met", () => {
+  it("an empty AND of quorum rules is always met, and an empty OR is never met", () => {
     assertEquals(meets({ and: [] }, "", six), true);
     assertEquals(meets({ or: [] }, "ABCDEF", six), false);
   });
@@ -154,61 +155,61 @@ function apart(write: string[][], read: string[][]): string[] {
   return disjointPairs(write, read).map((pair) => pair.map((set) => set.join("")).join("/")).sort();
 }
 
-describe("4 of 6 and 3 of 6", () => {
-  it("all 15 x 20 pairs of a minimal write set and a minimal read set meet", () => {
+describe("a write quorum of 4 of 6 with a read quorum of 3 of 6", () => {
+  it("every 4-of-6 write quorum overlaps every 3-of-6 read quorum", () => {
     assertEquals([writes.length, reads.length], [15, 20]);
     assertEquals(apart(writes, reads), []);
   });
 
-  it("any two of the 15 minimal write sets share at least 2 copies", () => {
+  it("any two 4-of-6 write quorums share at least two segments", () => {
     const shared = writes.flatMap((one) =>
       writes.map((other) => one.filter((copy) => other.includes(copy)).length)
     );
     assertEquals(Math.min(...shared), 2);
   });
 
-  it("an acknowledgement at 3 leaves 20 pairs (3-set written, 3-set read) that do not meet", () => {
+  it("with 3-of-6 writes and 3-of-6 reads, 20 pairs of quorums do not overlap", () => {
     assertEquals(apart(least(3), reads).length, 20);
   });
 
-  it("a read at 2 leaves 15 pairs (4-set written, 2-set read) that do not meet", () => {
+  it("with 4-of-6 writes and 2-of-6 reads, 15 pairs of quorums do not overlap", () => {
     assertEquals(apart(writes, least(2)).length, 15);
   });
 
-  it("two of three: all 3 x 3 pairs meet as well", () => {
+  it("any two 2-of-3 quorums overlap", () => {
     const sets = minimalSets(twoOfThree.write, membersDrawn("A B C"));
     assertEquals(setsAsWords(sets), ["AB", "AC", "BC"]);
     assertEquals(apart(sets, sets), []);
   });
 });
 
-describe("full and tail segments", () => {
+describe("quorums of three full and three tail segments", () => {
   const mixed = membersDrawn("AB CD EF", "ACE");
   const write = minimalSets(fullAndTail.write, mixed);
   const read = minimalSets(fullAndTail.read, mixed);
 
-  it("13 minimal write sets: 12 of four copies and the three fulls", () => {
+  it("full and tail segments have 13 minimal write quorums: 12 sets of four, and the three fulls", () => {
     assertEquals(write.length, 13);
     assertEquals(write.filter((set) => set.length === 4).length, 12);
     assertEquals(setsAsWords(write.filter((set) => set.length === 3)), ["ACE"]);
   });
 
-  it("19 minimal read sets: every 3-set but the three tails", () => {
+  it("any three of the full and tail segments are a read quorum, except the three tails", () => {
     assertEquals(setsAsWords(read), setsAsWords(reads).filter((set) => set !== "BDF"));
     assertEquals(read.length, 19);
   });
 
-  it("all 13 x 19 pairs meet, and every write set holds a full segment", () => {
+  it("with full and tail segments, each write quorum has a full segment and overlaps all read quorums", () => {
     assertEquals(apart(write, read), []);
     assertEquals(write.every((set) => set.some((copy) => "ACE".includes(copy))), true);
   });
 
-  it("a read rule without the full segment leaves one pair: fulls written, tails read", () => {
+  it("a read quorum of only tail segments would miss a write to the three full segments", () => {
     assertEquals(apart(write, reads), ["ACE/BDF"]);
   });
 });
 
-describe("a membership change from F to G", () => {
+describe("joint quorums while one segment is replaced", () => {
   const sets = fReplaced.map(Object.keys);
   const { write, read } = oneFault;
   const jointWrites = minimalSets(write, seven);
@@ -216,16 +217,16 @@ describe("a membership change from F to G", () => {
   const parts = (count: number): QuorumRule[] => sets.map((of) => ({ count, of }));
   const sevenOf = (rule: QuorumRule) => minimalSets(rule, seven);
 
-  it("15 minimal write sets and 30 minimal read sets, and all pairs meet", () => {
+  it("while one segment is replaced, every joint write quorum overlaps every joint read quorum", () => {
     assertEquals([jointWrites.length, jointReads.length], [15, 30]);
     assertEquals(apart(jointWrites, jointReads), []);
   });
 
-  it("joint writes meet every minimal read set of the old and of the new membership", () => {
+  it("a joint write quorum overlaps every read quorum of the old and of the new membership", () => {
     for (const rule of parts(3)) assertEquals(apart(jointWrites, sevenOf(rule)), []);
   });
 
-  it("10 of the 15 old write sets each miss one joint read set: F and three, the other two and G", () => {
+  it("10 of the 15 write quorums from before a replacement miss a read quorum with the new segment", () => {
     const missed = [
       "ABCF/DEG",
       "ABDF/CEG",
@@ -242,54 +243,54 @@ describe("a membership change from F to G", () => {
     assertEquals(apart(writes, sevenOf(parts(3)[1]!)), missed);
   });
 
-  it("old writes meet every minimal set that reads both memberships (AND)", () => {
+  it("a write quorum from before a replacement overlaps any read that covers both memberships", () => {
     assertEquals(apart(writes, sevenOf({ and: parts(3) })), []);
   });
 
-  it("a write to either membership (OR) leaves 20 pairs with the joint reads", () => {
+  it("during a replacement, a write to only one of the two memberships can miss a joint read quorum", () => {
     assertEquals(apart(sevenOf({ or: parts(4) }), jointReads).length, 20);
   });
 });
 
-describe("a second fault during the change, E to H", () => {
+describe("joint quorums while two segments are replaced", () => {
   const { write, read } = twoFaults;
   const jointWrites = minimalSets(write, eight);
 
-  it("15 minimal write sets: ABCD alone, 8 of five copies, 6 of six", () => {
+  it("while two segments are replaced, the four unaffected segments are the only write quorum of four", () => {
     const sizes = jointWrites.map((set) => set.length).sort();
     assertEquals(sizes, [4, ...Array(8).fill(5), ...Array(6).fill(6)]);
     assertEquals(setsAsWords(jointWrites.filter((set) => set.length === 4)), ["ABCD"]);
   });
 
-  it("every minimal write set meets every minimal set of the four OR reads", () => {
+  it("while two segments are replaced, every joint write quorum overlaps every joint read quorum", () => {
     assertEquals(apart(jointWrites, minimalSets(read, eight)), []);
   });
 });
 
-describe("an AZ gone for long, EF", () => {
+describe("quorums after an AZ is removed from a group", () => {
   const four = membersDrawn("AB CD");
   const degradedWrites = minimalSets(threeOfFour.write, four);
   const degradedReads = minimalSets(threeOfFour.read, four);
 
-  it("all 4 x 6 pairs of 3 of 4 and 2 of 4 meet", () => {
+  it("every 3-of-4 write quorum overlaps every 2-of-4 read quorum", () => {
     assertEquals([degradedWrites.length, degradedReads.length], [4, 6]);
     assertEquals(apart(degradedWrites, degradedReads), []);
   });
 
-  it("on the way in, 6 of the 15 old write sets each miss one 2 of 4 read set", () => {
+  it("when an AZ is removed, 6 of the 15 old write quorums miss a 2-of-4 read quorum", () => {
     assertEquals(
       apart(writes, degradedReads),
       ["ABEF/CD", "ACEF/BD", "ADEF/BC", "BCEF/AD", "BDEF/AC", "CDEF/AB"],
     );
   });
 
-  it("on the way back, each of the 4 write sets misses one 3 of 6 read set", () => {
+  it("when a removed AZ returns, each 3-of-4 write quorum misses a 3-of-6 read quorum", () => {
     assertEquals(apart(degradedWrites, reads), ["ABC/DEF", "ABD/CEF", "ACD/BEF", "BCD/AEF"]);
   });
 });
 
-describe("minimal sets", () => {
-  it("are the subsets that meet the rule and hold no smaller one that does", () => {
+describe("the enumeration of minimal quorums", () => {
+  it("minimal quorums are the sets that meet a rule and contain no smaller set that does", () => {
     const mixed = membersDrawn("AB CD EF", "ACE");
     const isWritten = (set: string) =>
       set.length >= 4 || [..."ACE"].every((full) => set.includes(full));
@@ -302,7 +303,7 @@ describe("minimal sets", () => {
     );
   });
 
-  it("of a rule that asks nothing: the empty set; of one that cannot be met: none", () => {
+  it("a rule of 0 segments has the empty set as its minimal quorum, and a rule of 7 of 6 has none", () => {
     assertEquals(minimalSets({ count: 0, of: "all" }, sixSegments), [[]]);
     assertEquals(minimalSets({ count: 7, of: "all" }, sixSegments), []);
   });

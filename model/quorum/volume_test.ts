@@ -36,13 +36,13 @@ function perAz(shape: GroupShape, which: (kind: string) => boolean): number[] {
   );
 }
 
-describe("a volume", () => {
-  it("has nothing before it is created, and is created once", () => {
+describe("the layout of a new volume", () => {
+  it("a volume has no groups before it is created, and can be created only once", () => {
     assertEquals(play(volume).context, { groups: {}, epoch: 1 });
     assertFalse(play(volume, create({ groups: {} })).can(create({ groups: { "1": "sixCopies" } })));
   });
 
-  it("has two of six copies in each of three AZs, one of three in each (S17 §2.1)", () => {
+  it("a volume spreads the six or three segments of a group evenly over three AZs", () => {
     assertEquals(shapes.map((shape) => perAz(shape, () => true)), [
       [2, 2, 2],
       [2, 2, 2],
@@ -50,7 +50,7 @@ describe("a volume", () => {
     ]);
   });
 
-  it("has one of five copies in each of five AZs, and any three are enough", () => {
+  it("a group of five segments has one in each of five AZs, with 3-of-5 quorums", () => {
     const { members, ...rules } = groupOf(created({ "1": "fiveCopies" }).groups["1"]!);
     assertEquals(
       members.map(({ segment, az }) => `${segment}@${az}`).join(" "),
@@ -59,12 +59,12 @@ describe("a volume", () => {
     assertEquals(rules, threeOfFive);
   });
 
-  it("has exactly one full segment in each AZ where it has tails (Q4, facts 3.5)", () => {
+  it("a group of full and tail segments has one of each kind in each AZ", () => {
     assertEquals(perAz("fullAndTail", (kind) => kind === "full"), [1, 1, 1]);
     assertEquals(perAz("fullAndTail", (kind) => kind === "tail"), [1, 1, 1]);
   });
 
-  it("keeps the quorum rules of its shape", () => {
+  it("a volume gives each group the quorum rules of its layout", () => {
     const rules = [fourOfSix, fullAndTail, twoOfThree];
     shapes.forEach((shape, nth) => {
       const { members: _, ...kept } = groupOf(created({ "1": shape }).groups["1"]!);
@@ -72,7 +72,7 @@ describe("a volume", () => {
     });
   });
 
-  it("names each copy once in the volume, by its AZ", () => {
+  it("each segment of a volume has a unique name that starts with its AZ", () => {
     const { groups } = created({ "1": "sixCopies", "2": "fullAndTail", "3": "sixCopies" });
     const members = Object.values(groups).flatMap(({ members }) => Object.entries(members));
     assertEquals(new Set(members.map(([name]) => name)).size, 18);
@@ -99,73 +99,73 @@ const azPlusTwo = (members: Member[]) =>
   );
 const nodes = (count: number) => subsetsOf("ABCDEF").filter((set) => set.length === count);
 
-describe("six like members, two in each of three AZs", () => {
+describe("fault tolerance of six segments in three AZs", () => {
   const six = membersDrawn("AB CD EF");
 
-  it("one or two copies lost: writes and reads go on", () => {
+  it("a group of six segments keeps its write and read quorums after losing any two segments", () => {
     assertEquals(left(six, fourOfSix, nodes(1)), { losses: 6, write: 6, read: 6 });
     assertEquals(left(six, fourOfSix, nodes(2)), { losses: 15, write: 15, read: 15 });
   });
 
-  it("any of the 3 AZs lost: writes and reads go on", () => {
+  it("a group of six segments keeps its write and read quorums after losing any AZ", () => {
     assertEquals(left(six, fourOfSix, oneAz(six)), { losses: 3, write: 3, read: 3 });
   });
 
-  it("AZ+1, or any three copies lost: reads go on, writes do not", () => {
+  it("a group of six keeps only its read quorum after losing AZ+1, or any three segments", () => {
     assertEquals(left(six, fourOfSix, azPlusOne(six)), { losses: 12, write: 0, read: 12 });
     assertEquals(left(six, fourOfSix, nodes(3)), { losses: 20, write: 0, read: 20 });
   });
 
-  it("AZ+2, or any four copies lost: neither", () => {
+  it("a group of six has no quorum after losing AZ+2, or any four segments", () => {
     assertEquals(left(six, fourOfSix, azPlusTwo(six)), { losses: 18, write: 0, read: 0 });
     assertEquals(left(six, fourOfSix, nodes(4)), { losses: 15, write: 0, read: 0 });
   });
 });
 
-describe("one full and one tail segment in each AZ", () => {
+describe("fault tolerance of one full and one tail segment in each AZ", () => {
   const mixed = membersDrawn("AB CD EF", "ACE");
 
-  it("AZ lost: both go on; AZ+1: reads only; AZ+2: neither", () => {
+  it("full and tail segments stay writable after losing an AZ, readable after AZ+1, neither after AZ+2", () => {
     assertEquals(left(mixed, fullAndTail, oneAz(mixed)), { losses: 3, write: 3, read: 3 });
     assertEquals(left(mixed, fullAndTail, azPlusOne(mixed)), { losses: 12, write: 0, read: 12 });
     assertEquals(left(mixed, fullAndTail, azPlusTwo(mixed)), { losses: 18, write: 0, read: 0 });
   });
 
-  it("of 20 losses of three copies, 18 leave reads, the tails leave both, the fulls neither", () => {
+  it("after losing three segments, full and tail groups need one full to read and all three to write", () => {
     assertEquals(left(mixed, fullAndTail, nodes(3)), { losses: 20, write: 1, read: 19 });
     assertEquals(left(mixed, fullAndTail, ["BDF"]), { losses: 1, write: 1, read: 1 });
     assertEquals(left(mixed, fullAndTail, ["ACE"]), { losses: 1, write: 0, read: 0 });
   });
 });
 
-describe("two full segments in one AZ, fulls A, B and C", () => {
+describe("fault tolerance with two full segments in one AZ", () => {
   const uneven = membersDrawn("AB CD EF", "ABC");
 
-  it("AZ lost: both go on", () => {
+  it("a group with two full segments in one AZ keeps both quorums after losing any AZ", () => {
     assertEquals(left(uneven, fullAndTail, oneAz(uneven)), { losses: 3, write: 3, read: 3 });
   });
 
-  it("AZ+1: of 12 losses, EF and D leaves all fulls and both, AB and C leaves neither", () => {
+  it("a group with two full segments in one AZ can lose its read quorum to an AZ+1 failure", () => {
     assertEquals(left(uneven, fullAndTail, azPlusOne(uneven)), { losses: 12, write: 1, read: 11 });
     assertEquals(left(uneven, fullAndTail, ["EFD"]), { losses: 1, write: 1, read: 1 });
     assertEquals(left(uneven, fullAndTail, ["ABC"]), { losses: 1, write: 0, read: 0 });
   });
 });
 
-describe("other rules", () => {
-  it("3 of 4 after an AZ is gone: one more copy lost, writes and reads go on", () => {
+describe("fault tolerance of smaller groups", () => {
+  it("a 3-of-4 group keeps its write and read quorums after losing one segment", () => {
     const four = membersDrawn("AB CD");
     assertEquals(left(four, threeOfFour, [..."ABCD"]), { losses: 4, write: 4, read: 4 });
   });
 
-  it("two of three: any AZ+1 leaves a single copy, and neither", () => {
+  it("a 2-of-3 group has no quorum after losing an AZ and one more segment", () => {
     const three = membersDrawn("A B C");
     assertEquals(left(three, twoOfThree, azPlusOne(three)), { losses: 6, write: 0, read: 0 });
   });
 });
 
-describe("placement", () => {
-  it("AZ+1 of six in three AZs: each AZ with each copy outside it", () => {
+describe("the enumeration of AZ+1 failures", () => {
+  it("the AZ+1 failures of six segments are each AZ combined with each segment outside it", () => {
     assertEquals(
       setsAsWords(azPlusOne(membersDrawn("AB CD EF"))),
       "ABC ABD ABE ABF CDA CDB CDE CDF EFA EFB EFC EFD".split(" "),

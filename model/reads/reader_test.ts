@@ -24,46 +24,46 @@ function after(...events: readonly ReaderEvent[]): ReaderContext {
   return play(reader, open, ...events).context as ReaderContext;
 }
 
-describe("a reader", () => {
-  it("drops a page whose last record is at or below VDL, and no other", () => {
+describe("the page cache of the writer instance", () => {
+  it("the writer's cache evicts a page only if the page's last record is at or below VDL", () => {
     assertEquals(after(apply(1n), evict(0n)).cache, { x: [1n] });
     assertEquals(after(apply(1n), evict(1n)).cache, {});
     assertEquals(after(apply(1n), apply(2n), evict(1n)).cache, { x: [1n, 2n] });
   });
 
-  it("asks for a page as of VDL, once, and not for one that it has", () => {
+  it("the writer's cache requests a missing page once, as of VDL, and never requests a cached page", () => {
     assertEquals(after(ask(1n)).request, null);
     const asked = after(evict(0n), ask(0n), ask(1n)).request;
     assertEquals(asked, { page: "x", at: 0n, needs: 0n, later: [], isAnswered: false });
   });
 
-  it("takes the first answer, and no later one", () => {
+  it("the writer's cache accepts only the first answer that matches its page request", () => {
     const answered = [evict(0n), ask(0n), answer(0n)];
     assertEquals(after(evict(0n), ask(1n), answer(0n)).cache, {});
     assertEquals(after(...answered, apply(1n), answer(0n)).cache, { x: [1n] });
   });
 
-  it("applies to a page what was written while it was on its way", () => {
+  it("the writer's cache applies records that were written while a page was being fetched", () => {
     const asked = [evict(0n), ask(0n), apply(1n)];
     assertEquals(after(...asked).cache, {});
     assertEquals(after(...asked, answer(0n)).cache, { x: [1n] });
   });
 
-  it("writes to no page that it has not, nor asked for", () => {
+  it("the writer's cache ignores a record for a page that is neither cached nor requested", () => {
     assertEquals(after(evict(0n), apply(1n)).cache, {});
   });
 
-  it("reads through a view what was there when it was opened, undoing the rest", () => {
+  it("a read view on the writer does not see changes made after the view was opened", () => {
     const { view } = after(apply(1n), openView(1n), apply(2n), look(2n));
     assertEquals(view, { at: 1n, left: [], seen: { x: { at: 1n, block: [1n] } } });
   });
 
-  it("closes a view only when all was read", () => {
+  it("a read view on the writer closes only after all of its pages are read", () => {
     assertEquals(after(openView(0n), { type: "closeView" }).view?.left, ["x"]);
     assertEquals(after(openView(0n), look(0n), { type: "closeView" }).view, null);
   });
 
-  it("announces as its lowest read point that of the page it waits for, and never goes back", () => {
+  it("the writer's lowest read point covers a pending page request, and never falls", () => {
     const announce = (vdl: bigint): ReaderEvent => ({ type: "announce", vdl });
     assertEquals(after(announce(2n)).lowest, 2n);
     assertEquals(after(evict(0n), ask(1n), announce(2n)).lowest, 1n);
@@ -71,7 +71,7 @@ describe("a reader", () => {
     assertEquals(after(announce(2n), announce(1n)).lowest, 2n);
   });
 
-  it("keeps its cache over a crash, as far as a recovery has left it", () => {
+  it("after a crash, the writer's cache keeps only pages without annulled changes", () => {
     const crashed = [apply(1n), { type: "close" }] as const;
     assertEquals(after(...crashed, { type: "reopen", vdl: 1n }).cache, { x: [1n] });
     assertEquals(after(...crashed, { type: "reopen", vdl: 0n }).cache, {});

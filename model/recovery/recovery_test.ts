@@ -45,14 +45,14 @@ const points = (answers: Record<string, RecoveryAnswer>) => {
   return { vcl, vdl, records: records.map(({ lsn }) => lsn) };
 };
 
-describe("a recovery", () => {
-  it("finds complete what no copy has completely (facts 2.4)", () => {
+describe("the computation of the recovered log", () => {
+  it("a recovery assembles a complete log from segments that each have gaps", () => {
     const records = chain([1n, 2n, 3n]);
     const answers = { b1: answering(records, [1n, 3n]), c1: answering(records, [2n]) };
     assertEquals(points(answers), { vcl: 3n, vdl: 3n, records: [1n, 2n, 3n] });
   });
 
-  it("cuts at the last CPL, not inside an MTR (facts A2)", () => {
+  it("a recovery truncates at the last consistency point, not inside a mini-transaction", () => {
     const records = chain([1n, 2n, 3n], [1n, 3n]);
     const seen = answering(records, [1n, 2n]);
     assertEquals(points({ a1: seen, b1: seen }), { vcl: 2n, vdl: 1n, records: [1n] });
@@ -62,20 +62,20 @@ describe("a recovery", () => {
     }]);
   });
 
-  it("keeps what one copy alone has, and nobody was told of (facts A3)", () => {
+  it("a recovery keeps an unacknowledged record that only one segment has", () => {
     const records = chain([1n, 2n, 3n], [1n, 3n]);
     const answers = { a1: answering(records, [1n, 2n]), b1: answering(records, [3n]) };
     assertEquals(points(answers), { vcl: 3n, vdl: 3n, records: [1n, 2n, 3n] });
   });
 
-  it("stops before a record of another group that nobody has", () => {
+  it("a recovery stops at a missing record, even if another group has later records", () => {
     const [one] = chain([1n]);
     const [two] = chain([2n], [2n], "2");
     const answers = { a1: answering([one!], []), a2: answering([two!], [2n], "2") };
     assertEquals(points(answers), { vcl: 0n, vdl: 0n, records: [] });
   });
 
-  it("takes the word of the copy that knows the latest recovery", () => {
+  it("a recovery applies the annulled ranges of the segment that knows the latest truncation", () => {
     const records = chain([1n, 2n]);
     const old = answering(records, [1n, 2n]);
     const told: RecoveryAnswer = {
@@ -90,7 +90,7 @@ describe("a recovery", () => {
     ]);
   });
 
-  it("goes on behind annulled LSNs, and annuls above them what the next writer may have used", () => {
+  it("a second recovery continues past the first annulled range, and annuls a new range above VDL", () => {
     const first = { from: 1n, to: 11n };
     const records = [...chain([1n]), { lsn: 12n, pg: "1", prev: 1n, cpl: true }];
     const answer = { ...answering(records, [1n, 12n]), truncationEpoch: 2, annulled: [first] };
@@ -112,14 +112,14 @@ describe("a recovery", () => {
     assertEquals(start, { epoch: 3, inFlight: [], members: {}, annulled: ranges, ...next });
   });
 
-  it("takes what was collected for durable", () => {
+  it("a recovery treats garbage-collected records as durable", () => {
     const [, two] = chain([1n, 2n]);
     const answer = { ...answering([two!], [2n]), collected: 1n };
     assertEquals(points({ a1: answer }), { vcl: 2n, vdl: 2n, records: [2n] });
   });
 });
 
-describe("PG2 of Figure 3 of S18, recovered (facts A5)", () => {
+describe("recovery of group 2 in Figure 3 of the 2018 Aurora paper", () => {
   const records = chain([100n, 102n, 104n, 106n]);
   const held = {
     A: [100n, 102n, 104n, 106n],
@@ -140,11 +140,11 @@ describe("PG2 of Figure 3 of S18, recovered (facts A5)", () => {
     return { three: three.join(""), pgcl: recoveredPgcls(Object.values(answers))["1"]!, scl };
   });
 
-  it("has 104 in the union of each of the 20 read quorums, for four copies have it", () => {
+  it("a recovery finds the durable LSN 104 of Figure 3 (Aurora 2018) from all 20 read quorums", () => {
     assertEquals([found.length, found.filter(({ pgcl }) => pgcl < 104n)], [20, []]);
   });
 
-  it("ends below 104 by the highest SCL of some of them: each copy has a gap of its own", () => {
+  it("in Figure 3 (Aurora 2018), the highest SCL of four read quorums is below the durable LSN 104", () => {
     const short = found.filter(({ scl }) => scl < 104n).map(({ three }) => three);
     assertEquals(short, ["BCD", "BCE", "BDE", "CDE"]);
   });
@@ -171,8 +171,8 @@ const answer = (collected: Lsn, records: readonly RedoRecord[], pg = "1") => ({
   inBlocks: [one, two].filter(({ lsn }) => pg === "1" && lsn <= collected),
 });
 
-describe("a recovery of a log that was collected", () => {
-  it("starts from the highest GC point, whoever has collected less, or never had as much", () => {
+describe("the recovery of a garbage-collected log", () => {
+  it("a recovery starts from the highest garbage collection point that any segment reports", () => {
     const { vdl, records, collected, inBlocks } = recoverFrom({
       a1: answer(2n, []),
       b1: answer(0n, [one]),
@@ -185,7 +185,7 @@ describe("a recovery of a log that was collected", () => {
     });
   });
 
-  it("goes on behind it with what copies still have, and writes back no more than that", () => {
+  it("a recovery writes back only the records above the highest garbage collection point", () => {
     const three = record(3n, 2n);
     const answers = { a1: answer(2n, []), b1: answer(1n, [two, three]) };
     const { vdl, records } = recoverFrom(answers);
@@ -193,7 +193,7 @@ describe("a recovery of a log that was collected", () => {
     assertEquals(recordsHeldBySegment(answers, records), { a1: [], b1: [3n] });
   });
 
-  it("looks at each group from its own GC point", () => {
+  it("a recovery uses a separate garbage collection point for each group", () => {
     const other = record(3n, 0n, { pg: "2" });
     const { vdl, records, collected } = recoverFrom({
       a1: answer(2n, []),
@@ -202,7 +202,7 @@ describe("a recovery of a log that was collected", () => {
     assertEquals([vdl, records, collected], [3n, [other], { "1": 2n, "2": 0n }]);
   });
 
-  it("passes what several recoveries annulled from the same point on", () => {
+  it("a recovery skips several annulled ranges that start at the same LSN", () => {
     const ranges = [{ from: 1n, to: 3n }, { from: 1n, to: 5n }];
     const log = [one, record(6n, 1n)];
     assertEquals(recordsBeforeGap(log, ranges, 0n).map(({ lsn }) => lsn), [1n, 6n]);
@@ -214,23 +214,23 @@ const coalesce: SegmentEvent = { type: "coalesce" };
 const stage: SegmentEvent = { type: "stage" };
 const cut: SegmentEvent = { type: "truncate", epoch: 2, ranges: [{ from: 1n, to: 3n }] };
 
-describe("a copy that collects its log", () => {
+describe("garbage collection on a segment after a recovery", () => {
   const next = record(4n, 1n, { commits: "T4" });
   const life = [store(one), store(two), coalesce, coalesce, cut, store(next, 2), coalesce, stage];
   const collect = (epoch: number): SegmentEvent => ({ type: "collect", pgmrpl: 4n, epoch });
   const collected = play(segment, ...life, collect(2));
 
-  it("holds no annulled LSN below its GC point", () => {
+  it("a segment does not claim to hold annulled LSNs below its garbage collection point", () => {
     const held = [1n, 2n, 3n, 4n].filter((lsn) => holds(collected.context, lsn));
     assertEquals([collected.context.collected, held], [4n, [1n, 4n]]);
   });
 
-  it("has in its blocks who committed, and nothing of what is annulled", () => {
+  it("after garbage collection, a segment's blocks keep the commits but no annulled record", () => {
     const { inBlocks, applied, hotLog } = collected.context;
     assertEquals([inBlocks, applied, hotLog], [[one, next], [1n, 4n], []]);
   });
 
-  it("goes by the PGMRPL of the writer of its epoch, and of no other", () => {
+  it("a segment garbage-collects only at the request of the writer of its own epoch", () => {
     assertEquals([1, 2, 3].filter((epoch) => play(segment, ...life).can(collect(epoch))), [2]);
     assertEquals(play(segment, store(one), coalesce, stage).can(collect(2)), false);
     const fenced = play(segment, store(one), coalesce, stage, { type: "fence", epoch: 2 });
@@ -238,7 +238,7 @@ describe("a copy that collects its log", () => {
   });
 });
 
-describe("the writer after a recovery of a log that was collected", () => {
+describe("the writer after the recovery of a garbage-collected log", () => {
   const config = configOf([commit("1", "T1"), commit("1", "T3")]);
   const start: WriterStart = {
     ...NEW_VOLUME,
@@ -253,11 +253,11 @@ describe("the writer after a recovery of a log that was collected", () => {
     play(writer(config), { type: "open", start }, ...events).context;
   const first = { ...record(13n, 2n, { commits: "T3" }) };
 
-  it("does no commit again, and links its first record to what was collected", () => {
+  it("a new writer does not repeat a garbage-collected commit, and links to the last collected record", () => {
     assertEquals(contextAfter({ type: "allocate" }).log, [first]);
   });
 
-  it("takes back a change of which only the blocks tell", () => {
+  it("a new writer undoes an uncommitted change whose record was garbage-collected", () => {
     const { pg, prev, cpl, lsn } = first;
     assertEquals(contextAfter({ type: "undo" }).log, [{
       pg,
@@ -269,7 +269,7 @@ describe("the writer after a recovery of a log that was collected", () => {
     }]);
   });
 
-  it("knows of a copy how far it holds what was collected", () => {
+  it("a new writer learns from a segment's SCL how much of the garbage-collected log it holds", () => {
     const told = (lsn: Lsn, scl: Lsn) =>
       contextAfter({ type: "allocate" }, ...acks("1", lsn, scl, "a1")).acks["a1"];
     assertEquals([told(13n, 0n), told(13n, 1n), told(13n, 13n)], [[13n], [1n, 13n], [2n, 13n]]);
@@ -284,8 +284,8 @@ const within = (lal: bigint): Bounds => ({
   lal,
 });
 
-describe("a system in which a volume is recovered", () => {
-  it("is refused where an LSN may be of either writer, with the LAL that is enough", () => {
+describe("the bounds of a model with recovery", () => {
+  it("the model rejects an allocation limit so small that the old and new writer could share an LSN", () => {
     const why =
       "LAL 1 is too small for a recovery: LSN 2 of group p1 may be a record of the first writer, " +
       "or of the next. 2, the records of the first, is enough";

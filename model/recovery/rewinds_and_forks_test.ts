@@ -24,18 +24,18 @@ describe("the metadata service of a volume with a backtrack window", () => {
   const create = { type: "create", plan: { groups: { "1": "threeCopies" } }, keepFrom: 1n };
   const backtrack = (target: Lsn) => ({ type: "backtrack", target });
 
-  it("starts a backtrack only within the window", () => {
+  it("the metadata service starts a backtrack only to an LSN within the backtrack window", () => {
     assertEquals(answers(volume, [create], backtrack(0n)), []);
     assertEquals(answers(volume, [create], backtrack(1n)).length, 1);
   });
 
-  it("tells every later recovery of the last backtrack", () => {
+  it("the metadata service passes the last backtrack to a later recovery", () => {
     assertEquals(answers(volume, [create, backtrack(1n)], { type: "raiseEpoch" }), [
       { type: "start", epoch: 3, keepFrom: 1n, rewind: { epoch: 2, target: 1n } },
     ]);
   });
 
-  it("lets only the current writer move the window", () => {
+  it("only the current writer can move the backtrack window", () => {
     const windowAfter = (epoch: number) =>
       play(volume, create, backtrack(1n), { type: "narrowWindow", point: 2n, epoch }).context
         .keepFrom;
@@ -43,7 +43,7 @@ describe("the metadata service of a volume with a backtrack window", () => {
   });
 });
 
-describe("a recovery in epoch 3, after a backtrack to LSN 1 in epoch 2", () => {
+describe("a recovery that follows a backtrack", () => {
   const machine = recovery({ groups: { "1": groupOf(layoutOf("threeCopies", 0)) }, lal: 2n });
   const recover = (log: Pick<RecoveryAnswer, "records" | "truncationEpoch" | "annulled">) => {
     const answer = { pg: "1", scl: 0n, collected: 0n, inBlocks: [], ...log };
@@ -58,32 +58,32 @@ describe("a recovery in epoch 3, after a backtrack to LSN 1 in epoch 2", () => {
     return [recovered.vdl, sentTruncations[0]!.ranges.at(-1)];
   };
 
-  it("finishes the backtrack, and annuls up to LAL above the VDL from before", () => {
+  it("a recovery finishes an interrupted backtrack, and annuls all LSNs the old writer could have used", () => {
     const found = recover({ records: [record(1n), record(2n)], truncationEpoch: 1, annulled: [] });
     assertEquals(found, [1n, { from: 1n, to: 4n }]);
   });
 
-  it("keeps what was written after the backtrack had finished", () => {
+  it("a recovery keeps records that were written after a completed backtrack", () => {
     const annulled = [{ from: 1n, to: 4n }];
     const found = recover({ records: [record(1n), record(5n, 1n)], truncationEpoch: 2, annulled });
     assertEquals(found, [5n, { from: 5n, to: 7n }]);
   });
 });
 
-describe("a segment that is cloned at LSN 1", () => {
+describe("the cloning of a segment", () => {
   const written = [1n, 2n].flatMap((lsn): SegmentEvent[] => [
     { type: "store", record: record(lsn), epoch: 1 },
     { type: "coalesce" },
   ]);
   const fork = { type: "fork", at: 1n, epoch: 1, ranges: [] };
 
-  it("shares its records and blocks up to the fork, and no acknowledgement", () => {
+  it("a cloned segment inherits records and blocks up to the fork point, but no acknowledgements", () => {
     const [inherit] = answers(segment, written, fork) as SegmentEvent[];
     const { hotLog, scl, blocks, sentAcks }: SegmentContext = play(segment, inherit!).context;
     assertEquals([hotLog, scl, blocks, sentAcks], [[record(1n)], 1n, { x: [1n] }, []]);
   });
 
-  it("rejects the fork once it has collected past it, or a backtrack has annulled it", () => {
+  it("a segment rejects a clone whose fork point is garbage-collected or annulled by a backtrack", () => {
     const collects = [{ type: "stage" }, { type: "collect", pgmrpl: 2n }];
     const rewinds = { type: "truncate", epoch: 2, ranges: [{ from: 0n, to: 4n }] };
     assertEquals(answers(segment, [...written, ...collects], fork), []);
@@ -104,12 +104,12 @@ describe("a writer that trims its log", () => {
       { type: "submit", mtr: commit("1", "T3") },
     ).context;
 
-  it("drops the records below VDL, and links the next record to the one at VDL", () => {
+  it("a writer that trims its log drops the records below VDL, and links the next record to VDL", () => {
     const { log, batch } = trimmedWith({});
     assertEquals([...log, ...batch].map(({ lsn, prev }) => [lsn, prev]), [[2n, 1n], [3n, 2n]]);
   });
 
-  it("keeps the records of the backtrack window", () => {
+  it("a writer that trims its log keeps the records of the backtrack window", () => {
     assertEquals(trimmedWith({ keepFrom: 1n }).log.map(({ lsn }) => lsn), [1n, 2n]);
   });
 });

@@ -28,8 +28,8 @@ const split = stream(record(1n, "x", false), record(2n, "y"));
 const after = (...events: readonly ReplicaEvent[]) => play(replica, attach(), ...events);
 const knows = (...events: readonly ReplicaEvent[]) => after(...events).context;
 
-describe("a replica", () => {
-  it("applies nothing before VDL covers it, and then whole mini-transactions (facts 7.1)", () => {
+describe("a read replica", () => {
+  it("a replica applies only whole mini-transactions at or below VDL", () => {
     const both = [...cached("x"), ...cached("y"), split];
     assertEquals(knows(...both).pages, { x: 0n, y: 0n });
     assertEquals(knows(...both, learn(2n)).pages, { x: 1n, y: 2n });
@@ -37,19 +37,19 @@ describe("a replica", () => {
     assertEquals(knows(...both, learn(1n)).pages, { x: 0n, y: 0n });
   });
 
-  it("drops records of pages that it does not have (facts 7.1)", () => {
+  it("a replica discards log records for pages that are not in its cache", () => {
     const { pages, pending, applied } = knows(...cached("y"), split, learn(2n));
     assertEquals([pages, pending, applied], [{ y: 2n }, [], 2n]);
   });
 
-  it("holds the records of a page that is on its way, and applies them then (facts 7.1)", () => {
+  it("a replica holds records for a page that it is fetching, and applies them when the page arrives", () => {
     const late = [ask("x"), split, learn(2n)];
     assertEquals(knows(...late).fetching, { x: { at: 0n, needs: 0n, held: [1n] } });
     const { pages, fetching } = knows(...late, get("x", 0n));
     assertEquals([pages, fetching], [{ x: 1n }, {}]);
   });
 
-  it("asks of a segment the last record of its group at the read point", () => {
+  it("a replica's page request names the last record of the page's group at the read point", () => {
     const needs = (...events: readonly ReplicaEvent[]) => knows(...events).fetching.x.needs;
     const elsewhere = stream({ ...record(3n, "z"), pg: "2" });
     assertEquals(needs(split, ask("x")), 0n);
@@ -57,23 +57,23 @@ describe("a replica", () => {
     assertEquals(needs({ type: "crash" }, attach(3n, { "1": 2n }), ask("x")), 2n);
   });
 
-  it("takes a page only as of the read point that it asked for", () => {
+  it("a replica accepts a page only as of the requested read point, and does not fetch a cached page", () => {
     assertEquals(after(ask("x")).can(get("x", 1n)), false);
     assertEquals(after(ask("x")).can(get("x", 0n)), true);
     assertEquals(after(...cached("x")).can(ask("x")), false);
   });
 
-  it("takes the stream in order, and no VDL that is lower", () => {
+  it("a replica ignores a repeated log chunk and a VDL that is not higher", () => {
     assertEquals(after(split).can(split), false);
     assertEquals(after(split, learn(2n)).can(learn(2n)), false);
   });
 
-  it("shows a commit only with its records (facts 7.1)", () => {
+  it("a replica makes a commit visible only after applying the commit's records", () => {
     assertEquals(after(split).can(note(2n)), false);
     assertEquals(knows(split, learn(2n), note(2n)).noted, 2n);
   });
 
-  it("anchors read views to VDL, and names the lowest point that it may read (facts 2.1)", () => {
+  it("a replica opens read views at VDL, and reports the lowest read point still in use", () => {
     const view: ReplicaEvent = { type: "openView", view: "q1" };
     const read: ReplicaEvent = { type: "read", view: "q1", page: "x" };
     assertEquals(readPointOf(knows(split, learn(2n))), 2n);
@@ -85,7 +85,7 @@ describe("a replica", () => {
     assertEquals(after(view, { type: "closeView", view: "q1" }).can(view), false);
   });
 
-  it("loses all in a crash, and begins again where the writer is", () => {
+  it("a crashed replica loses its cache and read views, and reattaches at the writer's VDL", () => {
     const view: ReplicaEvent = { type: "openView", view: "q1" };
     const { pages, views, vdl } = knows(...cached("x"), view, { type: "crash" }, attach(7n));
     assertEquals([pages, views, vdl], [{}, {}, 7n]);
@@ -101,26 +101,26 @@ function cacheOf(records: readonly RedoRecord[], ...before: readonly ReplicaEven
   return context.pages;
 }
 
-describe("the cache of a replica that takes over", () => {
+describe("the cache of a promoted replica", () => {
   const one = record(1n, "x");
   const two = record(2n, "x");
 
-  it("takes what came and is durable, whether the replica was told so or not", () => {
+  it("a promoted replica applies received records that the recovery kept, even above its own VDL", () => {
     assertEquals(cacheOf([one], ...cached("x"), ...streamOneByOne(one)), { x: 1n });
   });
 
-  it("takes nothing that the recovery annulled", () => {
+  it("a promoted replica does not apply records that the recovery annulled", () => {
     assertEquals(cacheOf([one], ...cached("x"), ...streamOneByOne(one, two)), { x: 1n });
     assertEquals(cacheOf([], ...cached("x"), ...streamOneByOne(one)), { x: 0n });
   });
 
-  it("drops a page of which a record did not come", () => {
+  it("a promoted replica evicts a cached page that misses a recovered record", () => {
     assertEquals(cacheOf([one, two], ...cached("x"), ...streamOneByOne(one)), {});
     const other = [...cached("x"), ...cached("y")];
     assertEquals(cacheOf([one, two], ...other, ...streamOneByOne(one)), { y: 0n });
   });
 
-  it("does not wait for a page that was on its way", () => {
+  it("a promoted replica abandons a page fetch that is in progress", () => {
     assertEquals(cacheOf([one], ask("x"), ...streamOneByOne(one)), {});
   });
 });

@@ -4,6 +4,7 @@ import { describe, it } from "@std/testing/bdd";
 import { completeUpto } from "../log_points.ts";
 import { type Lsn, minLsn, NO_LSN, type RedoRecord } from "../terms.ts";
 import { answers, play, statesOf } from "../testing/machines.ts";
+import { runs } from "../testing/samples.ts";
 import type { BlockReply } from "./messages.ts";
 import { segment } from "./segment.ts";
 import {
@@ -72,17 +73,17 @@ function always(
       const states = statesOf(segment, events);
       events.forEach((event, i) => check(states[i]!.context, event, states[i + 1]!.context));
     }),
-    { seed: 2017, numRuns: 500, examples: [[collects]] },
+    { seed: 2017, numRuns: runs(500), examples: [[collects]] },
   );
 }
 
-describe("a segment: receive, persist, acknowledge (facts 1.1, steps 1 and 2)", () => {
-  it("holds a received record in memory only, until it is on disk", () => {
+describe("a segment's write path: receive, persist, acknowledge", () => {
+  it("a segment does not count a received record as durable until it is persisted", () => {
     assertFalse(holds(after(receive(one)), 1n));
     assert(holds(after(receive(one), persist), 1n));
   });
 
-  it("acknowledges a record after the disk write and not before", () => {
+  it("a segment acknowledges a record only after writing it to disk", () => {
     const acked = (...events: SegmentEvent[]) =>
       after(...events).sentAcks.map(({ lsn, scl }) => [lsn, scl]);
     assertEquals(acked(receive(one)), []);
@@ -91,14 +92,14 @@ describe("a segment: receive, persist, acknowledge (facts 1.1, steps 1 and 2)", 
     assertEquals(acked(receive(one), persist, crash), [[1n, 0n]]);
   });
 
-  it("loses its incoming queue in a crash, and only that", () => {
+  it("a segment that crashes loses only its incoming queue", () => {
     always((before, { type }, after) => {
       if (type === "crash") assertEquals(after, { ...before, incoming: [], sender: null });
     });
     assertEquals(durable(after(receive(one), persist, receive(four), crash, restart)), [1n]);
   });
 
-  it("does nothing while it is down, and is as it was when it is back", () => {
+  it("a crashed segment ignores requests, and restarts with its durable state unchanged", () => {
     const down = play(segment, store(one), store(six), coalesce, stage, crash);
     const events = [receive(four), store(four), gossip(four), collect(6n), persist, sort, stage];
     for (const event of [...events, coalesce, crash]) assertFalse(down.can(event), event.type);
@@ -109,24 +110,25 @@ describe("a segment: receive, persist, acknowledge (facts 1.1, steps 1 and 2)", 
   });
 });
 
-describe("a segment: SCL (facts 2.1)", () => {
-  it("is inclusive", () => assertEquals(after(store(one)).scl, 1n));
+describe("the segment complete LSN (SCL)", () => {
+  it("a segment's SCL includes the last record of its unbroken chain", () =>
+    assertEquals(after(store(one)).scl, 1n));
 
-  it("follows the back-links across LSNs of other groups", () => {
+  it("a segment's SCL follows back-links across the LSNs of other groups", () => {
     assertEquals(after(store(one), store(four), store(six)).scl, 6n);
   });
 
-  it("stops below a hole, and jumps when gossip fills it", () => {
+  it("a segment's SCL stops below a missing record, and advances when gossip fills the gap", () => {
     assertEquals(after(store(six), store(one)).scl, 1n);
     assertEquals(after(store(six), store(one), gossip(four)).scl, 6n);
   });
 
-  it("does not count what is not sorted", () => {
+  it("a segment's SCL does not count a persisted record until the record is sorted into the log", () => {
     assertEquals(after(receive(one), persist).scl, NO_LSN);
     assertEquals(after(receive(one), persist, sort).scl, 1n);
   });
 
-  it("is the end of the chain in the hot log and what was collected; it never falls", () => {
+  it("under random events, a segment's SCL is the end of its unbroken chain and never falls", () => {
     always((before, _, after) => {
       const collected = chain.filter(({ lsn }) => lsn <= after.collected);
       assertEquals(after.scl, completeUpto(NO_LSN, [...collected, ...after.hotLog]));
@@ -135,40 +137,40 @@ describe("a segment: SCL (facts 2.1)", () => {
   });
 });
 
-describe("a segment: what it holds", () => {
-  it("is never lost again, whatever happens", () => {
+describe("the durable records of a segment", () => {
+  it("under random writes, crashes and garbage collection, a segment never loses a durable record", () => {
     always((before, _, after) => {
       for (const lsn of lsns) assert(holds(after, lsn) || !holds(before, lsn), `lost ${lsn}`);
     });
   });
 
-  it("is there once: a duplicate of a durable record changes nothing", () => {
+  it("a duplicate of a durable record does not change a segment's state", () => {
     always((before, event, after) => {
       assertEquals([...new Set(durable(after))], durable(after));
       if ("record" in event && holds(before, event.record.lsn)) assertEquals(after, before);
     });
   });
 
-  it("is the same in whatever order it came", () => {
+  it("a segment reaches the same state in whatever order its records arrive", () => {
     const inOrder = after(...chain.map((record) => store(record)));
     for (const others of [[six, four, one], [four, six, one], [six, one, four]]) {
       assertEquals(after(...others.map((record) => store(record))), inOrder);
     }
   });
 
-  it("is the same after store as after receive, persist and sort", () => {
+  it("a segment's one-step store has the same effect as receive, persist and sort", () => {
     assertEquals(after(store(four), store(one)), after(receive(four), receive(one), persist, sort));
   });
 
-  it("can come by gossip while it waits in memory, and then outlives a crash", () => {
+  it("a record that a segment has only in memory becomes durable when it also arrives by gossip", () => {
     const { incoming, hotLog } = after(receive(one), receive(four), gossip(one));
     assertEquals([incoming, hotLog], [[four], [one]]);
     assert(holds(after(receive(one), gossip(one), crash), 1n));
   });
 });
 
-describe("a segment: coalesce, stage, collect (facts 1.1, steps 5 to 7)", () => {
-  it("applies in chain order, up to SCL, each record once", () => {
+describe("a segment's background work: coalescing, staging and garbage collection", () => {
+  it("a segment applies each record to its blocks once, in log order, up to its SCL", () => {
     always((_, __, after) => {
       assertEquals(after.applied, lsns.slice(0, after.applied.length));
       assert((after.applied.at(-1) ?? NO_LSN) <= after.scl);
@@ -178,17 +180,17 @@ describe("a segment: coalesce, stage, collect (facts 1.1, steps 5 to 7)", () => 
     assertEquals(after(...whole).applied, [1n, 4n, 6n]);
   });
 
-  it("stages up to SCL and no further", () => {
+  it("a segment stages its log for backup up to its SCL and no further", () => {
     always((_, __, { staged, scl }) => assert(staged <= scl));
     assertEquals(after(store(one), store(six), stage).staged, 1n);
   });
 
-  it("has staged what it staged, even once it is thrown away: that is in the backup store", () => {
+  it("a discarded segment still reports how far its log was staged for backup", () => {
     const { staged, scl } = after(store(one), stage, { type: "discard" });
     assertEquals([staged, scl], [1n, NO_LSN]);
   });
 
-  it("collects up to the least of applied, staged and PGMRPL", () => {
+  it("a segment garbage-collects only records that are applied, staged and below all read points", () => {
     const ready = [store(one), store(four), store(six), coalesce, coalesce, stage];
     assertEquals(hot(after(...ready, collect(6n))), [6n]);
     assertEquals(hot(after(...ready, collect(1n))), [4n, 6n]);
@@ -203,7 +205,7 @@ describe("a segment: coalesce, stage, collect (facts 1.1, steps 5 to 7)", () => 
     });
   });
 
-  it("never takes its GC point back, were the news of PGMRPL ever so old", () => {
+  it("a stale minimum read point never lowers a segment's garbage collection point", () => {
     always((before, _, after) => assert(after.collected >= before.collected));
     const ready = [store(one), coalesce, stage, collect(1n)];
     assertEquals(after(...ready, collect(0n)).collected, 1n);
@@ -228,14 +230,14 @@ const writeBack = (record: RedoRecord, epoch: number): SegmentEvent => ({
 
 const cut = truncate(2, 1n, 11n);
 
-describe("a segment that enters an epoch", () => {
-  it("takes nothing more from an older writer (facts 3.7)", () => {
+describe("a segment that enters a new volume epoch", () => {
+  it("a fenced segment rejects writes from the writer of an older epoch", () => {
     assertEquals(play(segment).can(store(one)), true);
     assertEquals(play(segment, fence(2)).can(store(one)), false);
     assertEquals(play(segment, cut).can(store(one)), false);
   });
 
-  it("takes nothing of the next writer before it knows what is annulled (facts 6.3)", () => {
+  it("a fenced segment rejects the new writer's records until it learns the truncation", () => {
     const fenced = play(segment, store(one), fence(2));
     assertEquals(fenced.can(store(next, 2)), false);
     assertEquals(
@@ -244,7 +246,7 @@ describe("a segment that enters an epoch", () => {
     );
   });
 
-  it("does nothing with what it has, and fetches nothing, before it knows what is annulled", () => {
+  it("a fenced segment does not coalesce, stage or accept gossip until it learns the truncation", () => {
     const labels: SegmentEvent[] = [
       coalesce,
       stage,
@@ -256,26 +258,26 @@ describe("a segment that enters an epoch", () => {
     assertEquals(labels.filter((label) => after.can(label)), labels);
   });
 
-  it("tells a recovery what it has only in the epoch of that recovery", () => {
+  it("a segment reports its log only to the recovery of its current epoch", () => {
     assertEquals(play(segment).can(report(2)), false);
     assertEquals(play(segment, fence(2)).can(report(2)), true);
     assertEquals(play(segment, fence(3)).can(report(2)), false);
   });
 
-  it("takes back what that recovery found, and nothing of an older one", () => {
+  it("a segment accepts written-back records from the current recovery, but not from an older one", () => {
     const fenced = play(segment, fence(2));
     assertEquals([fenced.can(writeBack(one, 2)), fenced.can(writeBack(one, 1))], [true, false]);
     assertEquals(play(segment, fence(2), writeBack(one, 2)).context.scl, 1n);
   });
 
-  it("has acknowledged to the first writer what it had, and nothing that it gets later", () => {
+  it("a fenced segment does not acknowledge later records to the old writer", () => {
     const { sentAcks } = play(segment, store(one), fence(2), writeBack(two, 2), fence(3)).context;
     assertEquals(sentAcks, [{ epoch: 1, lsn: 1n, scl: 1n }]);
   });
 });
 
-describe("a segment that learns what is annulled", () => {
-  it("drops it, and its chain ends lower", () => {
+describe("a segment that learns a truncation", () => {
+  it("a truncation drops a segment's annulled records and lowers its SCL", () => {
     const { hotLog, scl, annulledRecords } = play(segment, store(one), store(two), cut).context;
     assertEquals({ lsns: hotLog.map((each: RedoRecord) => each.lsn), scl, annulledRecords }, {
       lsns: [1n],
@@ -284,18 +286,18 @@ describe("a segment that learns what is annulled", () => {
     });
   });
 
-  it("keeps what is in no range, wherever it got it, and links the next record to it", () => {
+  it("a truncated segment keeps records outside the annulled range, and links new records to them", () => {
     const copy = play(segment, store(one), store(two), cut, store(next, 2));
     assertEquals(copy.context.scl, 12n);
     // A record written before the crash may still be missing, and can arrive by gossip.
     assertEquals(play(segment, cut).can(gossip(one, 1)), true);
   });
 
-  it("takes nothing annulled from a peer that was absent", () => {
+  it("a truncated segment rejects gossip of an annulled record", () => {
     assertEquals(play(segment, store(one), cut).can(gossip(two, 1)), false);
   });
 
-  it("understands no peer that knows more than itself", () => {
+  it("a segment rejects gossip from a peer that knows a later truncation", () => {
     const absent = play(segment, store(one), store(two));
     assertEquals([absent.can(gossip(next, 2)), absent.can(gossip(two, 1))], [
       false,
@@ -304,7 +306,7 @@ describe("a segment that learns what is annulled", () => {
     assertEquals(play(segment, store(one), cut).can(gossip(next, 2)), true);
   });
 
-  it("believes the later recovery, not the one that comes later", () => {
+  it("a segment follows the recovery with the higher epoch, whichever message arrives last", () => {
     const late = play(segment, store(one), store(two), truncate(3, 2n, 12n));
     assertEquals([late.context.scl, late.can(cut)], [2n, false]);
     // A later recovery may keep records that an interrupted recovery annulled on only some
@@ -320,7 +322,7 @@ describe("a segment that learns what is annulled", () => {
     assertEquals(revived.context.scl, 2n);
   });
 
-  it("has not applied it to its blocks, nor staged it, in the end", () => {
+  it("a truncation removes annulled records from a segment's applied and staged records", () => {
     const applied = [
       store(one),
       store(two),
@@ -346,15 +348,15 @@ const baseline = {
   truncationEpoch: 1,
 } as const;
 
-describe("a segment that takes a baseline", () => {
-  it("is complete up to its point, and has its log above that", () => {
+describe("a segment that receives a baseline of blocks from a peer", () => {
+  it("a baseline from a peer raises a segment's SCL to the baseline's LSN, and keeps later records", () => {
     const { scl, collected, applied, hotLog } = after(write(1n), write(4n), baseline);
     assertEquals([scl, collected, applied], [2n, 2n, [1n, 2n]]);
     assertEquals(hotLog.map(({ lsn }) => lsn), [4n]);
     assertEquals(after(write(4n), write(3n), baseline).scl, 4n);
   });
 
-  it("applies to the blocks what lies above them, and serves nothing below", () => {
+  it("a segment applies later records on top of a baseline, and serves no read below the baseline", () => {
     const events = [baseline, write(3n), coalesce];
     const copy = play(segment, ...events);
     assertEquals(copy.context.blocks, { x: [1n, 2n, 3n] });
@@ -364,7 +366,7 @@ describe("a segment that takes a baseline", () => {
     assertEquals([1n, 2n, 3n].map(served), [[], [[1n, 2n]], [[1n, 2n, 3n]]]);
   });
 
-  it("takes none of a point that the peer has not reached, or has left behind", () => {
+  it("a segment rejects a baseline above the peer's SCL or below the peer's garbage collection point", () => {
     const takes = (change: Partial<typeof baseline | { pgmrpl: bigint; peer: unknown }>) =>
       play(segment).can({ ...baseline, ...change } as SegmentEvent);
     assertEquals(takes({}), true);
@@ -372,11 +374,11 @@ describe("a segment that takes a baseline", () => {
     assertEquals(takes({ peer: { scl: 3n, collected: 3n } }), false);
   });
 
-  it("takes none above a point that somebody may still read at", () => {
+  it("a segment rejects a baseline above the lowest read point", () => {
     assertEquals(play(segment).can({ ...baseline, pgmrpl: 1n }), false);
   });
 
-  it("takes none before it knows what its epoch annuls, nor of a peer that knows more", () => {
+  it("a segment rejects a baseline if it lacks the truncation of its own epoch or of the peer", () => {
     const taken = [[], [fence(2)], [fence(2), truncate(2, 3n, 9n)]].map((events) =>
       [1, 2].map((truncationEpoch) =>
         play(segment, ...events).can({ ...baseline, truncationEpoch })
@@ -385,7 +387,7 @@ describe("a segment that takes a baseline", () => {
     assertEquals(taken, [[true, false], [false, false], [true, true]]);
   });
 
-  it("takes none of an older membership epoch, and enters a newer one with it", () => {
+  it("a segment rejects a baseline of an older membership epoch, and adopts a newer epoch from one", () => {
     const old = play(segment, { type: "enter", membership: 3 });
     assertEquals(old.can({ ...baseline, membership: 2 }), false);
     assertEquals(after({ ...baseline, membership: 2 }).membership, 2);
@@ -399,48 +401,48 @@ function serving(at: bigint, needs = at, epoch = 1): SegmentEvent {
   return { type: "serve", page: "x", at, needs, epoch };
 }
 
-describe("a block as of a point", () => {
-  it("is made on demand of the records of its page", () => {
+describe("a segment's block as of an LSN", () => {
+  it("a segment builds a block as of an LSN on demand from the records of that page", () => {
     const copy = after(...WRITTEN);
     assertEquals([0n, 1n, 2n, 3n].map((at) => blockAt(copy, "x", at)), [[], [1n], [1n], [1n, 3n]]);
     assertEquals(blockAt(copy, "y", 3n), [2n]);
   });
 
-  it("is the same, however much of it was coalesced before", () => {
+  it("a block as of an LSN is the same however many records were coalesced before", () => {
     for (const times of [1, 2, 3]) {
       const copy = after(...WRITTEN, ...Array<SegmentEvent>(times).fill(coalesce));
       assertEquals([1n, 3n].map((at) => blockAt(copy, "x", at)), [[1n], [1n, 3n]]);
     }
   });
 
-  it("has no older version below the GC point", () => {
+  it("a segment keeps no block version below its garbage collection point", () => {
     const whole = [...WRITTEN, coalesce, coalesce, coalesce];
     const copy = after(...whole, stage, collect(3n));
     assertEquals([copy.hotLog, blockAt(copy, "x", 1n)], [[], [1n, 3n]]);
   });
 
-  it("has nothing above a hole", () => {
+  it("a block built on demand omits records above a gap in the log", () => {
     const copy = after(write(1n), write(3n));
     assertEquals(blockAt(copy, "x", 3n), [1n]);
   });
 });
 
-describe("a segment answers", () => {
+describe("page reads from a segment", () => {
   /** The block that the segment serves, or nothing if the segment does not reply. */
   const served = (event: SegmentEvent, ...events: readonly SegmentEvent[]) =>
     answers(segment, events, event).map((answer) => (answer as BlockReply).block);
 
-  it("with the block as of the read point", () => {
+  it("a segment answers a read with the block as of the read point", () => {
     assertEquals(served(serving(1n), ...WRITTEN), [[1n]]);
     assertEquals(served(serving(3n), ...WRITTEN), [[1n, 3n]]);
   });
 
-  it("if its SCL has reached the last record of its group at the read point", () => {
+  it("a segment serves a read only if its SCL covers its group's last record at the read point", () => {
     assertEquals(served(serving(9n, 3n), ...WRITTEN), [[1n, 3n]]);
     assertEquals(served(serving(9n, 9n), ...WRITTEN), []);
   });
 
-  it("as of no point below what it has collected", () => {
+  it("a segment rejects a read below its garbage collection point", () => {
     const made = [...WRITTEN, coalesce, coalesce, coalesce, stage];
     const collected = [...made, collect(3n)];
     assertEquals(served(serving(1n), ...made), [[1n]]);
@@ -448,7 +450,7 @@ describe("a segment answers", () => {
     assertEquals(served(serving(3n), ...collected), [[1n, 3n]]);
   });
 
-  it("in its own epoch only, and when it knows what that annulled", () => {
+  it("a segment serves reads only in its own epoch, after learning that epoch's truncation", () => {
     assertEquals(served(serving(1n, 1n, 2), ...WRITTEN), []);
     assertEquals(served(serving(1n, 1n, 2), ...WRITTEN, fence(2)), []);
     const told: SegmentEvent = { type: "truncate", epoch: 2, ranges: [{ from: 1n, to: 9n }] };
@@ -457,7 +459,7 @@ describe("a segment answers", () => {
   });
 });
 
-describe("a segment tells the membership of its group", () => {
+describe("a segment's reports to the membership service", () => {
   const report = {
     scl: 1n,
     records: [{ lsn: 1n, prev: 0n }],
@@ -468,20 +470,20 @@ describe("a segment tells the membership of its group", () => {
   };
   const enter = (membership: number): SegmentEvent => ({ type: "enter", membership });
 
-  it("that it has entered an epoch, at once or long ago, and with what", () => {
+  it("a segment confirms a current or past membership epoch with a report of its contents", () => {
     const entered = (membership: number) => [{ type: "entered", membership, report }];
     assertEquals(answers(segment, [write(1n)], enter(2)), entered(2));
     assertEquals(answers(segment, [write(1n), enter(3)], enter(2)), entered(2));
   });
 
-  it("what it has, if it is up", () => {
+  it("a segment reports its contents on request, unless it has crashed", () => {
     const describes = { type: "describe" } as const;
     assertEquals(answers(segment, [write(1n)], describes), [{ type: "reported", report }]);
     assertEquals(answers(segment, [write(1n), { type: "crash" }], describes), []);
   });
 });
 
-describe("a damaged block", () => {
+describe("a damaged block on a segment", () => {
   const damaged = [write(1n), coalesce, { type: "damage", page: "x" }] as const;
   const scrub: SegmentEvent = { type: "scrub", page: "x" };
   const repair = (isGood: boolean): SegmentEvent => ({
@@ -491,11 +493,11 @@ describe("a damaged block", () => {
     isGood,
   });
 
-  it("answers no read", () => {
+  it("a segment rejects a read of a damaged block", () => {
     assert(!statesOf(segment, damaged).at(-1)!.can(serving(1n)));
   });
 
-  it("is found by a scrub, and repaired from a good one", () => {
+  it("a scrub finds a damaged block, and only an intact block from a peer repairs it", () => {
     assertEquals(after(...damaged).suspected, []);
     assertEquals(after(...damaged, scrub).suspected, ["x"]);
     assertEquals(after(...damaged, scrub, repair(false)).damaged, ["x"]);
@@ -503,14 +505,14 @@ describe("a damaged block", () => {
     assertEquals([left, suspected, blocks], [[], [], { x: [1n] }]);
   });
 
-  it("may come back newer than the copy had got: nothing is applied to it again", () => {
+  it("a segment does not reapply records that a repaired block already contains", () => {
     const newer: SegmentEvent = { type: "repair", page: "x", block: [1n, 3n], isGood: true };
     const behind = [...WRITTEN, coalesce, damaged[2], scrub, newer, coalesce, coalesce];
     const { applied, blocks } = after(...behind);
     assertEquals([applied, blocks], [[1n, 2n, 3n], { x: [1n, 3n], y: [2n] }]);
   });
 
-  it("is none where nothing was made yet", () => {
+  it("a block that has not been built yet cannot be damaged", () => {
     assertEquals(after(write(1n), { type: "damage", page: "x" }).damaged, []);
   });
 });

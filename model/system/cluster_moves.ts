@@ -5,12 +5,12 @@
  * @module
  */
 import type { Delivery, GlobalState, LocalState } from "../../checker/mod.ts";
-import type { StorageMove } from "./labels.ts";
 import { fault, move, to } from "../bounded_system.ts";
-import type { Bounds, ClusterBounds } from "./bounds.ts";
-import { joinVolume, replicasOf } from "./replica_moves.ts";
-import { FIRST_EPOCH, type InstanceId } from "../terms.ts";
 import { type ClusterContext, readerWithManagedCache } from "../cluster/failover_candidates.ts";
+import { FIRST_EPOCH, type InstanceId } from "../terms.ts";
+import type { Bounds, ClusterBounds } from "./bounds.ts";
+import type { StorageMove } from "./labels.ts";
+import { joinVolume, replicasOf } from "./replica_moves.ts";
 
 /** The context of the cluster in a system state. */
 export function clusterIn(state: GlobalState): ClusterContext {

@@ -5,12 +5,12 @@
  * @module
  */
 import type { GlobalState, LocalState } from "../../checker/mod.ts";
-import type { StorageMove } from "./labels.ts";
 import { fault, move, to } from "../bounded_system.ts";
-import type { Bounds } from "./bounds.ts";
-import type { SegmentLocation } from "./segment_locations.ts";
-import type { SegmentId } from "../terms.ts";
 import type { FaultsContext } from "../faults/faults.ts";
+import type { SegmentId } from "../terms.ts";
+import type { Bounds } from "./bounds.ts";
+import type { StorageMove } from "./labels.ts";
+import type { SegmentLocation } from "./segment_locations.ts";
 
 /** The segments and AZs that are down in a system state. */
 export function faultsIn(state: GlobalState): FaultsContext {

@@ -5,14 +5,14 @@
  * @module
  */
 import { type GlobalState, type LocalState, memoizeByName } from "../../checker/mod.ts";
-import type { StorageMove } from "./labels.ts";
 import { move, to } from "../bounded_system.ts";
+import { allMembers, type KnownMembers } from "../membership/membership_state.ts";
+import { type Epoch, FIRST_EPOCH, type Lsn, membershipStamp, type SegmentId } from "../terms.ts";
 import type { Bounds, MembershipBounds } from "./bounds.ts";
+import type { StorageMove } from "./labels.ts";
+import { isMemberAt, membershipEpochOf } from "./membership_moves.ts";
 import { ackEvent, deliverAck, deliverGossip, deliverRecord, sentOn } from "./network.ts";
 import type { SegmentLocation } from "./segment_locations.ts";
-import { type Epoch, FIRST_EPOCH, type Lsn, membershipStamp, type SegmentId } from "../terms.ts";
-import { isMemberAt, membershipEpochOf } from "./membership_moves.ts";
-import { allMembers, type KnownMembers } from "../membership/membership_state.ts";
 
 /** A record of the first writer arrives, from the writer or from a peer, and is acknowledged. */
 export function memberPipeline(

@@ -10,20 +10,7 @@ import {
   type LocalState,
   memoizeByName,
 } from "../../checker/mod.ts";
-import type { StorageMove } from "./labels.ts";
 import { lossy, move, to } from "../bounded_system.ts";
-import { type Bounds, type MembershipBounds, replacementsIn } from "./bounds.ts";
-import { hasLostDisks } from "./fault_moves.ts";
-import { meets, type Replacement } from "../quorum/quorum.ts";
-import type { SegmentLocation } from "./segment_locations.ts";
-import {
-  type AzId,
-  type Epoch,
-  FIRST_EPOCH,
-  type Member,
-  type SegmentId,
-  type SegmentSet,
-} from "../terms.ts";
 import {
   allMembers,
   groupFor,
@@ -36,6 +23,19 @@ import {
   withRepair,
   withReplacement,
 } from "../membership/membership_state.ts";
+import { meets, type Replacement } from "../quorum/quorum.ts";
+import {
+  type AzId,
+  type Epoch,
+  FIRST_EPOCH,
+  type Member,
+  type SegmentId,
+  type SegmentSet,
+} from "../terms.ts";
+import { type Bounds, type MembershipBounds, replacementsIn } from "./bounds.ts";
+import { hasLostDisks } from "./fault_moves.ts";
+import type { StorageMove } from "./labels.ts";
+import type { SegmentLocation } from "./segment_locations.ts";
 
 export function membershipIn(state: GlobalState): MembershipContext {
   return state.local("membership").context;

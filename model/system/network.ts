@@ -9,16 +9,16 @@
  * @module
  */
 import { type Event, type GlobalState, type LocalState, memoizeByName } from "../../checker/mod.ts";
-import type { StorageMove } from "./labels.ts";
 import {
   holds,
   type SegmentContext,
   type SentAck,
   type SentRecord,
 } from "../segment/segment_state.ts";
-import type { SegmentLocation } from "./segment_locations.ts";
 import type { Lsn, PgId, SegmentId } from "../terms.ts";
 import type { WriterContext } from "../writer/writer_state.ts";
+import type { StorageMove } from "./labels.ts";
+import type { SegmentLocation } from "./segment_locations.ts";
 
 /** The state of a segment. */
 export function segmentIn(state: GlobalState, segment: SegmentId): SegmentContext {

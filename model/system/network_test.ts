@@ -3,15 +3,15 @@ import { describe, it } from "@std/testing/bdd";
 import type { AnyMachineSnapshot } from "xstate";
 import { globalStateOf } from "../../checker/system/system.ts";
 import { segment } from "../segment/segment.ts";
-import { segmentLocations } from "./segment_locations.ts";
 import type { SegmentEvent } from "../segment/segment_state.ts";
-import { writerConfig } from "./system.ts";
 import { answers, play } from "../testing/machines.ts";
 import { three } from "../testing/small_systems.ts";
 import { writer } from "../writer/writer.ts";
 import { deliverAck, deliverGossip, deliverRecord } from "./network.ts";
+import { segmentLocations } from "./segment_locations.ts";
+import { writerConfig } from "./system.ts";
 
-describe("a message", () => {
+describe("messages between the writer and segments", () => {
   const config = writerConfig(three);
   const allocate = { type: "allocate" };
   const wrote = play(writer(config), { type: "open" }, allocate, allocate);
@@ -36,7 +36,7 @@ describe("a message", () => {
     { to: "writer", event: { type: "ack", segment: "a1", pg: "1", epoch: 1, lsn, scl } },
   ];
 
-  it("from the writer brings a record of its log, and no other", () => {
+  it("the model's network delivers only records that are in the writer's log", () => {
     const sent = (move: ReturnType<typeof deliverRecord>) =>
       plan(move, {})!.flatMap(({ event }) =>
         answers(writer(config), [{ type: "open" }, allocate, allocate], event)
@@ -46,19 +46,19 @@ describe("a message", () => {
     assertEquals(sent(deliverRecord(place, 3n, "receive")), []);
   });
 
-  it("acknowledges with the SCL of the copy, also when the copy crashed since", () => {
+  it("an acknowledgement carries the segment's SCL, and can arrive after the segment crashes", () => {
     const both = [store(one), store(two)];
     assertEquals(plan(deliverAck(place, 1n), { a1: play(segment, ...both) }), acked(1n, 2n));
     assertEquals(plan(deliverAck(place, 1n), { a1: play(segment, ...both, crash) }), acked(1n, 2n));
     assertEquals(plan(deliverAck(place, 2n), { a1: play(segment, store(two)) }), acked(2n, 0n));
   });
 
-  it("acknowledges nothing that is in memory only", () => {
+  it("a segment sends no acknowledgement for a record that is only in memory", () => {
     const a1 = play(segment, { type: "receive", record: one, epoch: 1 });
     assertEquals(plan(deliverAck(place, 1n), { a1 }), undefined);
   });
 
-  it("of gossip comes from a peer that has sorted the record, also when the peer crashed since", () => {
+  it("gossip carries only records that the peer has sorted, and can arrive after the peer crashes", () => {
     const learns = (...events: SegmentEvent[]) =>
       plan(deliverGossip(place, "b1", 2n), { b1: play(segment, ...events) });
     const event = { type: "gossip", from: "b1", record: two, truncationEpoch: 1 };
@@ -70,7 +70,7 @@ describe("a message", () => {
     );
   });
 
-  it("of gossip is asked for by a copy that is up and lacks the record", () => {
+  it("gossip is not delivered to a segment that is down or already has the record", () => {
     assertEquals(plan(deliverGossip(place, "b1", 2n), { a1: play(segment, crash) }), undefined);
     assertEquals(
       plan(deliverGossip(place, "b1", 2n), { a1: play(segment, store(two)) }),

@@ -4,11 +4,8 @@
  * @module
  */
 import type { Delivery, GlobalState, LocalState } from "../../checker/mod.ts";
-import type { StorageMove } from "./labels.ts";
 import { move, to } from "../bounded_system.ts";
-import type { Bounds, ReadBounds } from "./bounds.ts";
-import { epochOfWriter, type WriterRole } from "./network.ts";
-import type { SegmentLocation } from "./segment_locations.ts";
+import type { ReaderContext } from "../reads/reader.ts";
 import type { Lsn, PageId, PgId, RedoRecord } from "../terms.ts";
 import {
   lastLsnOf,
@@ -16,7 +13,10 @@ import {
   type WriterContext,
   type WriterStart,
 } from "../writer/writer_state.ts";
-import type { ReaderContext } from "../reads/reader.ts";
+import type { Bounds, ReadBounds } from "./bounds.ts";
+import type { StorageMove } from "./labels.ts";
+import { epochOfWriter, type WriterRole } from "./network.ts";
+import type { SegmentLocation } from "./segment_locations.ts";
 
 export function readerIn(state: GlobalState): ReaderContext {
   return state.local("reader").context;

@@ -10,16 +10,16 @@ import {
   type LocalState,
   memoizeByName,
 } from "../../checker/mod.ts";
-import type { StorageMove } from "./labels.ts";
 import { fault, lossy, move, to } from "../bounded_system.ts";
+import type { RecoveryContext } from "../recovery/recovery_state.ts";
+import { type Epoch, FIRST_EPOCH, type Lsn, type PgId } from "../terms.ts";
 import type { Bounds, RecoveryBounds } from "./bounds.ts";
 import { hasLostDisks } from "./fault_moves.ts";
+import type { StorageMove } from "./labels.ts";
 import { onlyToKnownMember, truncationEpochOf, truncationFromPeers } from "./member_network.ts";
 import { tellMembers } from "./membership_moves.ts";
 import type { SegmentLocation } from "./segment_locations.ts";
-import { type Epoch, FIRST_EPOCH, type Lsn, type PgId } from "../terms.ts";
 import { newWriterLsns } from "./writer_moves.ts";
-import type { RecoveryContext } from "../recovery/recovery_state.ts";
 
 export function recoveryIn(state: GlobalState): RecoveryContext {
   return state.local("recovery").context;

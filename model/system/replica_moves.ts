@@ -6,13 +6,13 @@
  * @module
  */
 import type { Delivery, GlobalState } from "../../checker/mod.ts";
-import type { ReplicaAction, StorageMove } from "./labels.ts";
 import { fault, move, to } from "../bounded_system.ts";
-import type { Bounds, ReplicaBounds } from "./bounds.ts";
-import type { SegmentLocation } from "./segment_locations.ts";
+import type { ReplicaContext } from "../replica/replica.ts";
 import { pageOfRecord } from "../segment/segment_state.ts";
 import type { InstanceId, PageId } from "../terms.ts";
-import type { ReplicaContext } from "../replica/replica.ts";
+import type { Bounds, ReplicaBounds } from "./bounds.ts";
+import type { ReplicaAction, StorageMove } from "./labels.ts";
+import type { SegmentLocation } from "./segment_locations.ts";
 
 /** The replicas of a system of these bounds: `r1`, `r2`, ... */
 export function replicasOf({ replicas }: Bounds): InstanceId[] {

@@ -3,9 +3,9 @@
  *
  * @module
  */
-import { type Bounds, replacementsIn } from "./bounds.ts";
 import { layoutOf } from "../quorum/volume.ts";
 import type { AzId, PgId, SegmentId, SegmentKind } from "../terms.ts";
+import { type Bounds, replacementsIn } from "./bounds.ts";
 
 /** A segment and where it is placed. */
 export interface SegmentLocation {

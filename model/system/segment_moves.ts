@@ -5,9 +5,12 @@
  * @module
  */
 import type { LocalState } from "../../checker/mod.ts";
-import type { StorageMove } from "./labels.ts";
 import { lossy, to } from "../bounded_system.ts";
+import { lastApplied, type SegmentContext } from "../segment/segment_state.ts";
+import { FIRST_EPOCH, type Lsn, type PageId, type PgId, type SegmentId } from "../terms.ts";
+import { pgmrplOf } from "../writer/writer_state.ts";
 import type { Bounds } from "./bounds.ts";
+import type { StorageMove } from "./labels.ts";
 import { memberPipeline } from "./member_network.ts";
 import {
   deliverAck,
@@ -18,10 +21,7 @@ import {
   type WriterRole,
 } from "./network.ts";
 import { lowestOf, readingWriter } from "./reader_moves.ts";
-import { FIRST_EPOCH, type Lsn, type PageId, type PgId, type SegmentId } from "../terms.ts";
-import { pgmrplOf } from "../writer/writer_state.ts";
 import type { SegmentLocation } from "./segment_locations.ts";
-import { lastApplied, type SegmentContext } from "../segment/segment_state.ts";
 
 /** Each record of the first writer arrives, from the writer or from a peer, and is acknowledged. */
 export function pipelineMoves(

@@ -4,29 +4,29 @@
  * @module
  */
 import { type Machine, ModelError, type Renaming, type System } from "../../checker/mod.ts";
-import type { StorageMove } from "./labels.ts";
-import { type Bounds, replacementsIn } from "./bounds.ts";
 import { cluster } from "../cluster/cluster.ts";
-import { withCluster } from "./cluster_moves.ts";
-import { destroyDisks, faultMoves } from "./fault_moves.ts";
 import { faults } from "../faults/faults.ts";
-import { hydrationMoves } from "./member_network.ts";
 import { membership, type MembershipConfig } from "../membership/membership.ts";
-import { interchangeableSegments, membershipMoves, placementOf } from "./membership_moves.ts";
 import { groupOf, layoutOf, mapGroups, volume } from "../quorum/volume.ts";
 import { reader } from "../reads/reader.ts";
-import { readMoves, withReader } from "./reader_moves.ts";
 import { recovery } from "../recovery/recovery.ts";
-import { recoveryMoves } from "./recovery_moves.ts";
 import { replica } from "../replica/replica.ts";
-import { replicaMoves, replicasOf } from "./replica_moves.ts";
 import { segment } from "../segment/segment.ts";
-import { type SegmentLocation, segmentLocations } from "./segment_locations.ts";
-import { backgroundMoves, pipelineMoves, scrubMoves } from "./segment_moves.ts";
 import type { AzId } from "../terms.ts";
 import { writer } from "../writer/writer.ts";
-import { newWriterMoves, writerMoves } from "./writer_moves.ts";
 import type { WriterConfig } from "../writer/writer_state.ts";
+import { type Bounds, replacementsIn } from "./bounds.ts";
+import { withCluster } from "./cluster_moves.ts";
+import { destroyDisks, faultMoves } from "./fault_moves.ts";
+import type { StorageMove } from "./labels.ts";
+import { hydrationMoves } from "./member_network.ts";
+import { interchangeableSegments, membershipMoves, placementOf } from "./membership_moves.ts";
+import { readMoves, withReader } from "./reader_moves.ts";
+import { recoveryMoves } from "./recovery_moves.ts";
+import { replicaMoves, replicasOf } from "./replica_moves.ts";
+import { type SegmentLocation, segmentLocations } from "./segment_locations.ts";
+import { backgroundMoves, pipelineMoves, scrubMoves } from "./segment_moves.ts";
+import { newWriterMoves, writerMoves } from "./writer_moves.ts";
 
 /** The machines of a storage system. A mutant changes one of these machines. */
 export interface StorageMachines {
@@ -187,7 +187,7 @@ export const unsupportedBounds: Readonly<Record<string, UnsupportedBounds>> = {
     isIn: ({ cluster }) => cluster === undefined,
     why: "Only a cluster points its replicas to the new writer",
   },
-  "replicas that are no instances of their cluster": {
+  "replicas that are not instances of their cluster": {
     parts: ["replicas", "cluster"],
     isIn: (bounds) => replicasOf(bounds).some((id) => !(id in bounds.cluster!.instances)),
     why: "A cluster has the instances that it names, and no others",
@@ -207,7 +207,7 @@ export const unsupportedBounds: Readonly<Record<string, UnsupportedBounds>> = {
     isIn: ({ recovery }) => recovery!.attempts > 1,
     why: "A replica that is promoted and crashes does not begin anew",
   },
-  "a living writer that nobody may be left to replace": {
+  "a live writer and possibly no reader left to take over": {
     parts: ["cluster", "recovery"],
     isIn: ({ cluster, recovery }) =>
       recovery!.writer === "alive" &&

@@ -11,11 +11,12 @@ import {
   stateProperties,
   walkPath,
 } from "../../checker/mod.ts";
+import { layoutOf } from "../quorum/volume.ts";
+import { storageScopes } from "../scopes/scopes.ts";
+import { commits, six, three, withoutSymmetry } from "../testing/small_systems.ts";
 import type { Bounds } from "./bounds.ts";
 import { faultsIn } from "./fault_moves.ts";
 import { segmentIn } from "./network.ts";
-import { layoutOf } from "../quorum/volume.ts";
-import { storageScopes } from "../scopes/scopes.ts";
 import { segmentLocations } from "./segment_locations.ts";
 import {
   segmentSymmetries,
@@ -23,7 +24,6 @@ import {
   unsupportedBounds,
   unsupportedCombinations,
 } from "./system.ts";
-import { commits, six, three, withoutSymmetry } from "../testing/small_systems.ts";
 
 /** Permutations of the segments 0 to 5, two in each AZ: exchanges in an AZ, and of whole AZs. */
 const exchanges: number[][] = [[0, 1, 2], [0, 2, 1], [1, 0, 2], [1, 2, 0], [2, 0, 1], [2, 1, 0]]
@@ -50,26 +50,26 @@ function colourings(colours: number, permutations: readonly (readonly number[])[
   return fixed.reduce((sum, count) => sum + count) / permutations.length;
 }
 
-describe("a storage system, counted by hand", () => {
+describe("state counts of the storage model, derived by hand", () => {
   // The volume is absent, then created. Each record is then absent, stored or acknowledged on each
   // segment: 3 cases per segment before record 2 is allocated, and 9 afterwards.
-  it("has 1 + 1 + 3^3 + 9^3 = 758 states with three copies, two records and no faults", () => {
+  it("the storage model has 758 states with three segments, two records and no faults", () => {
     assertEquals(explore(withoutSymmetry("three", three)).states, 1 + 1 + 3 ** 3 + 9 ** 3);
   });
 
-  it("has 1 + 1 + 3^3 = 29 with one record", () => {
+  it("the storage model has 29 states with three segments and one record", () => {
     const bounds = { ...three, workload: commits(1) };
     assertEquals(explore(withoutSymmetry("three", bounds)).states, 1 + 1 + 3 ** 3);
   });
 
   // Record 2 is allocated once two or three segments are known to have record 1: 3 * 2 + 1 of the
   // 27 cases. Record 2 is then absent, stored or acknowledged on each segment.
-  it("has 1 + 1 + 3^3 + 7 * 3^3 = 218 where LAL lets no record in flight behind another", () => {
+  it("the storage model has 218 states when only one of two records may be in flight at a time", () => {
     const { states } = explore(withoutSymmetry("three", { ...three, lal: 1n }));
     assertEquals(states, 1 + 1 + 3 ** 3 + 7 * 3 ** 3);
   });
 
-  it("has 2 + 56 + 16,215 of 532,172 with six copies, up to 48 exchanges of them", () => {
+  it("symmetry reduction of six segments gives the state count that Burnside's lemma predicts", () => {
     assertEquals(exchanges.length, 48);
     const { states, symmetry } = explore(storageSystem("six", six));
     assertEquals(symmetry, 48);
@@ -77,8 +77,8 @@ describe("a storage system, counted by hand", () => {
   });
 });
 
-describe("exchanges of full and tail segments", () => {
-  it("leave 6 of the 48: a full and a tail differ, 2 + 165 of 731 states are told apart", () => {
+describe("symmetry of full and tail segments", () => {
+  it("symmetry reduction never exchanges a full segment with a tail segment", () => {
     const bounds: Bounds = {
       ...six,
       volume: { groups: { "1": "fullAndTail" } },
@@ -91,11 +91,11 @@ describe("exchanges of full and tail segments", () => {
   });
 });
 
-describe("outages", () => {
+describe("outages in the storage model", () => {
   const bounds: Bounds = { ...six, workload: commits(1), faults: { azs: 1, copies: 1 } };
   const members = Object.entries(layoutOf("sixCopies", 0).members);
 
-  it("take down the copies of a lost AZ and those that crashed, and no other: at most AZ+1", () => {
+  it("in every state, exactly the crashed segments and those of a lost AZ are down, at most three", () => {
     const isDown = (state: Parameters<typeof segmentIn>[0], segment: string) =>
       state.local(segment).matches("crashed");
     const { violation, witnesses, complete } = explore(storageSystem("outages", bounds), {
@@ -121,8 +121,8 @@ describe("outages", () => {
   });
 });
 
-describe("a tail segment", () => {
-  it("stages the log it keeps, and has no blocks to coalesce, so nothing to collect (S18 §4.2)", () => {
+describe("the background work of a tail segment", () => {
+  it("a tail segment stages its log, but never coalesces or garbage-collects", () => {
     const bounds: Bounds = { ...six, volume: { groups: { "1": "fullAndTail" } }, background: true };
     const inBackground = (copy: string) =>
       storageSystem("full and tail", bounds).moves.flatMap(({ label }) =>
@@ -136,8 +136,8 @@ describe("a tail segment", () => {
   });
 });
 
-describe("an exploration of a storage system", () => {
-  it("is the same each time", () => {
+describe("determinism of the storage model", () => {
+  it("exploring the storage model twice gives the same result", () => {
     const run = () => explore(storageSystem("three", { ...three, faults: { azs: 0, copies: 1 } }));
     assertEquals(run(), run());
   });
@@ -155,7 +155,7 @@ const twoGroups = boundsOf("two-groups").volume;
 const examples: Readonly<Record<string, Bounds>> = {
   "a cluster, and no recovery": unrecovered,
   "replicas and a recovery, and no cluster": alone,
-  "replicas that are no instances of their cluster": {
+  "replicas that are not instances of their cluster": {
     ...warm,
     replicas: { ...warm.replicas!, count: 2 },
   },
@@ -168,7 +168,7 @@ const examples: Readonly<Record<string, Bounds>> = {
     ...warm,
     recovery: { ...warm.recovery!, attempts: 2 },
   },
-  "a living writer that nobody may be left to replace": {
+  "a live writer and possibly no reader left to take over": {
     ...alive,
     cluster: { ...alive.cluster!, readersLost: 2 },
   },
@@ -182,21 +182,21 @@ const examples: Readonly<Record<string, Bounds>> = {
   "newcomers that crash": { ...boundsOf("repair"), faults: { azs: 0, copies: 1 } },
 };
 
-describe("bounds that are refused", () => {
+describe("unsupported combinations of bounds", () => {
   for (const [name, { why }] of Object.entries(unsupportedBounds)) {
-    it(`are those with ${name}`, () => {
+    it(`the storage model rejects bounds with ${name}`, () => {
       const bounds = examples[name]!;
       const message = `System "both" has ${name}, which is not modelled: ${why}`;
       assertThrows(() => storageSystem("both", bounds), ModelError, message);
-      assertEquals(unsupportedCombinations(bounds), [name], "it is refused for one reason");
+      assertEquals(unsupportedCombinations(bounds), [name], "it is rejected for one reason");
     });
   }
 
-  it("are those of which there is an example", () => {
+  it("every unsupported combination of bounds has a test example", () => {
     assertEquals(Object.keys(unsupportedBounds), Object.keys(examples));
   });
 
-  it("are not those of members that stay, whose nodes crash", () => {
+  it("the storage model accepts crashes with membership changes if no segment is replaced", () => {
     const { membership } = boundsOf("repair");
     const faults = { azs: 0, copies: 1 };
     const staying = { ...membership!, replacements: [] };
@@ -204,13 +204,13 @@ describe("bounds that are refused", () => {
     assertEquals(unsupportedCombinations(bounds), []);
   });
 
-  it("are of no scope", () => {
+  it("the storage model accepts the bounds of every named scope", () => {
     for (const [name, { bounds }] of Object.entries(storageScopes)) {
       assert(storageSystem(name, bounds).moves.length > 0);
     }
   });
 
-  it("are not those where one reader is left to take over, or the writer is dead", () => {
+  it("the storage model accepts lost readers if one is left to take over, or the writer is dead", () => {
     const losing = (readersLost: number, recovery: Partial<Bounds["recovery"]>): Bounds => ({
       ...alive,
       cluster: { ...alive.cluster!, readersLost },
@@ -223,26 +223,26 @@ describe("bounds that are refused", () => {
   });
 });
 
-describe("interchangeable copies", () => {
+describe("the symmetries of segments", () => {
   const names = (away: readonly string[]) =>
     segmentSymmetries(
       segmentLocations(six).filter(({ segment }) => !away.includes(segment)),
     )
       .map((renaming) => Object.keys(renaming).sort().join(" "));
 
-  it("are those of one AZ, and those of AZs that hold as many", () => {
+  it("segments in one AZ are interchangeable, and so are AZs with equally many segments", () => {
     assertEquals(names([]), ["a1 a2", "b1 b2", "c1 c2", "A B a1 a2 b1 b2", "B C b1 b2 c1 c2"]);
   });
 
-  it("are not those of an AZ of which one is away", () => {
+  it("an AZ with an absent segment is not interchangeable with the other AZs", () => {
     assertEquals(names(["c1"]), ["a1 a2", "b1 b2", "A B a1 a2 b1 b2"]);
   });
 });
 
-describe("a replay of the storage", () => {
+describe("replay of random paths through the storage model", () => {
   const choices = fc.array(fc.nat(1000), { maxLength: 40 });
   for (const scope of Object.keys(storageScopes)) {
-    it(`agrees with the transition system, state by state: ${scope}`, () => {
+    it(`replaying random paths with XState gives the model checker's states in scope ${scope}`, () => {
       const system = storageSystem(scope, storageScopes[scope]!.bounds);
       const print = (state: GlobalState) =>
         Object.keys(system.actors).map((actor) => {
@@ -267,7 +267,7 @@ describe("a replay of the storage", () => {
   }
 });
 
-Deno.test("a baseline is taken from full segments only", () => {
+Deno.test("a new segment takes its baseline of blocks only from full segments", () => {
   const membership = {
     ...boundsOf("tail-replaced").membership!,
     replacements: [{ suspect: "c1", newcomer: "c3" }],

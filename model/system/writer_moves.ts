@@ -5,14 +5,14 @@
  * @module
  */
 import type { LocalState } from "../../checker/mod.ts";
-import type { StorageMove } from "./labels.ts";
 import { move, to } from "../bounded_system.ts";
+import { type Lsn, NO_LSN, type PgId } from "../terms.ts";
+import { NEW_VOLUME, type WorkloadRecord } from "../writer/writer_state.ts";
 import type { Bounds } from "./bounds.ts";
+import type { StorageMove } from "./labels.ts";
 import { newWriterMemberPipeline } from "./member_network.ts";
 import { deliverAck, deliverGossip, deliverRecord } from "./network.ts";
 import type { SegmentLocation } from "./segment_locations.ts";
-import { type Lsn, NO_LSN, type PgId } from "../terms.ts";
-import { NEW_VOLUME, type WorkloadRecord } from "../writer/writer_state.ts";
 
 /** The volume is created, and its first writer allocates LSNs for mini-transactions. */
 export function writerMoves({ volume, lal, recovery }: Bounds): StorageMove[] {

@@ -17,6 +17,7 @@ import {
 } from "xstate";
 import { emittedBy, keyOf } from "../../checker/mod.ts";
 import { deepFreeze } from "../../checker/system/plain_values.ts";
+import { runs } from "./samples.ts";
 
 /** The initial state, and the state after each event. A rule that mutates an old context throws. */
 export function statesOf(
@@ -137,26 +138,26 @@ export function machineLaws(
 ): void {
   const any = fc.oneof(...events);
 
-  it(`handles or ignores every event in every state, and knows no other: ${name}`, () => {
+  it(`the ${name} machine handles or explicitly ignores each of its events in every state`, () => {
     const types = new Set(fc.sample(any, { seed: 33, numRuns: 2000 }).map(({ type }) => type));
     assertEquals([...machine.events].sort(), [...types].sort());
     assertEquals(unanswered(machine, [...types]), []);
     assertNotEquals(unanswered(machine, ["surprise"]), []);
   });
 
-  it(`takes every event in some state, and does something then: ${name}`, () => {
+  it(`the ${name} machine has no unused event and no action without effect`, () => {
     assertEquals(deadParts(machine), { events: [], actions: [] });
   });
 
   // Contexts and events are frozen, and `keyOf` takes plain values only.
-  it(`is a pure function over plain values: ${name}`, () => {
+  it(`the ${name} machine is deterministic and never mutates its state under random events`, () => {
     fc.assert(
       fc.property(fc.array(any, { maxLength: 20 }), (events) => {
         const keys = () =>
           statesOf(machine, events).map(({ value, context }) => keyOf([value, context]));
         assertEquals(keys(), keys());
       }),
-      { seed: 33, numRuns: 100 },
+      { seed: 33, numRuns: runs(100) },
     );
   });
 }

@@ -6,6 +6,7 @@ import { fourOfSix } from "../quorum/quorum.ts";
 import { segment } from "../segment/segment.ts";
 import type { Lsn, PgId, RedoRecord } from "../terms.ts";
 import { answers, play, statesOf } from "../testing/machines.ts";
+import { runs } from "../testing/samples.ts";
 import {
   acks,
   commit,
@@ -42,32 +43,32 @@ function opened(workload: WorkloadRecord[][], lal: Lsn, ...events: WriterEvent[]
 const after = (workload: WorkloadRecord[][], ...events: WriterEvent[]): WriterContext =>
   opened(workload, 100n, ...events).context;
 
-describe("a writer allocates (facts 4.1, 2.3)", () => {
+describe("LSN allocation by the writer", () => {
   const mtrs: WorkloadRecord[][] = [[{ pg: "1" }, { pg: "2" }, { pg: "1", commits: "T1" }], [{
     pg: "2",
   }]];
   const { log, batch } = after(mtrs, allocate, allocate);
 
-  it("gives whole MTRs consecutive LSNs, one space for the volume", () => {
+  it("the writer gives each mini-transaction consecutive LSNs from one sequence for all groups", () => {
     assertEquals(log.map(({ lsn, pg }) => `${lsn} ${pg}`), ["1 1", "2 2", "3 1", "4 2"]);
     assertEquals(after(mtrs, allocate).log.length, 3);
     assertEquals(batch, []);
   });
 
-  it("marks the last record of an MTR, and no other, as a CPL (S17 §4.1)", () => {
+  it("the writer marks only the last record of a mini-transaction as a consistency point (CPL)", () => {
     assertEquals(log.map(({ cpl }) => cpl), [false, false, true, true]);
   });
 
-  it("links each record to the one before it in its own group (S18 §2.2)", () => {
+  it("the writer links each record to the previous record of the same protection group", () => {
     assertEquals(log.map(({ prev }) => prev), [0n, 0n, 1n, 2n]);
   });
 
-  it("puts a commit on the queue with its SCN, and waits for nobody (S17 §4.2.2)", () => {
+  it("the writer queues a commit with its LSN and keeps allocating without waiting", () => {
     assertEquals(after(mtrs, allocate).commitQueue, [{ txn: "T1", scn: 3n }]);
     assert(opened(mtrs, 100n, allocate).can(allocate));
   });
 
-  it("does nothing before it is open, and nothing at the end of its workload", () => {
+  it("the writer does nothing before it opens, and allocates nothing after its workload ends", () => {
     const closed = play(writer(configOf(mtrs)));
     assertFalse(closed.can(allocate));
     for (const ack of acks("1", 1n, 1n, "a1")) assertFalse(closed.can(ack));
@@ -75,26 +76,26 @@ describe("a writer allocates (facts 4.1, 2.3)", () => {
   });
 });
 
-describe("a writer keeps within LAL (facts 4.3)", () => {
+describe("the writer's LSN allocation limit (LAL)", () => {
   const mtrs: WorkloadRecord[][] = [commit("1", "T1"), [{ pg: "1" }, { pg: "1", commits: "T2" }]];
 
-  it("allocates up to VDL + LAL, that LSN included", () => {
+  it("the writer allocates LSNs up to and including VDL plus the allocation limit", () => {
     assert(opened(mtrs, 3n, allocate).can(allocate));
     assertFalse(opened(mtrs, 2n, allocate).can(allocate));
   });
 
-  it("begins no MTR that it could not end, although its first record would fit", () => {
+  it("the writer does not start a mini-transaction that would end above the allocation limit", () => {
     assertFalse(opened([[{ pg: "1" }, { pg: "1" }]], 1n).can(allocate));
     assert(opened([[{ pg: "1" }, { pg: "1" }]], 2n).can(allocate));
   });
 
-  it("goes on when VDL has moved", () => {
+  it("a writer blocked by the allocation limit resumes when VDL advances", () => {
     const waiting = [allocate, ...acks("1", 1n, 1n, "a1 a2 b1")];
     assertFalse(opened(mtrs, 2n, ...waiting).can(allocate));
     assert(opened(mtrs, 2n, ...waiting, ...acks("1", 1n, 1n, "b2")).can(allocate));
   });
 
-  it("waits for VDL, not for VCL", () => {
+  it("the writer's allocation limit advances with VDL, not with VCL", () => {
     const workload: WorkloadRecord[][] = [[{ pg: "1" }, { pg: "1" }], [{ pg: "1" }]];
     const { context } = opened(workload, 2n, allocate, ...acks("1", 1n, 1n, four));
     assertEquals(pointsShown(context), { pgcl: [1, 0], vcl: 1, vdl: 0, acknowledged: "" });
@@ -102,25 +103,25 @@ describe("a writer keeps within LAL (facts 4.3)", () => {
   });
 });
 
-describe("a writer learns (facts 2.4, 2.5)", () => {
+describe("the writer's log points after acknowledgements from segments", () => {
   const T1 = commit("1", "T1");
   const T2 = commit("1", "T2");
   const T3 = commit("2", "T3");
 
-  it("counts records, each on a quorum of its own (PGCL by Rule B)", () => {
+  it("the writer advances VDL when each record has a write quorum, even of different segments", () => {
     const events = [...acks("1", 1n, 1n, four), ...acks("1", 2n, 0n, "b1 b2 c1 c2")];
     const context = after([T1, T2], allocate, allocate, ...events);
     assertEquals(pointsShown(context), { pgcl: [2, 0], vcl: 2, vdl: 2, acknowledged: "T1 T2" });
   });
 
-  it("takes an SCL for every record of its group up to it, and of no other group", () => {
+  it("the writer takes a segment's SCL to acknowledge all earlier records of that group only", () => {
     const mtrs = [T1, commit("2", "T2"), commit("1", "T3")];
     const context = after(mtrs, allocate, allocate, allocate, ...acks("1", 3n, 3n, four));
     assertEquals(context.acks["a1"], [1n, 3n]);
     assertEquals(pointsShown(context), { pgcl: [3, 0], vcl: 1, vdl: 1, acknowledged: "T1" });
   });
 
-  it("takes VCL past the PGCL of an idle group, and not past what another group lacks", () => {
+  it("the writer advances VCL past an idle group, but not past a group's unacknowledged record", () => {
     const allocated = [allocate, allocate, allocate];
     const idle = after([T1, T2, T3], ...allocated, ...acks("1", 2n, 2n, four));
     assertEquals(pointsShown(idle), { pgcl: [2, 0], vcl: 2, vdl: 2, acknowledged: "T1 T2" });
@@ -128,20 +129,20 @@ describe("a writer learns (facts 2.4, 2.5)", () => {
     assertEquals(pointsShown(gap), { pgcl: [3, 0], vcl: 0, vdl: 0, acknowledged: "" });
   });
 
-  it("takes VDL to the highest CPL at or below VCL (appendix A2, up to the crash)", () => {
+  it("the writer sets VDL to the highest consistency point at or below VCL", () => {
     const mtrs: WorkloadRecord[][] = [T1, [{ pg: "1" }, { pg: "1", commits: "T2" }]];
     const events = [...acks("1", 2n, 2n, four), ...acks("1", 3n, 3n, "a1 a2")];
     const context = after(mtrs, allocate, allocate, ...events);
     assertEquals(pointsShown(context), { pgcl: [2, 0], vcl: 2, vdl: 1, acknowledged: "T1" });
   });
 
-  it("counts a copy once, and only a member of the group (Q3)", () => {
+  it("the writer's quorum count ignores duplicate acknowledgements and non-members", () => {
     const three = acks("1", 1n, 1n, "a1 a2 b1");
     const others = [...acks("1", 1n, 1n, "a1"), ...acks("1", 1n, 1n, "a3 z9")];
     assertEquals(after([T1], allocate, ...three, ...three, ...others).vcl, 0n);
   });
 
-  it("is not misled by an old acknowledgement with an old SCL", () => {
+  it("a late acknowledgement with an older SCL does not change the writer's state", () => {
     const events = [...acks("1", 2n, 2n, four), ...acks("1", 2n, 0n, four)];
     const once = after([T1, T2], allocate, allocate, ...events.slice(0, 4));
     assertEquals(after([T1, T2], allocate, allocate, ...events), once);
@@ -149,8 +150,8 @@ describe("a writer learns (facts 2.4, 2.5)", () => {
   });
 });
 
-describe("a writer acknowledges commits (facts 4.2)", () => {
-  it("in SCN order, in one sweep when what they wait for is durable (appendix A1)", () => {
+describe("the writer's commit queue", () => {
+  it("the writer acknowledges waiting commits in LSN order once all earlier records are durable", () => {
     const mtrs = [commit("1", "T1"), commit("2", "T2")];
     const waiting = [
       allocate,
@@ -164,7 +165,7 @@ describe("a writer acknowledges commits (facts 4.2)", () => {
     assertEquals(swept, { pgcl: [1, 2], vcl: 2, vdl: 2, acknowledged: "T1 T2" });
   });
 
-  it("once, and not those that still wait", () => {
+  it("the writer acknowledges a durable commit once, and keeps later commits queued", () => {
     const mtrs = [commit("1", "T1"), commit("1", "T2")];
     const events = [...acks("1", 1n, 1n, four), ...acks("1", 1n, 1n, four)];
     const { acknowledged, commitQueue } = after(mtrs, allocate, allocate, ...events);
@@ -172,7 +173,7 @@ describe("a writer acknowledges commits (facts 4.2)", () => {
     assertEquals(commitQueue, [{ txn: "T2", scn: 2n }]);
   });
 
-  it("at SCN <= VDL: a commit record that is no CPL waits for the rest of its MTR", () => {
+  it("the writer acknowledges a commit only when its whole mini-transaction is durable", () => {
     const mtrs: WorkloadRecord[][] = [[{ pg: "1", commits: "T1" }, { pg: "1" }]];
     const durable = after(mtrs, allocate, ...acks("1", 1n, 1n, four));
     assertEquals(pointsShown(durable), { pgcl: [1, 0], vcl: 1, vdl: 0, acknowledged: "" });
@@ -200,13 +201,13 @@ const LOG = [
   record(7n, { txn: "T3", undoes: 6n }),
 ];
 
-describe("a writer and its replicas (facts 7.1)", () => {
+describe("the writer's messages to replicas", () => {
   const mtrs = [[{ pg: "1" }, ...commit("1", "T1")], commit("1", "T2")];
   const machine = writer(configOf(mtrs));
   const written = [open, allocate, allocate, ...acks("1", 2n, 2n, four)];
   const join = (nth: number): WriterEvent => ({ type: "join", from: `r${nth}` });
 
-  it("lets fifteen of them open the volume, each as of VDL", () => {
+  it("the writer attaches up to 15 replicas, each at the current VDL", () => {
     const fifteen = Array.from({ length: 15 }, (_, nth) => join(nth));
     assertEquals(answers(machine, written, join(1)), [{
       type: "attach",
@@ -218,7 +219,7 @@ describe("a writer and its replicas (facts 7.1)", () => {
     assertFalse(play(machine, open, ...fifteen).can(join(15)));
   });
 
-  it("sends whole mini-transactions, durable or not, even when another writer is open", () => {
+  it("the writer streams whole mini-transactions to replicas, durable or not, even once deposed", () => {
     const deposed = [...written, { type: "depose" }];
     const sent = [0n, 2n, 3n].map((after) => answers(machine, deposed, { type: "tellMtr", after }));
     const { log } = play(machine, ...written).context;
@@ -229,7 +230,7 @@ describe("a writer and its replicas (facts 7.1)", () => {
     ]);
   });
 
-  it("tells no VDL that it has not reached, and acknowledged commits one after the other", () => {
+  it("the writer sends replicas only a VDL that it has reached, and only acknowledged commits", () => {
     const tellVdl = (vdl: Lsn) => answers(machine, written, { type: "tellVdl", vdl });
     assertEquals([tellVdl(2n), tellVdl(3n)], [[{ type: "learn", vdl: 2n }], []]);
     const tellCommit = (after: Lsn) => answers(machine, written, { type: "tellCommit", after });
@@ -237,26 +238,26 @@ describe("a writer and its replicas (facts 7.1)", () => {
   });
 });
 
-describe("what a crash leaves to undo (facts 6.1, 6.4)", () => {
-  it("is each transaction without a commit record, its last change first", () => {
+describe("the transactions to undo after a crash", () => {
+  it("undo covers each transaction without a commit record, last change first", () => {
     assertEquals(inFlightTransactions(LOG), [
       { txn: "T1", changes: [4n, 1n] },
       { txn: "T3", changes: [5n] },
     ]);
   });
 
-  it("is nothing of a transaction of which everything was taken back", () => {
+  it("undo skips a transaction whose changes were all undone already", () => {
     assertEquals(
       inFlightTransactions([...LOG.slice(4), record(8n, { txn: "T3", undoes: 5n })]),
       [],
     );
   });
 
-  it("is less than what is not taken back: what committed stays", () => {
+  it("the list of changes not yet undone includes those of committed transactions", () => {
     assertEquals(changesToUndo(LOG).map(({ txn }) => txn), ["T1", "T2", "T3"]);
   });
 
-  it("is taken back one by one, each in the block that it changed", () => {
+  it("undo writes one compensation record at a time, for the page that was changed", () => {
     const inFlight = inFlightTransactions(LOG);
     const one = nextToUndo(inFlight, LOG);
     const two = { txn: "T1", undoes: 4n };
@@ -266,7 +267,7 @@ describe("what a crash leaves to undo (facts 6.1, 6.4)", () => {
     assertEquals(nextToUndo([], LOG), undefined);
   });
 
-  it("is over for a transaction with its last change", () => {
+  it("a transaction leaves the undo list when its last remaining change is undone", () => {
     const once = withoutChange(inFlightTransactions(LOG), 4n);
     assertEquals(once, [{ txn: "T1", changes: [1n] }, { txn: "T3", changes: [5n] }]);
     assertEquals(withoutChange(once, 1n), [{ txn: "T3", changes: [5n] }]);
@@ -291,7 +292,7 @@ describe("the writer after a recovery", () => {
     return log.map(({ lsn, prev, undoes = 0n, commits = "" }) => [lsn, prev, undoes, commits]);
   };
 
-  it("undoes before, between and after its own work, as it comes", () => {
+  it("the writer after a recovery can undo old changes before or after its own writes", () => {
     assertEquals(lsns("undo", "allocate"), [[1n, 0n, 0n, ""], [4n, 1n, 1n, ""], [
       5n,
       4n,
@@ -306,11 +307,11 @@ describe("the writer after a recovery", () => {
     ]]);
   });
 
-  it("undoes each change once", () => {
+  it("the writer after a recovery undoes each change only once", () => {
     assertEquals(lsns("undo", "undo").length, 2);
   });
 
-  it("waits with it where LAL lets no record in flight behind another", () => {
+  it("the writer after a recovery delays undo records that would exceed the allocation limit", () => {
     const machine = writer({ ...configOf(workload), lal: 1n });
     const { log } = play(machine, open, { type: "allocate" }, { type: "undo" }).context;
     assertEquals(log.length, 2);
@@ -344,19 +345,19 @@ function again(wrote: number, found: (log: readonly RedoRecord[]) => readonly Re
   return context;
 }
 
-describe("an instance that crashed and recovered the volume again", () => {
-  it("sends what survived, and has sent the rest with the epoch of then", () => {
+describe("a writer that crashed and recovered its own volume", () => {
+  it("a restarted writer sends surviving records in the new epoch, and lost records in the old", () => {
     const context = again(2, (log) => log.slice(0, 1));
     const sent = (lsn: Lsn, pg = "1") => recordRequest(context, { lsn, pg });
     assertEquals([sent(2n)?.epoch, sent(3n)?.epoch, sent(3n)?.record.commits], [3, 2, "T3"]);
     assertEquals([sent(4n), sent(2n, "2")], [undefined, undefined]);
   });
 
-  it("left nothing behind if it wrote nothing", () => {
+  it("a restarted writer that had written nothing has no old records in flight", () => {
     assertEquals(again(0, () => []).previousIncarnations, []);
   });
 
-  it("does again what did not survive, and nothing that did", () => {
+  it("a restarted writer repeats the commits that were lost, but none that survived", () => {
     const next = (context: WriterContext) =>
       context.batch.map(({ lsn, commits }) => [lsn, commits]);
     assertEquals(next(again(2, (log) => log.slice(0, 1))), [[13n, "T3"]]);
@@ -367,7 +368,7 @@ describe("an instance that crashed and recovered the volume again", () => {
 
 const openEvent: WriterEvent = { type: "open" };
 
-describe("Figure 3 of S18, through the machines (facts 2.4, appendix A5)", () => {
+describe("Figure 3 of the 2018 Aurora paper, run on the writer and segment machines", () => {
   // The model's log starts at LSN 1 and the figure's log at LSN 100, so the offset is 99.
   const figure: Record<PgId, Record<string, [holds: number[], scl: number]>> = {
     pg1: {
@@ -410,14 +411,14 @@ describe("Figure 3 of S18, through the machines (facts 2.4, appendix A5)", () =>
     })
   );
 
-  it("the copies report the SCLs of the figure", () => {
+  it("segments that store the records of Figure 3 (Aurora 2018) report the figure's SCLs", () => {
     assertEquals(copies.length, 12);
     for (const { copy, scl, letter, pg } of copies) {
       assertEquals(Number(copy.scl) + 99, scl, `${letter} of ${pg}`);
     }
   });
 
-  it("and the writer finds PGCL 103 and 104, VCL 104, and acknowledges what it covers", () => {
+  it("the writer in Figure 3 (Aurora 2018) reaches VCL 104 and acknowledges commits up to 104", () => {
     const events = copies.flatMap(({ pg, letter, records, copy }) =>
       records.flatMap(({ lsn }) => acks(pg, lsn, copy.scl, letter + pg.at(-1)))
     );
@@ -481,7 +482,7 @@ const eventsOf = ({ workload, acks }: Past): WriterEvent[] => [
 ];
 
 const holdsFor = (check: (past: Past) => void) =>
-  fc.assert(fc.property(anyPast, check), { seed: 2018, numRuns: 200 });
+  fc.assert(fc.property(anyPast, check), { seed: 2018, numRuns: runs(200) });
 
 /** A reference implementation that computes the log points directly from all acknowledgements. */
 function plainly(log: readonly RedoRecord[], acks: readonly WriterEvent[]) {
@@ -510,8 +511,8 @@ function plainly(log: readonly RedoRecord[], acks: readonly WriterEvent[]) {
   };
 }
 
-describe("a writer after any acknowledgements (property)", () => {
-  it("knows the points by their definitions, and has acknowledged SCN <= VDL in SCN order", () => {
+describe("the writer under random acknowledgements", () => {
+  it("under random acknowledgements, the writer's log points and commits match their definitions", () => {
     let moved = 0;
     holdsFor((past) => {
       const states = statesOf(writer(configOf(past.workload)), eventsOf(past));
@@ -521,10 +522,10 @@ describe("a writer after any acknowledgements (property)", () => {
         if (context.vdl > 0n) moved++;
       });
     });
-    assert(moved > 300, `VDL moved in ${moved} states only`);
+    assert(moved > runs(300), `VDL moved in ${moved} states only`);
   });
 
-  it("has never taken a point back, or an acknowledged commit", () => {
+  it("under random acknowledgements, the writer never lowers a log point or retracts a commit", () => {
     holdsFor((past) => {
       const told = statesOf(writer(configOf(past.workload)), eventsOf(past))
         .map(({ context }) => pointsShown(context));
@@ -537,7 +538,7 @@ describe("a writer after any acknowledgements (property)", () => {
     });
   });
 
-  it("is the same whatever came late, twice or in another order", () => {
+  it("duplicated and reordered acknowledgements leave the writer in the same state", () => {
     const shuffled = anyPast.chain((past) =>
       fc.shuffledSubarray([...past.acks, ...past.acks], { minLength: past.acks.length * 2 })
         .map((acks) => ({ past, again: { ...past, acks } }))
@@ -554,7 +555,7 @@ describe("a writer after any acknowledgements (property)", () => {
           known(play(machine, ...eventsOf(past)).context),
         );
       }),
-      { seed: 2018, numRuns: 200 },
+      { seed: 2018, numRuns: runs(200) },
     );
   });
 });
