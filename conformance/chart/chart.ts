@@ -4,25 +4,15 @@
  * @module
  */
 import type { AnyStateMachine, AnyTransitionDefinition, StateNode } from "xstate";
-import { actionsOf, guardText } from "./rule_text.ts";
+import { guardText, ruleText } from "./rule_text.ts";
 
 /** A transition, with its guard and actions as text. */
 export interface ChartTransition {
   /** Id of the state that declares the transition. */
   readonly source: string;
-  /**
-   * The trigger: an event, `always`, `after(100)`, `done`, `load.error`, or `*` for any other
-   * event; empty for the default transition of a history state.
-   */
+  /** The trigger: an event, `always`, or `*` for any other event. */
   readonly event: string;
-  /**
-   * The source of an event that XState generates: a delay, a final child state, or an invoked
-   * actor.
-   */
-  readonly cause?: "delay" | "final" | "actor";
-  /** The length of the delay in milliseconds, unless a function computes it. */
-  readonly delay?: number;
-  /** Ids of the target states; empty for a targetless transition. */
+  /** The id of the target state; empty for a targetless transition. */
   readonly targets: readonly string[];
   /** The condition, such as `isNew and not isFull`. */
   readonly guard?: string;
@@ -45,18 +35,14 @@ export interface ChartTransition {
 
 /** A state and its descendants. */
 export interface ChartState {
-  /** The state's id in XState, with a number appended if another state has the same id. */
+  /** The state's id in XState. */
   readonly id: string;
   /** The state's key in its parent's `states`. */
   readonly key: string;
   /** The state's `type` in XState. */
-  readonly kind: "atomic" | "compound" | "parallel" | "final" | "history";
-  /** Ids of the states entered first; only for a compound state. */
+  readonly kind: "atomic" | "compound" | "parallel";
+  /** The id of the state entered first; only for a compound state. */
   readonly initial?: readonly string[];
-  /** The actions of the initial transition. */
-  readonly initialActions?: readonly string[];
-  /** Shallow or deep, for a history state. */
-  readonly history?: "shallow" | "deep";
   /** The state's `description` in XState. */
   readonly description?: string;
   /** The state's `meta` in XState. */
@@ -65,8 +51,6 @@ export interface ChartState {
   readonly entry: readonly string[];
   /** The actions that run when the state is left. */
   readonly exit: readonly string[];
-  /** The actors that run while the state is active; `src` where it differs from the name. */
-  readonly invokes: readonly { readonly name: string; readonly src?: string }[];
   /**
    * The transitions that the state declares. Transitions for the same event are in priority order.
    */
@@ -110,125 +94,68 @@ export function chartToJson(chart: Chart): string {
  * Builds the chart of an XState v5 machine without running the machine.
  *
  * @param name The title. Default: the machine's id.
- * @throws {Error} If an initial state, or the target of a history state, does not exist.
+ * @throws {Error} If the machine uses a feature of XState that charts do not show.
  */
 export function chartOf(
   machine: { readonly id: string; readonly config: object },
   name: string = machine.id,
 ): Chart {
+  const root = chartState((machine as AnyStateMachine).root);
+  const ids = statesWithin(root).map(({ id }) => id);
+  if (new Set(ids).size < ids.length) throw new Error("a chart cannot show two states with one id");
+  return { name, root: { ...root, key: name } };
+}
+
+const transitionsOf = (node: StateNode) => [...node.transitions.values(), node.always ?? []].flat();
+
+function isAncestor(outer: StateNode, { parent }: StateNode): boolean {
+  return parent !== undefined && (parent === outer || isAncestor(outer, parent));
+}
+
+/** Names a feature of the state that charts do not show, because the model does not use it. */
+function unsupportedIn(node: StateNode): string | undefined {
+  const targets = transitionsOf(node).map(({ target = [] }) => target);
+  if (node.type === "final" || node.type === "history") return `a ${node.type} state`;
+  if (node.invoke.length > 0) return "an invoked actor";
+  if (node.after.length > 0) return "a delayed transition";
+  if (node.initial.actions.length > 0) return "actions of an initial transition";
+  if (targets.some(({ length }) => length > 1)) return "a transition with several targets";
+  if (targets.flat().some((to) => isAncestor(to, node))) return "a transition to an ancestor";
+}
+
+function chartState(node: StateNode): ChartState {
+  const { id, key, type: kind, description, meta } = node;
+  const feature = unsupportedIn(node);
+  if (feature) throw new Error(`a chart cannot show ${feature}, as in #${id}`);
   return {
-    name,
-    root: { ...chartState((machine as AnyStateMachine).root, uniqueIds()), key: name },
-  };
-}
-
-type IdOf = (node: StateNode) => string;
-
-// Assigns a unique id to each state, because XState allows duplicate ids.
-function uniqueIds(): IdOf {
-  const ids = new Map<StateNode, string>();
-  const taken = new Set<string>();
-  return (node) => {
-    if (!ids.has(node)) ids.set(node, numbered(node.id, taken));
-    return ids.get(node)!;
-  };
-}
-
-function numbered(wish: string, taken: Set<string>): string {
-  let name = wish;
-  for (let n = 2; taken.has(name); n++) name = `${wish}#${n}`;
-  taken.add(name);
-  return name;
-}
-
-function chartState(node: StateNode, idOf: IdOf): ChartState {
-  const { key, type: kind, history, description, meta } = node;
-  const transitions = [...node.transitions.values(), node.always ?? []].flat();
-  return {
-    id: idOf(node),
+    id,
     key,
-    kind,
-    ...kind === "compound" && initialStates(node, idOf),
-    ...kind === "history" && { history: history === "deep" ? "deep" : "shallow" },
+    kind: kind as ChartState["kind"],
+    ...kind === "compound" && { initial: node.initial.target.map(({ id }) => id) },
     ...description !== undefined && { description },
     ...meta !== undefined && { meta },
-    entry: actionsOf(node.entry),
-    exit: actionsOf(node.exit),
-    invokes: invokedActors(node),
-    transitions: kind === "history"
-      ? historyDefault(node, idOf)
-      : transitions.map((transition) => chartTransition(transition, idOf)),
-    states: Object.values(node.states).map((child) => chartState(child, idOf)),
+    entry: node.entry.map(ruleText),
+    exit: node.exit.map(ruleText),
+    transitions: transitionsOf(node).map(chartTransition),
+    states: Object.values(node.states).map(chartState),
   };
 }
 
-function initialStates(
-  node: StateNode,
-  idOf: IdOf,
-): Pick<ChartState, "initial" | "initialActions"> {
-  const { target, actions } = node.initial;
-  return {
-    initial: (target ?? []).map(idOf),
-    ...actions.length > 0 && { initialActions: actionsOf(actions) },
-  };
-}
-
-/** Lists a state's invoked actors, named as in the checker: by `id`, else `src`, else the state. */
-function invokedActors(node: StateNode): ChartState["invokes"] {
-  const taken = new Set<string>();
-  return [node.config.invoke ?? []].flat().map(({ id, src: logic }, n, all) => {
-    const src = typeof logic === "string" ? logic : (logic as AnyStateMachine)?.config?.id;
-    const place = `${node.path.join(".") || node.id}${all.length > 1 ? `#${n + 1}` : ""}`;
-    const name = numbered(id ?? src ?? place, taken);
-    return { name, ...id !== undefined && src !== undefined && src !== id && { src } };
-  });
-}
-
-function chartTransition(transition: AnyTransitionDefinition, idOf: IdOf): ChartTransition {
+function chartTransition(transition: AnyTransitionDefinition): ChartTransition {
   const { source, eventType, target = [], guard, actions, reenter, description } = transition;
   const ontoItself = source.type === "atomic" && target.every((node) => node === source);
   return {
-    source: idOf(source),
-    ...triggerOf(eventType, source),
-    targets: [...new Set(target)].map(idOf),
+    source: source.id,
+    event: eventType || "always",
+    targets: target.map(({ id }) => id),
     ...guard !== undefined && { guard: guardText(guard) },
-    actions: actionsOf(actions),
+    actions: actions.map(ruleText),
     always: eventType === "",
     internal: target.length === 0 || ontoItself && !reenter,
     ...reenter && { reenter },
     ignored: target.length === 0 && actions.length === 0 && guard === undefined,
     ...description !== undefined && { description },
   };
-}
-
-function triggerOf(
-  type: string,
-  node: StateNode,
-): Pick<ChartTransition, "event" | "cause" | "delay"> {
-  if (type === `xstate.done.state.${node.id}`) return { event: "done", cause: "final" };
-  const after = node.after.find(({ eventType }) => eventType === type)?.delay;
-  if (after !== undefined) {
-    const delay = typeof after === "string" ? node.machine.implementations.delays[after] : after;
-    return { event: `after(${after})`, cause: "delay", ...typeof delay === "number" && { delay } };
-  }
-  const [, outcome, id] = /^xstate\.(?:(done|error)\.actor|snapshot)\.(.*)$/s.exec(type) ?? [];
-  if (id === undefined || id === "*") return { event: type || "always" };
-  const actor = invokedActors(node)[node.invoke.findIndex((one) => one.id === id)];
-  return { event: `${actor?.name ?? id}.${outcome ?? "snapshot"}`, cause: "actor" };
-}
-
-function historyDefault(node: StateNode, idOf: IdOf): ChartTransition[] {
-  const targets = [node.config.target ?? []].flat().map((to) => idOf(targetNode(node, to)));
-  if (targets.length === 0) return [];
-  const plain = { actions: [], always: false, internal: false, ignored: false };
-  return [{ source: idOf(node), event: "", targets, ...plain }];
-}
-
-function targetNode(node: StateNode, target: string): StateNode {
-  if (target.startsWith("#")) return node.machine.getStateNodeById(target);
-  const found = target.split(".").reduce((at, key) => at?.states[key], node.parent);
-  if (found) return found;
-  throw new Error(`the target "${target}" of the history state #${node.id} does not exist`);
 }
 
 // The text of transitions and state boxes, shared by all output formats.
@@ -240,7 +167,7 @@ export function triggerText({ event, guard }: ChartTransition): string {
 
 /** One row in a state's box: a trigger and its actions. */
 export interface BoxRow {
-  /** An event, `entry`, `exit`, `invoke` or `ignores`. */
+  /** An event, `entry`, `exit` or `ignores`. */
   readonly event: string;
   /** The guard of the transition. */
   readonly guard?: string;
@@ -250,15 +177,14 @@ export interface BoxRow {
   readonly manner: "plain" | "again" | "quiet";
 }
 
-/** The rows of a state's box, in order: entry, exit, invoke, self-transitions, ignored events. */
+/** The rows of a state's box, in order: entry, exit, self-transitions, ignored events. */
 export function boxRows(state: ChartState): BoxRow[] {
-  const own = state.kind === "history" ? [] : state.transitions;
+  const own = state.transitions;
   const inside = own.filter((transition) => isSelfTransition(transition) && !transition.ignored);
   const ignored = own.filter((transition) => transition.ignored).map(({ event }) => event);
   return [
     ...actionRow("entry", state.entry),
     ...actionRow("exit", state.exit),
-    ...actionRow("invoke", state.invokes.map(({ name, src }) => src ? `${src} as ${name}` : name)),
     ...inside.map((transition): BoxRow => ({
       event: transition.event,
       ...transition.guard !== undefined && { guard: transition.guard },

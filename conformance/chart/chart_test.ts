@@ -1,10 +1,10 @@
-import { assert, assertEquals } from "@std/assert";
+import { assert, assertEquals, assertThrows } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import { and, assign, emit, log, not, or, raise, sendParent, sendTo, setup, stateIn } from "xstate";
-import { awkward, copier, waiter } from "../testing/machines.ts";
+import { and, createMachine, not, or, setup } from "xstate";
+import { awkward, copier } from "../testing/machines.ts";
 import { chartOf, type ChartState, chartToJson, statesWithin } from "./chart.ts";
 import { toMermaid } from "./mermaid.ts";
-import { actionText, guardText } from "./rule_text.ts";
+import { guardText } from "./rule_text.ts";
 import { toScxml } from "./scxml.ts";
 
 const chart = chartOf(copier);
@@ -13,29 +13,28 @@ function state(id: string): ChartState {
   return statesWithin(chart.root).find((state) => state.id === id)!;
 }
 
-describe("chartOf", () => {
-  it("finds every state, outermost first, with its kind", () => {
+describe("the state chart of an XState machine", () => {
+  it("a state chart lists every state with its kind, parents before children", () => {
     assertEquals(statesWithin(chart.root).map(({ key, kind }) => `${key} ${kind}`), [
       "copier compound",
       "idle atomic",
       "copying compound",
       "reading atomic",
       "writing atomic",
-      "last history",
       "paused atomic",
       "checking parallel",
       "sums compound",
       "adding atomic",
-      "added final",
+      "added atomic",
       "space compound",
       "measuring atomic",
-      "measured final",
+      "measured atomic",
       "stopped atomic",
-      "copied final",
+      "copied atomic",
     ]);
   });
 
-  it("tells where a state starts and what it does on the way in and out", () => {
+  it("a state chart records a state's initial child and its entry and exit actions", () => {
     const { initial, entry, exit } = state("copier.copying");
     assertEquals({ initial, entry, exit }, {
       initial: ["copier.copying.reading"],
@@ -45,11 +44,11 @@ describe("chartOf", () => {
     assertEquals(state("copier.checking").initial, undefined);
   });
 
-  it("keeps what the author says", () => {
+  it("a state chart keeps the description of the machine", () => {
     assertEquals(chart.root.description, "Copies blocks, then checks what it wrote.");
   });
 
-  it("puts guards and actions into words", () => {
+  it("a state chart gives the guard and the actions of each transition as text", () => {
     const [first, second] = state("copier.copying.reading").transitions;
     assertEquals(first, {
       source: "copier.copying.reading",
@@ -67,60 +66,42 @@ describe("chartOf", () => {
     ]]);
   });
 
-  it("tells a transition that enters its own state again from one that stays", () => {
+  it("a state chart does not mark a transition that re-enters its own state as internal", () => {
     const again = state("copier.copying.reading").transitions.find(({ event }) =>
       event === "again"
     )!;
     assertEquals([again.targets, again.internal], [["copier.copying.reading"], false]);
   });
 
-  it("marks a forbidden event as ignored, and no other", () => {
+  it("a state chart marks an event as ignored only if it has no target, guard or action", () => {
     const ignored = statesWithin(chart.root).flatMap(({ transitions }) => transitions)
       .filter(({ ignored }) => ignored).map(({ source, event }) => `${source} ${event}`);
     assertEquals(ignored, ["copier hello", "copier.idle block", "copier.idle pause"]);
   });
 
-  it("marks what needs no event", () => {
+  it("a state chart labels an eventless transition as `always`", () => {
     const [always] = state("copier.checking.space.measuring").transitions;
     assertEquals([always!.event, always!.always], ["always", true]);
   });
 
-  it("follows an arrow to several states, and a history state to its default", () => {
-    assertEquals(state("copier.stopped").transitions[0]!.targets, [
-      "copier.checking.sums.adding",
-      "copier.checking.space.measured",
-    ]);
-    assertEquals(state("copier.copying.last").transitions[0]!.targets, ["copier.copying.reading"]);
-    assertEquals(state("copier.copying.last").history, "shallow");
-  });
-
-  it("a chart names the end of an invoked actor after the actor, such as load.done", () => {
-    const events = chartOf(waiter).root.states.slice(0, 3).map(({ transitions }) =>
-      transitions[0]!.event
-    );
-    assertEquals(events, ["load.done", "again.error", "byState.done"]);
-  });
-
-  it("keeps two states with one id apart", () => {
-    const states = { a: { id: "x", on: { go: "b" } }, b: { id: "x" } };
-    const [a, b] = chartOf(setup({}).createMachine({ initial: "a", states })).root.states;
-    assertEquals([a!.id, a!.transitions[0]!.targets, b!.id], ["x", ["x#2"], "x#2"]);
-  });
-
-  it("shows a delay as one transition, without the actions that keep its clock", () => {
-    const timed = setup({ delays: { soon: 10 } }).createMachine({
-      id: "timed",
-      initial: "on",
-      states: { on: { after: { 100: "off", soon: "off" } }, off: {} },
-    });
-    const [on] = chartOf(timed).root.states;
-    assertEquals(on!.transitions.map(({ event }) => event), ["after(100)", "after(soon)"]);
-    assertEquals([on!.entry, on!.exit], [[], []]);
+  it("building a state chart fails for features of XState that charts do not show", () => {
+    for (
+      const [a, feature] of [
+        [{ type: "history" }, "a history state"],
+        [{ invoke: { src: "load" } }, "an invoked actor"],
+        [{ after: { 100: "b" } }, "a delayed transition"],
+        [{ on: { reset: "#m" } }, "a transition to an ancestor"],
+        [{ id: "m" }, "two states with one id"],
+      ] as const
+    ) {
+      const machine = createMachine({ id: "m", initial: "b", states: { a, b: {} } });
+      assertThrows(() => chartOf(machine), Error, `a chart cannot show ${feature}`);
+    }
   });
 });
 
-describe("chartToJson", () => {
-  it("gives the whole chart back, with a bigint as text", () => {
+describe("state charts in JSON", () => {
+  it("a state chart in JSON contains the whole chart, with each bigint as a string", () => {
     const machine = setup({}).createMachine({ id: "one", meta: { lsn: 2n ** 63n } });
     const { root, name } = JSON.parse(chartToJson(chartOf(machine)));
     assertEquals([name, root.kind, root.meta], ["one", "atomic", { lsn: "9223372036854775808" }]);
@@ -128,119 +109,47 @@ describe("chartToJson", () => {
   });
 });
 
-describe("guardText", () => {
-  it("names a rule with its fixed parameters", () => {
+describe("the text of a guard in a state chart", () => {
+  it("a state chart shows a guard by its name, and an unnamed function as (inline)", () => {
     assertEquals(guardText("isNew"), "isNew");
-    assertEquals(guardText({ type: "isAbove", params: { lsn: 7n } }), "isAbove(lsn: 7)");
     assertEquals(guardText({ type: "isAbove", params: () => ({}) }), "isAbove");
+    assertEquals(guardText(() => true), "(inline)");
   });
-  it("joins conditions, with brackets where they are needed", () => {
+  it("a state chart shows combined guards with and, or, not, and only needed parentheses", () => {
     assertEquals(guardText(and(["a", not("b")])), "a and not b");
     assertEquals(guardText(and(["a", or(["b", "c"])])), "a and (b or c)");
     assertEquals(guardText(not(and(["a", "b"]))), "not (a and b)");
     assertEquals(guardText(or(["a"])), "a");
   });
-  it("tells the state that a guard asks for", () => {
-    assertEquals(guardText(stateIn("#m.open")), "in #m.open");
-    assertEquals(guardText(stateIn({ open: "idle" })), "in {open: idle}");
-  });
-  it("shows the name of an inline function, else its one expression", () => {
-    const isBig = (n: number) => n > 9;
-    assertEquals(guardText(isBig), "isBig");
-    assertEquals(guardText(not(({ context }) => context.n > 0)), "not (context.n > 0)");
-    assertEquals(
-      guardText(function (n: number) {
-        return n > 1;
-      }),
-      "n > 1",
-    );
-    assertEquals(
-      guardText((n: number) => {
-        n++;
-        return n > 1;
-      }),
-      "(inline)",
-    );
-  });
 });
 
-describe("actionText", () => {
-  it("names a rule with its fixed parameters", () => {
-    assertEquals(actionText("keep"), "keep");
-    assertEquals(
-      actionText({ type: "send", params: { to: ["a1", "a2"], what: { lsn: 3n } } }),
-      "send(to: [a1, a2], what: {lsn: 3})",
-    );
-  });
-  it("says what XState's own actions do", () => {
-    assertEquals(actionText(raise({ type: "go" })), "raise go");
-    assertEquals(actionText(emit({ type: "gone" })), "emit gone");
-    assertEquals(actionText(sendTo("writer", { type: "ack" })), "send ack to writer");
-    assertEquals(actionText(log("hello")), "log");
-    assertEquals(actionText(assign({ a: 1, b: 2 })), "assign(a, b)");
-    assertEquals(
-      actionText(sendParent({ type: "up" }, { delay: 5 })),
-      "send up to parent after(5)",
-    );
-  });
-  it("shows what an inline function calls", () => {
-    assertEquals(actionText(() => {}), "(inline)");
-    assertEquals(actionText(() => console.log("a")), "console.log(…)");
-  });
-});
-
-describe("toScxml", () => {
+describe("state charts in SCXML", () => {
+  const states = { a: { on: { "*": "a", key: "b", "key.up": {}, "a b": {} } }, b: {} };
+  const text = toScxml(chartOf(createMachine({ initial: "a", states }))).replace(/\n */g, "");
   const says = {
-    "starts a timer for a delay":
-      '<send id="bySrc_after_soon" event="bySrc_after_soon" delay="10ms"/>',
-    "waits for the end of an actor": '<transition event="done.invoke.load" target="byId"/>',
-    "takes no event for a longer one": `<transition event="key" cond="_event.name === 'key'"`,
-    "tries a wildcard last": '<transition event="*" target="bySrc"/></state>',
-    "raises events, with valid names": '<raise event="a_x20_b"/>',
-    "ends with the machine": '<transition event="done.state.waiter" target="done"/>',
+    "keeps the event key from matching key.up": `event="key" cond="_event.name === 'key'"`,
+    "lists a wildcard transition last": '<transition event="*"/></state>',
+    "escapes a space in the name of an event": 'event="a_x20_b"',
   };
-  for (const [title, part] of Object.entries(says)) {
-    it(title, () => {
-      const text = toScxml(chartOf(waiter));
-      assert(text.replace(/\n */g, "").includes(part), text);
-    });
+  for (const [behaviour, part] of Object.entries(says)) {
+    it(`a state chart in SCXML ${behaviour}`, () => assert(text.includes(part), text));
   }
 });
 
-describe("toMermaid", () => {
-  it("nests states, marks starts and ends, splits arrows, and lists what stays inside", () => {
+describe("state charts in Mermaid", () => {
+  it("a state chart in Mermaid shows nested states, initial states, arrows and self-transitions", () => {
     assertEquals(toMermaid(chartOf(copier)), COPIER);
   });
-  it("escapes what Mermaid would read as its own, and keeps names apart", () => {
+  it("a state chart in Mermaid escapes special characters, and gives similar names distinct ids", () => {
     assertEquals(toMermaid(chartOf(awkward)), AWKWARD);
   });
-  it("puts no dashes between regions with nested states, which Mermaid cannot lay out", () => {
+  it("a state chart in Mermaid omits the separators between parallel regions with nested states", () => {
     const a = { initial: "b", states: { b: { initial: "c", states: { c: {} } } } };
     const text = toMermaid(
       chartOf(setup({}).createMachine({ id: "m", type: "parallel", states: { a, z: {} } })),
     );
     assert(text.includes('"m (parallel)" as m {\n    [*] --> a\n    [*] --> z\n'), text);
     assert(!text.includes("--\n "), text);
-  });
-  it("draws the history of a parallel state as no region", () => {
-    const states = { a: {}, z: {}, last: { type: "history" as const } };
-    const text = toMermaid(chartOf(setup({}).createMachine({ id: "m", type: "parallel", states })));
-    assert(text.includes('as m {\n    [*] --> a\n    [*] --> z\n    state "a"'), text);
-    assert(!text.includes("--\n "), text);
-  });
-  it("ends an arrow to a state around its source where that state starts", () => {
-    const machine = setup({}).createMachine({
-      id: "m",
-      initial: "outer",
-      states: {
-        outer: {
-          initial: "first",
-          states: { first: {}, second: { on: { reset: "#m.outer" } } },
-        },
-      },
-    });
-    const arrows = toMermaid(chartOf(machine)).split("\n").filter((line) => line.includes("reset"));
-    assertEquals(arrows, ["  outer_second --> outer_first : reset"]);
   });
 });
 
@@ -258,12 +167,11 @@ stateDiagram-v2
     state "all of copying" as copying_all
     copying_all : entry / open
     copying_all : exit / close
-    copying_all : ask / tell(to#58; owner)
+    copying_all : ask / tell
     state "reading" as copying_reading
     copying_reading : block / keep, count
     copying_reading : again (enters again)
     state "writing" as copying_writing
-    state "last (H)" as copying_last
   }
   state "paused" as paused
   state "checking" as checking {
@@ -271,34 +179,27 @@ stateDiagram-v2
       [*] --> checking_sums_adding
       state "adding" as checking_sums_adding
       state "added" as checking_sums_added
-      checking_sums_added --> [*]
     }
     --
     state "space" as checking_space {
       [*] --> checking_space_measuring
       state "measuring" as checking_space_measuring
       state "measured" as checking_space_measured
-      checking_space_measured --> [*]
     }
   }
   state "stopped" as stopped
   state "copied" as copied
   copied : entry / count
-  copied --> [*]
   all --> stopped : stop<br/>/ close
   idle --> copying : start [hasRoom]<br/>/ open, count
   copying --> paused : pause
   copying_reading --> copying_writing : block [isLast and not isPaused]<br/>/ keep
   copying_writing --> checking : written
-  copying_last --> copying_reading
-  paused --> copying_last : resume
-  checking --> copied : done<br/>/ tell(to#58; owner)
+  paused --> copying : resume
+  checking --> copied : checked<br/>/ tell
   checking_sums_adding --> checking_sums_added : sum
   checking_space_measuring --> checking_space_measured : always [hasRoom]
-  state split <<fork>>
-  stopped --> split : check
-  split --> checking_sums_adding
-  split --> checking_space_measured
+  stopped --> checking_space_measured : check
 `;
 
 const AWKWARD = `---
@@ -312,5 +213,5 @@ stateDiagram-v2
   end_2 --> a_b : x#58;y [a#lt;b]<br/>/ say #quot;hi#quot;#59; #35;1
   a_b --> a_b_2 : #42;
   a_b --> end_2 : back<br/>/ (inline)
-  a_b_2 --> end_2 : always [true]
+  a_b_2 --> end_2 : always [(inline)]
 `;

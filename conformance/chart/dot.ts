@@ -19,15 +19,7 @@ import {
   statesWithin,
 } from "./chart.ts";
 import { LIGHT, xmlEscaped } from "./svg.ts";
-import {
-  actionSpans,
-  arrowLines,
-  boxLines,
-  breakLines,
-  isBold,
-  runsOf,
-  type TextLine,
-} from "./text_layout.ts";
+import { arrowLines, boxLines, isBold, runsOf, type TextLine } from "./text_layout.ts";
 
 /** The chart as text for Graphviz's `dot`. */
 export function toDot(chart: Chart): string {
@@ -57,15 +49,10 @@ function stateText(
   isRegion: boolean,
   arrows: readonly string[] = [],
 ): string[] {
-  const { kind, history, states } = state;
+  const { kind, states } = state;
   const name = names.of(state.id);
-  if (history) {
-    return [`"${name}" [shape=circle, margin=0, label="${history === "deep" ? "H*" : "H"}"]`];
-  }
   const text = label(boxLines(state, boxRows(state)));
-  if (states.length === 0) {
-    return [`"${name}" [${text}${kind === "final" ? ", peripheries=2" : ""}]`];
-  }
+  if (states.length === 0) return [`"${name}" [${text}]`];
   return block(`subgraph cluster_${name}`, [
     `graph [${text}, style="rounded${isRegion ? ",dashed" : ""}", margin=14]`,
     `"${name}" [${POINT}${kind === "parallel" ? ", style=invis" : ""}]`,
@@ -89,37 +76,21 @@ function arrowsText(
     `"${from}" -> "${to}"${
       attributes.length > 0 ? ` [${[...new Set(attributes)].join(", ")}]` : ""
     }`;
-  const isAround = (state: ChartState) => state === source || isInside(state, source.id);
-  const edgeTo = (from: string, to: ChartState, attributes: readonly string[]) =>
-    edge(from, names.of(to.id), [...attributes, ...isAround(to) ? [] : border("lhead", to)]);
-  // A parallel state has no start dot, so an arrow from inside it ends at its regions.
-  const ends = (to: ChartState): ChartState[] =>
-    to.kind === "parallel" && to.states.length > 0 && isAround(to) ? to.states.flatMap(ends) : [to];
+  const edgeTo = (from: string, id: string, attributes: readonly string[]) =>
+    edge(from, names.of(id), [...attributes, ...border("lhead", states.get(id)!)]);
   const arrow = (transition: ChartTransition) => {
-    const targets = transition.targets.flatMap((id) => ends(states.get(id)!));
-    const isInward = transition.targets.some((id) => isInside(source, id));
-    const from = isInward ? `any ${name}` : name;
-    const leaves = !isInward && (targets.length > 1 || !statesWithin(source).includes(targets[0]!));
-    const attributes = [
-      ...source.history ? [] : [label(arrowLines([transition]))],
-      ...leaves ? border("ltail", source) : [],
-    ];
-    if (targets.length === 1) return [edgeTo(from, targets[0]!, attributes)];
-    const split = names.fresh("split");
-    return [
-      `"${split}" [${POINT}]`,
-      edge(from, split, [...attributes, "arrowhead=none"]),
-      ...targets.map((to) => edgeTo(split, to, [])),
-    ];
+    const target = transition.targets[0]!;
+    const text = label(arrowLines([transition]));
+    return isInside(source, target)
+      ? edgeTo(`any ${name}`, target, [text])
+      : edgeTo(name, target, [text, ...border("ltail", source)]);
   };
-  const { initial = [], initialActions } = source;
-  const actions = initialActions ? [label(breakLines(actionSpans(initialActions), 190))] : [];
   const regions = source.kind === "parallel" ? source.states : [];
   return [
     // Invisible edges keep the regions level, just below the arrows that enter their parent.
     ...regions.map(({ id }) => edge(name, names.of(id), ["style=invis"])),
-    ...initial.map((id) => edgeTo(name, states.get(id)!, actions)),
-    ...outgoingArrows(source).flatMap(arrow),
+    ...(source.initial ?? []).map((id) => edgeTo(name, id, [])),
+    ...outgoingArrows(source).map(arrow),
   ];
 }
 

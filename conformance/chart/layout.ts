@@ -14,14 +14,7 @@ import {
   outgoingArrows,
   statesWithin,
 } from "./chart.ts";
-import {
-  actionSpans,
-  arrowLines,
-  boxLines,
-  breakLines,
-  type TextLine,
-  textSize,
-} from "./text_layout.ts";
+import { arrowLines, boxLines, type TextLine, textSize } from "./text_layout.ts";
 
 /** A rectangle. Unit: pixels, from the top left corner of the picture. */
 export interface Area {
@@ -45,12 +38,9 @@ export interface Box extends Area {
   readonly region: boolean;
 }
 
-/**
- * A pseudo-state: the start dot of a compound state, an "any state" box, or a bar where an arrow
- * forks.
- */
+/** A pseudo-state: the start dot of a compound state, or an "any state" box. */
 export interface Mark extends Area {
-  readonly kind: "start" | "any" | "split";
+  readonly kind: "start" | "any";
 }
 
 /** A point of the picture, in pixels. */
@@ -63,9 +53,7 @@ export interface Point {
 export interface Wire {
   /** The points from tail to tip. Each segment is horizontal or vertical. */
   readonly points: readonly Point[];
-  /** Whether to draw an arrowhead. False for a wire that ends at a fork. */
-  readonly head: boolean;
-  /** The transitions that the arrow represents; empty if it leaves a start dot or a fork. */
+  /** The transitions that the arrow represents; empty if it leaves a start dot. */
   readonly transitions: readonly ChartTransition[];
   /** The label and its position. */
   readonly label?: Area & { readonly lines: readonly TextLine[] };
@@ -77,7 +65,7 @@ export interface Picture extends Area {
   readonly name: string;
   /** The boxes of all states, starting with the root. */
   readonly boxes: readonly Box[];
-  /** Start dots, fork bars and "any state" boxes. */
+  /** Start dots and "any state" boxes. */
   readonly marks: readonly Mark[];
   readonly wires: readonly Wire[];
 }
@@ -163,7 +151,7 @@ function boxesIn(
 
 function marksIn(root: ElkNode, graph: ElkChart): Mark[] {
   return [...nodesById(root)].flatMap(([id, node]): Mark[] => {
-    const [, kind] = /#(start|any|split)\d*$/.exec(id) ?? [];
+    const [, kind] = /#(start|any)$/.exec(id) ?? [];
     return kind === undefined || graph.texts.has(id)
       ? []
       : [{ kind: kind as Mark["kind"], ...areaOf(node as Area) }];
@@ -171,21 +159,22 @@ function marksIn(root: ElkNode, graph: ElkChart): Mark[] {
 }
 
 function wireOf(edge: ElkExtendedEdge, graph: ElkChart): Wire {
-  const { transitions, lines, head } = graph.meanings.get(edge.id)!;
+  const { transitions, lines } = graph.meanings.get(edge.id)!;
   const [label] = edge.labels ?? [];
   return {
     points: (edge.sections ?? []).flatMap(pointsOf),
-    head,
     transitions,
     ...label !== undefined && { label: { lines, ...areaOf(label as Area) } },
   };
 }
 
 function pointsOf({ startPoint, bendPoints = [], endPoint }: ElkEdgeSection): Point[] {
-  let before: Point | undefined;
-  return [startPoint, ...bendPoints, endPoint].map(({ x, y }) =>
-    before = { x: aligned(round(x), before?.x), y: aligned(round(y), before?.y) }
-  );
+  const points: Point[] = [];
+  for (const { x, y } of [startPoint, ...bendPoints, endPoint]) {
+    const before = points.at(-1);
+    points.push({ x: aligned(round(x), before?.x), y: aligned(round(y), before?.y) });
+  }
+  return points;
 }
 
 // Snaps a coordinate to the previous point's, so that rounding does not skew a straight line.
@@ -201,8 +190,6 @@ interface EdgeMeaning {
   readonly transitions: readonly ChartTransition[];
   /** The label of the edge. */
   readonly lines: readonly TextLine[];
-  /** Whether the edge ends in an arrowhead. */
-  readonly head: boolean;
 }
 
 /** An ELK graph, with the text of its nodes and edges. */
@@ -226,17 +213,15 @@ export const MARGIN = 10;
 const START_DOT = 12;
 /** The size of the box that represents any child of a state. Unit: pixels. */
 const ANY_STATE_BOX = { width: 68, height: 24 };
-const SPLIT_BAR = { width: 44, height: 6 };
-const HISTORY_SIZE = 28;
 
 /** The graph of a chart: one node for each state and mark; one edge for each bundle of arrows. */
 function elkGraph(chart: Chart, direction: Direction, spread: ExtraWidths): ElkChart {
   const states = statesWithin(chart.root);
   const texts = new Map(states.map((state) => [state.id, boxLines(state, boxRows(state))]));
-  const graph = new GraphBuilder(states, texts, direction, spread);
+  const graph = new GraphBuilder(texts, direction, spread);
   const root = graph.node(chart.root);
   states.forEach((state) => graph.arrows(state));
-  const elk = { ...root, children: [...root.children ?? [], ...graph.splits], edges: graph.edges };
+  const elk = { ...root, children: root.children ?? [], edges: graph.edges };
   return { elk, texts, meanings: graph.meanings };
 }
 
@@ -264,20 +249,15 @@ function layoutOptions(direction: Direction): Record<string, string> {
 
 class GraphBuilder {
   readonly edges: ElkExtendedEdge[] = [];
-  readonly splits: ElkNode[] = [];
   readonly meanings = new Map<string, EdgeMeaning>();
 
   constructor(
-    readonly states: readonly ChartState[],
     readonly texts: ReadonlyMap<string, readonly TextLine[]>,
     readonly direction: Direction,
     readonly spread: ExtraWidths,
   ) {}
 
   node(state: ChartState): ElkNode {
-    if (state.kind === "history") {
-      return { id: state.id, width: HISTORY_SIZE, height: HISTORY_SIZE };
-    }
     const { width, height } = textSize(this.texts.get(state.id)!);
     const wide = width + 2 * MARGIN;
     const high = height + MARGIN;
@@ -296,10 +276,9 @@ class GraphBuilder {
   }
 
   marks(state: ChartState): ElkNode[] {
-    const { id, initial = [], initialActions = [] } = state;
-    const lines = breakLines(actionSpans(initialActions), 190);
-    const dot = startDotId(id);
-    initial.forEach((target) => this.edge(dot, target, { transitions: [], lines, head: true }));
+    const { id, initial = [] } = state;
+    const dot = `${id}#start`;
+    initial.forEach((target) => this.edge(dot, target, { transitions: [], lines: [] }));
     return [
       ...initial.length > 0 ? [{ id: dot, width: START_DOT, height: START_DOT }] : [],
       ...leadsInside(state) ? [{ id: anyStateId(id), ...ANY_STATE_BOX }] : [],
@@ -309,32 +288,11 @@ class GraphBuilder {
   arrows(state: ChartState): void {
     // Draw transitions between the same two states as one arrow with a combined label.
     for (
-      const transitions of Map.groupBy(outgoingArrows(state), (arrow) => `${arrow.targets}`)
-        .values()
+      const [target, transitions] of Map.groupBy(outgoingArrows(state), (one) => one.targets[0]!)
     ) {
-      const lines = state.kind === "history" ? [] : arrowLines(transitions);
-      const { targets } = transitions[0]!;
-      const from = targets.some((to) => isInside(state, to)) ? anyStateId(state.id) : state.id;
-      const ends = targets.flatMap((to) => this.ends(to, state));
-      if (ends.length === 1) this.edge(from, ends[0]!, { transitions, lines, head: true });
-      else this.split(from, ends, { transitions, lines, head: false });
+      const from = isInside(state, target) ? anyStateId(state.id) : state.id;
+      this.edge(from, target, { transitions, lines: arrowLines(transitions) });
     }
-  }
-
-  // Returns the nodes where an arrow ends. An arrow to an ancestor ends at the ancestor's start
-  // dots.
-  ends(target: string, source: ChartState): string[] {
-    const state = this.states.find(({ id }) => id === target)!;
-    return state === source || isInside(state, source.id) ? startDots(state) : [target];
-  }
-
-  split(from: string, ends: readonly string[], meant: EdgeMeaning): void {
-    const bar = `#split${this.splits.length}`;
-    const { width, height } = SPLIT_BAR;
-    const isFlat = this.direction === "DOWN";
-    this.splits.push({ id: bar, width: isFlat ? width : height, height: isFlat ? height : width });
-    this.edge(from, bar, meant);
-    ends.forEach((end) => this.edge(bar, end, { transitions: [], lines: [], head: true }));
   }
 
   edge(source: string, target: string, meant: EdgeMeaning): void {
@@ -352,15 +310,6 @@ class GraphBuilder {
         : [],
     });
   }
-}
-
-function startDots(state: ChartState): string[] {
-  if (state.kind === "parallel") return state.states.flatMap(startDots);
-  return [state.kind === "compound" ? startDotId(state.id) : state.id];
-}
-
-function startDotId(id: string): string {
-  return `${id}#start`;
 }
 
 function anyStateId(id: string): string {

@@ -24,7 +24,9 @@ import {
 /** The chart as Mermaid text that ends with a newline: states first, then the arrows. */
 export function toMermaid(chart: Chart): string {
   const names = mermaidNames(chart);
-  const arrows = statesWithin(chart.root).flatMap(outgoingArrows);
+  const arrows = statesWithin(chart.root).flatMap((source) =>
+    outgoingArrows(source).map((arrow) => arrowText(source, arrow, names))
+  );
   // Mermaid supports regions only inside a state, so a parallel root needs its own box.
   const states = (chart.root.kind === "compound" ? insideOf : stateText)(chart.root, names);
   return [
@@ -33,7 +35,7 @@ export function toMermaid(chart: Chart): string {
     "---",
     "stateDiagram-v2",
     ...indent(states),
-    ...indent(arrows.flatMap((arrow) => arrowText(arrow, chart, names))),
+    ...indent(arrows),
     "",
   ].join("\n");
 }
@@ -48,32 +50,18 @@ function insideOf(state: ChartState, names: MermaidNames): string[] {
     ...state.states.map((child) => stateText(child, names)),
   ]
     .filter((part) => part.length > 0);
-  if (state.kind !== "parallel") return [...initialArrows(state, names), ...parts.flat()];
-  if (lacksDashes(state)) {
-    const regions = state.states.filter(({ kind }) => kind !== "history");
-    return [...regions.map(({ id }) => `[*] --> ${names.of(id)}`), ...parts.flat()];
-  }
+  const start = (id: string) => `[*] --> ${names.of(id)}`;
+  if (state.kind !== "parallel") return [...(state.initial ?? []).map(start), ...parts.flat()];
+  if (lacksDashes(state)) return [...state.states.map(({ id }) => start(id)), ...parts.flat()];
   // Two dashes keep the regions of a parallel state apart.
   return parts.flatMap((part, n) => n > 0 ? ["--", ...part] : part);
 }
 
 // Must the `--` separators between this state's regions be omitted? Mermaid 11 throws when it lays
-// out separated regions with nested states, and would draw a history state as a region.
+// out separated regions with nested states.
 function lacksDashes({ kind, states }: ChartState): boolean {
   return kind === "parallel" &&
-    states.some((child) =>
-      child.kind === "history" || child.states.some((inner) => inner.states.length > 0)
-    );
-}
-
-function initialArrows(
-  { initial = [], initialActions = [] }: ChartState,
-  names: MermaidNames,
-): string[] {
-  const label = initialActions.length > 0
-    ? ` : ${mermaidEscaped(actionsText(initialActions))}`
-    : "";
-  return initial.map((id) => `[*] --> ${names.of(id)}${label}`);
+    states.some((child) => child.states.some((inner) => inner.states.length > 0));
 }
 
 function wholeStateText(state: ChartState, names: MermaidNames): string[] {
@@ -92,13 +80,7 @@ function stateText(state: ChartState, names: MermaidNames): string[] {
       "}",
     ];
   }
-  const title = state.history === undefined
-    ? state.key
-    : `${state.key} (${state.history === "deep" ? "H*" : "H"})`;
-  return [
-    ...boxText(title, name, boxRows(state)),
-    ...state.kind === "final" ? [`${name} --> [*]`] : [],
-  ];
+  return boxText(state.key, name, boxRows(state));
 }
 
 function boxText(title: string, name: string, rows: readonly BoxRow[]): string[] {
@@ -119,36 +101,14 @@ function actionsText(actions: readonly string[]): string {
   return `/ ${actions.join(", ")}`;
 }
 
-function arrowText(arrow: ChartTransition, chart: Chart, names: MermaidNames): string[] {
-  const states = statesWithin(chart.root);
-  const source = states.find(({ id }) => id === arrow.source)!;
-  const targets = arrow.targets.flatMap((id) =>
-    entryPoints(states.find((state) => state.id === id)!, source)
-  );
-  const from = targets.some((to) => isInside(source, to))
-    ? names.allOf(source.id)
-    : names.of(source.id);
+function arrowText(source: ChartState, arrow: ChartTransition, names: MermaidNames): string {
+  const target = arrow.targets[0]!;
+  const from = isInside(source, target) ? names.allOf(source.id) : names.of(source.id);
   const words = [
     triggerText(arrow),
     ...arrow.actions.length > 0 ? [actionsText(arrow.actions)] : [],
   ];
-  const label = arrow.event === "" ? "" : ` : ${words.map(mermaidEscaped).join("<br/>")}`;
-  if (targets.length === 1) return [`${from} --> ${names.of(targets[0]!)}${label}`];
-  const split = names.fresh("split");
-  return [
-    `state ${split} <<fork>>`,
-    `${from} --> ${split}${label}`,
-    ...targets.map((to) => `${split} --> ${names.of(to)}`),
-  ];
-}
-
-// Returns the states where an arrow ends. An arrow to an ancestor ends at its initial states.
-function entryPoints(target: ChartState, source: ChartState): readonly string[] {
-  if (target !== source && !isInside(target, source.id)) return [target.id];
-  const first = target.states.filter(({ id, kind }) =>
-    target.initial?.includes(id) ?? kind !== "history"
-  );
-  return first.length === 0 ? [target.id] : first.flatMap((state) => entryPoints(state, source));
+  return `${from} --> ${names.of(target)} : ${words.map(mermaidEscaped).join("<br/>")}`;
 }
 
 // Escaping of names and text for Mermaid.

@@ -1,5 +1,6 @@
 /**
- * Draws any XState v5 machine as a state chart. The machine is only read: nothing of it runs.
+ * Draws the machines of the model, and XState v5 machines like them, as state charts. A machine is
+ * only read: nothing of it runs.
  *
  * @example A door, for a README and as an image
  * ```ts
@@ -10,7 +11,7 @@
  * const chart = chartOf(createMachine({
  *   id: "door",
  *   initial: "closed",
- *   states: { closed: { on: { push: "open" } }, open: { after: { 5000: "closed" } } },
+ *   states: { closed: { on: { push: "open" } }, open: { on: { pull: "closed" } } },
  * }));
  *
  * assert(toMermaid(chart).includes("closed --> open : push"));

@@ -1,8 +1,8 @@
 /**
  * Renders a chart as an executable SCXML 1.0 document.
  *
- * JavaScript functions cannot be exported. A guard becomes an entry of the table `guards`, an
- * action becomes a `<log>`, and a computed delay becomes an external event.
+ * JavaScript functions cannot be exported. A guard becomes an entry of the table `guards`, and an
+ * action becomes a `<log>`.
  *
  * @module
  */
@@ -15,7 +15,6 @@ import {
   isInside,
   statesWithin,
 } from "./chart.ts";
-import { raisedEvent } from "./rule_text.ts";
 import { xmlEscaped } from "./svg.ts";
 
 /** The chart as SCXML text: guards and actions are named in it, and not implemented. */
@@ -32,8 +31,6 @@ class ScxmlWriter {
   readonly #root: ChartState;
   readonly #names: Identifiers;
   readonly #transitions: readonly ChartTransition[];
-  /** The ids of timers and actors, by state and name. They must differ from all state ids. */
-  readonly #ids = new Map<string, string>();
 
   constructor(chart: Chart) {
     this.#root = chart.root;
@@ -46,90 +43,36 @@ class ScxmlWriter {
     const name = this.#names.of(this.#root.id);
     const guards = new Set(this.#transitions.flatMap(({ guard }) => guard ?? []));
     const expr = `({ ${[...guards].map((guard) => `${quoted(guard)}: false`).join(", ")} })`;
-    const end = canEnd(this.#root) && this.#root.kind !== "final" && this.#names.fresh("done");
-    const ending = end ? element("transition", { event: `done.state.${name}`, target: end }) : [];
     const xmlns = "http://www.w3.org/2005/07/scxml";
     return element(
       "scxml",
       { xmlns, version: "1.0", datamodel: "ecmascript", name, initial: name },
       [
         ...wrapped("datamodel", guards.size > 0 ? element("data", { id: "guards", expr }) : []),
-        ...this.#state(this.#root, undefined, ending),
-        ...end ? element("final", { id: end }) : [],
+        ...this.#state(this.#root),
       ],
     );
   }
 
-  #state(state: ChartState, parent?: ChartState, first: readonly string[] = []): string[] {
-    const { kind, states, initial, initialActions } = state;
-    const id = this.#names.of(state.id);
-    if (kind === "history") return this.#history(state, parent!);
-    if (kind === "final" && parent?.kind !== "parallel") {
-      return element("final", { id }, this.#entryAndExit(state));
-    }
-    const target = this.#targets(initial ?? []);
-    // A <final> cannot have transitions, so its parent holds them, guarded by `In(...)`.
-    const finals = states.filter((child) => child.kind === "final" && kind !== "parallel");
-    return element(
-      kind === "parallel" ? kind : "state",
-      { id, initial: !initialActions && target },
-      [
-        ...wrapped(
-          "initial",
-          initialActions ? element("transition", { target }, content(initialActions)) : [],
-        ),
-        ...this.#entryAndExit(state),
-        ...state.invokes.flatMap(({ name, src = name }) =>
-          element("invoke", { id: this.#id(state.id, name), type: "xstate", srcexpr: quoted(src) })
-        ),
-        ...first,
-        ...[...finals, state].flatMap((source) =>
-          source.transitions.toSorted((a, b) => generality(a) - generality(b))
-            .flatMap((transition) => this.#transition(transition, source, state))
-        ),
-        ...states.flatMap((child) => this.#state(child, state)),
-        ...kind === "final" ? element("final", { id: this.#names.fresh(id) }) : [],
-      ],
-    );
+  #state(state: ChartState): string[] {
+    const { id, kind, initial = [], entry, exit, transitions, states } = state;
+    const attributes = { id: this.#names.of(id), initial: this.#targets(initial) };
+    return element(kind === "parallel" ? kind : "state", attributes, [
+      ...wrapped("onentry", content(entry)),
+      ...wrapped("onexit", content(exit)),
+      ...transitions.toSorted((a, b) => generality(a) - generality(b))
+        .flatMap((transition) => this.#transition(transition, state)),
+      ...states.flatMap((child) => this.#state(child)),
+    ]);
   }
 
-  #history({ id, history, transitions }: ChartState, parent: ChartState): string[] {
-    const regions = parent.states.filter((one) => !one.history).map((one) => one.id);
-    const target = this.#targets(transitions[0]?.targets ?? parent.initial ?? regions);
-    return element(
-      "history",
-      { id: this.#names.of(id), type: history },
-      element("transition", { target }),
-    );
-  }
-
-  #entryAndExit({ entry, exit, transitions }: ChartState): string[] {
-    const delayed = transitions.filter(({ delay }) => delay !== undefined);
-    const timers = [...new Map(delayed.map((one) => [this.#event(one), `${one.delay}ms`]))];
-    return [
-      ...wrapped("onentry", [
-        ...content(entry),
-        ...timers.flatMap(([id, delay]) => element("send", { id, event: id, delay })),
-      ]),
-      ...wrapped("onexit", [
-        ...content(exit),
-        ...timers.flatMap(([sendid]) => element("cancel", { sendid })),
-      ]),
-    ];
-  }
-
-  /**
-   * Renders a transition of `source` inside the element of `holder`. `holder` is `source` itself,
-   * or its parent if `source` is a final state.
-   */
-  #transition(transition: ChartTransition, source: ChartState, holder: ChartState): string[] {
+  #transition(transition: ChartTransition, source: ChartState): string[] {
     const { always, guard, internal, reenter, actions } = transition;
-    const event = !always && this.#event(transition);
+    const event = !always && eventToken(transition.event);
     // In SCXML "a" matches the event "a.b", too; and the interpreter sends "done.*" and "error.*".
     const isPrefix = event && (/^(done|error)$/.test(event) ||
       this.#transitions.some((other) => eventToken(other.event).startsWith(`${event}.`)));
     const cond = [
-      source !== holder && `In('${this.#names.of(source.id)}')`,
       isPrefix && `_event.name === '${event}'`,
       guard !== undefined && `guards[${quoted(guard)}]`,
     ].filter(Boolean).join(" && ");
@@ -139,7 +82,7 @@ class ScxmlWriter {
         id === source.id && !reenter ? source.initial ?? id : id
       );
     const staysInside = !reenter && targets.length > 0 &&
-      targets.every((id) => isInside(holder, id));
+      targets.every((id) => isInside(source, id));
     const target = this.#targets(targets);
     return element(
       "transition",
@@ -148,34 +91,9 @@ class ScxmlWriter {
     );
   }
 
-  #event({ source, event, cause }: ChartTransition): string {
-    if (cause === undefined) return eventToken(event);
-    if (cause === "final") return `done.state.${this.#names.of(source)}`;
-    if (cause === "delay") {
-      return this.#id(source, `${this.#names.of(source)}.${event.slice(0, -1)}`);
-    }
-    const [, actor, outcome] = /^(.*)\.(\w+)$/s.exec(event)!;
-    const invokers = statesWithin(this.#root).filter(({ invokes }) =>
-      invokes.some(({ name }) => name === actor)
-    ).map(({ id }) => id);
-    const invoker = invokers.includes(source) ? source : invokers[0] ?? this.#root.id;
-    return `${outcome}.${outcome === "error" ? "platform" : "invoke"}.${this.#id(invoker, actor!)}`;
-  }
-
-  #id(state: string, name: string): string {
-    const key = JSON.stringify([state, name]);
-    if (!this.#ids.has(key)) this.#ids.set(key, this.#names.fresh(name));
-    return this.#ids.get(key)!;
-  }
-
   #targets(ids: readonly string[]): string {
     return ids.map(this.#names.of).join(" ");
   }
-}
-
-function canEnd({ kind, states }: ChartState): boolean {
-  if (kind === "parallel") return states.every((region) => region.history || canEnd(region));
-  return kind === "final" || states.some((child) => child.kind === "final");
 }
 
 /**
@@ -194,10 +112,7 @@ function eventToken(event: string): string {
 }
 
 function content(actions: readonly string[]): string[] {
-  return actions.flatMap((label) => {
-    const event = raisedEvent(label);
-    return event ? element("raise", { event: eventToken(event) }) : element("log", { label });
-  });
+  return actions.flatMap((label) => element("log", { label }));
 }
 
 /** Quotes text as an ECMAScript string literal. */

@@ -42,8 +42,8 @@ function pictureToSvg(picture: Picture): string {
 
 function boxShape(box: Box): string {
   const { state, x, y, lines } = box;
-  const shapes = state.kind === "history" ? historyShapes(box) : [
-    ...frame(box),
+  const shapes = [
+    frame(box),
     ...lines.length > 1 ? [ruleUnderName(box)] : [],
     ...holdsOthers(box) ? [] : [leftAligned(lines, x + MARGIN, y + MARGIN / 2)],
   ];
@@ -60,31 +60,16 @@ function headerOver({ state, lines, x, y }: Box): string {
   return `<g class="over" data-from="${xmlEscaped(state.id)}">${text}</g>`;
 }
 
-function frame({ state, x, y, width, height, region, depth }: Box): string[] {
+function frame({ state, x, y, width, height, region, depth }: Box): string {
   const look = `${state.states.length > 0 ? "outer" : "box"}${region ? " region" : ""}`;
-  const border = (inset: number, radius: number) =>
-    `<rect class="${look}" x="${x + inset}" y="${y + inset}" width="${width - 2 * inset}" ` +
-    `height="${height - 2 * inset}" rx="${radius}"/>`;
   // Inset the root's border so that the edge of the image does not clip it.
-  if (depth === 0) return [border(0.5, 8)];
-  return state.kind === "final" ? [border(0, 8), border(3, 5)] : [border(0, 8)];
+  const inset = depth === 0 ? 0.5 : 0;
+  return `<rect class="${look}" x="${x + inset}" y="${y + inset}" width="${width - 2 * inset}" ` +
+    `height="${height - 2 * inset}" rx="8"/>`;
 }
 
-function ruleUnderName({ x, y, width, state }: Box): string {
-  const inset = state.kind === "final" ? 3 : 0;
-  const at = y + MARGIN / 2 + 22;
-  return `<path class="rule" d="M${x + inset} ${at}H${x + width - inset}"/>`;
-}
-
-function historyShapes({ state, x, y, width }: Box): string[] {
-  const radius = width / 2;
-  const letter = state.history === "deep" ? "H*" : "H";
-  return [
-    `<circle class="box" cx="${x + radius}" cy="${y + radius}" r="${radius}"/>`,
-    `<text class="name" text-anchor="middle" x="${x + radius}" y="${
-      y + radius + 5
-    }">${letter}</text>`,
-  ];
+function ruleUnderName({ x, y, width }: Box): string {
+  return `<path class="rule" d="M${x} ${y + MARGIN / 2 + 22}H${x + width}"/>`;
 }
 
 function markShape({ kind, x, y, width, height }: Mark): string {
@@ -92,13 +77,8 @@ function markShape({ kind, x, y, width, height }: Mark): string {
     const radius = width / 2;
     return `<circle class="solid" cx="${x + radius}" cy="${y + radius}" r="${radius}"/>`;
   }
-  if (kind === "any") {
-    return `<rect class="any" x="${x}" y="${y}" width="${width}" height="${height}" rx="12"/>` +
-      `<text class="quiet" text-anchor="middle" x="${x + width / 2}" y="${
-        y + 16
-      }">any state</text>`;
-  }
-  return `<rect class="solid" x="${x}" y="${y}" width="${width}" height="${height}" rx="2"/>`;
+  return `<rect class="any" x="${x}" y="${y}" width="${width}" height="${height}" rx="12"/>` +
+    `<text class="quiet" text-anchor="middle" x="${x + width / 2}" y="${y + 16}">any state</text>`;
 }
 
 function labelShape({ label, transitions }: Wire): string {
@@ -155,8 +135,8 @@ const CORNER = 6;
 const HEAD = { length: 8, half: 4 };
 
 /** The line of an arrow and its head. */
-function wireShapes({ points, head, transitions }: Wire): string {
-  const end = head ? headShape(points.at(-2)!, points.at(-1)!) : "";
+function wireShapes({ points, transitions }: Wire): string {
+  const end = headShape(points.at(-2)!, points.at(-1)!);
   return `<g${transitionData(transitions)}><path class="wire" d="${pathData(points)}"/>${end}</g>`;
 }
 

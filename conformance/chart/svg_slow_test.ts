@@ -11,8 +11,8 @@ import { textSize, textWidth } from "./text_layout.ts";
 
 const copierSvg = await toSvg(chartOf(copier));
 
-describe("toSvg", () => {
-  it("is well-formed XML with numbers in it, for any machine", async () => {
+describe("state charts in SVG", () => {
+  it("the SVG chart of a random state machine is well-formed XML with finite coordinates", async () => {
     const wellFormed = fc.asyncProperty(arbitraryMachine(), async (machine) => {
       const svg = await toSvg(chartOf(machine));
       readXml(svg);
@@ -21,36 +21,29 @@ describe("toSvg", () => {
     await fc.assert(wellFormed, { seed: 21, numRuns: 8 });
   });
 
-  it("gives the same bytes every time", async () => {
+  it("drawing the same state chart twice gives byte-identical SVG", async () => {
     assertEquals(await toSvg(chartOf(copier)), copierSvg);
   });
 
-  it("shows every state, event, guard and action", () => {
+  it("an SVG state chart shows every state, event, guard and action", () => {
     const { root } = chartOf(copier);
     const shown = textOf(copierSvg);
-    for (const { key, kind, transitions, entry, exit } of statesWithin(root)) {
+    for (const { key, transitions, entry, exit } of statesWithin(root)) {
       const words = transitions.flatMap((
         { event, guard = "", actions },
       ) => [event, guard, ...actions]);
-      const names = kind === "history" ? ["H"] : [key];
-      for (const word of [...names, ...words, ...entry, ...exit]) {
+      for (const word of [key, ...words, ...entry, ...exit]) {
         assert(shown.includes(word), word);
       }
     }
   });
 
-  it("names the state of every group, for a page that lights states up", () => {
+  it("an SVG state chart tags each box with its state's id, so that a page can highlight it", () => {
     const ids = [...copierSvg.matchAll(/data-state="([^"]*)"/g)].map(([, id]) => id!);
     assertEquals(ids, statesWithin(chartOf(copier).root).map(({ id }) => id));
   });
 
-  it("gives a final state two borders", () => {
-    const borders = (id: string) =>
-      copierSvg.match(new RegExp(`data-state="${id}">(.*)</g>`))![1]!.match(/<rect /g)!.length;
-    assertEquals([borders("copier.copied"), borders("copier.idle")], [2, 1]);
-  });
-
-  it("lists ignored events in the box, and draws no arrow for them", () => {
+  it("an SVG state chart lists ignored events in the state's box, and draws no arrow for them", () => {
     assert(textOf(copierSvg).includes("ignores block, pause"));
     const from = [
       ...copierSvg.matchAll(/data-from="copier.idle" data-event="([^"]*)"[^>]*><path/g),
@@ -58,14 +51,14 @@ describe("toSvg", () => {
     assertEquals(from.map(([, events]) => events), ["start"]);
   });
 
-  it("escapes what XML would read as its own", async () => {
+  it("an SVG state chart escapes the special characters of XML", async () => {
     const svg = await toSvg(chartOf(awkward));
     readXml(svg);
     assert(svg.includes("[a&lt;b]") && svg.includes("awkward &amp; odd"));
     assertEquals(xmlEscaped('<a b="c">&\u0001'), "&lt;a b=&quot;c&quot;&gt;&amp;\ufffd");
   });
 
-  it("stands alone: no script, no link, no style of the page around it", () => {
+  it("an SVG state chart has no scripts or links, and its CSS does not affect the page", () => {
     assertEquals(copierSvg.match(/<script|href|url\(|@import|<image/), null);
     const rules = copierSvg.match(/<style>([^<]*)/)![1]!.matchAll(/([^{}@]+)\{[a-z]/g);
     for (const [, selectors] of rules) {
@@ -73,7 +66,7 @@ describe("toSvg", () => {
     }
   });
 
-  it("draws a machine without states as its box", async () => {
+  it("the SVG chart of a machine without states lists its events and actions", async () => {
     const machine = setup({ actions: { count: () => {} } })
       .createMachine({ id: "counter", on: { add: { actions: "count" }, stop: {} } });
     const svg = await toSvg(chartOf(machine));
@@ -82,10 +75,12 @@ describe("toSvg", () => {
   });
 });
 
-describe("readXml", () => {
-  for (const bad of ["<a><b></a></b>", "<a>", "<a b=c/>", "<a>&</a>", "<a><</a>", "<a/><b/>"]) {
-    it(`rejects ${bad}`, () => void assertThrows(() => readXml(bad), SyntaxError));
-  }
+describe("the XML check of the SVG tests", () => {
+  it("the XML check that the SVG tests use rejects malformed documents", () => {
+    for (const bad of ["<a><b></a></b>", "<a>", "<a b=c/>", "<a>&</a>", "<a><</a>", "<a/><b/>"]) {
+      assertThrows(() => readXml(bad), SyntaxError);
+    }
+  });
 });
 
 function textOf(svg: string): string {
@@ -101,12 +96,13 @@ function readXml(text: string): void {
   let elements = 0;
   const part = /<(\/?)(\w+)((?: [\w:-]+="[^"<]*")*)(\/?)>|([^<]+)|</g;
   for (const [whole, close, name, attributes = "", empty, characters] of text.matchAll(part)) {
-    if (/&(?!(?:amp|lt|gt|quot);)/.test(attributes + (characters ?? ""))) {
+    if (/&(?!(?:amp|lt|gt|quot|#\d+);)/.test(attributes + (characters ?? ""))) {
       fail(`bare & in ${whole}`);
     }
     if (characters !== undefined) continue;
     if (name === undefined) fail("a stray <");
-    else if (close) open.pop() === name || fail(`</${name}> closes another element`);
+    else if (close && open.at(-1) !== name) fail(`</${name}> closes another element`);
+    else if (close) open.pop();
     else if (open.length === 0 && elements > 0) fail("a second root");
     else if (!empty) open.push(name);
     elements++;
@@ -118,9 +114,9 @@ const drawn = { ...modelMachines, copier, awkward };
 
 const WIDE = new Set(["lifecycle", "instance", "primary", "membership"]);
 
-describe("layoutChart", () => {
+describe("the layout of a state chart", () => {
   for (const [name, machine] of Object.entries(drawn)) {
-    it(`keeps the texts of ${name} apart, within the width of a README`, async () => {
+    it(`the state chart of the machine ${name} has no overlapping text or boxes`, async () => {
       const picture = await layoutChart(chartOf(machine));
       assertEquals(faults(picture), []);
       // States that all lead back to one state are laid out side by side, so some charts are wider.
@@ -128,25 +124,25 @@ describe("layoutChart", () => {
     });
   }
 
-  it("keeps the texts of any machine apart", async () => {
+  it("the state chart of a random machine has no overlapping text or boxes", async () => {
     const apart = fc.asyncProperty(arbitraryMachine(), async (machine) => {
       assertEquals(faults(await layoutChart(chartOf(machine))), []);
     });
     await fc.assert(apart, { seed: 20, numRuns: 20 });
   });
 
-  it("shows every state once, and every arrow", async () => {
+  it("the layout of a state chart has one box for each state, and every transition's arrow", async () => {
     const { boxes, wires } = await layoutChart(chartOf(copier));
-    assertEquals(boxes.length, 16);
-    assertEquals(new Set(boxes.map(({ state }) => state.id)).size, 16);
+    assertEquals(boxes.length, 15);
+    assertEquals(new Set(boxes.map(({ state }) => state.id)).size, 15);
     const events = wires.flatMap(({ transitions }) => transitions.map(({ event }) => event));
     assertEquals(
-      events.toSorted().join(" ").trim(),
-      "always block check done pause resume start stop sum written",
+      events.toSorted().join(" "),
+      "always block check checked pause resume start stop sum written",
     );
   });
 
-  it("puts a state inside the state that holds it", async () => {
+  it("the layout of a state chart places each child state inside its parent's box", async () => {
     const { boxes } = await layoutChart(chartOf(copier));
     const box = (id: string) => boxes.find(({ state }) => state.id === id)!;
     for (const { state } of boxes) {
@@ -171,9 +167,7 @@ function faults(picture: Picture): string[] {
     ...[...solid, ...texts].filter((area) => !holds(picture, area)).map(() => "outside"),
     ...clashes(texts, [...texts, ...solid]),
     ...clashes(solid, solid),
-    ...boxes.filter((box) =>
-      textSize(box.lines).width + MARGIN > box.width && box.state.kind !== "history"
-    )
+    ...boxes.filter((box) => textSize(box.lines).width + MARGIN > box.width)
       .map(({ state }) => `${state.id} is too narrow`),
     ...labels.filter((label) => !fits(textSize(label.lines), label)).map(() =>
       "a label is too small"
@@ -236,12 +230,12 @@ function show({ x, y, width, height }: Area): string {
   return `${x},${y}+${width}x${height}`;
 }
 
-describe("textWidth", () => {
-  it("has room for the advance widths of DejaVu Sans, the wider font", () => {
+describe("the estimated width of text in a state chart", () => {
+  it("the estimated width of a chart's text is enough for the font DejaVu Sans", () => {
     assert(textWidth("Will", 1000) >= 989 + 3 * 278);
     assert(textWidth("Will", 1000, true) >= 1103 + 3 * 343);
   });
-  it("takes a character that it does not know for a wide one", () => {
+  it("the estimated width of an unknown character in a chart equals the font size", () => {
     assertEquals(textWidth("↻", 12), 12);
   });
 });

@@ -90,7 +90,7 @@ function guardSpans(guard: string | undefined): TextSpan[] {
 }
 
 /** Formats actions as `/ first, second`, one span each, so that lines break between actions. */
-export function actionSpans(actions: readonly string[]): TextSpan[] {
+function actionSpans(actions: readonly string[]): TextSpan[] {
   return actions.map((action, n) => ({
     role: "action",
     text: `${n === 0 ? "/ " : ""}${action}${n < actions.length - 1 ? "," : ""}`,
@@ -103,7 +103,7 @@ function wordSpans(role: TextRole, text: string): TextSpan[] {
 }
 
 /** Wraps spans to the width `limit`. A span is split only if it is wider than a whole line. */
-export function breakLines(spans: readonly TextSpan[], limit: number, indent = 0): TextLine[] {
+function breakLines(spans: readonly TextSpan[], limit: number, indent = 0): TextLine[] {
   const lines: TextLine[] = [];
   const parts = spans.flatMap((span) =>
     textLine([span], 0).width > limit ? wordSpans(span.role, span.text) : [span]

@@ -10,7 +10,7 @@ import { createMachine } from "xstate";
 import { outgoingArrows, statesWithin, triggerText } from "../chart/chart.ts";
 import { chartOf, toDot, toMermaid, toScxml, toSvg } from "../chart/mod.ts";
 import { modelMachines } from "../commands/chart.ts";
-import { arbitraryMachine, awkward, copier, waiter } from "../testing/machines.ts";
+import { arbitraryMachine, awkward, copier } from "../testing/machines.ts";
 
 const KEYWORDS = ("Default Note Class classDef State End Style Scale Click Href As Hide Root " +
   "root_start accTitle accDescr stateDiagram Direction wind_direction Node Edge Graph Subgraph " +
@@ -54,7 +54,7 @@ const word = fc.array(fc.constantFrom(...WORDS), { minLength: 1, maxLength: 2 })
 const random = fc.sample(arbitraryMachine(word), { seed: 17, numRuns: 100 });
 const charts = [
   ...WORDS.map(chartNamed),
-  ...[...Object.values(modelMachines), copier, awkward, waiter, createMachine({}), ...random].map((
+  ...[...Object.values(modelMachines), copier, awkward, createMachine({}), ...random].map((
     machine,
   ) => chartOf(machine)),
 ];
@@ -109,7 +109,7 @@ function shown(label = ""): string {
     .replace(/\s/g, "");
 }
 
-Deno.test("Mermaid finds every state in its place, and every arrow", async () => {
+Deno.test("Mermaid parses every generated state chart, and finds all its states and transitions", async () => {
   const parse = await mermaidParser();
   await assertRejects(() => parse("stateDiagram-v2\n  [*] --> Default\n"));
   for (const chart of charts) {
@@ -123,7 +123,7 @@ Deno.test("Mermaid finds every state in its place, and every arrow", async () =>
         ? pathOf(node.parentId) + (node.shape === "divider" ? "" : `/${shown(node.label)}`)
         : "";
     };
-    const paths = nodes.map(({ id }) => pathOf(id).replace(/\((H\*?|parallel)\)/g, ""));
+    const paths = nodes.map(({ id }) => pathOf(id).replace(/\(parallel\)/g, ""));
     const { root } = chart;
     const expected = ({ key, states }: typeof root): string[] =>
       ["", ...states.flatMap(expected)].map((rest) => `/${shown(key)}${rest}`);
@@ -139,7 +139,7 @@ Deno.test("Mermaid finds every state in its place, and every arrow", async () =>
   }
 });
 
-Deno.test("Graphviz draws every state and event, without a warning", () => {
+Deno.test("Graphviz draws every state and event of the generated state charts without a warning", () => {
   for (const chart of charts) {
     const text = toDot(chart);
     const { stdout, stderr } = outputOf("dot", ["-Tsvg"], text);
@@ -152,8 +152,8 @@ Deno.test("Graphviz draws every state and event, without a warning", () => {
       ).stdout,
     );
     const words = statesWithin(chart.root).flatMap((
-      { key, history, transitions },
-    ) => [history ? "H" : key, ...transitions.map(({ event }) => event)]);
+      { key, transitions },
+    ) => [key, ...transitions.map(({ event }) => event)]);
     for (const [word, { length }] of Map.groupBy(words, shown)) {
       assert(
         word === "" || drawn.split(word).length > length,
@@ -163,18 +163,18 @@ Deno.test("Graphviz draws every state and event, without a warning", () => {
   }
 });
 
-Deno.test("SCXML is well formed, its ids are valid and unique, and its targets exist", () => {
+Deno.test("state charts in SCXML are well-formed XML, with valid unique ids and existing targets", () => {
   for (const text of charts.map(toScxml)) {
     outputOf("xmllint", ["--noout", "-"], text);
     const values = (names: string) =>
       [...text.matchAll(new RegExp(` (?:${names})="([^"]*)"`, "g"))].map(([, value]) => value!);
     const ids = values("id");
     assertEquals(ids, [...new Set(ids)].filter((id) => /^[a-z_]\w*$/i.test(id)), text);
-    const targets = values("target|initial|sendid").flatMap((list) => list.split(" "));
+    const targets = values("target|initial").flatMap((list) => list.split(" "));
     assertEquals(targets.filter((id) => !ids.includes(id)), [], text);
   }
 });
 
-Deno.test("SVG is well formed whatever the names are", async () => {
+Deno.test("state charts in SVG are well-formed XML, even if names contain special characters", async () => {
   for (const word of ODD) outputOf("xmllint", ["--noout", "-"], await toSvg(chartNamed(word)));
 });

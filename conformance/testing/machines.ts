@@ -4,9 +4,9 @@
  * @module
  */
 import fc from "fast-check";
-import { and, type AnyStateMachine, createMachine, fromPromise, not, raise, setup } from "xstate";
+import { and, type AnyStateMachine, createMachine, not, setup } from "xstate";
 
-/** A copying job: nested states, a parallel one, history, guards, actions, `always`, final. */
+/** A copying job: nested states, a parallel one, guards, actions and `always`. */
 export const copier: AnyStateMachine = setup({
   guards: {
     hasRoom: () => true,
@@ -55,33 +55,28 @@ export const copier: AnyStateMachine = setup({
           },
         },
         writing: { on: { written: "#copier.checking" } },
-        last: { type: "history", target: "reading" },
       },
     },
-    paused: { on: { resume: "copying.last" } },
+    paused: { on: { resume: "copying" } },
     checking: {
       type: "parallel",
       states: {
         sums: {
           initial: "adding",
-          states: { adding: { on: { sum: "added" } }, added: { type: "final" } },
+          states: { adding: { on: { sum: "added" } }, added: {} },
         },
         space: {
           initial: "measuring",
           states: {
             measuring: { always: { guard: "hasRoom", target: "measured" } },
-            measured: { type: "final" },
+            measured: {},
           },
         },
       },
-      onDone: { target: "copied", actions: { type: "tell", params: { to: "owner" } } },
+      on: { checked: { target: "copied", actions: { type: "tell", params: { to: "owner" } } } },
     },
-    stopped: {
-      on: {
-        check: { target: ["checking.sums.adding", "checking.space.measured"] },
-      },
-    },
-    copied: { type: "final", entry: "count" },
+    stopped: { on: { check: "checking.space.measured" } },
+    copied: { entry: "count" },
   },
 });
 
@@ -99,41 +94,23 @@ export const awkward: AnyStateMachine = setup({
   },
 });
 
-const promise = fromPromise(() => Promise.resolve());
-
-/** A machine with delays, and with invoked actors that are named in every possible way. */
-export const waiter: AnyStateMachine = setup({ actors: { load: promise }, delays: { soon: 10 } })
-  .createMachine({
-    id: "waiter",
-    initial: "bySrc",
-    states: {
-      bySrc: { invoke: { src: "load", onDone: "byId" }, after: { soon: "bySrc" } },
-      byId: { invoke: { src: "load", id: "again", onError: "byState" } },
-      byState: { invoke: { src: promise as never, onDone: "listening" } },
-      listening: {
-        on: { "*": "bySrc", key: "over", "key.up": { actions: raise({ type: "a b" }) } },
-      },
-      over: { type: "final" },
-    },
-  });
-
 // The state hierarchy of a random machine, for property tests of charts.
 
 interface Tree {
-  readonly type: "compound" | "parallel" | "final" | "history" | "atomic";
+  readonly type: "compound" | "parallel" | "atomic";
   readonly states: readonly Tree[];
 }
 
 interface Arrow {
   readonly from: number;
-  readonly to: readonly number[];
+  readonly to: number | undefined;
   readonly event: string;
   readonly guard?: string;
   readonly actions: readonly string[];
 }
 
 /**
- * A machine of up to three levels and twelve arrows between any two of its states.
+ * A machine of up to three levels and twelve arrows between its states.
  *
  * @param word The names of its states, events, guards and actions.
  */
@@ -147,16 +124,11 @@ export function arbitraryMachine(
   ),
 ): fc.Arbitrary<AnyStateMachine> {
   return fc.tuple(
-    stateTree(leaf(), 2),
+    stateTree(fc.constant({ type: "atomic", states: [] }), 2),
     fc.array(arrow(word), { maxLength: 12 }),
     fc.uniqueArray(word, { minLength: 4, maxLength: 4 }),
   )
     .map((parts) => machineOf(...parts));
-}
-
-function leaf(): fc.Arbitrary<Tree> {
-  const type = fc.constantFrom("atomic", "atomic", "atomic", "final", "history");
-  return type.map((type) => ({ type, states: [] }) as Tree);
 }
 
 function stateTree(inner: fc.Arbitrary<Tree>, levels: number): fc.Arbitrary<Tree> {
@@ -170,23 +142,27 @@ function stateTree(inner: fc.Arbitrary<Tree>, levels: number): fc.Arbitrary<Tree
 function arrow(word: fc.Arbitrary<string>): fc.Arbitrary<Arrow> {
   return fc.record({
     from: fc.nat(99),
-    to: fc.array(fc.nat(99), { maxLength: 2 }),
+    to: fc.option(fc.nat(99), { nil: undefined }),
     event: word,
     guard: fc.option(word, { nil: undefined as never }),
     actions: fc.array(word, { maxLength: 4 }),
   });
 }
 
-type Config = Record<string, unknown> & { states: Record<string, Config> };
+type Config = Record<string, unknown> & {
+  states: Record<string, Config>;
+  on: Record<string, object[]>;
+};
 
 function machineOf(tree: Tree, arrows: readonly Arrow[], keys: readonly string[]): AnyStateMachine {
   const all: { id: string; config: Config }[] = [];
   const configOf = ({ type, states }: Tree, id: string): Config => {
     const config: Config = {
       id,
-      ...type !== "compound" && type !== "atomic" && { type },
+      ...type === "parallel" && { type },
       ...type === "compound" && { initial: keys[0] },
       states: {},
+      on: Object.create(null),
     };
     all.push({ id, config });
     states.forEach((state, n) => config.states[keys[n]!] = configOf(state, `${id}_${n}`));
@@ -194,11 +170,12 @@ function machineOf(tree: Tree, arrows: readonly Arrow[], keys: readonly string[]
   };
   const root = configOf(tree, "any");
   for (const { from, to, event, guard, actions } of arrows) {
-    const { config } = all[from % all.length]!;
-    if (config.type === "final" || config.type === "history") continue;
-    const target = [...new Set(to)].map((n) => `#${all[n % all.length]!.id}`);
-    const on = (config.on ??= Object.create(null)) as Record<string, unknown[]>;
-    (on[event] ??= []).push({ ...target.length > 0 && { target }, guard, actions });
+    const { id, config } = all[from % all.length]!;
+    const target = to === undefined ? undefined : all[to % all.length]!.id;
+    // A chart cannot show a transition to an ancestor.
+    if (id.startsWith(`${target}_`)) continue;
+    config.on[event] ??= [];
+    config.on[event].push({ target: target && `#${target}`, guard, actions });
   }
   const machine = createMachine(root);
   // Make a failing test print the machine's configuration.

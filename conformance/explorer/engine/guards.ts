@@ -5,7 +5,7 @@
  * @module
  */
 import { and, type AnyEventObject, type AnyMachineSnapshot } from "xstate";
-import { guardText } from "../../chart/rule_text.ts";
+import { guardText, partsOf } from "../../chart/rule_text.ts";
 import type { RefusingGuard } from "../frame.ts";
 
 /** An event that a machine did not take. */
@@ -46,25 +46,19 @@ export function refusingGuards(
 
 /** XState's internal representation of the guards `and`, `or` and `not`. */
 interface Combined {
-  readonly guards: readonly unknown[];
   check(state: AnyMachineSnapshot, given: object, self: Combined): boolean;
 }
-
-/** The names of the `check` functions, which alone tell the combined guards apart. */
-const AND = "checkAnd";
-const OR = "checkOr";
-const NOT = "checkNot";
 
 /**
  * Lists the parts of a guard that prevent the wanted value, following XState's short-circuiting.
  */
 function obstacles(guard: unknown, wanted: boolean, refused: RefusedEvent): string[] {
   if (valueOf(guard, refused) !== !wanted) return [];
-  const { check: { name: check = "" } = {}, guards = [] } = Object(guard) as Partial<Combined>;
-  if (check === NOT) return obstacles(guards[0], !wanted, refused);
-  if (check !== AND && check !== OR) return [`${wanted ? "" : "not "}${guardText(guard)}`];
-  const stopsAtFirst = wanted === (check === AND);
-  return guards.values().map((part) => obstacles(part, wanted, refused))
+  const { operator, parts } = partsOf(guard);
+  if (operator === "not") return obstacles(parts[0], !wanted, refused);
+  if (operator === undefined) return [`${wanted ? "" : "not "}${guardText(guard)}`];
+  const stopsAtFirst = wanted === (operator === "and");
+  return parts.values().map((part) => obstacles(part, wanted, refused))
     .filter((names) => names.length > 0).take(stopsAtFirst ? 1 : Infinity).toArray().flat();
 }
 

@@ -3,12 +3,12 @@
  *
  * @module
  */
-import { and, not, or, stateIn } from "xstate";
+import { and, not, or } from "xstate";
 import { serve } from "../remote.ts";
 import { Engine } from "./engine.ts";
 
 // Restore the function names that minification removed. Charts need them to tell `and` from `or`.
-const guards = { checkAnd: and([]), checkOr: or([]), checkNot: not(""), checkStateIn: stateIn("") };
+const guards = { checkAnd: and([]), checkOr: or([]), checkNot: not("") };
 for (const [value, guard] of Object.entries(guards)) {
   Object.defineProperty(Reflect.get(guard, "check"), "name", { value });
 }
