@@ -144,8 +144,12 @@ export async function run(args: readonly string[], io: Io): Promise<number> {
       io.err(`error: ${printable(error.message)}\n`);
       return EXIT.unreadable;
     }
-    // Match the error by name, because importing the checker would slow down every command.
+    // Match these errors by name, because importing their modules would slow down every command.
     if (error instanceof Error && error.name === "ModelError") return reportModelError(error, io);
+    if (error instanceof Error && ["AdapterError", "ProcessError"].includes(error.name)) {
+      io.err(`error: ${printableLines(error.message)}\n`);
+      return EXIT.unreadable;
+    }
     return reportBug(error, debug, io);
   }
 }

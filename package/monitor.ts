@@ -16,7 +16,7 @@ export {
   type ConformsOptions,
   type InvariantStep,
   invariantSteps,
-} from "../conformance/check/test_trace.ts";
+} from "../conformance/conforms.ts";
 export {
   all,
   and,

@@ -13,7 +13,7 @@ import {
   type TraceEvent,
 } from "../../traces/mod.ts";
 import { isSystemError, UsageError } from "../cli/command.ts";
-import { type InputTrace, MERGED } from "../runtime/files.ts";
+import { type InputTrace, MERGED } from "./inputs.ts";
 import { printable } from "../cli/terminal.ts";
 import { hasHexLsns } from "./check_trace.ts";
 import { type Batches, commonHeader, type Survey, surveyOf } from "./merged_header.ts";

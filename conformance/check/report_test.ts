@@ -4,7 +4,7 @@ import { EXIT } from "../cli/command.ts";
 import { inTempFolder, runCli } from "../testing/commands.ts";
 import { checkTrace } from "./check_trace.ts";
 import { type Outcome, reportOf } from "./report.ts";
-import { conforms, invariantSteps } from "./test_trace.ts";
+import { conforms, invariantSteps } from "../conforms.ts";
 
 const HEADER = `trace version=2 clock=wall error=10
 declares kinds=write,store,commit-acked

@@ -5,7 +5,7 @@
  */
 import { inflated } from "../../traces/mod.ts";
 import { UsageError } from "../cli/command.ts";
-import type { InputTrace } from "../runtime/files.ts";
+import type { InputTrace } from "./inputs.ts";
 
 /** The number of bytes to inspect for the first event of a history. */
 const HEAD_BYTES = 4096;

@@ -9,7 +9,11 @@ const RAFT = `${import.meta.dirname}/../../docs/examples/raft/`;
 /** Adds a failing entry to a catalogue for one test, because all shipped entries pass. */
 function planted<T>(catalogue: readonly T[], entry: T): Disposable {
   (catalogue as T[]).push(entry);
-  return { [Symbol.dispose]: () => void (catalogue as T[]).pop() };
+  return {
+    [Symbol.dispose]() {
+      (catalogue as T[]).pop();
+    },
+  };
 }
 
 describe("exit code 2", () => {

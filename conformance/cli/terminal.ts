@@ -3,11 +3,12 @@
  *
  * @module
  */
+import { Buffer } from "node:buffer";
 import { writeSync } from "node:fs";
-import process from "node:process";
 import { clearLine, cursorTo } from "node:readline";
 import { isatty } from "node:tty";
 import { styleText } from "node:util";
+import process from "node:process";
 import wrapAnsi from "wrap-ansi";
 
 /** The standard streams and terminal properties that a command uses. */
@@ -63,8 +64,12 @@ export function capturedIo(
 ): { io: Io; written: CapturedOutput } {
   const written = { out: "", err: "" };
   const io: Io = {
-    out: (text) => void (written.out += text),
-    err: (text) => void (written.err += text),
+    out(text) {
+      written.out += text;
+    },
+    err(text) {
+      written.err += text;
+    },
     stdin: () => ReadableStream.from([new TextEncoder().encode(stdin)]),
     color: false,
     terminal: false,
@@ -106,6 +111,15 @@ export function printable(text: string): string {
 /** Applies {@link printable} to each line of a text. */
 export function printableLines(text: string): string {
   return text.split("\n").map(printable).join("\n");
+}
+
+/** Quotes a path for the shell. */
+export function shellQuoted(path: string): string {
+  if (/^[\w@%+=:,./-]+$/.test(path)) return path;
+  if (printable(path) === path) return `'${path.replaceAll("'", "'\\''")}'`;
+  // Escape control characters, so that they reach the shell without affecting the terminal.
+  const escaped = (text: string) => Buffer.from(text).toString("hex").replace(/../g, "\\x$&");
+  return `$'${path.replace(/[^\w ./-]+/g, escaped)}'`;
 }
 
 function terminalWidth(): number {
@@ -202,6 +216,29 @@ export function labelled(
   return lines.map((line, i) =>
     `  ${i === 0 ? style[look](label) : ""}${" ".repeat(10 - (i === 0 ? label.length : 0))}${line}`
   );
+}
+
+/** A label and its text, as {@link labelled} takes them. An empty list prints nothing. */
+export type Row = readonly [label: string, says: string | readonly string[]];
+
+/** Formats several rows with {@link labelled}. */
+export function labelledRows(rows: readonly Row[], page: Page): string[] {
+  return rows.flatMap(([label, says]) => labelled(label, says, page));
+}
+
+/** Formats a command or a path next to a label, on one line so that it can be copied. */
+export function unwrappedRow(label: string, text: string, { style }: Page): string {
+  return `  ${style.strong(label)}${" ".repeat(10 - label.length)}${text}`;
+}
+
+/** Wraps a paragraph, and indents it by two spaces. */
+export function indented(text: string, { width }: Page): string[] {
+  return wrap(text, width - 2).map((line) => `  ${line}`);
+}
+
+/** Joins lines into a text, and ends each with a newline. */
+export function textOf(lines: readonly string[]): string {
+  return lines.map((line) => `${line.trimEnd()}\n`).join("");
 }
 
 /** A progress line on standard error that is overwritten in place. */

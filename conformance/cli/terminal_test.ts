@@ -1,106 +1,16 @@
-import { assertEquals, assertRejects, assertThrows } from "@std/assert";
+import { assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import { type Options, readArguments, UsageError } from "./command.ts";
 import { searchProgress, searchProgressText } from "../commands/search.ts";
-import { findTraces } from "../runtime/files.ts";
-import { capturedIo, countOf, formatCount, statusLine, styleFor, wrap } from "./terminal.ts";
-
-const OPTIONS = {
-  json: { type: "boolean", summary: "as JSON" },
-  only: { type: "list", summary: "only these" },
-  seconds: { type: "number", to: 9, fraction: true, summary: "so long" },
-  steps: { type: "number", from: 0, summary: "so many" },
-  list: { type: "boolean", summary: "lists them", besides: ["only"] },
-} as const satisfies Options;
-
-describe("readArguments", () => {
-  it("gives options by name and the rest in order", () => {
-    const { values, positionals } = readArguments(["a", "--only", "C1", "--json", "-"], OPTIONS);
-    assertEquals(values, { only: ["C1"], json: true });
-    assertEquals(positionals, ["a", "-"]);
-  });
-
-  it("names the option that was meant", () => {
-    assertThrows(
-      () => readArguments(["--jsn"], OPTIONS),
-      UsageError,
-      "there is no option --jsn; did you mean --json?",
-    );
-  });
-
-  it("names no option where none is near", () => {
-    const error = assertThrows(() => readArguments(["--colour"], OPTIONS), UsageError);
-    assertEquals(error.message, "there is no option --colour");
-  });
-
-  it("rejects an option without its value, and a value without need", () => {
-    assertThrows(() => readArguments(["--only"], OPTIONS), UsageError, "--only");
-    assertThrows(() => readArguments(["--json=yes"], OPTIONS), UsageError, "--json");
-  });
-
-  it("splits lists at commas, given once or more often", () => {
-    const { values } = readArguments(["--only", "C1,C2", "--only", "L1"], OPTIONS);
-    assertEquals(values.only, ["C1", "C2", "L1"]);
-  });
-
-  it("reads numbers, and rejects what is none or out of bounds", () => {
-    const { values } = readArguments(["--seconds", "2.5", "--steps", "0"], OPTIONS);
-    assertEquals(values, { seconds: 2.5, steps: 0 });
-    const refused = (...args: string[]) =>
-      assertThrows(() => readArguments(args, OPTIONS), UsageError).message;
-    assertEquals(refused("--seconds", "10"), "--seconds takes a number from 1 to 9, not 10");
-    assertEquals(refused("--steps", "1.5"), "--steps takes a whole number from 0 up, not 1.5");
-    assertEquals(refused("--steps", ""), "--steps takes a whole number from 0 up, not nothing");
-  });
-
-  it("rejects an option that would be ignored beside another", () => {
-    const message = "--list and --json cannot be given together";
-    assertThrows(() => readArguments(["--list", "--json"], OPTIONS), UsageError, message);
-    assertEquals(readArguments(["--list", "--only", "C1"], OPTIONS).values.list, true);
-  });
-
-  it("takes what stands behind -- as no option", () => {
-    assertEquals(readArguments(["--", "--json"], OPTIONS).positionals, ["--json"]);
-  });
-});
-
-const root = new URL("../..", import.meta.url).pathname.replace(/\/$/, "");
-const names = async (...paths: string[]) =>
-  (await findTraces(paths, capturedIo().io)).map(({ name }) => name);
-
-Deno.test("findTraces walks folders in sorted order and takes traces only", async () => {
-  const found = await names(`${root}/conformance/testdata/folder`);
-  assertEquals(
-    found.map((name) => name.slice(`${root}/conformance/testdata/folder/`.length)),
-    ["a.trace", "deeper/b.jsonl", "z.trace"],
-  );
-});
-
-Deno.test("findTraces takes a file of any name, and each only once", async () => {
-  const readme = `${root}/conformance/testdata/folder/README.md`;
-  assertEquals(await names(readme, readme), [readme]);
-});
-
-Deno.test("findTraces rejects a path that does not exist and a folder without traces", async () => {
-  await assertRejects(() => names("no/such.trace"), UsageError, "there is no file no/such.trace");
-  await assertRejects(() => names(`${root}/.ci/std-assert`), UsageError, "holds no trace");
-});
-
-Deno.test("findTraces reads standard input for -", async () => {
-  const [source] = await findTraces(["-"], capturedIo({ stdin: "end\n" }).io);
-  assertEquals(source!.name, "standard input");
-  assertEquals(await new Response(await source!.open()).text(), "end\n");
-});
-
-Deno.test("findTraces names the link in a folder that leads nowhere", async () => {
-  const folder = await Deno.makeTempDir();
-  try {
-    await Deno.symlink(`${folder}/gone`, `${folder}/a.trace`);
-    await assertRejects(() => names(folder), UsageError, `there is no file ${folder}/a.trace`);
-  } finally {
-    await Deno.remove(folder, { recursive: true });
-  }
-});
+import {
+  capturedIo,
+  countOf,
+  formatCount,
+  printable,
+  shellQuoted,
+  statusLine,
+  styleFor,
+  wrap,
+} from "./terminal.ts";
 
 Deno.test("formatCount separates every three digits, and nothing else", () => {
   assertEquals(
@@ -177,4 +87,14 @@ describe("a line", () => {
     done();
     assertEquals(written.err.split("\x1b[1G\x1b[2K"), ["", "one, and ", "two", ""]);
   });
+});
+
+describe("printable", () => {
+  it("lets no control character of a file through", () => {
+    assertEquals(printable("a\x1b[31m\tb\u202e"), "a\u241b[31m b\ufffd");
+  });
+});
+
+Deno.test("shellQuoted quotes a path as a shell reads it", () => {
+  assertEquals(shellQuoted("it's mine.trace"), `'it'\\''s mine.trace'`);
 });

@@ -31,7 +31,7 @@ import {
 } from "../runtime/files.ts";
 import { redoubt, shipped } from "../cli/installation.ts";
 import { type JobResult, openShard } from "../cli/shards.ts";
-import { shellQuoted, titleOf } from "../reports/explain.ts";
+import { shellQuoted, titleOf } from "../reports/violation.ts";
 import { fileRow, fileText, invariantListText, runText, violationsText } from "../reports/text.ts";
 import {
   countOf,

@@ -3,23 +3,11 @@
  *
  * @module
  */
-import { decodeTrail, replay } from "../../checker/mod.ts";
-import type { ClaimResult, ClaimVerdict, Finding } from "../../spec/trial.ts";
-import { allClaims, basisOf, EVIDENCE, headingOf, isChoice, trial } from "../../spec/trial.ts";
-import { systemOfScope } from "../../spec/verification.ts";
-import { print } from "../../traces/mod.ts";
+import { allClaims, trial } from "../../spec/trial.ts";
 import { EXIT, type Options, readArguments, resultsAsJson, UsageError } from "../cli/command.ts";
+import { type Io, pageFor, statusLine } from "../cli/terminal.ts";
+import { claimListText, claimText } from "../reports/claims.ts";
 import { reportingBeside, reportWritten, tryOutput, writeOutput } from "../runtime/files.ts";
-import { redoubt } from "../cli/installation.ts";
-import {
-  countOf,
-  type Io,
-  labelled,
-  type Page,
-  pageFor,
-  statusLine,
-  wrap,
-} from "../cli/terminal.ts";
 
 export const options = {
   ledger: { type: "string", value: "FILE", summary: "Records the verdicts of all claims" },
@@ -43,10 +31,9 @@ export async function run(args: string[], terminal: Io): Promise<number> {
   const results = trial(claims, (doing) => status.show(() => doing));
   status.done();
   const page = pageFor(io);
-  const blocks = areIds ? results.map((one) => argued(one, page)) : listed(results, page);
-  io.out(
-    json ? resultsAsJson(results) : `${blocks.map((lines) => lines.join("\n")).join("\n\n")}\n`,
-  );
+  if (json) io.out(resultsAsJson(results));
+  else if (areIds) io.out(results.map((one) => claimText(one, page)).join("\n"));
+  else io.out(claimListText(results, page));
   if (ledger !== undefined) {
     await writeOutput(ledger, "ledger of claims", resultsAsJson(results), io);
     reportWritten([ledger], io);
@@ -72,85 +59,4 @@ function claimsAbout(words: readonly string[]) {
   });
   if (found.length > 0) return found;
   throw new UsageError(`no claim speaks of ${words.join(" and ")}; give words, or ids such as 1-7`);
-}
-
-const LOOKS: Readonly<Record<ClaimVerdict, keyof Page["style"]>> = {
-  "true": "good",
-  "settled": "good",
-  "partly true": "unsure",
-  "false": "bad",
-  "open": "faint",
-};
-
-const isSourced = (one: ClaimResult) => basisOf(one) === "by source alone";
-
-/** Formats how many claims, or design choices, have each verdict. */
-function sumOf(noun: string, same: readonly ClaimResult[]): string {
-  const groups = Object.groupBy(same, ({ verdict }) => verdict);
-  const counts = (Object.keys(LOOKS) as ClaimVerdict[]).filter((word) => word in groups)
-    .map((word) => `${groups[word]!.length} ${word}`);
-  const sourced = same.filter(isSourced).length;
-  return `${countOf(same.length, noun)}: ${counts.join(", ")}; ${sourced} by source alone.`;
-}
-
-/** Formats the list of claims: a block per document, a block of design choices, and the totals. */
-function listed(results: readonly ClaimResult[], { style, width }: Page): string[][] {
-  const row = (one: ClaimResult) => {
-    const head = `  ${one.id.padEnd(6)}${style[LOOKS[one.verdict]](one.verdict.padEnd(13))}`;
-    return wrap(`${one.says}${isSourced(one) ? " (by source alone)" : ""}`, width - 21)
-      .map((line, at) => (at === 0 ? head : " ".repeat(21)) + line);
-  };
-  const blocks = [...Map.groupBy(results, headingOf)]
-    .map(([title, same]) => [style.strong(title), ...same.flatMap(row)]);
-  const sums = [...Map.groupBy(results, ({ id }) => isChoice(id) ? "design choice" : "claim")]
-    .flatMap(([noun, same]) => wrap(sumOf(noun, same), width));
-  const next = results.find(({ verdict }) => verdict === "false") ?? results[0]!;
-  return [...blocks, [...sums, `${style.strong("Next")}  ${redoubt("claims")} ${next.id}`]];
-}
-
-/** Formats one claim: each interpretation with its evidence, then the corrected statement. */
-function argued(result: ClaimResult, page: Page): string[] {
-  const { id, says, source, verdict, findings, instead } = result;
-  const { style, width } = page;
-  const labels = isChoice(id) ? ["Taken", "Other"] : [];
-  return [
-    `${style[LOOKS[verdict]](verdict.toUpperCase())}  ${style.strong(id)}  ${basisOf(result)}`,
-    ...wrap(says, width - 2).map((line) => `  ${line}`),
-    ...wrap(`Source: ${source}`, width - 2).map((line) => `  ${style.faint(line)}`),
-    ...findings.flatMap((one, nth) => ["", ...findingLines(labels[nth] ?? "Reading", one, page)]),
-    ...instead ? ["", ...labelled(verdict === "true" ? "Note" : "Instead", instead, page)] : [],
-    ...findings.some(({ trail }) => trail)
-      ? ["", `  ${style.strong("See it")}    ${redoubt("explore")} ${id}`]
-      : [],
-  ];
-}
-
-function findingLines(label: string, finding: Finding, page: Page): string[] {
-  const { says, isTrue, evidence, found, trail, argument } = finding;
-  const word = isTrue === null ? "open" : `${isTrue}` as const;
-  const answer = word[0]!.toUpperCase() + word.slice(1);
-  return [
-    ...labelled(label, says, page),
-    ...labelled(answer, `${EVIDENCE[evidence]}: ${found}`, page, LOOKS[word]),
-    ...evidence === "counterexample" ? pathLines(trail!, argument === undefined, page) : [],
-    ...argument === undefined ? [] : [
-      ...labelled("There", argument.why, page),
-      ...labelled("Given", argument.given, page),
-      ...labelled("Then", argument.so, page),
-    ],
-    // Do not wrap commands, so that they can be copied.
-    ...trail ? [`  ${page.style.strong("Again")}     ${redoubt("verify")} --replay ${trail}`] : [],
-  ];
-}
-
-/** Formats the bounds and steps of a path and, if `showsEnd`, the events of its last step. */
-function pathLines(trail: string, showsEnd: boolean, page: Page): string[] {
-  const { system: scope, path } = decodeTrail(trail);
-  const system = systemOfScope(scope);
-  const last = showsEnd ? system.eventsOf(replay(system, path).transitions.at(-1)!) : [];
-  return [
-    ...labelled("Bounds", system.size, page),
-    ...labelled("Steps", path.map((step, at) => `${at + 1}. ${step.replaceAll(".", " ")}`), page),
-    ...labelled("There", last.map((event) => print(event)), page),
-  ];
 }

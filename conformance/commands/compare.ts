@@ -3,15 +3,14 @@
  *
  * @module
  */
-import { type Column, compare, type Comparison, publishedRows } from "../../spec/trial.ts";
+import { compare } from "../../spec/trial.ts";
 import { EXIT, type Options, readArguments, resultsAsJson, UsageError } from "../cli/command.ts";
-import { comparisonSvg, tablesOf } from "../reports/comparison_chart.ts";
+import { type Io, pageFor, statusLine } from "../cli/terminal.ts";
+import { comparisonText } from "../reports/comparison.ts";
+import { comparisonSvg } from "../reports/comparison_chart.ts";
 import { reportingBeside, reportWritten, writeOutput } from "../runtime/files.ts";
-import { redoubt } from "../cli/installation.ts";
-import { type Io, labelled, type Page, pageFor, statusLine, wrap } from "../cli/terminal.ts";
 
 export const options = {
-  all: { type: "boolean", summary: "Also explains each column, and what each design waits for" },
   postgres: { type: "boolean", summary: "Compares a live PostgreSQL with its model instead" },
   out: { type: "string", value: "FILE", summary: "Also writes the figures as an SVG chart" },
   json: { type: "boolean", summary: "Prints one JSON document" },
@@ -20,7 +19,7 @@ export const options = {
 /** Compares the designs. Throws a {@link UsageError} for wrong arguments. */
 export async function run(args: string[], terminal: Io): Promise<number> {
   const { values, positionals: [stray] } = readArguments(args, options);
-  const { all = false, json = false, postgres, out } = values;
+  const { json = false, postgres, out } = values;
   const io = reportingBeside([out], terminal);
   if (stray !== undefined) throw new UsageError(`compare takes all designs, and no ${stray}`);
   if (postgres && out !== undefined) throw new UsageError("--out draws the models, not --postgres");
@@ -28,57 +27,10 @@ export async function run(args: string[], terminal: Io): Promise<number> {
   const status = statusLine(io);
   const comparison = compare((design) => status.show(() => `measuring ${design}`));
   status.done();
-  io.out(json ? resultsAsJson(comparison) : comparisonText(comparison, all, pageFor(io)));
+  io.out(json ? resultsAsJson(comparison) : comparisonText(comparison, pageFor(io)));
   if (out !== undefined) {
     await writeOutput(out, "chart of the comparison", comparisonSvg(comparison), io);
     reportWritten([out], io);
   }
   return EXIT.holds;
-}
-
-function comparisonText(comparison: Comparison, all: boolean, page: Page): string {
-  const { style, width } = page;
-  const note = (text: string) => all ? hanging(text, page).map(style.faint) : [];
-  const next = all ? redoubt("claims") : `${redoubt("compare")} --all`;
-  return [
-    ...wrap(`${comparison.workload} A dash: not in the model of that design.`, width),
-    "",
-    ...comparison.designs.flatMap(({ name, summary, wait }) => [
-      ...hanging(`${name}: ${summary}`, page),
-      ...wait ? note(`Its rounds: ${wait.chain.join(" > ")}`) : [],
-    ]),
-    ...tablesOf(comparison).flatMap(({ title, columns, rows }) => [
-      "",
-      style.strong(title),
-      ...tableLines(columns, rows, page),
-      ...columns.flatMap(({ title, meaning }) => note(`${title}: ${meaning}`)),
-    ]),
-    "",
-    style.strong("Is what was published reproduced, in direction or structure?"),
-    ...publishedRows(comparison).flatMap(([answer, what, published, model]) => {
-      const says = [`${what}.`, `Published: ${published}. The models: ${model}.`];
-      return labelled(answer!, says, page, answer === "yes" ? "good" : "unsure");
-    }),
-    "",
-    `${style.strong("Next")}  ${next}`,
-    "",
-  ].join("\n");
-}
-
-function hanging(text: string, { width }: Page): string[] {
-  return wrap(text, width - 4).map((line, row) => `${row === 0 ? "  " : "    "}${line}`);
-}
-
-/** Formats a table, wrapping the column titles over several lines. */
-function tableLines(columns: Column[], rows: string[][], { style, width }: Page): string[] {
-  const room = Math.max(9, Math.min(13, Math.floor((width - 17) / columns.length)));
-  const heads = columns.map(({ title }) =>
-    title.split(/(?<=,) /).flatMap((part) => wrap(part, room - 1))
-  );
-  const height = Math.max(...heads.map(({ length }) => length));
-  const headRow = (row: number) => ["", ...heads.map((head) => head.at(row - height) ?? "")];
-  const line = ([name, ...cells]: string[]) =>
-    `  ${name!.padEnd(15)}${cells.map((cell) => cell.padStart(room)).join("")}`.trimEnd();
-  const head = Array.from({ length: height }, (_, row) => style.faint(line(headRow(row))));
-  return [...head, ...rows.map(line)];
 }

@@ -4,12 +4,12 @@
  *
  * @module
  */
-import { EXIT, type Options, readArguments, UsageError } from "../cli/command.ts";
-import { redoubt, shipped } from "../cli/installation.ts";
-import { explain } from "../reports/explain.ts";
 import { checkTrace } from "../check/check_trace.ts";
 import { selectInvariants } from "../check/selection.ts";
+import { EXIT, type Options, readArguments, UsageError } from "../cli/command.ts";
+import { redoubt, shipped } from "../cli/installation.ts";
 import { type Io, type Page, pageFor } from "../cli/terminal.ts";
+import { violationInTrace, violationLines } from "../reports/violation.ts";
 import { run as check } from "./check.ts";
 import { run as drive } from "./drive.ts";
 import { mutantNamed } from "./scopes.ts";
@@ -61,6 +61,6 @@ async function showMutant(io: Io, page: Page): Promise<boolean> {
   if (run.counterexample === undefined) return false;
   const report = await checkTrace(run.counterexample, { file: `${MUTANT}.trace`, only });
   const [file] = report.files;
-  io.out(`${explain(file!, file!.invariants[0]!, page).join("\n")}\n\n`);
+  io.out(`${violationLines(violationInTrace(file!, file!.invariants[0]!), page).join("\n")}\n\n`);
   return report.verdict === "violated";
 }

@@ -44,7 +44,7 @@ import {
 import { redoubt, shipped } from "../cli/installation.ts";
 import { untilInterrupted } from "../runtime/interrupts.ts";
 import { type JobResult, openShard } from "../cli/shards.ts";
-import { shellQuoted } from "../reports/explain.ts";
+import { shellQuoted } from "../reports/violation.ts";
 import { toJunit } from "../reports/junit.ts";
 import { type Io, labelled, pageFor, PLAIN_PAGE, statusLine, wrap } from "../cli/terminal.ts";
 

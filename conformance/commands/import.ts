@@ -5,6 +5,10 @@
  */
 import { readFile } from "node:fs/promises";
 import { EXIT, type ExitCode, type Options, readArguments, UsageError } from "../cli/command.ts";
+import type { Io } from "../cli/terminal.ts";
+import { columnListing } from "../import/columns.ts";
+import { openLogs } from "../import/logs.ts";
+import { traceOf } from "../import/mapping.ts";
 import { readPart } from "../runtime/file_system.ts";
 import {
   findLogs,
@@ -15,10 +19,6 @@ import {
   writeChunks,
   writeOutput,
 } from "../runtime/files.ts";
-import { openLogs } from "../import/logs.ts";
-import { traceOf } from "../import/mapping.ts";
-import { columnListing } from "../import/columns.ts";
-import type { Io } from "../cli/terminal.ts";
 
 export const options = {
   out: {
@@ -80,7 +80,11 @@ export async function run(args: string[], io: Io): Promise<ExitCode> {
 function* piecesOf(path: string, prefix: string): Generator<string> {
   yield prefix;
   const decoder = new TextDecoder();
-  for (let offset = 0, bytes; (bytes = readPart(path, offset)).length > 0; offset += bytes.length) {
+  let offset = 0;
+  while (true) {
+    const bytes = readPart(path, offset);
+    if (bytes.length === 0) return;
+    offset += bytes.length;
     yield decoder.decode(bytes, { stream: true });
   }
 }

@@ -17,7 +17,7 @@ import {
 import { redoubt } from "../cli/installation.ts";
 import { type JobResult, SHARD_FOLDER, type ShardReport } from "../cli/shards.ts";
 import { countOf, type Io, labelled, pageFor, printableLines } from "../cli/terminal.ts";
-import { shellQuoted } from "../reports/explain.ts";
+import { shellQuoted } from "../reports/violation.ts";
 import { filesIn, readable } from "../runtime/files.ts";
 
 export const options = {

@@ -20,13 +20,13 @@ import {
   verifyPath,
 } from "../../spec/verification.ts";
 import { print, toJson } from "../../traces/mod.ts";
-import { EXIT, type ExitCode, suggestion, UsageError } from "../cli/command.ts";
-import { type ExportedPath, exportPath, isDiagram, tryExports } from "../reports/export_formats.ts";
-import { isStandardOutput, reportingBeside, reportWritten } from "../runtime/files.ts";
 import { checkTrace } from "../check/check_trace.ts";
 import type { FileReport } from "../check/report.ts";
-import { titleOf } from "../reports/explain.ts";
+import { EXIT, type ExitCode, suggestion, UsageError } from "../cli/command.ts";
 import { countOf, type Io, type Page, pageFor, wrap } from "../cli/terminal.ts";
+import { type ExportedPath, exportPath, isDiagram, tryExports } from "../reports/export_formats.ts";
+import { titleOf } from "../reports/violation.ts";
+import { isStandardOutput, reportingBeside, reportWritten } from "../runtime/files.ts";
 import { scopeTitle, type ScopeVariant, variantName } from "./scopes.ts";
 
 /** A path to replay, and the invariants to check on it. */

@@ -6,11 +6,11 @@
 import { encodeTrail } from "../../checker/mod.ts";
 import { allInvariants, type Invariant, type Mutant } from "../../spec/mod.ts";
 import { livenessMutants, mutants, scopes, smallScopes } from "../../spec/verification.ts";
+import { selectInvariants } from "../check/selection.ts";
 import { type NamedArguments, suggestion, unknownName, UsageError } from "../cli/command.ts";
 import { redoubt, shipped } from "../cli/installation.ts";
-import { selectInvariants } from "../check/selection.ts";
-import { titleOf } from "../reports/explain.ts";
 import { type Page, wrap } from "../cli/terminal.ts";
+import { titleOf } from "../reports/violation.ts";
 
 /** All mutants: first the safety mutants, then the liveness mutants. */
 export const allMutants: readonly Mutant[] = [...mutants, ...livenessMutants];

@@ -18,19 +18,19 @@ import {
   type VerifyOptions,
 } from "../../spec/verification.ts";
 import { redoubt } from "../cli/installation.ts";
-import { shellQuoted } from "../reports/explain.ts";
-import { type InvariantRow, type TextOptions, verdictLines } from "../reports/text.ts";
 import {
   countOf,
   formatCount,
   type Io,
   labelled,
   type Page,
+  shellQuoted,
   type StatusLine,
   statusLine,
   type Style,
   wrap,
 } from "../cli/terminal.ts";
+import { type InvariantRow, type TextOptions, verdictLines } from "../reports/text.ts";
 import type { CheckedCounterexample } from "./replay.ts";
 import { replayCommand, scopeTitle, titleOfCode } from "./scopes.ts";
 

@@ -30,7 +30,7 @@ import { tryExports } from "../reports/export_formats.ts";
 import { reportingBeside, reportWritten, tryOutput, writeOutput } from "../runtime/files.ts";
 import { redoubt } from "../cli/installation.ts";
 import { type JobResult, openShard } from "../cli/shards.ts";
-import { shellQuoted } from "../reports/explain.ts";
+import { shellQuoted } from "../reports/violation.ts";
 import { violationsText } from "../reports/text.ts";
 import { countOf, type Io, pageFor, PLAIN_PAGE } from "../cli/terminal.ts";
 import { parseTrail, replayPath, writeCounterexamples } from "./replay.ts";

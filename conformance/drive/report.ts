@@ -5,9 +5,9 @@
  */
 import { violatedIn } from "../check/report.ts";
 import { join } from "node:path";
-import { explain, titleOf } from "../reports/explain.ts";
+import { titleOf, violationInTrace, violationLines } from "../reports/violation.ts";
 import type { TestCase } from "../reports/test_cases.ts";
-import { countOf, labelled, type Page, PLAIN, printable, type Style } from "../cli/terminal.ts";
+import { countOf, type Page, PLAIN, printable, type Style } from "../cli/terminal.ts";
 import { type Mechanism, MECHANISMS } from "./scenarios/scenario.ts";
 import type { Shrunk } from "./shrink.ts";
 import type { Failure, ScenarioResult } from "./suite.ts";
@@ -108,17 +108,22 @@ export function failureLines(
   const broken = other?.all.slice(0, 1).map((one) =>
     `${titleOf(one)}: ${printable(one.violation!.why)} (${protocol!.file}:${one.violation!.line})`
   );
-  return [
-    ...explain(explained.file, explained.all[0]!, page),
-    ...labelled("Also", explained.all.slice(1).map(titleOf).join(", ") || [], page),
-    ...labelled("Protocol", broken ?? [], page),
-    ...explained === cause ? labelled("Clients", "saw nothing wrong in this run", page) : [],
-    "",
-    ...labelled("Schedule", `${steps.join("; ") || "no step"} (seed ${seed})`, page),
-    ...shrunk ? labelled("Shrunk", shrunkText(failure!, shrunk), page) : [],
-    ...folder ? [`  ${page.style.strong("Kept in")}   ${folder}`] : [],
-    ...folder && replayOf ? [`  ${page.style.strong("Replay")}    ${replayOf(folder)}`] : [],
-  ];
+  const [first, ...more] = explained.all;
+  const violation = violationInTrace(explained.file, first!, more);
+  return violationLines({
+    ...violation,
+    argument: [
+      ...violation.argument,
+      ["Protocol", broken ?? []],
+      ["Clients", explained === cause ? "saw nothing wrong in this run" : []],
+    ],
+    steps: [
+      ["Schedule", `${steps.join("; ") || "no step"} (seed ${seed})`],
+      ["Shrunk", shrunk ? shrunkText(failure!, shrunk) : []],
+      ["Kept in", folder ?? []],
+    ],
+    replay: folder && replayOf?.(folder),
+  }, page);
 }
 
 /** The table of mechanism against verdict. */

@@ -9,13 +9,8 @@ import { basename, join } from "node:path";
 import { brotliDecompressSync } from "node:zlib";
 import { inflated } from "../../traces/mod.ts";
 import { UsageError } from "../cli/command.ts";
-import {
-  findTraces,
-  type InputTrace,
-  reportWritten,
-  tryOutput,
-  writeOutput,
-} from "../runtime/files.ts";
+import { reportWritten, tryOutput, writeOutput } from "../runtime/files.ts";
+import { findTraces, type InputTrace } from "../check/inputs.ts";
 import { redoubt, ROOT } from "../cli/installation.ts";
 import type { FileReport } from "../check/report.ts";
 import type { Io } from "../cli/terminal.ts";

@@ -16,7 +16,7 @@ import {
   type Value,
   type World,
 } from "../../spec/proof/mod.ts";
-import { labelled, type Page, wrap } from "../cli/terminal.ts";
+import { indented, labelled, type Page, wrap } from "../cli/terminal.ts";
 import type { Solver } from "./z3.ts";
 
 /** The longest run to search: enough for a write, two recoveries and a second write. */
@@ -127,23 +127,24 @@ function* epochFacts(state: State, e: Value): Iterable<string> {
 /** What happens in a step, a sentence each. */
 function eventsIn(world: World): string[] {
   const { Segment, Epoch } = world.domains;
-  const [before, after] = [false, true].map((isAfter) => {
+  const factsOf = (isAfter: boolean) => {
     const state = new State(world, isAfter);
     return new Set([
       ...Epoch.flatMap((e) => state.lsns("wrote", e).map((x) => `writer ${e} writes LSN ${x}`)),
       ...Segment.flatMap((n) => [...segmentFacts(state, n, Epoch)]),
       ...Epoch.flatMap((e) => [...epochFacts(state, e)]),
     ]);
-  });
-  return [...after!.difference(before!)];
+  };
+  return [...factsOf(true).difference(factsOf(false))];
 }
 
 /** The rows of a table over one step. A cell that the step changes reads `old → new`. */
 function tableOf(world: World, sort: "Segment" | "Epoch", rowOf: typeof epochRow) {
   return world.domains[sort].map((value) => {
-    const [before, after] = [false, true].map((isAfter) => rowOf(new State(world, isAfter), value));
-    const cell = (name: string) => [...new Set([before![name], after![name]])].join(" → ");
-    return Object.fromEntries(Object.keys(before!).map((name) => [name, cell(name)]));
+    const before = rowOf(new State(world, false), value);
+    const after = rowOf(new State(world, true), value);
+    const cell = (name: string) => [...new Set([before[name], after[name]])].join(" → ");
+    return Object.fromEntries(Object.keys(before).map((name) => [name, cell(name)]));
   });
 }
 
@@ -177,7 +178,7 @@ function breachLines(title: string, { name, says, step, values }: Breach, page: 
   );
   return [
     `${page.style.bad(title)}  ${name}, after step ${step}`,
-    ...wrap(says, page.width - 2).map((line) => `  ${line}`),
+    ...indented(says, page),
     ...labelled("False for", [...new Set(about)].join(", "), page),
   ];
 }
@@ -190,7 +191,7 @@ export function runLines(dropped: Statement, run: SmallRun, page: Page): string[
     : "any two are a quorum";
   return [
     page.style.strong(`Without ${dropped.name}`),
-    ...wrap(dropped.says, page.width - 2).map((line) => `  ${line}`),
+    ...indented(dropped.says, page),
     "",
     ...wrap(
       `A run that obeys all other rules, on three segments, of which ${quorums}:`,

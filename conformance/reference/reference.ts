@@ -209,8 +209,8 @@ function mutantsPage(): string {
 
 function drivenMutantsPage(): string {
   const rows = mutantsOfFiveMechanisms.map((mutant) => [mutant.name, ...resultOf(mutant)]);
-  const [caught, missed] = ["caught", "missed"]
-    .map((wanted) => rows.filter(([, result]) => result === wanted).length) as [number, number];
+  const caught = rows.filter(([, result]) => result === "caught").length;
+  const missed = rows.filter(([, result]) => result === "missed").length;
   return page(
     "Mutants that `drive` catches",
     "The mutants of the five mechanisms under `drive model --mutant NAME --values-only`, with the " +

@@ -57,7 +57,8 @@ export function comparisonSvg(comparison: Comparison, abreast = 5): string {
   const shapes = [text("title", 0, 16, TITLE), ...notes(intro, 36)];
   let y = 24 + intro.length * LINE;
   for (const { title, columns } of tablesOf(comparison)) {
-    shapes.push(text("group", 0, y += 30, title), `<path d="M0 ${y + 6.5}h${inner}"/>`);
+    y += 30;
+    shapes.push(text("group", 0, y, title), `<path d="M0 ${y + 6.5}h${inner}"/>`);
     for (let first = 0; first < columns.length; first += abreast) {
       const row = columns.slice(first, first + abreast);
       // Align the bars of a row below its longest note.

@@ -18,8 +18,8 @@ import {
 import type { ObservableSystem } from "../../spec/mod.ts";
 import { traceOfPath } from "../../spec/verification.ts";
 import { print, printJson, printRule, type TraceEvent } from "../../traces/mod.ts";
-import { tryOutput, writeOutput } from "../runtime/files.ts";
 import type { Io } from "../cli/terminal.ts";
+import { tryOutput, writeOutput } from "../runtime/files.ts";
 
 /** A path of the model to export. */
 export interface ExportedPath {
@@ -56,12 +56,8 @@ export async function exportPath(file: string, shown: ExportedPath, io: Io): Pro
 export function exportText(file: string, shown: ExportedPath): string {
   if (isDiagram(file)) return toMermaid(pathDiagram(shown));
   const form = /\.jsonl(\.gz)?$/.test(file) ? printJson : print;
-  return traceOfPath(shown.system, shown.path, shown.inTerminalState).map((event) =>
-    `${form(event)}\n`
-  )
-    .join(
-      "",
-    );
+  const events = traceOfPath(shown.system, shown.path, shown.inTerminalState);
+  return events.map((event) => `${form(event)}\n`).join("");
 }
 
 function pathDiagram(
@@ -96,13 +92,14 @@ export function sequenceDiagram(
   moments: readonly EventGroup[],
   ending?: DiagramEnding,
 ): SequenceDiagram {
-  const teller = new DiagramWriter(moments.flatMap(({ events }) => events));
-  const rows = moments.flatMap(({ at, events }) => numbered(at, teller.rows(events)));
-  const { participants } = teller;
+  const writer = new DiagramWriter(moments.flatMap(({ events }) => events));
+  const rows = moments.flatMap(({ at, events }) => numbered(at, writer.rows(events)));
+  const { participants } = writer;
   return { title, participants, rows: [...rows, ...violationNote(participants, rows, ending)] };
 }
 
-const [CLIENT, WRITER] = ["client", "writer"] as const;
+const CLIENT = "client";
+const WRITER = "writer";
 
 const FAULT_TEXTS: Readonly<Record<string, string>> = {
   crash: "crashes",
@@ -135,11 +132,11 @@ class DiagramWriter {
 
   get participants(): Participant[] {
     const byAz = Map.groupBy(this.#azs, ([, az]) => az);
-    const copies = [...byAz].flatMap(([az, members]) =>
+    const segments = [...byAz].flatMap(([az, members]) =>
       members.map(([name]) => az === undefined ? { name } : { name, group: `AZ ${az}` })
     );
     const volumes = [...this.#volumes].map((name) => ({ name }));
-    return [{ name: CLIENT }, { name: WRITER }, ...volumes, ...copies];
+    return [{ name: CLIENT }, { name: WRITER }, ...volumes, ...segments];
   }
 
   /** The rows of one step; the consequences of an event are folded into its row. */
@@ -187,9 +184,10 @@ class DiagramWriter {
       case "setting":
         return [];
       case "group": {
-        const [write, read] = [event.write, event.read].map((rule) => printRule(rule, String));
-        const copies = `${event.pg} has ${event.members.length} segments`;
-        return [noteOver(WRITER, `${copies}: write ${write}, read ${read}`)];
+        const write = printRule(event.write, String);
+        const read = printRule(event.read, String);
+        const segments = `${event.pg} has ${event.members.length} segments`;
+        return [noteOver(WRITER, `${segments}: write ${write}, read ${read}`)];
       }
       case "commit-requested":
         return [arrow(CLIENT, WRITER, `commit ${event.txn}`)];
@@ -244,9 +242,8 @@ class DiagramWriter {
   }
 
   #outage(az: string, what: string): Note {
-    const copies = [...this.#azs].filter(([, place]) => place === az).map(([name]) => name);
-    const [first = WRITER, last = first] = [copies[0], copies.at(-1)];
-    return { over: [first, last], text: `AZ ${az} ${what}` };
+    const segments = [...this.#azs].filter(([, place]) => place === az).map(([name]) => name);
+    return { over: [segments[0] ?? WRITER, segments.at(-1) ?? WRITER], text: `AZ ${az} ${what}` };
   }
 
   /** Draws an event without a special form as a note over the node that it names. */

@@ -6,8 +6,8 @@
  */
 import type { FileReport, InvariantReport, Outcome, Report } from "../check/report.ts";
 import { PLAIN, printable } from "../cli/terminal.ts";
-import { explain, titleOf } from "./explain.ts";
-import { NOTHING_TRIGGERED, placeOf } from "./text.ts";
+import { NOTHING_TRIGGERED } from "./text.ts";
+import { placeOf, titleOf, violationInTrace, violationLines } from "./violation.ts";
 
 /** One invariant in one trace, or a failure of the whole trace. */
 export interface TestCase {
@@ -63,7 +63,7 @@ function invariantCase(
   const base = { file: file.file, name: titleOf(invariant), checks, type, ...place };
   if (type === "holds") return { ...base, outcome: "passed", message: "", text: [] };
   if (violation !== undefined) {
-    const text = explain(file, invariant, { style: PLAIN, width: 80 });
+    const text = violationLines(violationInTrace(file, invariant), { style: PLAIN, width: 80 });
     return { ...base, outcome: "failed", message: violation.why, text };
   }
   if (type === "not-applicable") {

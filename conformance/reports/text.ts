@@ -21,9 +21,10 @@ import {
   type Page,
   printable,
   type Style,
+  textOf,
   wrap,
 } from "../cli/terminal.ts";
-import { explain, statementLines, titleOf } from "./explain.ts";
+import { placeOf, statementLines, titleOf, violationInTrace, violationLines } from "./violation.ts";
 
 /** How much is printed. */
 export interface TextOptions {
@@ -45,39 +46,29 @@ export function fileText(file: FileReport, page: Page, options: TextOptions = {}
   const heading = `${style.strong(printable(file.file))}  ${countOf(file.events, "event")}`;
   const system = file.system === undefined ? "" : `  ${style.faint(printable(file.system))}`;
   const fits = `${file.file}  ${file.events} events,  ${file.system}`.length <= width;
-  return violationsText(file, page, options) + joinLines(
+  return violationsText(file, page, options) + textOf([
     ...fits ? [heading + system] : [heading, ...system === "" ? [] : [system]],
     ...verdictLines(file.invariants.filter(({ verdict }) => verdict !== "unknown"), page, options),
     ...unknownLines(file, page),
     ...unpromisedLines([file], page),
-  );
+  ]);
 }
 
 /** Explains the first violation of a trace, and names the others, which may be its effects. */
 export function violationsText(file: FileReport, page: Page, { all }: TextOptions = {}): string {
   const violated = violatedIn(file);
-  if (violated.length === 0) return "";
-  const explained = violated.slice(0, all ? undefined : 1);
-  const others = violated.slice(explained.length)
-    .map((one) => `${titleOf(one)}, ${placeOf(one.violation!)}`);
-  return joinLines(
-    ...explained.flatMap((one, i) => [...i > 0 ? [""] : [], ...explain(file, one, page)]),
-    ...labelled("Also", others, page),
-    "",
-  );
-}
-
-/** Formats a location as `line 7` or, for merged logs, as `logs/a.trace:3`. */
-export function placeOf({ line, origin }: { line: number; origin?: string }): string {
-  return origin ?? `line ${line}`;
+  const others = all ? [] : violated.slice(1);
+  return violated.slice(0, all ? undefined : 1)
+    .map((one) => textOf([...violationLines(violationInTrace(file, one, others), page), ""]))
+    .join("");
 }
 
 /** Formats the summary row of one trace among several: its verdict and its unknown invariants. */
 export function fileRow(file: FileReport, page: Page): string {
   const heading = `${page.style.strong(printable(file.file))}  ${countOf(file.events, "event")}`;
   const unknown = unknownLines(file, page);
-  if (unknown.length > 0) return joinLines(heading, ...unknown);
-  return joinLines(`${heading}  ${verdictWord(file.verdict, page.style)}`);
+  if (unknown.length > 0) return textOf([heading, ...unknown]);
+  return textOf([`${heading}  ${verdictWord(file.verdict, page.style)}`]);
 }
 
 /** The summary of several traces. Each invariant has its worst verdict. */
@@ -94,11 +85,11 @@ export function runText({ files, totals }: Report, page: Page, options: TextOpti
   };
   const failed = (["violated", "unknown", "unreadable"] as const).flatMap(traces).join(", ");
   const size = `${countOf(totals.files, "trace")}${failed && ` (${failed})`}`;
-  return joinLines(
+  return textOf([
     `${page.style.strong(size)}  ${countOf(totals.events, "event")}`,
     ...verdictLines(rows, page, options),
     ...unpromisedLines(files, page),
-  );
+  ]);
 }
 
 /**
@@ -121,7 +112,7 @@ export function verdictLines(
   return [
     ...list.length > 0 ? [...list, ""] : [],
     ...labelled(held, count(holding, `, ${checks}`), page, "good"),
-    ...labelled("VIOLATED", count(violated), page, "bad"),
+    ...labelled("violated", count(violated), page, "bad"),
     ...labelled("unknown", count(having("unknown")), page, "unsure"),
     ...wrap(notCheckedText(rows) ?? "", page.width - 2).filter(Boolean)
       .map((line) => `  ${page.style.unsure(line)}`),
@@ -201,7 +192,7 @@ function unpromisedLines(files: readonly FileReport[], page: Page): string[] {
 
 const VERDICT_WORDS: Readonly<Record<Verdict | Outcome, readonly [string, keyof Style]>> = {
   holds: ["holds", "good"],
-  violated: ["VIOLATED", "bad"],
+  violated: ["violated", "bad"],
   unknown: ["unknown", "unsure"],
   "not-applicable": ["n/a", "faint"],
   unreadable: ["ERROR", "bad"],
@@ -213,13 +204,9 @@ export function verdictWord(verdict: Verdict | Outcome, style: Style): string {
   return style[look](word.padEnd(8));
 }
 
-function joinLines(...lines: readonly string[]): string {
-  return lines.map((line) => `${line.trimEnd()}\n`).join("");
-}
-
 /** Lists invariants with their statements and sources. */
 export function invariantListText(invariants: readonly InvariantStatement[], page: Page): string {
   return invariants.map((one) =>
-    joinLines(page.style.strong(titleOf(one)), ...statementLines(one, page))
+    textOf([page.style.strong(titleOf(one)), ...statementLines(one, page)])
   ).join("\n");
 }

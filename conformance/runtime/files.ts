@@ -1,93 +1,20 @@
 /**
- * The files of a command: the traces that it reads, and the outputs that it writes.
+ * The files of a command: the inputs that it reads, and the outputs that it writes.
  *
  * @module
  */
 import { mkdir, mkdtemp, open, readdir, readlink, rename, rm, stat } from "node:fs/promises";
 import { reasonOf, UsageError } from "../cli/command.ts";
-import { openStream } from "./file_system.ts";
 import { redoubt } from "../cli/installation.ts";
-import type { FileReport } from "../check/report.ts";
 import { type Io, printable } from "../cli/terminal.ts";
-
-/** A trace that can be read once. */
-export interface InputTrace {
-  /** The path that the user gave, or {@link STDIN}. */
-  readonly name: string;
-  /** Size of the file. Unit: bytes, as stored. */
-  readonly size?: number;
-  /** Opens the trace as a stream of bytes. */
-  readonly open: () => Promise<ReadableStream<Uint8Array>>;
-  /** For a merged trace: maps the lines in its report back to the source files. */
-  readonly placed?: (report: FileReport) => FileReport;
-}
 
 /** The name of standard input in reports. */
 export const STDIN = "standard input";
 
-/** The name of a merged trace in reports. */
-export const MERGED = "merged logs";
-
 /** How a command line names standard input. */
 export const STDIN_NAMES: readonly string[] = ["-", "/dev/stdin", "/dev/fd/0"];
 
-const TRACE_FILE_NAME = /\.(trace|jsonl)(\.gz)?$/;
 const LOG_FILE_NAME = /^(?!\.|.*\.(sql|md|trace(\.gz)?)$)/;
-
-/**
- * Finds the traces in files and folders, in sorted order. Throws a {@link UsageError} for a path
- * that does not exist or contains no trace.
- */
-export async function findTraces(paths: readonly string[], io: Io): Promise<InputTrace[]> {
-  const found = new Map<string, InputTrace>();
-  for (const path of paths) {
-    const sources = STDIN_NAMES.includes(path)
-      ? [{ name: STDIN, open: () => Promise.resolve(io.stdin()) }]
-      : await tracesAt(path);
-    for (const source of sources) found.set(source.name, source);
-  }
-  for (const name of await tracesPassedOver(paths, found)) {
-    io.err(
-      `note: ${printable(name)} is skipped: name it explicitly, or give it the extension .trace\n`,
-    );
-  }
-  return [...found.values()];
-}
-
-/** Finds files in the named folders that look like traces but were skipped for their extension. */
-async function tracesPassedOver(
-  paths: readonly string[],
-  found: ReadonlyMap<string, InputTrace>,
-): Promise<string[]> {
-  const passed: string[] = [];
-  for (const folder of paths.filter((path) => !found.has(path) && !STDIN_NAMES.includes(path))) {
-    for (const name of await filesIn(folder, /^[^.]/)) {
-      // Never open a pipe, and ignore unreadable files, because the user did not name them.
-      const isFile = !found.has(name) && (await stat(name).catch(() => undefined))?.isFile();
-      if (isFile && BEGINNINGS.trace.test(await beginningOf(name).catch(() => ""))) {
-        passed.push(name);
-      }
-    }
-  }
-  return passed;
-}
-
-/** Returns the trace in a file, or all traces below a folder. Throws if a folder has none. */
-export async function tracesAt(path: string): Promise<InputTrace[]> {
-  if (path === "") throw new UsageError("the name of a trace is empty");
-  const isFolder = (await readable(path, stat(path))).isDirectory();
-  const names = isFolder ? await readable(path, filesIn(path, TRACE_FILE_NAME)) : [path];
-  if (names.length === 0) {
-    throw new UsageError(
-      `${path} holds no trace: no file in it ends in .trace or .jsonl (or .gz)\n` +
-        `  other logs become a trace with ${redoubt("import")}`,
-    );
-  }
-  return await Promise.all(names.map(async (name) => {
-    const { size } = await readable(name, stat(name));
-    return { name, size, open: () => readable(name, openStream(name)) };
-  }));
-}
 
 /** Finds the logs in `paths`. In folders, skips hidden files, mappings, traces and Markdown. */
 export async function findLogs(paths: readonly string[]): Promise<string[]> {
@@ -160,6 +87,11 @@ const BEGINNINGS = {
 
 /** What a command can write. */
 export type OutputKind = keyof typeof BEGINNINGS;
+
+/** Does the file begin as a file of this kind does? */
+export async function isOfKind(path: string, kind: OutputKind): Promise<boolean> {
+  return BEGINNINGS[kind].test(await beginningOf(path));
+}
 
 /** Does this path denote standard output? */
 export function isStandardOutput(path: string | undefined): boolean {
@@ -237,7 +169,7 @@ async function replacementOf(name: string, kind: OutputKind): Promise<Replacemen
   if (old && !old.isFile()) return undefined;
   const mode = (old?.mode ?? 0o666) & 0o777;
   if ((mode & 0o222) === 0) throw new Error("it is read-only");
-  if (old && old.size > 0 && !BEGINNINGS[kind].test(await beginningOf(name))) {
+  if (old && old.size > 0 && !await isOfKind(name, kind)) {
     throw new UsageError(
       `${
         printable(name)
@@ -262,7 +194,7 @@ async function replacementOf(name: string, kind: OutputKind): Promise<Replacemen
   };
 }
 
-const folderOf = (path: string) => path.slice(0, path.lastIndexOf("/") + 1) || "../";
+const folderOf = (path: string) => path.slice(0, path.lastIndexOf("/") + 1) || "./";
 
 /** Resolves symbolic links, even dangling ones, so that a link is not replaced. */
 async function behindLinks(path: string): Promise<string> {

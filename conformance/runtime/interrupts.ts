@@ -4,10 +4,9 @@
  * @module
  */
 import process from "node:process";
-import { EXIT } from "../cli/command.ts";
-import { AdapterError } from "../drive/protocol/protocol.ts";
-import { Interrupted, ProcessError } from "./processes.ts";
-import { type Io, printableLines } from "../cli/terminal.ts";
+
+import { Interrupted } from "./processes.ts";
+import type { Io } from "../cli/terminal.ts";
 
 /** The conventional exit code after Ctrl-C. */
 const INTERRUPTED_EXIT_CODE = 130;
@@ -28,18 +27,10 @@ export async function untilInterrupted(
   try {
     return await work(stop.signal);
   } catch (error) {
-    return reportFailure(error, loss, io);
+    if (!(error instanceof Interrupted)) throw error;
+    io.err(`${error.message}: ${loss}\n`);
+    return INTERRUPTED_EXIT_CODE;
   } finally {
     for (const signal of ENDING_SIGNALS) process.off(signal, abort);
   }
-}
-
-function reportFailure(error: unknown, loss: string, io: Io): number {
-  if (error instanceof Interrupted) {
-    io.err(`${error.message}: ${loss}\n`);
-    return INTERRUPTED_EXIT_CODE;
-  }
-  if (!(error instanceof ProcessError || error instanceof AdapterError)) throw error;
-  io.err(`error: ${printableLines(error.message)}\n`);
-  return EXIT.unreadable;
 }

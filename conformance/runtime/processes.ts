@@ -9,9 +9,9 @@ import {
   type ExecFileOptions,
   spawn,
 } from "node:child_process";
-import process from "node:process";
 import type { Readable, Writable } from "node:stream";
 import { promisify } from "node:util";
+import process from "node:process";
 
 export interface ChildProcessOptions extends Pick<ExecFileOptions, "uid" | "gid"> {
   readonly args: readonly string[];
@@ -50,7 +50,9 @@ export class ChildProcess {
   ) {
     this.#name = name;
     this.#process = spawn(program, args, { ...options, stdio: ["pipe", "ignore", "pipe"] });
-    this.#process.on("error", ({ message }) => this.#words += message);
+    this.#process.on("error", ({ message }) => {
+      this.#words += message;
+    });
     this.#process.stdin.on("error", () => {}); // the exit is reported separately
     this.#process.stderr.setEncoding("utf8").on("data", (text) => {
       this.#words = (this.#words + text).slice(-STDERR_KEPT);

@@ -60,7 +60,10 @@ Deno.test("a program that cannot be started has no success", async () => {
 
 Deno.test("a wait ends when what it waits for has come true", async () => {
   let asked = 0;
-  await new Timeouts().until("the third question", () => ++asked === 3);
+  await new Timeouts().until("the third question", () => {
+    asked++;
+    return asked === 3;
+  });
   assertEquals(asked, 3);
 });
 

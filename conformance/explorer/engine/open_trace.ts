@@ -13,7 +13,7 @@ import {
   type TraceEvent,
 } from "../../../traces/mod.ts";
 import { UsageError } from "../../cli/command.ts";
-import type { InputTrace } from "../../runtime/files.ts";
+import type { InputTrace } from "../../check/inputs.ts";
 import { checkBatches, hasHexLsns } from "../../check/check_trace.ts";
 import { areLogsOfOneRun, mergedTrace } from "../../check/merge.ts";
 import type { FileReport, Outcome } from "../../check/report.ts";

@@ -1,64 +1,13 @@
 /**
- * Explains a violation: the invariant, the offending line, the facts, and the conclusion.
+ * The lines around a violation in a trace, with a caret under the field that is wrong.
  *
  * @module
  */
-import { Buffer } from "node:buffer";
-import type { InvariantStatement } from "../../spec/mod.ts";
-import type { FileReport, InvariantReport, TraceLine } from "../check/report.ts";
-import { MERGED } from "../runtime/files.ts";
-import { labelled, type Page, printable, type Style, wrap } from "../cli/terminal.ts";
-
-/** The name of an invariant, then its code: `acked-commit-survives (D1a)`. */
-export function titleOf({ id, code }: Pick<InvariantStatement, "id" | "code">): string {
-  return id === code ? id : `${id} (${code})`;
-}
-
-/** The statement of an invariant and its source, indented. */
-export function statementLines(
-  { statement, source }: InvariantStatement,
-  { style, width }: Page,
-): string[] {
-  return [
-    ...wrap(statement, width - 2),
-    ...source === "" ? [] : wrap(`Source: ${source}`, width - 2).map(style.faint),
-  ].map((line) => `  ${line}`);
-}
-
-/** Explains the violation of an invariant, line by line; empty if it is not violated. */
-export function explain(file: FileReport, invariant: InvariantReport, page: Page): string[] {
-  const { violation } = invariant;
-  if (violation === undefined) return [];
-  const argument = [
-    ...labelled("Given", violation.given.map(printable), page),
-    ...labelled("Then", violation.so.map(printable), page),
-    ...labelled("Clocks", file.clock === "wall" ? WALL_CLOCKS : [], page),
-  ];
-  return [
-    `${page.style.bad("VIOLATED")}  ${page.style.strong(titleOf(invariant))}`,
-    ...statementLines(invariant, page),
-    "",
-    `  ${violation.origin ?? `${printable(file.file)}:${violation.line}`}`,
-    ...excerpt(violation, page, { isMerged: file.file === MERGED }),
-    ...argument.length > 0 ? ["", ...argument] : [],
-  ];
-}
-
-const WALL_CLOCKS = "violated in every order of events that the clock error allows";
-
-/** Quotes a path for the shell. */
-export function shellQuoted(path: string): string {
-  if (/^[\w@%+=:,./-]+$/.test(path)) return path;
-  if (printable(path) === path) return `'${path.replaceAll("'", "'\\''")}'`;
-  // Escape control characters, so that they reach the shell without affecting the terminal.
-  const escaped = (text: string) => Buffer.from(text).toString("hex").replace(/../g, "\\x$&");
-  return `$'${path.replace(/[^\w ./-]+/g, escaped)}'`;
-}
-
-// The lines around a finding, and the caret under the word that is wrong.
+import type { TraceLine } from "../check/report.ts";
+import { type Page, printable, type Style, wrap } from "../cli/terminal.ts";
 
 /** The position of a field in a line. Unit: characters, from 0. */
-export interface TextRange {
+interface TextRange {
   readonly start: number;
   readonly length: number;
 }
@@ -86,6 +35,8 @@ export interface MarkedLine extends TraceLine {
   readonly field?: string;
   /** The note that is printed next to the marked field. */
   readonly why: string;
+  /** True in merged logs, where each line ends in a comment that names its source. */
+  readonly isMerged?: boolean;
 }
 
 /** The minimum number of characters to show of a line, however narrow the terminal is. */
@@ -96,11 +47,9 @@ const MIN_ROOM = 40;
  * truncated, but the marked field and the source comment of merged logs stay visible.
  */
 export function excerpt(
-  { line, text, before, after, field, why }: MarkedLine,
-  page: Page,
-  { isMerged = false } = {},
+  { line, text, before, after, field, why, isMerged = false }: MarkedLine,
+  { style, width }: Page,
 ): string[] {
-  const { style, width } = page;
   const gutter = `${after.at(-1)?.line ?? line}`.length;
   const room = Math.max(MIN_ROOM, width - gutter - 7);
   const number = (line: number) => `${line}`.padStart(gutter);

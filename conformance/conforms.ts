@@ -4,14 +4,19 @@
  * @module
  */
 import { fileURLToPath } from "node:url";
-import { tracesAt } from "../runtime/files.ts";
-import { titleOf } from "../reports/explain.ts";
-import { type TestCase, testCasesOf } from "../reports/test_cases.ts";
-import { notCheckedText } from "../reports/text.ts";
-import { countOf, printable } from "../cli/terminal.ts";
-import { assertOptions, type CheckOptions, checkTrace, type TraceSource } from "./check_trace.ts";
-import { areLogsOfOneRun, mergedTrace } from "./merge.ts";
-import { type FileReport, reportOf, violatedIn } from "./report.ts";
+import {
+  assertOptions,
+  type CheckOptions,
+  checkTrace,
+  type TraceSource,
+} from "./check/check_trace.ts";
+import { tracesAt } from "./check/inputs.ts";
+import { areLogsOfOneRun, mergedTrace } from "./check/merge.ts";
+import { type FileReport, reportOf, violatedIn } from "./check/report.ts";
+import { countOf, printable } from "./cli/terminal.ts";
+import { type TestCase, testCasesOf } from "./reports/test_cases.ts";
+import { notCheckedText } from "./reports/text.ts";
+import { titleOf } from "./reports/violation.ts";
 
 /** How a trace is tested. */
 export type ConformsOptions = Omit<CheckOptions, "file">;

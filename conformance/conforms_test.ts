@@ -1,9 +1,9 @@
 import { assertRejects } from "@std/assert";
 import { Buffer } from "node:buffer";
-import { checkTrace } from "./check_trace.ts";
-import { conforms } from "./test_trace.ts";
+import { checkTrace } from "./check/check_trace.ts";
+import { conforms } from "./conforms.ts";
 
-const FILE = new URL("../../traces/conforming/first_commit.trace", import.meta.url);
+const FILE = new URL("../traces/conforming/first_commit.trace", import.meta.url);
 
 Deno.test({
   name:
