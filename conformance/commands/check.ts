@@ -5,6 +5,7 @@
  */
 import { type Located, print, readTrace } from "../../traces/mod.ts";
 import { checkBatches, checkBytes, type CheckOptions, hasHexLsns } from "../check/check_trace.ts";
+import { findTraces, type InputTrace } from "../check/inputs.ts";
 import { areLogsOfOneRun, mergedTrace } from "../check/merge.ts";
 import { type FileReport, type Report, reportOf } from "../check/report.ts";
 import { type InvariantSelection, selectInvariants } from "../check/selection.ts";
@@ -20,19 +21,7 @@ import {
   SHARDING,
   UsageError,
 } from "../cli/command.ts";
-import {
-  findTraces,
-  type InputTrace,
-  reportingBeside,
-  reportWritten,
-  STDIN,
-  tryOutput,
-  writeOutput,
-} from "../runtime/files.ts";
 import { redoubt, shipped } from "../cli/installation.ts";
-import { type JobResult, openShard } from "../cli/shards.ts";
-import { shellQuoted, titleOf } from "../reports/violation.ts";
-import { fileRow, fileText, invariantListText, runText, violationsText } from "../reports/text.ts";
 import {
   countOf,
   formatCount,
@@ -41,9 +30,14 @@ import {
   PLAIN_PAGE,
   printable,
   printableLines,
+  shellQuoted,
   statusLine,
   wrap,
 } from "../cli/terminal.ts";
+import { fileRow, fileText, invariantListText, runText, violationsText } from "../reports/text.ts";
+import { titleOf } from "../reports/violation.ts";
+import { reportingBeside, reportWritten, STDIN, tryOutput, writeOutput } from "../runtime/files.ts";
+import { type JobResult, openShard } from "../runtime/shards.ts";
 
 const SELECTING = ["only", "except", "invariants"];
 const CHECKING = [...SELECTING, "merge", "separate", "allow-unknown"];

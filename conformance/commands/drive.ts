@@ -15,9 +15,18 @@ import {
   unknownName,
   UsageError,
 } from "../cli/command.ts";
+import { redoubt, shipped } from "../cli/installation.ts";
+import {
+  type Io,
+  labelled,
+  pageFor,
+  PLAIN_PAGE,
+  shellQuoted,
+  statusLine,
+  wrap,
+} from "../cli/terminal.ts";
 import { ADAPTERS } from "../drive/adapters/mod.ts";
 import type { Target } from "../drive/protocol/connection.ts";
-import { readPlan } from "../drive/run/folder.ts";
 import {
   type DriveReport,
   driveReport,
@@ -28,11 +37,13 @@ import {
   testCaseOf,
   withExpectation,
 } from "../drive/report.ts";
+import { readPlan } from "../drive/run/folder.ts";
 import type { Plan } from "../drive/run/run.ts";
 import { MECHANISMS, type Scenario } from "../drive/scenarios/scenario.ts";
 import { SCENARIOS, secondsOfEach, selectScenarios } from "../drive/scenarios/select.ts";
 import { DEFAULT_SECONDS, type ScenarioResult, Suite } from "../drive/suite.ts";
 import { recordings, writePage } from "../explorer/write.ts";
+import { toJunit } from "../reports/junit.ts";
 import {
   readable,
   reportingBeside,
@@ -41,12 +52,8 @@ import {
   tryOutput,
   writeOutput,
 } from "../runtime/files.ts";
-import { redoubt, shipped } from "../cli/installation.ts";
 import { untilInterrupted } from "../runtime/interrupts.ts";
-import { type JobResult, openShard } from "../cli/shards.ts";
-import { shellQuoted } from "../reports/violation.ts";
-import { toJunit } from "../reports/junit.ts";
-import { type Io, labelled, pageFor, PLAIN_PAGE, statusLine, wrap } from "../cli/terminal.ts";
+import { type JobResult, openShard } from "../runtime/shards.ts";
 
 export const options = {
   only: {

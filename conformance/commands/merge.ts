@@ -15,10 +15,16 @@ import {
   UsageError,
 } from "../cli/command.ts";
 import { redoubt } from "../cli/installation.ts";
-import { type JobResult, SHARD_FOLDER, type ShardReport } from "../cli/shards.ts";
-import { countOf, type Io, labelled, pageFor, printableLines } from "../cli/terminal.ts";
-import { shellQuoted } from "../reports/violation.ts";
+import {
+  countOf,
+  type Io,
+  labelled,
+  pageFor,
+  printableLines,
+  shellQuoted,
+} from "../cli/terminal.ts";
 import { filesIn, readable } from "../runtime/files.ts";
+import { type JobResult, SHARD_FOLDER, type ShardReport } from "../runtime/shards.ts";
 
 export const options = {
   json: { type: "boolean", summary: "Prints the combined report as JSON" },

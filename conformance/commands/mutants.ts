@@ -20,10 +20,10 @@ import {
   readArguments,
   SHARD_OPTIONS,
 } from "../cli/command.ts";
-import { reportingBeside, reportWritten, tryOutput, writeOutput } from "../runtime/files.ts";
 import { redoubt } from "../cli/installation.ts";
 import { countOf, type Io, styleFor } from "../cli/terminal.ts";
-import { type JobResult, openShard } from "../cli/shards.ts";
+import { reportingBeside, reportWritten, tryOutput, writeOutput } from "../runtime/files.ts";
+import { type JobResult, openShard } from "../runtime/shards.ts";
 import { allMutants, mutantNamed } from "./scopes.ts";
 import { searchProgress } from "./search.ts";
 

@@ -30,10 +30,7 @@ import {
   type SHARD_OPTIONS,
   UsageError,
 } from "../cli/command.ts";
-import { readable, reportWritten, writeOutput } from "../runtime/files.ts";
 import { redoubt } from "../cli/installation.ts";
-import { type JobResult, openShard } from "../cli/shards.ts";
-import { verdictLines, violationsText } from "../reports/text.ts";
 import {
   countOf,
   formatCount,
@@ -44,6 +41,9 @@ import {
   statusLine,
   wrap,
 } from "../cli/terminal.ts";
+import { verdictLines, violationsText } from "../reports/text.ts";
+import { readable, reportWritten, writeOutput } from "../runtime/files.ts";
+import { type JobResult, openShard } from "../runtime/shards.ts";
 import { brokenRuleLines, isRule, obeyedLines, sumOfChecks } from "./proof_rules.ts";
 import { invariantsAsked, mutantNamed, titleOfCode } from "./scopes.ts";
 import { checkRows } from "./search.ts";

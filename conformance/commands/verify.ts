@@ -26,13 +26,12 @@ import {
   SHARDING,
   UsageError,
 } from "../cli/command.ts";
-import { tryExports } from "../reports/export_formats.ts";
-import { reportingBeside, reportWritten, tryOutput, writeOutput } from "../runtime/files.ts";
 import { redoubt } from "../cli/installation.ts";
-import { type JobResult, openShard } from "../cli/shards.ts";
-import { shellQuoted } from "../reports/violation.ts";
+import { countOf, type Io, pageFor, PLAIN_PAGE, shellQuoted } from "../cli/terminal.ts";
+import { tryExports } from "../reports/export_formats.ts";
 import { violationsText } from "../reports/text.ts";
-import { countOf, type Io, pageFor, PLAIN_PAGE } from "../cli/terminal.ts";
+import { reportingBeside, reportWritten, tryOutput, writeOutput } from "../runtime/files.ts";
+import { type JobResult, openShard } from "../runtime/shards.ts";
 import { parseTrail, replayPath, writeCounterexamples } from "./replay.ts";
 import { invariantsAsked, mutantNamed, scopeNames, scopesNamed } from "./scopes.ts";
 import {

@@ -12,6 +12,7 @@ import {
   type LivenessVerification,
   verifyLiveness,
 } from "../../spec/verification.ts";
+import { namedIn } from "../check/selection.ts";
 import {
   EXIT,
   type ExitCode,
@@ -20,8 +21,6 @@ import {
   type SHARD_OPTIONS,
   UsageError,
 } from "../cli/command.ts";
-import { namedIn } from "../check/selection.ts";
-import { verdictWord } from "../reports/text.ts";
 import {
   countOf,
   formatCount,
@@ -34,7 +33,8 @@ import {
   type Style,
   wrap,
 } from "../cli/terminal.ts";
-import { type JobResult, openShard } from "../cli/shards.ts";
+import { verdictWord } from "../reports/text.ts";
+import { type JobResult, openShard } from "../runtime/shards.ts";
 import { replayCommand, scopeTitle } from "./scopes.ts";
 
 export interface LivenessSearch extends OptionValues<typeof SHARD_OPTIONS> {

@@ -5,10 +5,10 @@
  * @module
  */
 import { rm } from "node:fs/promises";
-import { tryOutput, writeOutput } from "../runtime/files.ts";
-import { hashOf, programRevision } from "../runtime/revision.ts";
-import { type EXIT, type OptionValues, type SHARD_OPTIONS, UsageError } from "./command.ts";
-import { countOf, type Io, printable } from "./terminal.ts";
+import { tryOutput, writeOutput } from "./files.ts";
+import { hashOf, programRevision } from "./revision.ts";
+import { type EXIT, type OptionValues, type SHARD_OPTIONS, UsageError } from "../cli/command.ts";
+import { countOf, type Io, printable } from "../cli/terminal.ts";
 
 /** The folder of the shards' reports, unless `--results` names another. */
 export const SHARD_FOLDER = "shards";
