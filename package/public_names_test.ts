@@ -10,13 +10,13 @@ function namesOf(source: string): string[] {
     .flatMap((item) => item.match(/\S+(?=\s*$)/) ?? []).sort();
 }
 
-Deno.test("the public names are those on record: CHANGELOG.md has to tell of a change", () => {
+Deno.test("the package's exports match public_names.json, so that no API change goes unnoticed", () => {
   const found = Object.entries(manifest.exports)
     .map(([entry, path]) => [entry, namesOf(Deno.readTextFileSync(path))]);
   assertEquals(Object.fromEntries(found), recorded);
 });
 
-Deno.test("every public name is on the page of its entry point", () => {
+Deno.test("every export of the package is mentioned on its entry point's documentation page", () => {
   for (const [entry, names] of Object.entries(recorded)) {
     const page = `docs/library/${entry.slice(2) || "monitor"}.md`;
     for (const name of names) {
@@ -25,6 +25,6 @@ Deno.test("every public name is on the page of its entry point", () => {
   }
 });
 
-Deno.test("the newest version in CHANGELOG.md is that of the package", () => {
+Deno.test("the newest version in CHANGELOG.md equals the package version", () => {
   assertEquals(/^## (\d\S+)/m.exec(Deno.readTextFileSync("CHANGELOG.md"))?.[1], manifest.version);
 });

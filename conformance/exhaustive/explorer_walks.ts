@@ -10,7 +10,7 @@ import { Engine } from "../explorer/engine/engine.ts";
 import { seededRandom } from "../runtime/random.ts";
 
 for (const system of Object.keys(scopes)) {
-  Deno.test(`random walks through ${system} give frames without a violation`, () => {
+  Deno.test(`random moves in the web explorer violate no invariant in the model configuration ${system}`, () => {
     const engine = new Engine();
     const random = seededRandom(1);
     let path: string[] = [];
@@ -24,7 +24,7 @@ for (const system of Object.keys(scopes)) {
   });
 }
 
-Deno.test("random clicks in the live cluster lose nothing, while at most three disks are destroyed", () => {
+Deno.test("random faults in the web explorer's cluster lose no commit if at most three disks are lost", () => {
   for (let seed = 1; seed <= 6; seed++) {
     const engine = new Engine();
     const random = seededRandom(seed);

@@ -28,27 +28,42 @@ import { inTempFolder, runCli } from "../testing/commands.ts";
 
 const ALL_THEOREMS = THEOREMS.map(({ formula }) => formula).join(";");
 
-Deno.test("the proof is not vacuous", async (t) => {
+Deno.test("the SMT proof of durability is not vacuous, and needs each of its rules", async (t) => {
   using solver = await Solver.start(120);
-  await t.step("the rules allow a commit, a recovery, and another commit", async () => {
-    const never = "not (acked(e, x) and acked(f, y) and e < f and annuls(f, v) and needs(v, x))";
-    assertEquals(await solver.check(runScript(never, 2 * MAX_STEPS)), "sat");
-  });
-  await t.step("with every rule, no small run is a counterexample", async () => {
-    assertEquals(await solver.check(runScript(ALL_THEOREMS, MAX_STEPS)), "unsat");
-  });
+  await t.step(
+    "the proof's protocol rules allow a commit, a recovery, and another commit",
+    async () => {
+      const never = "not (acked(e, x) and acked(f, y) and e < f and annuls(f, v) and needs(v, x))";
+      assertEquals(await solver.check(runScript(never, 2 * MAX_STEPS)), "sat");
+    },
+  );
+  await t.step(
+    "with all protocol rules, Z3 finds no short run that violates a theorem",
+    async () => {
+      assertEquals(await solver.check(runScript(ALL_THEOREMS, MAX_STEPS)), "unsat");
+    },
+  );
   for (const { name } of [QUORUMS_MEET, ...RULES]) {
-    await t.step(`without ${name}, a run breaks the invariant and a theorem`, async () => {
-      assert((await runWithout(name, solver))?.invariant);
-    });
+    await t.step(
+      `without the proof's rule ${name}, Z3 finds a run that violates a theorem`,
+      async () => {
+        assert((await runWithout(name, solver))?.invariant);
+      },
+    );
   }
-  await t.step("quorums of three of six do not meet", async () => {
-    const group = { ...groupOf(layoutOf("sixCopies", 0)), write: { count: 3, of: "all" } } as const;
-    assertEquals(await solver.check(quorumObligation("halves", group).script), "sat");
-  });
+  await t.step(
+    "Z3 finds that write quorums of three of six segments need not intersect",
+    async () => {
+      const group = {
+        ...groupOf(layoutOf("sixCopies", 0)),
+        write: { count: 3, of: "all" },
+      } as const;
+      assertEquals(await solver.check(quorumObligation("halves", group).script), "sat");
+    },
+  );
 });
 
-Deno.test("cvc5 proves every exported obligation", () =>
+Deno.test("the cvc5 solver proves every proof obligation that `prove --out` exports", () =>
   inTempFolder(async (folder) => {
     assertEquals((await runCli("prove", "--out", folder)).code, 0);
     const files = [...Deno.readDirSync(folder)].map(({ name }) => `${folder}/${name}`);
@@ -71,15 +86,15 @@ const swarm = (seeds: number, mutant?: Mutant) =>
     return outcome ? [outcome] : [];
   });
 
-describe("every step obeys the rules in", () => {
+describe("the model's conformance to the rules that the proof assumes", () => {
   for (const scope of smallScopes.filter((name) => name in storageScopes)) {
-    it(scope, () => {
+    it(`every step of the model configuration ${scope} obeys the rules that the proof assumes`, () => {
       const { violation, complete } = search(scope);
       assertEquals([violation, complete], [undefined, true]);
     });
   }
 
-  it("the first seeds of the swarm, which trigger every rule", () => {
+  it("40 random simulations obey the rules that the proof assumes, and trigger each rule", () => {
     const outcomes = [...swarm(40)];
     assertEquals(outcomes.flatMap(({ failure }) => failure ?? []), []);
     for (const { name } of CHECKED) assertGreater(sumOfChecks(outcomes)[name]!, 0, name);
@@ -89,13 +104,13 @@ describe("every step obeys the rules in", () => {
 /** The invariants whose violation means that a commit is lost. */
 const LOSSES = ["D1a", "D1b", "D1c", "D1e", "D2"];
 
-describe("a rule is broken by the mutant that loses a commit:", () => {
+describe("injected bugs that lose commits, checked against the proof's rules", () => {
   const losing = mutants.filter(({ name, scope, caughtBy }) =>
     scope in storageScopes && !storageScopes[scope]!.bounds.membership &&
     (LOSSES.includes(caughtBy) || CATCHES[name]?.rule === "commit-is-never-lost")
   );
   for (const mutant of losing) {
-    it(mutant.name, () => {
+    it(`the injected bug ${mutant.name}, which loses commits, violates a rule that the proof assumes`, () => {
       const { property } = search(mutant.scope, mutant).violation ??
         swarm(20, mutant).find(({ failure }) => failure)?.failure ?? {};
       assert(CHECKED.some(({ name }) => name === property), property);

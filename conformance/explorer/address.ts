@@ -15,8 +15,9 @@ import { decodeTrail, encodeTrail, type Trail } from "../../checker/mod.ts";
 import type { ClaimResult } from "../../spec/trial.ts";
 import { stepAt, stories, type Story, storyPath, tellingOf } from "./stories.ts";
 
-/** The names of the two systems that are not scopes: the stories' cluster and the live cluster. */
+/** The system name of the simulated cluster on which the stories run. It is not a scope. */
 export const CLUSTER = "cluster";
+/** The system name of the live cluster. It is not a scope. */
 export const LIVE = "live";
 
 /** The move that advances the live cluster by one time step. */
@@ -28,8 +29,10 @@ export const MAX_TICKS = 20_000;
 function withTicksCounted(trail: Trail): Trail {
   const path: (string | number)[] = [];
   for (const move of trail.path) {
+    const last = path.at(-1);
     if (move !== TICK) path.push(move);
-    else path.push(typeof path.at(-1) === "number" ? Number(path.pop()) + 1 : 1);
+    else if (typeof last === "number") path[path.length - 1] = last + 1;
+    else path.push(1);
   }
   return { ...trail, path: path.map(String) };
 }

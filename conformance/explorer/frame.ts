@@ -64,8 +64,8 @@ export interface ActorFrame {
   readonly before: readonly string[];
   /** The events that the actor received in the last step. */
   readonly events: readonly string[];
-  /** Which of a state's targetless transitions the actor took for an event, if known. */
-  readonly taken?: readonly {
+  /** Which of a state's targetless transitions the actor took for each event. */
+  readonly taken: readonly {
     readonly state: string;
     readonly event: string;
     readonly nth: number;

@@ -55,7 +55,8 @@ export function remote<T>(element: string, signal?: AbortSignal): Remote<T> {
   return new Proxy({} as Remote<T>, {
     get: (_, method) => (...args: unknown[]) => {
       if (failure) return Promise.reject(failure);
-      (worker ??= start()).postMessage([method, args]);
+      worker ??= start();
+      worker.postMessage([method, args]);
       waiting.push(Promise.withResolvers());
       return waiting.at(-1)!.promise;
     },

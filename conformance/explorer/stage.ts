@@ -4,8 +4,9 @@
  * @module
  */
 
-/** The ids of the two nodes that every cluster has. Disks and instances have ids of their own. */
+/** The id of the node that represents all clients. */
 export const CLIENTS = "clients";
+/** The id of the node that represents the metadata service. */
 export const METADATA = "metadata";
 
 /** A cluster at one moment. */

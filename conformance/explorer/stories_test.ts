@@ -17,7 +17,7 @@ const cellsOf = (...at: Parameters<typeof frameOf>) =>
   stageOf(...at).disks.at(-1)!.strips.at(-1)!.cells;
 
 for (const { id, weakening } of stories) {
-  Deno.test(`the story ${id} violates nothing, unless it is weakened`, () => {
+  Deno.test(`the web explorer's tutorial "${id}" violates an invariant only with an injected bug`, () => {
     assertEquals(frameOf(id).lamps.filter(({ violation }) => violation), []);
     if (weakening === undefined) return;
     const { lamps } = frameOf(id, { isWeakened: true });
@@ -34,7 +34,7 @@ const STATES = {
   "is undone": "undone",
 };
 
-Deno.test("what a sentence says of a transaction is what the picture shows", () => {
+Deno.test("the captions of the web explorer's tutorials match the transaction states that are drawn", () => {
   const pattern = RegExp(`(?<!Before |that had )(T\\d) (${Object.keys(STATES).join("|")})`, "g");
   const said = stories.flatMap((story) =>
     [undefined, ...story.weakening ? [story.weakening.mutant] : []].flatMap((variant) =>
@@ -54,13 +54,13 @@ Deno.test("what a sentence says of a transaction is what the picture shows", () 
   assertEquals(said.filter(([, shown, told]) => shown !== told), []);
 });
 
-Deno.test("the argument of a weakened story is about the commit that it loses", () => {
+Deno.test("with its injected bug, the AZ+1 tutorial explains the violation by the commit that is lost", () => {
   const { lamps, loss } = frameOf("az-plus-one", { isWeakened: true });
   assertEquals(loss?.label, "T2");
   assert(lamps.find(({ code }) => code === "D1b")!.violation!.why.startsWith("T2 "));
 });
 
-Deno.test("a hole is in the picture until gossip fills it, and a false SCL does not fill it", () => {
+Deno.test("the gossip tutorial draws a hole in a segment's log until it is filled, even if SCL is wrong", () => {
   const states = (...at: Parameters<typeof frameOf>) =>
     cellsOf(...at).map(({ state, isComplete }) => `${state}${isComplete ? "!" : ""}`).join(" ");
   assertEquals([3, 4].map((step) => states("gossip", { step })), [
@@ -70,19 +70,19 @@ Deno.test("a hole is in the picture until gossip fills it, and a false SCL does 
   assertEquals(states("gossip", { isWeakened: true }), "hole! stored!");
 });
 
-Deno.test("a clone shares the records of its source, and has a branch of the log", () => {
+Deno.test("the clone tutorial draws a clone that shares its source's records and branches the log", () => {
   assertEquals(cellsOf("clone", { step: 4 }).map(({ isShared }) => isShared), [true, true, false]);
   assertEquals(stageOf("clone", { step: 5 }).log.map(({ parent }) => parent), [-1, 0, 1, 1]);
 });
 
-Deno.test("a read is shown in its own step only", () => {
+Deno.test("the web explorer shows the result of a read only in the step that performs the read", () => {
   assertEquals([6, 7].map((step) => stageOf("clone", { step }).read), [
     "read from b1: T3",
     undefined,
   ]);
 });
 
-Deno.test("a move that cannot happen is an error with its number", () => {
+Deno.test("the web explorer rejects an impossible move, and the error gives the step number", () => {
   assertThrows(
     () => engine.frame({ system: CLUSTER, path: ["crash a1", "a1>w9"] }),
     Error,
@@ -90,7 +90,7 @@ Deno.test("a move that cannot happen is an error with its number", () => {
   );
 });
 
-Deno.test("the live cluster commits by itself with every rule that can be weakened", () => {
+Deno.test("the web explorer's simulated cluster commits transactions with each injectable bug, or none", () => {
   for (const variant of [undefined, ...Object.keys(LIVE_WEAKENINGS)]) {
     const { beats } = engine.frame({
       system: LIVE,
@@ -101,7 +101,7 @@ Deno.test("the live cluster commits by itself with every rule that can be weaken
   }
 });
 
-Deno.test("a step back in the live cluster gives the frame that a new run would", () => {
+Deno.test("stepping back in the web explorer's simulation gives the same state as a fresh run", () => {
   const path = [...Array(9).fill(TICK), "crash A", TICK, TICK];
   engine.frame({ system: LIVE, path });
   for (const other of [path.slice(0, 10), [...path.slice(0, 9), "crash B"]]) {
@@ -112,7 +112,7 @@ Deno.test("a step back in the live cluster gives the frame that a new run would"
   }
 });
 
-Deno.test("no clone is made by a replaced writer, and no source is deleted before its clone is open", () => {
+Deno.test("the web explorer offers no clone by a replaced writer, nor deleting a source during cloning", () => {
   const offered = (...moves: string[]) =>
     engine.frame({ system: LIVE, path: [...Array(12).fill(TICK), ...moves] }).choices.map((
       { move },

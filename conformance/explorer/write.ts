@@ -12,10 +12,10 @@ import { UsageError } from "../cli/command.ts";
 import { reportWritten, tryOutput, writeOutput } from "../runtime/files.ts";
 import { findTraces, type InputTrace } from "../check/inputs.ts";
 import { redoubt, ROOT } from "../cli/installation.ts";
+import { checkHistoryBytes } from "../check/check_history.ts";
 import type { FileReport } from "../check/report.ts";
 import type { Io } from "../cli/terminal.ts";
 import { addressOf } from "./address.ts";
-import { historyOverview } from "./engine/history_overview.ts";
 import type { Opening, TextFile } from "./frame.ts";
 import { explorerHtml, type Parts } from "./html.ts";
 
@@ -118,16 +118,14 @@ export async function recordings(paths: readonly string[], io: Io): Promise<Page
   // A run may fail on its protocol events alone, before any client observes an anomaly.
   const isHarmless = isRun(paths[0]!) &&
     files[1]?.name === join(paths[0]!, "events.trace") &&
-    !hasAnomaly(files[0]!);
+    !await hasAnomaly(files[0]!);
   return { start: addressOf({ trace: traces[isHarmless ? 1 : 0]!.name }), traces };
 }
 
-function hasAnomaly(history: TextFile): boolean {
-  try {
-    return historyOverview(history).views[0]!.anomaly !== undefined;
-  } catch (error) {
-    throw new UsageError((error as Error).message);
-  }
+async function hasAnomaly({ name, open }: InputTrace): Promise<boolean> {
+  const { verdict, error } = await checkHistoryBytes(await open(), { file: name });
+  if (error) throw new UsageError(error.message);
+  return verdict === "violated";
 }
 
 async function inMemory(traces: readonly InputTrace[]): Promise<(InputTrace & TextFile)[]> {
@@ -136,7 +134,8 @@ async function inMemory(traces: readonly InputTrace[]): Promise<(InputTrace & Te
   for (const trace of traces) {
     const chunks: Uint8Array<ArrayBuffer>[] = [];
     for await (const chunk of inflated(await trace.open())) {
-      if ((length += chunk.length) > MAX_TEXT) {
+      length += chunk.length;
+      if (length > MAX_TEXT) {
         throw new UsageError("a page holds 100 MB of traces at most; --shrink makes a short one");
       }
       chunks.push(Uint8Array.from(chunk));

@@ -74,7 +74,7 @@ function shellIn(cwd: string): Shell {
   };
 }
 
-Deno.test("the packed file in a fresh project", async (t) => {
+Deno.test("the npm package works when it is installed in a fresh project", async (t) => {
   await using project = await temporaryFolder();
   const sh = shellIn(project.path);
   assert(parseInt(await sh("node -p process.versions.node")) >= 22, "needs Node.js 22 or newer");
@@ -82,7 +82,7 @@ Deno.test("the packed file in a fresh project", async (t) => {
   await shellIn(".")(`deno task pack ${project.path}`);
   await sh(`npm install --save-dev --no-audit ./*.tgz ${TOOLS}`);
 
-  await t.step("is small, and has no tests and no sources of the page", async () => {
+  await t.step("the npm package is under 1.5 MB, without tests or TSX sources", async () => {
     assert(Number(await sh("wc -c < *.tgz")) < 1_500_000);
     assertEquals(
       (await sh("tar -tzf *.tgz")).match(/.*(_test\.|\/(testing|testdata|exhaustive)\/|\.tsx).*/g),
@@ -90,14 +90,17 @@ Deno.test("the packed file in a fresh project", async (t) => {
     );
   });
   await testLibraries(t, sh);
-  for (const redoubt of [NPX, DENO_RUN]) await t.step(redoubt, (t) => testCommand(t, sh, redoubt));
+  for (const redoubt of [NPX, DENO_RUN]) await testCommand(t, sh, redoubt);
   await testHeavyCommands(t, sh);
-  await t.step("an older Node.js is told which one is needed", async () => {
-    const older =
-      `data:text/javascript,Object.defineProperty(process.versions,"node",{value:"20.1"})`;
-    const said = await sh(`node --import '${older}' node_modules/.bin/redoubt --version`, 3);
-    assertStringIncludes(said, "needs Node.js 22 or later; this is 20.1");
-  });
+  await t.step(
+    "on Node.js 20, the installed command exits and says that it needs Node.js 22",
+    async () => {
+      const older =
+        `data:text/javascript,Object.defineProperty(process.versions,"node",{value:"20.1"})`;
+      const said = await sh(`node --import '${older}' node_modules/.bin/redoubt --version`, 3);
+      assertStringIncludes(said, "needs Node.js 22 or later; this is 20.1");
+    },
+  );
 });
 
 async function writeFiles(folder: string, files: typeof FILES): Promise<void> {
@@ -116,44 +119,56 @@ async function testLibraries(t: Deno.TestContext, sh: Shell): Promise<void> {
       ["npx tsc", /^$/],
     ] as const
   ) {
-    await t.step(`the examples pass ${line}`, async () => assertMatch(await sh(line), passed));
+    await t.step(
+      `the documentation's library examples pass \`${line}\``,
+      async () => assertMatch(await sh(line), passed),
+    );
   }
-  await t.step("plain JavaScript fails with the explanation", async () => {
-    for (const line of ["node plain.js", "node plain.mjs", "deno run --allow-read plain.mjs"]) {
-      assertStringIncludes(await sh(line, 1), "VIOLATED  acked-commit-survives");
-    }
-  });
-  await t.step("no entry point loads a heavy part, and the monitor no XState", async () => {
-    assertEquals(await sh("node loads.mjs '' /traces /charts"), "");
-    assertEquals(await sh("node loads.mjs /checker /model | sort -u"), "xstate\n");
-  });
+  await t.step(
+    "`conforms`, called from plain JavaScript on a bad trace, prints the violation",
+    async () => {
+      for (const line of ["node plain.js", "node plain.mjs", "deno run --allow-read plain.mjs"]) {
+        assertStringIncludes(await sh(line, 1), "VIOLATED  acked-commit-survives");
+      }
+    },
+  );
+  await t.step(
+    "importing the package loads no heavy dependency, and XState only where needed",
+    async () => {
+      assertEquals(await sh("node loads.mjs '' /traces /charts"), "");
+      assertEquals(await sh("node loads.mjs /checker /model | sort -u"), "xstate\n");
+    },
+  );
 }
 
 async function testCommand(t: Deno.TestContext, sh: Shell, redoubt: string): Promise<void> {
-  await t.step("tells its version", async () => {
+  await t.step(`\`${redoubt} --version\` prints the package version`, async () => {
     assertEquals(await sh(`${redoubt} --version`), `${manifest.version}\n`);
   });
-  await t.step("advises commands and pages that the project has", async () => {
-    await sh(/^Example +(.*)/m.exec(await sh(`${redoubt} --help`))![1]!);
-    const found = await sh(`${redoubt} verify --mutant ack-at-three --only D1`, 1);
-    assertStringIncludes(found, `${redoubt} verify --replay`);
-    const [page] = /\S+\.md/.exec(await sh(`echo nonsense | ${redoubt} check -`, 3))!;
-    assertEquals(`${found}${await sh(`cat ${page}`)}`.match(/deno task (check|verify).*/g), null);
-    assertStringIncludes(
-      await sh(`${redoubt} import --columns run.trace`, 3),
-      "import needs DuckDB",
-    );
-  });
-  await t.step("merges shards", async () => {
+  await t.step(
+    `\`${redoubt}\` suggests only commands and documents that are installed`,
+    async () => {
+      await sh(/^Example +(.*)/m.exec(await sh(`${redoubt} --help`))![1]!);
+      const found = await sh(`${redoubt} verify --mutant ack-at-three --only D1`, 1);
+      assertStringIncludes(found, `${redoubt} verify --replay`);
+      const [page] = /\S+\.md/.exec(await sh(`echo nonsense | ${redoubt} check -`, 3))!;
+      assertEquals(`${found}${await sh(`cat ${page}`)}`.match(/deno task (check|verify).*/g), null);
+      assertStringIncludes(
+        await sh(`${redoubt} import --columns run.trace`, 3),
+        "import needs DuckDB",
+      );
+    },
+  );
+  await t.step(`\`${redoubt} merge\` reports the violation that a shard found`, async () => {
     await sh(`${redoubt} check run.trace --shard 1/1`, 1);
     assertMatch(await sh(`${redoubt} merge`, 1), /violated +1 job: run.trace/);
   });
-  await t.step("loads the project's invariants", async () => {
+  await t.step(`\`${redoubt} check\` loads custom invariants from the user's project`, async () => {
     const trace = `${INSTALLED}/traces/conforming/first_commit.trace`;
     const printed = await sh(`${redoubt} check ${trace} --invariants src/own.ts`);
     assertMatch(printed, /holds +commit-reaches-zone-c/);
   });
-  await t.step("copes with a full disk, and with a reader that is slow or has left", async () => {
+  await t.step(`\`${redoubt}\` handles a full disk, and a slow or closed output pipe`, async () => {
     const long = `${redoubt} check ${INSTALLED}/traces/violating --json`;
     assertStringIncludes(await sh(`${redoubt} --help > /dev/full`, 3), "output: no space left");
     assertEquals(await sh(`${long} | head -c 1`, 1), "{");
@@ -164,21 +179,27 @@ async function testCommand(t: Deno.TestContext, sh: Shell, redoubt: string): Pro
 }
 
 async function testHeavyCommands(t: Deno.TestContext, sh: Shell): Promise<void> {
-  await t.step("Node.js imports logs, once the advice on DuckDB is followed", async () => {
-    const logs = `${INSTALLED}/docs/examples/zookeeper`;
-    const line = `${NPX} import ${logs}/mapping.sql ${logs} --out logs.trace.gz`;
-    await sh(/npm install .*/.exec(await sh(line, 3))![0]);
-    assertMatch(await sh(`${line} && zcat logs.trace.gz`), /^commit-acked /m);
-  });
-  await t.step("Node.js proves the theorems, once the advice on Z3 is followed", async () => {
+  await t.step(
+    "`npx redoubt import` works after installing DuckDB as its error advises",
+    async () => {
+      const logs = `${INSTALLED}/docs/examples/zookeeper`;
+      const line = `${NPX} import ${logs}/mapping.sql ${logs} --out logs.trace.gz`;
+      await sh(/npm install .*/.exec(await sh(line, 3))![0]);
+      assertMatch(await sh(`${line} && zcat logs.trace.gz`), /^commit-acked /m);
+    },
+  );
+  await t.step("`npx redoubt prove` works after installing Z3 as its error advises", async () => {
     await sh(/npm install .*/.exec(await sh(`${NPX} prove`, 3))![0]);
     assertMatch(await sh(`${NPX} prove`), /proved all \d+ obligations/);
   });
-  await t.step("the explorer is written, with a trace", async () => {
+  await t.step("`npx redoubt check --html` writes a page that contains the trace", async () => {
     await sh(`${NPX} check ${INSTALLED}/docs/examples/first_broken.trace --html report.html`, 1);
     await sh("grep -q first_broken report.html");
   });
-  await t.step("Node.js drives a live PostgreSQL", async () => {
-    await sh(`${NPX} drive postgres --only writer-crashes`);
-  });
+  await t.step(
+    "`npx redoubt drive postgres` passes a failover scenario on a live PostgreSQL",
+    async () => {
+      await sh(`${NPX} drive postgres --only writer-crashes`);
+    },
+  );
 }

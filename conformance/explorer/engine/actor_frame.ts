@@ -8,7 +8,6 @@ import { type ActorStep, type LocalState } from "../../../checker/mod.ts";
 import type { Verdict } from "../../../spec/mod.ts";
 import type { ActorFrame, Lamp } from "../frame.ts";
 import { type RefusedEvent, refusingGuards } from "./guards.ts";
-import { activeIn } from "./subject.ts";
 
 /** Cache of formatted contexts, because a step leaves most actors unchanged. */
 const contexts = new WeakMap<object, ActorFrame["context"]>();
@@ -34,7 +33,12 @@ function textOf(value: unknown): string {
   return `{${fields.join(", ")}}`;
 }
 
-function takenIn({ before, event }: ActorStep): Required<ActorFrame>["taken"] {
+/** The ids of the active states. */
+function activeIn(state: unknown): string[] {
+  return (state as AnyMachineSnapshot)._nodes.map(({ id }) => id);
+}
+
+function takenIn({ before, event }: ActorStep): ActorFrame["taken"] {
   const state = before as AnyMachineSnapshot;
   return state.machine.getTransitionData(state, event).map((one: AnyTransitionDefinition) => ({
     state: one.source.id,

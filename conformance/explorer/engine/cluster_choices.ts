@@ -9,8 +9,9 @@ import type { Choice } from "../frame.ts";
 import type { Stage } from "../stage.ts";
 import { nodeOf } from "./actor_stage.ts";
 
-/** The maximum number of volumes, and of instances per volume, that fit on the stage. */
+/** The maximum number of volumes that fit on the stage. */
 const MAX_VOLUMES = 2;
+/** The maximum number of instances per volume that fit on the stage. */
 const MAX_INSTANCES = 3;
 
 /** The number of commits that a backtrack undoes, if the window has that many. */

@@ -27,7 +27,14 @@ import { type Beat, CLIENTS, type Message } from "../stage.ts";
 import { actorFrameOf, lampOf } from "./actor_frame.ts";
 import { ActorStage, type Cast } from "./actor_stage.ts";
 import { actorName, choicesIn } from "./cluster_choices.ts";
-import type { FrameRequest } from "./subject.ts";
+
+/** Options for the contents of a frame. */
+export interface FrameRequest {
+  /** The number of moves to skip before the frame's animation starts. Default: all but the last. */
+  readonly since?: number;
+  /** If false, the frame omits the actors, because no chart is shown. */
+  readonly hasActors?: boolean;
+}
 
 /** The plan of the live cluster. Its backtrack rate serves only to enable the backtrack window. */
 const LIVE_PLAN: Plan = { ...FULL, reads: false, rates: { backtrack: 1 } };
@@ -39,8 +46,9 @@ const OF_THE_PAGE = /^(deliver|drop|commit|restart|heal) /;
 /** The percentage of in-flight messages that arrive in one tick. */
 const PUNCTUAL = 85;
 
-/** The number of timers that fire per tick, and the number of ticks between commits. */
+/** The number of timers that fire per tick. */
 const TIMERS = 8;
+/** The number of ticks between commits. */
 const COMMIT_EVERY = 3;
 
 const WAVE = /^(lose )?([\w,*]+)>([\w,*]+)$/;
@@ -63,7 +71,7 @@ export class ClusterRun implements ClusterObserver {
 
   constructor(system: string, mutant: Mutant | undefined) {
     const plan = system === LIVE ? LIVE_PLAN : STORY_PLAN;
-    const onLine = () => void this.#moveOfLine.push(this.moves.length);
+    const onLine = () => this.#moveOfLine.push(this.moves.length);
     this.checked = new CheckedRun(plan, { mutant, onLine, observer: this });
     const calm = { ...plan, rates: {} };
     this.#scheduler = new Scheduler(

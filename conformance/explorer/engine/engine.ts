@@ -14,7 +14,7 @@ import {
   publishedRows,
   recordedClaims,
 } from "../../../spec/trial.ts";
-import { allInvariants } from "../../../spec/mod.ts";
+import { allInvariants, type Mutant } from "../../../spec/mod.ts";
 import { mutants, scopes, verify } from "../../../spec/verification.ts";
 import type { Chart } from "../../chart/mod.ts";
 import { comparisonSvg, figureText } from "../../reports/comparison_chart.ts";
@@ -29,11 +29,11 @@ import type {
   TraceOverview,
 } from "../frame.ts";
 import type { Stage } from "../stage.ts";
-import { ClusterSubject } from "./cluster_subject.ts";
+import { ClusterSubject, type FrameRequest } from "./cluster_subject.ts";
+import { termsOf } from "./conditions.ts";
 import { historyOverview, isHistory } from "./history_overview.ts";
-import { ModelSubject } from "./model_subject.ts";
+import { ModelSubject, type SubjectSearch } from "./model_subject.ts";
 import { OpenTrace, runsAmong } from "./open_trace.ts";
-import { type FrameRequest, type SubjectSearch, termsOf } from "./subject.ts";
 
 /** A system, or a mutant of one. */
 export type Variant = Omit<Trail, "path">;
@@ -47,6 +47,12 @@ export interface CatalogueEntry {
 
 /** How long a search runs between progress reports. Unit: milliseconds. */
 const SLICE = 100;
+
+function mutantNamed(variant: string | undefined): Mutant | undefined {
+  const mutant = mutants.find(({ name }) => name === variant);
+  if (variant !== undefined && !mutant) throw new Error(`There is no mutant "${variant}"`);
+  return mutant;
+}
 
 export class Engine {
   readonly #subjects = new Map<string, ModelSubject>();
@@ -87,7 +93,7 @@ export class Engine {
    * none.
    */
   counterexample({ system, variant }: Variant): readonly string[] | undefined {
-    const mutant = mutants.find(({ name }) => name === variant)!;
+    const mutant = mutantNamed(variant)!;
     const invariants = allInvariants.filter((one) => one.code === mutant.caughtBy);
     return verify(system, { mutant, invariants }).exploration.violation?.path;
   }
@@ -101,7 +107,8 @@ export class Engine {
   }
 
   advanceSearch(): SearchStatus {
-    for (const end = performance.now() + SLICE;;) {
+    const end = performance.now() + SLICE;
+    while (true) {
       const status = this.#search!.advance();
       if (status.isOver || performance.now() > end) return status;
     }
@@ -123,7 +130,7 @@ export class Engine {
     if (this.#comparison) return this.#comparison;
     const measured = compare();
     const drawn = (abreast: number) => comparisonSvg(measured, abreast);
-    return this.#comparison = {
+    this.#comparison = {
       conclusions: conclusionsOf(measured),
       charts: { wide: drawn(5), medium: drawn(3), narrow: drawn(1) },
       columns: COLUMNS.map(({ group, title, meaning }) => ({ group, title, meaning })),
@@ -133,6 +140,7 @@ export class Engine {
       })),
       published: [PUBLISHED_HEAD, ...publishedRows(measured)],
     };
+    return this.#comparison;
   }
 
   readonly runsAmong = runsAmong;
@@ -140,7 +148,8 @@ export class Engine {
   /** Checks a trace, or a client history. */
   async openTrace(files: readonly TextFile[]): Promise<TraceOverview | HistoryOverview> {
     if (isHistory(files[0]!)) return historyOverview(files[0]!);
-    return (this.#trace = await OpenTrace.of(files)).overview();
+    this.#trace = await OpenTrace.of(files);
+    return this.#trace.overview();
   }
 
   stageAfter(events: number): Stage {
@@ -154,9 +163,7 @@ export class Engine {
     }
     const key = `${system}/${variant ?? ""}`;
     if (!this.#clusters.has(key)) {
-      const mutant = mutants.find(({ name }) => name === variant);
-      if (variant !== undefined && !mutant) throw new Error(`There is no mutant "${variant}"`);
-      this.#clusters.set(key, new ClusterSubject(system, mutant));
+      this.#clusters.set(key, new ClusterSubject(system, mutantNamed(variant)));
     }
     return this.#clusters.get(key)!;
   }
@@ -166,12 +173,9 @@ export class Engine {
     if (this.#subjects.has(key)) return this.#subjects.get(key)!;
     const names = Object.keys(scopes);
     if (!names.includes(system)) {
-      throw new Error(
-        `There is no scope "${system}"; this page has ${names.join(", ")}`,
-      );
+      throw new Error(`There is no scope "${system}"; this page has ${names.join(", ")}`);
     }
-    const mutant = mutants.find(({ name }) => name === variant);
-    if (variant !== undefined && !mutant) throw new Error(`There is no mutant "${variant}"`);
+    const mutant = mutantNamed(variant);
     if (mutant && scopes[mutant.scope]!.kind !== scopes[system]!.kind) {
       throw new Error(`${variant} is a mutant of scopes such as ${mutant.scope}, not of ${system}`);
     }

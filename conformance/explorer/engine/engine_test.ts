@@ -7,7 +7,7 @@ import type { TraceOverview } from "../frame.ts";
 import { Engine } from "./engine.ts";
 import { changesBy } from "./words.ts";
 
-Deno.test("the address of every counterexample and witness of a claim opens", () => {
+Deno.test("the web explorer can replay every counterexample and witness of the claims about Aurora", () => {
   const engine = new Engine();
   for (const result of recordedClaims) {
     for (const [nth, { trail, found }] of result.findings.entries()) {
@@ -23,7 +23,7 @@ Deno.test("the address of every counterexample and witness of a claim opens", ()
   }
 });
 
-Deno.test("a neighbour is shown without a cluster, and without its observer", () => {
+Deno.test("the web explorer shows a non-Aurora design without a cluster picture or its observer actor", () => {
   const engine = new Engine();
   for (const [system, { kind }] of Object.entries(scopes)) {
     if (!kind.startsWith("neighbour")) continue;
@@ -33,13 +33,13 @@ Deno.test("a neighbour is shown without a cluster, and without its observer", ()
   }
 });
 
-Deno.test("a step of a neighbour says what it showed", () => {
+Deno.test("the web explorer describes a step of the PostgreSQL model by the WAL record that it wrote", () => {
   assertEquals(new Engine().frame({ system: "postgres", path: ["T1.changes.x"] }).changes, [
     "record 1 is in the log: T1 changes x, with the whole page",
   ]);
 });
 
-Deno.test("the trace of a neighbour has no cluster, and no lane of a writer", async () => {
+Deno.test("the web explorer draws a non-Aurora trace without a cluster picture or a writer's row", async () => {
   const text = "trace version=2 clock=order profile=neighbours\ndeclares kinds=crash,page-torn\n" +
     "crash node=server\npage-torn page=x\n";
   const { stages, lanes } = await new Engine().openTrace([{
@@ -49,7 +49,7 @@ Deno.test("the trace of a neighbour has no cluster, and no lane of a writer", as
   assertEquals([stages, lanes], [[], ["server", "database"]]);
 });
 
-Deno.test("what a step changed is no echo of the step, and says nothing twice", () => {
+Deno.test("the web explorer describes a step's effects without repeating the step's name or itself", () => {
   const changes = (trail: string) => new Engine().frame(decodeTrail(trail)).changes;
   assertEquals(changes("dsql/T2.begins,T2.asks.to.commit"), ["T2 is in state asking"]);
   assertEquals(changes("clone/v1.is.created,v1.is.deleted")[0], "v1 is in state deleted");
@@ -63,7 +63,7 @@ Deno.test("what a step changed is no echo of the step, and says nothing twice", 
   assertEquals(changesBy([{ kind: "decide", node: "T2", txn: "T2", abort: true }]), ["T2 aborts"]);
 });
 
-Deno.test("of the path of a mutant, the model can take the steps before the weakened one", () => {
+Deno.test("the web explorer cuts a bug's counterexample at the first step the correct model rejects", () => {
   const engine = new Engine();
   const { scope: system, name: variant } = mutants.find(({ name }) =>
     name === "promoted-without-recovery"

@@ -1,6 +1,6 @@
 /**
  * Finds the guards that block a machine's transitions. A guard's description comes from the
- * machine's `meta.guards`, or else from its transition's description.
+ * machine's `meta.guards`.
  *
  * @module
  */
@@ -21,25 +21,22 @@ export function refusingGuards(
   now: AnyMachineSnapshot,
   refused: readonly RefusedEvent[],
 ): RefusingGuard[] {
-  const waiting = now._nodes.flatMap(({ always = [] }) => always).map((
-    { guard, target, description },
-  ) => ({
+  const waiting = now._nodes.flatMap(({ always = [] }) => always).map(({ guard, target }) => ({
     guard,
-    description,
     state: now,
     event: { type: "" },
     move: target?.[0] ? `go on to ${target[0].key}` : "go on",
   }));
   const tried = refused.flatMap((one) =>
     one.state._nodes.flatMap(({ transitions }) => transitions.get(one.event.type) ?? [])
-      .map(({ guard, description }) => ({ guard, description, ...one }))
+      .map(({ guard }) => ({ guard, ...one }))
   );
   const pairs = [...waiting, ...tried].flatMap(({ guard, ...one }) =>
     guard ? obstacles(guard, true, one).map((name) => ({ name, ...one })) : []
   );
   return [...Map.groupBy(pairs, ({ name }) => name)].map(([guard, all]) => ({
     guard,
-    rule: now.machine.root.meta?.guards?.[guard] ?? all[0]!.description,
+    rule: now.machine.root.meta?.guards?.[guard],
     moves: [...new Set(all.map(({ move }) => move))],
   }));
 }

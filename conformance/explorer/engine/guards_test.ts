@@ -11,7 +11,7 @@ function refusing(idle: object) {
   return refusingGuards(state, [{ state, event: { type: "go" }, move: "it goes" }]);
 }
 
-Deno.test("of a combined guard, only the parts that are in the way refuse", () => {
+Deno.test("the web explorer lists only the parts of an and/or/not guard that block a transition", () => {
   const names = (guard: unknown) => refusing({ on: { go: { guard } } }).map(({ guard }) => guard);
   assertEquals(names(and(["yes", "no", "never"])), ["no"]);
   assertEquals(names(or(["no", "never"])), ["no", "never"]);
@@ -20,13 +20,13 @@ Deno.test("of a combined guard, only the parts that are in the way refuse", () =
   assertEquals(names(not(and(["yes", not("no")]))), ["not yes", "no"]);
 });
 
-Deno.test("the guard of an always rejects without an event", () => {
+Deno.test("the web explorer lists a guard that blocks an eventless transition", () => {
   assertEquals(refusing({ always: { guard: "no", target: "done" } }), [
     { guard: "no", rule: "Never.", moves: ["go on to done"] },
   ]);
 });
 
-Deno.test("every guard of the model has a sentence with its source, and no sentence lacks its guard", () => {
+Deno.test("every guard in the model's state machines has exactly one description that cites its source", () => {
   const sources = [
     "a (bound|choice) of the model",
     "(derived from )?S1[78] §[\\d.]+",

@@ -9,7 +9,7 @@ const both = (process: number | string, f: string, value: unknown, result = valu
 const overviewOf = (events: readonly object[]) =>
   historyOverview({ name: "h", text: events.map((one) => JSON.stringify(one)).join("\n") });
 
-Deno.test("a long history is cut to its anomaly, the neighbours of that, and the faults before", () => {
+Deno.test("the web explorer trims a long client history to the anomaly, its context and earlier faults", () => {
   const others = (from: number) =>
     Array.from({ length: 50 }, (_, nth) => both(1, "txn", [["append", 2, from + nth]])).flat();
   const [view] = overviewOf([
@@ -24,6 +24,6 @@ Deno.test("a long history is cut to its anomaly, the neighbours of that, and the
   assertEquals(view!.gaps.map(({ events }) => events), [96, 96]);
 });
 
-Deno.test("a history that cannot be read is an error with its line", () => {
+Deno.test("the web explorer rejects a malformed client history, and the error gives the line", () => {
   assertThrows(() => overviewOf([...both(0, "txn", []), { type: "?" }]), Error, "h:3");
 });

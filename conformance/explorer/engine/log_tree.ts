@@ -79,7 +79,8 @@ export class LogTree {
       this.#rewinds.set(volume, [...this.#rewinds.get(volume) ?? [], after.context.rewind]);
     }
     if (machine !== "writer") return { requested: [], acknowledged: [] };
-    const [old, now]: [WriterContext, WriterContext] = [before.context, after.context];
+    const old: WriterContext = before.context;
+    const now: WriterContext = after.context;
     const isWriting = event.type === "allocate" || event.type === "undo";
     const written = isWriting ? this.#write(volume, step.actor, old, now) : [];
     if (event.type === "open" || isWriting) {
@@ -98,21 +99,23 @@ export class LogTree {
   #write(volume: string, writer: string, old: WriterContext, now: WriterContext): TreeRecord[] {
     const mtr = now.log.slice(old.log.length);
     const txn = mtr.map(({ commits, txn }) => commits ?? txn).find(Boolean);
-    const hue = this.#transactions++;
-    let parent = this.find(volume, old.log.at(-1)?.lsn ?? now.start.vdl);
-    const written = mtr.map((record, nth) =>
-      parent = {
+    const hue = this.#transactions;
+    this.#transactions++;
+    const tip = this.find(volume, old.log.at(-1)?.lsn ?? now.start.vdl);
+    const written: TreeRecord[] = [];
+    for (const [nth, record] of mtr.entries()) {
+      written.push({
         record,
         volume,
         writer,
         epoch: now.start.epoch,
-        parent,
+        parent: written.at(-1) ?? tip,
         hue,
         label: txn ? `${txn}${mtr.length > 1 ? "abcdefgh"[nth] : ""}` : `${record.lsn}`,
         isDurable: false,
         isAcknowledged: false,
-      }
-    );
+      });
+    }
     this.records.push(...written);
     for (const forgotten of this.records.splice(0, Math.max(0, this.records.length - KEPT))) {
       forgotten.parent = undefined;

@@ -12,6 +12,7 @@ import {
   memoizedReplay,
   type Replay,
   type ReplayedTransition,
+  type Search,
   startSearch,
   stateProperties,
 } from "../../../checker/mod.ts";
@@ -26,12 +27,22 @@ import {
   witnessesOf,
 } from "../../../spec/verification.ts";
 import { type Chart, chartOf } from "../../chart/chart.ts";
-import type { ActorFrame, Choice, Frame, Lamp } from "../frame.ts";
+import type { ActorFrame, Choice, Finding, Frame, Lamp, SearchStatus } from "../frame.ts";
 import type { Beat } from "../stage.ts";
 import { actorFrameOf, fieldsOf, lampOf } from "./actor_frame.ts";
 import { ActorStage, type Cast } from "./actor_stage.ts";
-import { exampleOf, MAX_STATES, type SubjectSearch, type Term } from "./subject.ts";
+import { exampleOf, type Term } from "./conditions.ts";
 import { changeIn, changesBy, sentenceOf, wordsOf } from "./words.ts";
+
+/** An incremental search whose partial results can be inspected. */
+export interface SubjectSearch extends Pick<Search, "pathTo" | "neighbours"> {
+  /** Continues the search for a few milliseconds. */
+  advance(): SearchStatus;
+  findings(): Finding[];
+}
+
+/** The maximum number of states to search for a state that satisfies a condition. */
+const MAX_STATES = 1_000_000;
 
 export class ModelSubject {
   readonly #system: ObservableSystem;

@@ -1,7 +1,7 @@
 import { assertEquals } from "@std/assert";
 import { ModelSubject } from "./model_subject.ts";
 
-Deno.test("a frame is the same whichever frames were made before it", () => {
+Deno.test("the web explorer shows the same state for a sequence of moves, whatever it showed before", () => {
   const path = ["volume.creates", "writer.allocates", "a1.stores.1", "a1.acks.1", "b1.stores.1"];
   const subject = new ModelSubject("small");
   const aside = [...path.slice(0, 2), "a1.crashes"];
@@ -10,13 +10,14 @@ Deno.test("a frame is the same whichever frames were made before it", () => {
   }
 });
 
-Deno.test("a path that goes on by a fault behind its end is checked like one that never ended", () => {
+Deno.test("the web explorer's verdicts equal a fresh run's when a fault extends a finished run", () => {
   const subject = new ModelSubject("outage");
   const path: string[] = [];
-  for (let { choices } = subject.frame(path); choices.length > 0 && path.length < 24;) {
+  let frame = subject.frame(path);
+  while (frame.choices.length > 0 && path.length < 24) {
+    const { choices } = frame;
     path.push((choices.find(({ isFault }) => !isFault) ?? choices[0]!).move);
-    const frame = subject.frame(path);
+    frame = subject.frame(path);
     assertEquals(frame.lamps, new ModelSubject("outage").frame(path).lamps);
-    ({ choices } = frame);
   }
 });

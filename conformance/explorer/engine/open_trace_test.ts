@@ -7,7 +7,7 @@ function opened(name: string): Promise<OpenTrace> {
   return OpenTrace.of([{ name, text: Deno.readTextFileSync(new URL(name, TRACES)) }]);
 }
 
-Deno.test("every violating trace is pictured, and its lamp points at the line that `check` names", async () => {
+Deno.test("for every violating example trace, the web explorer points at the same line as `check`", async () => {
   for (const { name } of Deno.readDirSync(new URL("violating", TRACES))) {
     const trace = await opened(`violating/${name}`);
     const { lamps, events } = trace.overview();
@@ -23,7 +23,7 @@ Deno.test("every violating trace is pictured, and its lamp points at the line th
   }
 });
 
-Deno.test("the picture after an event is the same, from wherever one comes", async () => {
+Deno.test("the web explorer draws the same cluster at a trace event, whatever event it showed before", async () => {
   const trace = await opened("etcd/three_members.trace");
   const { stages, stride } = trace.overview();
   for (const at of [300, 299, 5, 6, 200, 150, 300]) {
@@ -31,7 +31,7 @@ Deno.test("the picture after an event is the same, from wherever one comes", asy
   }
 });
 
-Deno.test("a record travels to a copy once, and its acknowledgement back", async () => {
+Deno.test("the web explorer links a record's write, ship, receive, store and ack events in a chain", async () => {
   const { events, lanes } = (await opened("conforming/first_commit.trace")).overview();
   const way = [];
   for (
@@ -52,7 +52,7 @@ function openedText(clock: string, lines: string): Promise<OpenTrace> {
   return OpenTrace.of([{ name: "x", text: `trace version=2 clock=${clock}\n${HEADER}${lines}` }]);
 }
 
-Deno.test("with wall clocks, a record is drawn on a segment whose clock is behind", async () => {
+Deno.test("the web explorer draws a record on a segment even if clock skew puts its store first", async () => {
   const trace = await openedText(
     "wall error=10",
     "write lsn=1 pg=p0 prev=0 t=1\nstore seg=a1 lsn=2 t=2\nwrite lsn=2 pg=p0 prev=1 t=5\n",
@@ -65,14 +65,14 @@ Deno.test("with wall clocks, a record is drawn on a segment whose clock is behin
   ]);
 });
 
-Deno.test("a trace that triggers nothing is unknown, and an ambiguous one is rejected", async () => {
+Deno.test("the web explorer reports an empty trace as unknown, and rejects LSN reuse without terms", async () => {
   assertEquals((await openedText("order", "")).overview().verdict, "unknown");
   const write = "write lsn=1 pg=p0 prev=0\n";
   const reused = `${write}recovery vepoch=2 from=0\n${write}`;
   await assertRejects(() => openedText("order", reused), Error, "terms");
 });
 
-Deno.test("a commit is drawn as lost where the monitor finds it lost, and in no trace that holds", async () => {
+Deno.test("the web explorer draws a commit as lost if the monitor reports it, and never in a valid trace", async () => {
   const isLostAfter = (trace: OpenTrace, events: number) =>
     trace.stageAfter(events).commits.some(({ state }) => state === "lost");
   const [d1c] = [...Deno.readDirSync(new URL("violating", TRACES))].filter(({ name }) =>

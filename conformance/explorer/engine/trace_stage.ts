@@ -31,8 +31,9 @@ import {
 
 type CommitState = Commit["state"];
 
-/** The maximum number of groups and of writers to draw for a volume. */
+/** The maximum number of groups to draw for a volume. */
 const MAX_GROUPS = 2;
+/** The maximum number of writers to draw for a volume. */
 const MAX_WRITERS = 3;
 
 /** The number of most recent commits that are watched for loss. */
@@ -99,7 +100,8 @@ export class TraceStage {
     const { kind, volume = "" } = event;
     // Use line order: with wall clocks, the monitor would buffer lines and its facts would lag.
     const ordered = kind === "trace" ? { ...event, clock: "order" as const } : event;
-    this.#monitor.take({ event: ordered, line: ++this.events, text: "" });
+    this.events++;
+    this.#monitor.take({ event: ordered, line: this.events, text: "" });
     if (kind === "declares") {
       for (const one of [...event.kinds, ...event.polled ?? []]) this.#declared.add(one);
     } else if (kind === "delete-volume") this.#volumes.delete(event.name);
@@ -135,7 +137,10 @@ function followLog(
 ) {
   const { records, commits, commitRecords } = recent;
   const state = COMMIT_STATES[event.kind];
-  if (state && "txn" in event) dropOldest(commits.set(event.txn!, state), KEPT_COMMITS);
+  if (state && "txn" in event) {
+    commits.set(event.txn!, state);
+    dropOldest(commits, KEPT_COMMITS);
+  }
   const newest = known(log.newest());
   const isBacktrack = event.kind === "backtrack" || promises.hasStartedRewinding === true;
   if (newest && newest !== recent.newest) noteNewBranch(recent, newest, isBacktrack);
@@ -143,10 +148,13 @@ function followLog(
   if (event.kind !== "write" || !position || !isRecord(position)) return;
   if (records.some(({ record }) => record === position)) return;
   const parent = position.branch.at(position.lsn - 1n);
-  const added: RecentRecord = { record: position, parent, hue: recent.written++ };
+  const added: RecentRecord = { record: position, parent, hue: recent.written };
+  recent.written++;
   if (newest && contains(newest.end, position) === false) added.fate = "annulled";
-  if (records.push(added) > SHOWN.records) records.shift();
-  if (event.commit) dropOldest(commitRecords.set(event.txn!, added), 2 * KEPT_COMMITS);
+  records.push(added);
+  if (records.length > SHOWN.records) records.shift();
+  if (event.commit) commitRecords.set(event.txn!, added);
+  dropOldest(commitRecords, 2 * KEPT_COMMITS);
 }
 
 function noteNewBranch(recent: Recent, newest: Branch, isBacktrack: boolean): void {
@@ -170,7 +178,8 @@ function followWriters({ instances }: Facts, recent: Recent, event: TraceEvent):
   if (event.kind === "open" && event.instance === recent.candidate) recent.candidate = undefined;
   if (writer === undefined || writer === last) return;
   writers.delete(writer);
-  dropOldest(writers.add(writer), MAX_WRITERS);
+  writers.add(writer);
+  dropOldest(writers, MAX_WRITERS);
 }
 
 /** The inputs for the picture of one volume. */

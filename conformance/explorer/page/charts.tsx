@@ -45,7 +45,9 @@ function useZoom() {
       ),
     [],
   );
-  useLayoutEffect(() => void select(sheet.current).call(zoomer), []);
+  useLayoutEffect(() => {
+    select(sheet.current).call(zoomer);
+  }, []);
   return {
     sheet,
     scaleBy: (factor: number) => select(sheet.current).call(zoomer.scaleBy, factor),
@@ -56,9 +58,8 @@ function useZoom() {
      */
     fit(leastScale = 0) {
       if (!drawing()) return;
-      const [outer, whole] = [sheet.current!, drawing()].map((one) =>
-        one.getBoundingClientRect()
-      ) as [DOMRect, DOMRect];
+      const outer = sheet.current!.getBoundingClientRect();
+      const whole = drawing().getBoundingClientRect();
       const now = whole.width / drawing().offsetWidth;
       const fitted = Math.min(
         1.5,
@@ -91,11 +92,11 @@ const PANS: Readonly<Record<string, [x: number, y: number]>> = {
 interface ChartsProps {
   readonly variant: Variant;
   readonly actors: readonly ActorFrame[];
-  readonly choices?: readonly Choice[];
-  readonly take?: (move: string) => void;
+  readonly choices: readonly Choice[];
+  readonly take: (move: string) => void;
 }
 
-export function Charts({ variant, actors, choices = [], take }: ChartsProps) {
+export function Charts({ variant, actors, choices, take }: ChartsProps) {
   const [pinned, pin] = useState("");
   const chosen = actors.find(({ name }) => name === pinned);
   const actor = chosen ?? moved(actors);
@@ -115,7 +116,7 @@ export function Charts({ variant, actors, choices = [], take }: ChartsProps) {
     const { move } = (target as SVGElement).dataset;
     if (move === undefined) return;
     pin(actor.name);
-    take!(move);
+    take(move);
   };
   const onKey = (event: KeyboardEvent) => {
     if (event.key === "Enter" || event.key === " ") return choose(event);
@@ -126,7 +127,7 @@ export function Charts({ variant, actors, choices = [], take }: ChartsProps) {
   };
   const tools = (
     <div class="choosers">
-      {take && <small>Click an underlined event to take it.</small>}
+      <small>Click an underlined event to take it.</small>
       {actors.length > 1 && (
         <select
           aria-label="Whose chart"
@@ -222,7 +223,7 @@ function light(chart: Element, { active, before, events, taken, refusing }: Acto
    */
   const isTaken = ({ dataset: { from = "", to, event = "" } }: SVGElement, label = "") => {
     const triggers = event.split("\n").includes(label) ? [label] : event.split("\n");
-    const isAutomatic = triggers.some((one) => one === "always" || one === "done") &&
+    const isAutomatic = triggers.includes("always") &&
       !before.includes(to!);
     return before.includes(from) && active.includes(to!) &&
       (isAutomatic || triggers.some((one) => events.includes(one)));
@@ -237,8 +238,7 @@ function light(chart: Element, { active, before, events, taken, refusing }: Acto
     const nth = [...text.closest("g")!.querySelectorAll(".event")].filter((one) =>
       one.textContent === event
     ).indexOf(text);
-    return taken?.some((one) => one.state === state && one.event === event && one.nth === nth) ??
-      (before.includes(state) && active.includes(state) && events.includes(event));
+    return taken.some((one) => one.state === state && one.event === event && one.nth === nth);
   });
   mark(
     ".guard > tspan",

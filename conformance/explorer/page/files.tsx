@@ -19,7 +19,8 @@ export function useTraces() {
    * Shows a loading notice, and returns a function that tells if this is still the latest request.
    */
   const begin = () => {
-    const notice = latest.current = <p class="tip reading-files" role="status">Reading…</p>;
+    const notice = <p class="tip reading-files" role="status">Reading…</p>;
+    latest.current = notice;
     setNotice(notice);
     return () => latest.current === notice;
   };

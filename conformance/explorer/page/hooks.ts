@@ -82,7 +82,8 @@ const ADDRESS_DELAY = 60;
 
 /** Navigates to an address. Steps add no entry to the browser's history; view changes do. */
 export function go(address: string, { isStep = false } = {}): void {
-  const step = unwritten = isStep ? { address, over: location.hash } : undefined;
+  const step = isStep ? { address, over: location.hash } : undefined;
+  unwritten = step;
   if (step) {
     countQuestions(1);
     setTimeout(() => {

@@ -69,7 +69,9 @@ export function Room<T>(
         height: box.current!.getBoundingClientRect().height,
       });
     }
-    const forget = () => innerWidth !== room.width && setRoom(undefined);
+    const forget = () => {
+      if (innerWidth !== room.width) setRoom(undefined);
+    };
     addEventListener("resize", forget);
     return () => removeEventListener("resize", forget);
   }, [all, room]);
@@ -136,7 +138,9 @@ export function showTips(): void {
   };
   addEventListener("pointerover", show);
   // Show tips on keyboard focus only: a click may move the focus to a button that is not hovered.
-  addEventListener("focusin", (event) => document.querySelector(":focus-visible") && show(event));
+  addEventListener("focusin", (event) => {
+    if (document.querySelector(":focus-visible")) show(event);
+  });
   for (const type of ["scroll", "keydown", "hashchange"]) {
     addEventListener(type, () => tip.hidden = true, true);
   }

@@ -27,7 +27,9 @@ interface Run {
 function useSearch(variant: Variant) {
   const [run, setRun] = useState<Run>({ findings: [] });
   const isWanted = useRef(false);
-  const stop = () => void (isWanted.current = false);
+  const stop = () => {
+    isWanted.current = false;
+  };
   const searcher = useOwnEngine();
   const search = async () => {
     let { status, seconds = 0 } = run;

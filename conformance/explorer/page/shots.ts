@@ -20,8 +20,9 @@ export interface Shot {
   readonly trails?: readonly Message[];
 }
 
-/** The positions on a wire at which a message waits, and at which a lost message stops. */
+/** The position on a wire at which a message waits. */
 export const WAITS_AT = 0.5;
+/** The position on a wire at which a lost message stops. */
 export const LOST_AT = 0.55;
 
 const isAmong = (all: readonly Message[], { id }: Message) => all.some((one) => one.id === id);

@@ -82,7 +82,9 @@ export function SpaceTime({ trace, shown, at, goTo }: DiagramProps) {
     // Keep the zoom when the width changes, as when a phone is rotated.
     zoomTo(transform === zoomIdentity ? length / Math.min(FIRST_SPAN, width / 16) : transform.k);
   }, [trace, width]);
-  useLayoutEffect(() => void ((x(at) < 0 || x(at) > width) && zoomTo(transform.k)), [at]);
+  useLayoutEffect(() => {
+    if (x(at) < 0 || x(at) > width) zoomTo(transform.k);
+  }, [at]);
   useLayoutEffect(() => {
     const redraw = () => draw(canvas.current!, trace, shown, x);
     const theme = matchMedia("(prefers-color-scheme: dark)");

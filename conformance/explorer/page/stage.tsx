@@ -79,7 +79,14 @@ function useMenus({ choices = [], take }: StageProps): MenuOf {
         {opened === id && (
           <div class="menu">
             {own.map(({ move, who, what }) => (
-              <button key={move} type="button" onClick={() => (toggle(), take!(move))}>
+              <button
+                key={move}
+                type="button"
+                onClick={() => {
+                  toggle();
+                  take!(move);
+                }}
+              >
                 {who} {what}
               </button>
             ))}
@@ -233,8 +240,9 @@ function DiskBox({ id, group, nthGroup, state, note, strips, children }: DiskPro
   );
 }
 
-/** The distance between two records, and between two branches. Unit: pixels. */
+/** The distance between two records. Unit: pixels. */
 const COLUMN = 96;
+/** The distance between two branches. Unit: pixels. */
 const ROW = 36;
 
 /**
@@ -246,7 +254,8 @@ function placesOf(log: readonly LogEntry[]): (readonly [x: number, y: number])[]
   for (const [nth, { parent }] of log.entries()) {
     const [x = -COLUMN / 2, y = 0] = places[parent] ?? [];
     const isFirstChild = parent >= 0 && log.findIndex((one) => one.parent === parent) === nth;
-    places.push([x + COLUMN, isFirstChild ? y : (rows++ + 0.5) * ROW]);
+    places.push([x + COLUMN, isFirstChild ? y : (rows + 0.5) * ROW]);
+    if (!isFirstChild) rows++;
   }
   return places;
 }
@@ -268,7 +277,8 @@ function LogTree({ log }: { log: readonly LogEntry[] }) {
         aria-label={words || "An empty log"}
       >
         {log.map(({ parent, state }, nth) => {
-          const [[x, y], [left, top] = []] = [places[nth]!, places[parent]];
+          const [x, y] = places[nth]!;
+          const [left, top] = places[parent] ?? [];
           return parent >= 0 && <path key={nth} class={state} d={`M${left} ${top}V${y}H${x}`} />;
         })}
         {log.map((entry, nth) => (

@@ -8,8 +8,9 @@ import type { HistoryBar, HistoryOverview, HistoryView } from "../frame.ts";
 import { Argument, Lamps } from "./lamps.tsx";
 import { count, explained, Panel } from "./parts.tsx";
 
-/** The height of a lane, and the least width of a column. Unit: pixels. */
+/** The height of a lane. Unit: pixels. */
 const LANE = 40;
+/** The least width of a column. Unit: pixels. */
 const COLUMN = 18;
 
 export function HistoryPage(

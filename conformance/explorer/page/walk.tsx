@@ -19,8 +19,9 @@ import { prefersStill, quickShotsOf, slowShotsOf, stillOf, useFilm } from "./sho
 import { StageView } from "./stage.tsx";
 import { begins, useWalker, type Walker } from "./walker.ts";
 
-/** The duration of a shot, and the reading time per letter, at normal speed. Unit: milliseconds. */
+/** The duration of a shot at normal speed. Unit: milliseconds. */
 const SHOT = 700;
+/** The reading time per letter at normal speed. Unit: milliseconds. */
 const LETTER = 45;
 
 const SPEEDS = { "½×": 0.5, "1×": 1, "2×": 2 };
@@ -92,6 +93,10 @@ function usePlayer(walker: Walker, shown: Shown | undefined) {
     if (!isPlaying) walker.on?.();
     setPlaying(!isPlaying);
   };
+  const back = () => {
+    setPlaying(false);
+    walker.back!();
+  };
   return {
     shot: filmed ?? still,
     isMoving: !!filmed,
@@ -99,7 +104,7 @@ function usePlayer(walker: Walker, shown: Shown | undefined) {
     speed,
     setSpeed,
     toggle: isPlaying || canPlay ? toggle : undefined,
-    back: walker.back && (() => (setPlaying(false), walker.back!())),
+    back: walker.back && back,
   };
 }
 

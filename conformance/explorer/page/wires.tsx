@@ -17,8 +17,9 @@ type Box =
 /** A curve, as a function from a fraction of its length to a point. */
 type Way = (fraction: number) => Point;
 
-/** Half the distance between the two directions of a wire, and the gap to a box. Unit: pixels. */
+/** Half the distance between the two directions of a wire. Unit: pixels. */
 const LANE = 5;
+/** The gap between a wire and a box. Unit: pixels. */
 const GAP = 3;
 
 /** Computes a wire: straight between two rows, and an arc between boxes in the same row. */

@@ -38,7 +38,7 @@ const WRITTEN = {
 /** Tests of the pages that commands write. */
 export const COMMANDS: Tests = Object.fromEntries(
   Object.entries(WRITTEN).map(([command, [part, text]]) => [
-    `${command} writes a page that opens, of at most 1.2 MB compressed`,
+    `\`${command}\` writes a working, accessible HTML page of at most 1.2 MB gzipped`,
     async (_: Page, { folderOf, open }: Explorer) => {
       const cwd = folderOf({ "page.html": "" });
       const file = `${cwd}/page.html`;
@@ -71,7 +71,7 @@ async function findingsOf(page: Page, runOnly?: string[]): Promise<string[]> {
 /** Accessibility tests of every view, in both colour schemes. */
 export const LOOKS: Tests = Object.fromEntries(
   Object.entries(VIEWS).map(([name, show]) => [
-    `the view ${name} is accessible, on a light laptop and on a dark phone`,
+    `the web explorer's view "${name}" is accessible on a laptop, and on a phone in dark mode`,
     async (page: Page) => {
       await show(page);
       const found = await findingsOf(page);

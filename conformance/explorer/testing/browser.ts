@@ -82,7 +82,7 @@ async function tabTo(page: Page, selector: string): Promise<void> {
 }
 
 const WALKS: Tests = {
-  async "a step is undone and redone, and its address shows the same in another window"(
+  async "the web explorer undoes and redoes a step, and its URL shows the same state elsewhere"(
     page,
     { open },
   ) {
@@ -98,7 +98,7 @@ const WALKS: Tests = {
     await using other = await open(await addressIn(page));
     assertEquals(await textOf(other, ".stage"), after);
   },
-  async "the keyboard alone takes steps, changes the trace and moves in it"(page) {
+  async "the web explorer can step through the model and through traces by keyboard alone"(page) {
     await visit(page, "tiny/volume.creates");
     await tabTo(page, ".choices button");
     await press(page, "Enter", "Enter", "Enter", "k", "ArrowLeft", "j");
@@ -114,19 +114,23 @@ const WALKS: Tests = {
     await press(page, "j", "ArrowRight");
     await sees(page, LIT, RegExp(`^${PROMOTION + 2} `));
   },
-  async "the focus stays near a button that goes with its step"(page) {
+  async "the web explorer moves the focus to a nearby button when the focused one disappears"(
+    page,
+  ) {
     await visit(page, "small/volume.creates,writer.allocates");
     await button(page, "b1 stores LSN 1").focus();
     await press(page, "Enter");
     assertEquals(await page.locator(":focus").getAttribute("aria-label"), "b1 acknowledges LSN 1");
   },
-  async "a rule that is restored keeps the steps that are still possible"(page) {
+  async "removing an injected bug in the web explorer keeps the steps that are still possible"(
+    page,
+  ) {
     const path = "volume.creates,writer.allocates,a1.stores.1";
     await visit(page, `small/ack-at-three/${path}`);
     await page.getByLabel("Weaken a rule").selectOption("");
     await page.waitForURL(`**/*#small/${path}`);
   },
-  async "a rule that is still being weakened does not call the reader back"(page) {
+  async "the web explorer stays on the current view if a bug's counterexample arrives late"(page) {
     await visit(page, "small/");
     const rules = page.getByLabel("Weaken a rule");
     await rules.evaluate((select: HTMLSelectElement) => {
@@ -140,7 +144,9 @@ const WALKS: Tests = {
     await page.goBack();
     assertEquals(await addressIn(page), "tiny/");
   },
-  async "the chart shows who took a step, and the guard that would refuse it now"(page) {
+  async "the web explorer's state chart highlights the last event and the guard that now blocks it"(
+    page,
+  ) {
     await visit(page, "small/volume.creates,writer.allocates");
     await click(page, "c2 stores LSN 1");
     await sees(page, ".changes", "c2 has record 1 on disk");
@@ -151,18 +157,22 @@ const WALKS: Tests = {
     assertEquals(await page.locator("tspan.taken").allTextContents(), ["store"]);
     await sees(page, ".refusing", /isNew.*taken once/);
   },
-  async "an arrow key takes a step while the chooser of stories has the focus"(page) {
+  async "arrow keys step through a tutorial in the web explorer while its menu has the focus"(
+    page,
+  ) {
     await visit(page, "story=quorum&6");
     await page.getByLabel("Story", { exact: true }).focus();
     await press(page, "ArrowRight", "ArrowRight");
     assertEquals(await addressIn(page), "story=quorum&8");
   },
-  async "a step of the path leads back to it"(page) {
+  async "clicking an earlier step in the web explorer returns to the state after that step"(page) {
     await visit(page, "small/volume.creates,a1.crashes,writer.allocates");
     await page.locator(".steps button", { hasText: "a1 crashes" }).click();
     assertEquals(await addressIn(page), "small/volume.creates,a1.crashes");
   },
-  async "the command of a path is copied"(page) {
+  async "the web explorer copies the command that replays the current steps to the clipboard"(
+    page,
+  ) {
     await page.context().grantPermissions(["clipboard-read", "clipboard-write"]);
     await visit(page, "tiny/volume.creates");
     await click(page, "Copy the command");
@@ -172,7 +182,7 @@ const WALKS: Tests = {
       "deno task verify --replay tiny/volume.creates",
     );
   },
-  async "the policy of the page refuses a request"(page, { file }) {
+  async "the web explorer's content security policy blocks fetch requests"(page, { file }) {
     await using other = await page.context().browser()!.newPage();
     await other.setContent(Deno.readTextFileSync(file));
     assertEquals(
@@ -180,7 +190,7 @@ const WALKS: Tests = {
       "refused",
     );
   },
-  async "a wrong address is explained"(page) {
+  async "the web explorer shows an error message for an invalid URL fragment"(page) {
     for (
       const address of [
         "nowhere/",
@@ -198,14 +208,17 @@ const WALKS: Tests = {
     await visit(page, "%");
     await sees(page, ".problem a", "Start again");
   },
-  async "a stale address of a story still shows its path"(page) {
+  async "the web explorer still replays the steps in an outdated tutorial URL"(page) {
     await visit(page, "story=quorum&tiny/volume.creates");
     await sees(page, ".position", "After 1 step");
   },
 };
 
 const TRACES: Tests = {
-  async "a dropped trace opens at its violation, in each encoding"(page, { folderOf }) {
+  async "a text, JSON or gzip trace dropped on the web explorer opens at its violation"(
+    page,
+    { folderOf },
+  ) {
     const lines = (await Array.fromAsync(readTrace(new Blob([EARLY]).stream(), { file: "" })))
       .flat();
     const json = lines.map(({ event }) => `${printJson(event)}\n`).join("");
@@ -217,7 +230,10 @@ const TRACES: Tests = {
       await sees(page, ".stage", "t1 committed");
     }
   },
-  async "a name neither tells gzip nor hides another file of that name"(page, { folderOf }) {
+  async "the web explorer detects gzip by content, and keeps two files with the same name apart"(
+    page,
+    { folderOf },
+  ) {
     for (const [name, data] of Object.entries({ packed: gzipSync(EARLY), "plain.gz": EARLY })) {
       await drop(page, [`${folderOf({ [name]: data })}/${name}`], name);
       await sees(page, "option:checked", name);
@@ -227,7 +243,7 @@ const TRACES: Tests = {
     await page.getByLabel("Trace", { exact: true }).selectOption({ index: 1 });
     await sees(page, LIT, /^8 commit-acked/);
   },
-  async "a file that was fixed is checked again, and opens at its first commit"(
+  async "the web explorer checks a corrected trace file again, and opens it at its first commit"(
     page,
     { folderOf },
   ) {
@@ -239,7 +255,7 @@ const TRACES: Tests = {
       await sees(page, LIT, lit);
     }
   },
-  async "the verdict is that of the command line, and only `holds` is called so"(
+  async "the web explorer reports an undecidable or empty trace as unknown, as `check` does"(
     page,
     { folderOf },
   ) {
@@ -253,7 +269,10 @@ const TRACES: Tests = {
       await sees(page, ".sentence", sentence);
     }
   },
-  async "a folder of node logs is one run, told by file and line"(page, { folderOf }) {
+  async "the web explorer merges a dropped folder of node logs, and cites events by file and line"(
+    page,
+    { folderOf },
+  ) {
     await drop(page, [folderOf(LOGS)], "and 2 more");
     await sees(page, LIT, "✕ primary.trace:6 commit-acked");
     await sees(page, ".narration", /at primary.trace:6.*no log of c1 declares store/);
@@ -265,7 +284,10 @@ const TRACES: Tests = {
       "c1",
     ]);
   },
-  async "a folder of unrelated traces is a run each, the violated first"(page, { folderOf }) {
+  async "the web explorer checks a folder of unrelated traces separately, violations first"(
+    page,
+    { folderOf },
+  ) {
     await drop(
       page,
       [folderOf({ "a/run.trace": SOUND, "b/run.trace": EARLY })],
@@ -273,7 +295,7 @@ const TRACES: Tests = {
     );
     await sees(page, "option:checked", "logs/b/run.trace (violated)");
   },
-  async "a folder is read on a web server too, by a browser without file handles"(
+  async "the web explorer reads a dropped folder over HTTP in a browser without file handles"(
     page,
     { file, folderOf },
   ) {
@@ -287,7 +309,10 @@ const TRACES: Tests = {
     await drop(served, [folderOf(LOGS)], "logs/a1.trace and 2 more");
     await sees(served, LIT, "primary.trace:6");
   },
-  async "the reader decides about a folder that is neither"(page, { folderOf }) {
+  async "the web explorer asks whether to merge a folder that mixes node logs and whole traces"(
+    page,
+    { folderOf },
+  ) {
     await drop(
       page,
       [folderOf({ ...LOGS, "other/run.trace": SOUND })],
@@ -296,7 +321,10 @@ const TRACES: Tests = {
     await click(page, "Check each on its own");
     await sees(page, "option", "other/run.trace (holds)");
   },
-  async "what cannot be read is explained with its place"(page, { folderOf }) {
+  async "the web explorer explains why a dropped file cannot be read, with the error's position"(
+    page,
+    { folderOf },
+  ) {
     const folder = folderOf({
       "bad.trace": `${HEADER}store lsn=x\n`,
       "empty.trace": "",
@@ -318,7 +346,7 @@ const TRACES: Tests = {
     }
     await click(page, "Dismiss");
   },
-  async "markup in a trace and in its name stays text, dropped or inside the page"(
+  async "the web explorer shows HTML in a trace or its file name as text, and does not render it"(
     page,
     { folderOf },
   ) {
@@ -335,7 +363,7 @@ const TRACES: Tests = {
       assertEquals(await page.locator("#marked").count(), 0);
     }
   },
-  async "the address follows the event, and the event the address"(page) {
+  async "the web explorer keeps its URL and the selected trace event in sync"(page) {
     const address = addressOf({ trace: POSTGRESQL, at: 100 });
     await visit(page, address);
     await click(page, "Next event");
@@ -345,7 +373,9 @@ const TRACES: Tests = {
     await visit(page, `${address}000`);
     await sees(page, LIT, RegExp(`^${LAST} `));
   },
-  async "each finding leads to its own argument, and inapplicable invariants are folded"(page) {
+  async "the web explorer links each violation to its explanation, and hides untriggered invariants"(
+    page,
+  ) {
     await visit(page, addressOf({ trace: POSTGRESQL, at: 1 }));
     for (const code of ["acked-commit-stays-stored", "acked-commit-survives"]) {
       await click(page, RegExp(`^${code} at line`));
@@ -357,7 +387,7 @@ const TRACES: Tests = {
     await page.getByText("not triggered").click();
     await sees(page, ".lamp.not-applicable:visible", "B1");
   },
-  async "a trace is played, zoomed, redrawn in the dark, and filtered"(page) {
+  async "the web explorer can play a trace, zoom it, redraw it in dark mode and filter it"(page) {
     await visit(page, addressOf({ trace: POSTGRESQL, at: LAST - 2 }));
     await click(page, "Play");
     await page.waitForURL(RegExp(`&${LAST}$`));
@@ -384,7 +414,7 @@ const TRACES: Tests = {
   },
 };
 
-Deno.test("the explorer, which throws nothing and requests nothing", async (test) => {
+Deno.test("the web explorer works in Chromium without errors or network requests", async (test) => {
   await using explorer = await launchExplorer([{
     name: MARKUP,
     files: [{ name: MARKUP, text: MARKED }],

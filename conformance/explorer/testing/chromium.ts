@@ -65,7 +65,9 @@ export async function launchExplorer(more: Opening["traces"] = []) {
       });
       page.setDefaultTimeout(60_000);
       page.on("pageerror", ({ message }) => mishaps.push(message));
-      page.on("console", (entry) => entry.type() === "error" && mishaps.push(entry.text()));
+      page.on("console", (entry) => {
+        if (entry.type() === "error") mishaps.push(entry.text());
+      });
       page.context().on("request", (request) => {
         const url = request.url();
         if (!url.startsWith(href) && !url.startsWith("blob:")) mishaps.push(`requested ${url}`);

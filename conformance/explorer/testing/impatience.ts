@@ -60,7 +60,7 @@ const leaveFor = (page: Page, address: string) => () =>
 const HEADER = "trace version=2 clock=order\ndeclares kinds=write\n";
 
 export const IMPATIENT: Tests = {
-  async "while another scope opens, the old one is neither told of nor clicked"(page) {
+  async "while the web explorer loads another model, it ignores clicks on the previous one"(page) {
     await visit(page, "small/three-copies-in-one-az/volume.creates");
     await sees(page, ".told", "Violated");
     await click(page, "Next moves");
@@ -72,13 +72,16 @@ export const IMPATIENT: Tests = {
     });
     assertEquals(await addressIn(page), "dsql/");
   },
-  async "the model does not wait for a trace that is being checked"(page) {
+  async "the web explorer can step through the model while it is still checking a trace"(page) {
     await meanwhile(page, "openTrace", leaveFor(page, "trace="), async () => {
       await leaveFor(page, "tiny/")();
       await sees(page, ".choices", "is created");
     });
   },
-  async "a file that is being read moves nothing"(page, { folderOf }) {
+  async "the web explorer's layout does not shift while a dropped file is being read"(
+    page,
+    { folderOf },
+  ) {
     await visit(page, addressOf({ trace: POSTGRESQL }));
     const place = () => page.locator(".sources").boundingBox();
     const before = await place();
@@ -87,11 +90,17 @@ export const IMPATIENT: Tests = {
       assertEquals(await place(), before);
     });
   },
-  async "of two files, the one that was dropped last is shown"(page, { folderOf }) {
+  async "the web explorer shows the file dropped last, even if an earlier file loads later"(
+    page,
+    { folderOf },
+  ) {
     const folder = folderOf({ "slow.trace": HEADER, "quick.trace": HEADER });
     const slow = await page.evaluateHandle(() => {
       const read = Promise.withResolvers<string>();
-      File.prototype.text = () => (Reflect.deleteProperty(File.prototype, "text"), read.promise);
+      File.prototype.text = () => {
+        Reflect.deleteProperty(File.prototype, "text");
+        return read.promise;
+      };
       return read;
     });
     await drop(page, [`${folder}/slow.trace`], "");

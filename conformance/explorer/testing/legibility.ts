@@ -24,7 +24,7 @@ const boxOf = async (page: Page, selector: string) =>
   (await page.locator(selector).first().boundingBox())!;
 
 export const LEGIBLE: Tests = {
-  async "names, and the fates of commits, are neither cut off nor broken"(page) {
+  async "the web explorer neither truncates nor wraps disk names and commit outcomes"(page) {
     const found = [];
     for (const size of [SIZES.laptop, SIZES.phone]) {
       await page.setViewportSize(size);
@@ -35,14 +35,14 @@ export const LEGIBLE: Tests = {
     }
     assertEquals(found, []);
   },
-  async "no choice is cut off, and only actors that can act are listed"(page) {
+  async "the web explorer's list of next moves truncates no row, and has no empty row"(page) {
     await visit(page, "mtr/volume.creates,writer.allocates,a1.stores.1,b1.stores.1");
     const rows = await page.locator(".choices dd").evaluateAll((all) =>
       all.map((one) => one.children.length > 0 && one.scrollWidth <= one.clientWidth)
     );
     assert(rows.length > 0 && rows.every(Boolean));
   },
-  async "the sign of a finding stands below the lanes, clear of their labels"(page) {
+  async "the web explorer's trace diagram draws violation markers below the node labels"(page) {
     await visit(page, addressOf({ trace: POSTGRESQL }));
     const top = await page.locator(".finding").first().evaluate((sign) => {
       const range = new Range();
@@ -51,7 +51,9 @@ export const LEGIBLE: Tests = {
     });
     assert(top > (await boxOf(page, ".diagram li:last-child")).y);
   },
-  async "on a phone the name of a design stays in sight beside its last figure"(page) {
+  async "on a phone, the table that compares database designs keeps row names visible when scrolled"(
+    page,
+  ) {
     await page.setViewportSize(SIZES.phone);
     await visit(page, "compare");
     await page.locator(".figures td").last().scrollIntoViewIfNeeded();

@@ -22,7 +22,9 @@ export async function find(page: Page, condition: string): Promise<void> {
 }
 
 export const SEARCHES: Tests = {
-  async "a search stops and goes on; another scope ends it, and counts as verify does"(page) {
+  async "the web explorer's state search pauses, resumes, and counts the same states as `verify`"(
+    page,
+  ) {
     await searchIn(page, ENDLESS);
     let states = 0;
     for (const start of ["Search every state", "Go on"]) {
@@ -44,7 +46,9 @@ export const SEARCHES: Tests = {
       RegExp(`^${verify("tiny").exploration.states} states.*all of them`),
     );
   },
-  async "any state is shown, with its neighbours"(page) {
+  async "the web explorer shows any state that its search found, with its parent and successors"(
+    page,
+  ) {
     await VIEWS.search!(page);
     const steps = (await addressIn(page)).split(",").length;
     const parent = await textOf(page, ".neighbours > button");
@@ -54,13 +58,15 @@ export const SEARCHES: Tests = {
     await click(page, "State 12");
     await sees(page, ".neighbours b", "State 12");
   },
-  async "a search finds the violation of a mutant"(page) {
+  async "the web explorer's state search finds the violation caused by an injected bug"(page) {
     await searchIn(page, "small/ack-at-three/");
     await click(page, "Search every state");
     await page.locator(".findings .why button").first().click();
     await sees(page, ".question", "Violated");
   },
-  async "a way that is found after an undo is offered, and not taken"(page) {
+  async "the web explorer offers a search result as a link if the user has navigated meanwhile"(
+    page,
+  ) {
     await searchIn(page, "tiny/volume.creates");
     await page.getByLabel("The shortest way to").fill("writer.vdl >= 1");
     await page.evaluate(() => {
@@ -72,7 +78,9 @@ export const SEARCHES: Tests = {
     await click(page, "Show");
     await sees(page, ".stage", "T1 committed");
   },
-  async "a condition is reached, out of reach, wrong, or given up"(page) {
+  async "the web explorer's search handles reachable, unreachable, invalid and cancelled queries"(
+    page,
+  ) {
     await searchIn(page, "tiny/");
     const answers = {
       "writer.vdl >= 1": "has 6 steps",

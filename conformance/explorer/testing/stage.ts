@@ -28,14 +28,18 @@ async function hit(page: Page, part: string, what: string): Promise<void> {
 const animations = (page: Page) => page.evaluate(() => document.getAnimations().length);
 
 export const STAGED: Tests = {
-  async "the first screen is one sentence about Aurora, and a cluster that fills the window"(page) {
+  async "the web explorer opens with a sentence about Aurora and a cluster that fills the window"(
+    page,
+  ) {
     await visit(page, "");
     await sees(page, ".sentence", "Aurora");
     const { width, height } = (await page.locator(".stage").boundingBox())!;
     assert(width * height > 0.65 * 1440 * 900, `${width} by ${height}`);
     assertEquals(await page.locator(".panel:visible").count(), 0);
   },
-  async "a clicker leads through a story, its weakened run, and on to the next"(page) {
+  async "presentation keys step through a web explorer tutorial, its buggy variant, and the next"(
+    page,
+  ) {
     await visit(page, "story=quorum&7");
     await page.evaluate(() => (document.activeElement as HTMLElement).blur());
     await press(page, "Space", "PageDown", "PageDown", "PageUp");
@@ -45,7 +49,7 @@ export const STAGED: Tests = {
     await press(page, "Space");
     assertEquals(await addressIn(page), "story=az-plus-one&1");
   },
-  async "messages travel and a story plays itself, but nothing moves with reduced motion"(
+  async "the web explorer animates and autoplays a tutorial, and respects prefers-reduced-motion"(
     page,
     { open },
   ) {
@@ -59,7 +63,10 @@ export const STAGED: Tests = {
     await moving.waitForURL(/quorum&8$/);
     await button(moving, "Play").waitFor();
   },
-  async "the live cluster runs by itself, and its address replays it"(_, { open }) {
+  async "the web explorer's simulated cluster commits on its own, and its URL replays the run"(
+    _,
+    { open },
+  ) {
     await using page = await open("live", { reducedMotion: "no-preference" });
     await page.getByLabel("Speed").selectOption("2");
     await hit(page, "AZ A", "is cut off");
@@ -70,7 +77,9 @@ export const STAGED: Tests = {
     await sees(again, ".zone.out", "AZ A");
     assertEquals(await textOf(again, ".stage"), await textOf(page, ".stage"));
   },
-  async "clicks crash, destroy, fail over, backtrack and clone, and the cluster heals"(page) {
+  async "the web explorer's cluster recovers from a crash, disk loss, failover, backtrack and clone"(
+    page,
+  ) {
     const wait = async (ticks: number) => await visit(page, `${await addressIn(page)},${ticks}`);
     await visit(page, "live/20");
     await hit(page, "a1", "loses its disk");
@@ -92,11 +101,14 @@ export const STAGED: Tests = {
     await sees(page, ".commit.committed", "in v2");
     assertEquals(await page.locator(".commit.lost, .question .warning").count(), 0);
   },
-  async "a double click acts once, Space after a click plays, and Escape keeps the focus"(page) {
+  async "in the web explorer a double click acts once, Space plays, and Escape restores the focus"(
+    page,
+  ) {
     await visit(page, "live/12");
-    await button(page, "Clone").evaluate((
-      one: HTMLElement,
-    ) => (one.click(), queueMicrotask(() => one.click())));
+    await button(page, "Clone").evaluate((one: HTMLElement) => {
+      one.click();
+      queueMicrotask(() => one.click());
+    });
     await sees(page, ".position", "After 13 steps");
     assertEquals(await addressIn(page), "live/12,clone%20v1%20w1");
     await click(page, "Fail over v1");
@@ -106,12 +118,16 @@ export const STAGED: Tests = {
     await press(page, "Enter", "Tab", "Escape");
     assertEquals(await page.locator(":focus").getAttribute("aria-label"), "a1");
   },
-  async "a cluster without a write quorum says so, and still shows its commits"(page) {
+  async "the web explorer says when a group has no write quorum, and still shows stored commits"(
+    page,
+  ) {
     await visit(page, "live/6,crash%20A,destroy%20b1,60");
     await sees(page, ".sentence", "Writes have stopped: group p1 has 3 of its 6 disks");
     await sees(page, "[data-node=b2] .stored", /^T2$/);
   },
-  async "a lost commit stops the live cluster, and leads back to its cause"(page) {
+  async "the web explorer stops its simulation at a lost commit, and links to the acknowledgement"(
+    page,
+  ) {
     await visit(page, LIVE_LOSS);
     await sees(page, ".sentence", "T1 is lost");
     assert(await button(page, "Play").isDisabled());
@@ -123,7 +139,9 @@ export const STAGED: Tests = {
     await sees(page, ".lamp[open] .why", "T1");
     await sees(page, ".lamps h3", "Quorum writes");
   },
-  async "a chart fits its window, is zoomed and moved, and a click takes a transition"(page) {
+  async "a state chart in the web explorer can be fitted, zoomed, panned and clicked to take a step"(
+    page,
+  ) {
     await VIEWS.charts!(page);
     const boxOf = async (selector: string) => (await page.locator(selector).boundingBox())!;
     await click(page, "Fit");
@@ -143,7 +161,9 @@ export const STAGED: Tests = {
     await page.locator(".sheet [data-move]", { hasText: /^crash$/ }).click();
     await sees(page, ".sheet .active[data-state$=crashed]", /^/);
   },
-  async "the operations of an anomaly are lit on the timeline, and linked"(page) {
+  async "the web explorer's timeline highlights and links the transactions of an isolation anomaly"(
+    page,
+  ) {
     await VIEWS.history!(page);
     await sees(page, ".sentence", "G2-item");
     assertEquals(await page.locator(".bar.cited b").allTextContents(), ["1", "2", "3", "4"]);

@@ -8,7 +8,9 @@ import { recordedClaims } from "../../../spec/trial.ts";
 import { addressIn, press, sees, settled, SIZES, type Tests, visit } from "./chromium.ts";
 
 export const TRIAL: Tests = {
-  async "claim 1-7 leads to its counterexample, which says what it refutes, and leads back"(page) {
+  async "the web explorer links a refuted claim about Aurora to its counterexample, and back"(
+    page,
+  ) {
     const follow = (name: string) => page.getByRole("link", { name }).click();
     await page.setViewportSize(SIZES.phone);
     await visit(page, "claims");
@@ -31,7 +33,9 @@ export const TRIAL: Tests = {
     await follow("Back to claim 1-7");
     await sees(page, "details[open]:has(:focus)", "Writes go on when an AZ");
   },
-  async "the chart of the comparison fits a phone, and a design leads to its model"(page) {
+  async "the web explorer's comparison of designs fits a phone, and links each design to its model"(
+    page,
+  ) {
     await page.setViewportSize(SIZES.phone);
     await visit(page, "compare");
     await sees(page, "[aria-label=Conclusion]", "11 times fewer bytes");

@@ -112,7 +112,7 @@ const normalized = ({ wires, writers, acknowledged, isLost }: Facts) => ({
 });
 
 export const TRUE: Tests = {
-  async "every step of every story draws the senders, receivers, writers and commits of the model"(
+  async "every tutorial step in the web explorer draws the model's messages, writers and commits"(
     page: Page,
   ) {
     for (const [nth, { name, place }] of STORY_STEPS.entries()) {

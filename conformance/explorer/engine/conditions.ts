@@ -1,35 +1,15 @@
 /**
- * What the explorer asks of a system: frames, searches, and conditions to search for.
+ * The conditions that a user can search a scope for, such as `a1.crashed and writer.vdl >= 2`.
  *
  * @module
  */
 import type { AnyMachineSnapshot } from "xstate";
-import type { Search } from "../../../checker/mod.ts";
-import type { Finding, SearchStatus } from "../frame.ts";
-
-/** Options for the contents of a frame. */
-export interface FrameRequest {
-  /** The number of moves to skip before the frame's animation starts. Default: all but the last. */
-  readonly since?: number;
-  /** If false, the frame omits the actors, because no chart is shown. */
-  readonly hasActors?: boolean;
-}
-
-/** An incremental search whose partial results can be inspected. */
-export interface SubjectSearch extends Pick<Search, "pathTo" | "neighbours"> {
-  /** Continues the search for a few milliseconds. */
-  advance(): SearchStatus;
-  findings(): Finding[];
-}
 
 /** A part of a condition, about one actor. */
 export interface Term {
   readonly actor: string;
   readonly isTrue: (state: AnyMachineSnapshot) => boolean;
 }
-
-/** The maximum number of states to search for a state that satisfies a condition. */
-export const MAX_STATES = 1_000_000;
 
 /**
  * Parses a condition such as `a1.crashed and writer.vdl >= 2`.
@@ -108,9 +88,4 @@ function fieldTest(actor: string, path: string, operator: string, text: string):
 
 function isNumber(value: unknown): boolean {
   return typeof value === "number" || typeof value === "bigint";
-}
-
-/** The ids of the active states. */
-export function activeIn(state: unknown): string[] {
-  return (state as AnyMachineSnapshot)._nodes.map(({ id }) => id);
 }
