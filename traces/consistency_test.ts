@@ -27,7 +27,7 @@ function rejection(text: string): string {
   return `${error.line}:${error.column} ${error.message.split("\n").at(-1)}`;
 }
 
-Deno.test("a lost disk need not name the volumes that have a segment on it", () => {
+Deno.test("the trace validator accepts a `disk-loss` line that omits the volume of the segment", () => {
   const group = "group pg=p members=z write=1/all read=1/all volume=v";
   follow(lines(group, "disk-loss node=z"));
   assertThrows(() => follow(lines(group, "disk-loss node=y")), TraceError);
@@ -40,72 +40,84 @@ const NEEDS_TERMS = "Expected no term in a trace without `terms`; " +
 
 /** Inconsistent lines, and their errors. */
 const REJECTED: readonly (readonly [why: string, line: string, says: string])[] = [
-  ["a disk that is named twice", "disks nodes=d,d quorum=2", "4:13 Expected each disk once only"],
-  ["a quorum of no disk", "disks nodes=d quorum=0", "4:22 Expected a quorum from 1 to 1"],
-  ["a quorum of too many disks", "disks nodes=d quorum=2", "4:22 Expected a quorum from 1 to 1"],
   [
-    "a segment that is misspelt",
+    "a `disks` line that names a disk twice",
+    "disks nodes=d,d quorum=2",
+    "4:13 Expected each disk once only",
+  ],
+  ["a disk quorum of 0", "disks nodes=d quorum=0", "4:22 Expected a quorum from 1 to 1"],
+  [
+    "a quorum that exceeds the number of disks",
+    "disks nodes=d quorum=2",
+    "4:22 Expected a quorum from 1 to 1",
+  ],
+  [
+    "a misspelt segment name",
     "store seg=al lsn=1",
     '4:11 Expected a segment that a `group` line names; did you mean "a1"?',
   ],
   [
-    "a segment in capitals",
+    "a segment name in the wrong case",
     "receive seg=B1 lsn=1",
     '4:13 Expected a segment that a `group` line names; did you mean "b1"?',
   ],
   [
-    "a peer that is like no segment",
+    "gossip from an undeclared segment",
     "gossip seg=a1 from=node-17 lsn=1",
     '4:20 Expected a segment that a `group` line names; none names "node-17"',
   ],
   [
-    "a responder of a recovery",
+    "an undeclared segment among the responders of a recovery",
     "recovery vepoch=2 responders=a1,bi vcl=1 vdl=1 from=1 to=2",
     '4:33 Expected a segment that a `group` line names; did you mean "b1"?',
   ],
   [
-    "a disk of nobody",
+    "the loss of an undeclared disk",
     "disk-loss node=z",
     '4:16 Expected a segment that a `group` line names; none names "z"',
   ],
   [
-    "a segment of the initial state",
+    "an undeclared segment in an `initial` line",
     "initial lsn=1 seg=al",
     '4:19 Expected a segment that a `group` line names; did you mean "a1"?',
   ],
   ["a record at LSN 0", "write lsn=0 pg=p0 prev=0", `4:11 ${STARTS_AT_ONE}`],
   ["a commit at LSN 0", "commit-acked txn=t scn=0", `4:24 ${STARTS_AT_ONE}`],
   [
-    "a value of no page",
+    "a write with a value but no page",
     "write lsn=1 pg=p0 prev=0 value=v",
     '4:33 Expected "page="; add the page that has this value',
   ],
-  ["a term without `terms`", "store seg=a1 lsn=1 term=2", `4:25 ${NEEDS_TERMS}`],
-  ["a parent's term without `terms`", "write lsn=1 pg=p0 prev=0 pterm=2", `4:32 ${NEEDS_TERMS}`],
+  ["a term if the header lacks `terms`", "store seg=a1 lsn=1 term=2", `4:25 ${NEEDS_TERMS}`],
   [
-    "a group",
+    "a predecessor's term if the header lacks `terms`",
+    "write lsn=1 pg=p0 prev=0 pterm=2",
+    `4:32 ${NEEDS_TERMS}`,
+  ],
+  [
+    "a write to an undeclared protection group",
     "write lsn=1 pg=po prev=0",
     '4:16 Expected a group that a `group` line names; did you mean "p0"?',
   ],
   [
-    "an AZ",
+    "an outage of an undeclared AZ",
     "az-down az=a",
     '4:12 Expected an AZ that a `group` line names; did you mean "A"?',
   ],
   [
-    "a segment of a volume that declares none",
+    "a segment in a volume that declares no segments",
     "store seg=a1 lsn=1 volume=v2",
     "4:11 Expected a segment that a `group` line of volume v2 names; no `group` line is of volume v2",
   ],
 ];
 
 for (const [why, line, says] of REJECTED) {
-  Deno.test(`${why} is rejected: ${line}`, () => {
+  Deno.test(`the trace validator rejects ${why}`, () => {
     assertEquals(rejection(lines(GROUP, line)), says);
   });
 }
 
-Deno.test("the place is right in JSON, too", () => {
+Deno.test("the trace validator reports the line and column of an undeclared segment in JSON Lines", () => {
   const text = locate(lines(GROUP, "store seg=al lsn=1"))
     .map(({ event }) => `${printJson(event)}\n`).join("");
   assertEquals(
@@ -114,15 +126,15 @@ Deno.test("the place is right in JSON, too", () => {
   );
 });
 
-Deno.test("terms are accepted under `terms`", () => {
+Deno.test("the trace validator accepts terms on records if the header has `terms`", () => {
   follow(lines(GROUP, "write lsn=1 pg=p0 prev=0 term=2 pterm=1").replace("order", "order terms"));
 });
 
-Deno.test("a learner is a declared segment", () => {
+Deno.test("the trace validator accepts events of a segment that is declared as a learner", () => {
   follow(lines(`${GROUP} learners=l1`, "store seg=l1 lsn=1"));
 });
 
-Deno.test("a cloned or restored volume inherits the names of its source, not the reverse", () => {
+Deno.test("in a trace, a clone or restore inherits the segment names of its source, not the reverse", () => {
   const body = [`${GROUP} volume=a`, "clone of=a as=b at=0", "restore of=b as=c at=0"];
   const own = "group pg=p9 members=z write=1/all read=1/all volume=c";
   const uses = ["write lsn=1 pg=p0 prev=0 volume=c", "store seg=a1 lsn=1 volume=c"];
@@ -133,7 +145,7 @@ Deno.test("a cloned or restored volume inherits the names of its source, not the
   );
 });
 
-Deno.test("`initial` comes before the first event of its volume", () => {
+Deno.test("the trace validator rejects an `initial` line after the first event of its volume", () => {
   const body = [GROUP, "initial lsn=0", "store seg=a1 lsn=1"];
   follow(lines(...body, "initial lsn=4 volume=v"));
   assertEquals(
@@ -142,12 +154,12 @@ Deno.test("`initial` comes before the first event of its volume", () => {
   );
 });
 
-Deno.test("a name may be declared later, and stays declared", () => {
+Deno.test("the trace validator accepts a segment that is declared later, or is no longer a member", () => {
   const next = "group pg=p0 members=a1@A,b1@B,d1@D write=2/all read=2/all";
   follow(lines(GROUP, "gossip seg=d1 from=c1 lsn=1", next, "store seg=c1 lsn=2", "az-down az=C"));
 });
 
-Deno.test("volumes have segments and groups of their own, and the same AZs", () => {
+Deno.test("the trace validator keeps segment names separate for each volume, but shares AZ names", () => {
   const body = [`${GROUP} volume=v1`, `${GROUP.replace("a1", "a9")} volume=v2`, "az-down az=A"];
   follow(lines(...body, "store seg=a1 lsn=1 volume=v1", "store seg=a9 lsn=1 volume=v2"));
   assertEquals(
@@ -160,20 +172,20 @@ Deno.test("volumes have segments and groups of their own, and the same AZs", () 
   );
 });
 
-Deno.test("nothing is asked of nodes, of kinds of your own, or where nothing is declared", () => {
+Deno.test("the trace validator accepts undeclared nodes, and any segment in a trace without groups", () => {
   follow(lines(GROUP, "crash node=writer", "partition nodes=a1,w", 'x-fsync x-seg="a7"'));
   follow(lines(GROUP, "open instance=r1 role=replica", "read page=7 at=1 instance=r1"));
   follow(lines("store seg=a7 lsn=1"));
 });
 
-Deno.test("many names that wait are looked at before the end", () => {
+Deno.test("the trace validator fails before the end of a trace with over 1,000 undeclared names", () => {
   const stores = Array.from({ length: 1001 }, (_, i) => `store seg=s${i} lsn=1`);
   const validator = new TraceValidator("t");
   const all = locate(lines(GROUP, ...stores));
   assertThrows(() => all.forEach((located) => validator.take(located)), TraceError, "t:4:11");
 });
 
-Deno.test("a page of two groups is rejected: names of pages are of the volume", () => {
+Deno.test("the trace validator rejects a page that is written to two protection groups of a volume", () => {
   const other = GROUP.replace("p0", "p1").replaceAll(/([abc])1@/g, "$12@");
   const write = (lsn: number, pg: string, page: string, rest = "") =>
     `write lsn=${lsn} pg=${pg} prev=0 page=${page}${rest}`;
@@ -186,7 +198,7 @@ Deno.test("a page of two groups is rejected: names of pages are of the volume", 
   follow(lines(write(1, "p0", "7", " volume=v1"), write(2, "p1", "7", " volume=v2")));
 });
 
-Deno.test("a group that is written to before it is added is left to an invariant, where growth is recorded", () => {
+Deno.test("the trace validator accepts a write to an undeclared group only if the volume can grow", () => {
   const grows = (...body: readonly string[]) =>
     [HEADER[0], `${HEADER[1]},geometry-epoch`, GROUP, ...body, ""].join("\n");
   const write = "write lsn=1 pg=p1 prev=0";
@@ -196,7 +208,7 @@ Deno.test("a group that is written to before it is added is left to an invariant
   assertThrows(() => follow(grows("geometry-epoch gepoch=1 volume=v", write)), TraceError);
 });
 
-describe("who recorded a line", () => {
+describe("the node that recorded a trace line", () => {
   for (
     const [line, node] of [
       ["store seg=a1 lsn=1 by=r", "r"],
@@ -209,11 +221,12 @@ describe("who recorded a line", () => {
       ["az-down az=A", "network"],
     ] as const
   ) {
-    it(`of \`${line}\` is ${node}`, () => assertEquals(recorderOf(parseLine(line)!), node));
+    it(`the trace line \`${line}\` counts as recorded by ${node}`, () =>
+      assertEquals(recorderOf(parseLine(line)!), node));
   }
 });
 
-describe("the clock of a node", () => {
+describe("timestamps in a wall-clock trace", () => {
   const check = (error: string, ...lines: readonly string[]) => {
     const clocks = new TraceValidator("a.trace");
     const trace = ["trace version=1 clock=wall" + error, "declares kinds=vdl", ...lines, ""];
@@ -221,16 +234,16 @@ describe("the clock of a node", () => {
   };
   const back = ["vdl lsn=1 by=w t=200", "vdl lsn=1 by=w t=100"];
 
-  it("may go back by less than clocks may differ", () => {
+  it("the trace validator lets a node's clock go back within the declared clock error", () => {
     check(" error=100", ...back);
     check(" error=0", "vdl lsn=1 by=w t=200", "vdl lsn=1 by=w2 t=100");
   });
 
-  it("needs an error bound", () => {
+  it("the trace validator rejects a wall-clock trace that declares no clock error", () => {
     assertThrows(() => check("", ...back), TraceError, 'Expected "error=" with clock=wall; add');
   });
 
-  it("is on every line but `end` and the header before the first time", () => {
+  it("the trace validator requires a timestamp on every event of a wall-clock trace", () => {
     const timed = "vdl lsn=1 t=1";
     const header = "lal records=9";
     check(" error=1", header, timed, "end");
@@ -239,12 +252,12 @@ describe("the clock of a node", () => {
     }
   });
 
-  it("counts no nanoseconds, beside which the error would be too small", () => {
+  it("the trace validator rejects timestamps that look like nanoseconds", () => {
     const line = "vdl lsn=1 by=w t=1790000000000000000";
     assertThrows(() => check(" error=100", line), TraceError, "this seems to be nanoseconds");
   });
 
-  it("may not go back by more", () => {
+  it("the trace validator rejects a clock that goes back by more than the declared error", () => {
     const { message } = assertThrows(() => check(" error=99", ...back), TraceError);
     assertEquals(message.split("\n"), [
       "a.trace:4:18",

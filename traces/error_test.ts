@@ -1,19 +1,15 @@
-import fc from "fast-check";
 import { assertEquals, assertThrows } from "@std/assert";
 import { errorAt, nearest, TraceError } from "./error.ts";
-import { printJson } from "./json.ts";
 import { parse, parseLine } from "./parse.ts";
-import { print } from "./print.ts";
-import { anyEvent, damaged, SEED } from "./testing/generators.ts";
 
 // Tests that an error gives the file, line and column, and the expected input.
 
-function complaint(text: string): TraceError {
+function errorOf(text: string): TraceError {
   return assertThrows(() => parseLine(text, "run.trace", 7), TraceError);
 }
 
-Deno.test("an error shows file, line and column, the line with a caret, and what was expected", () => {
-  const error = complaint("store seg=a1 lsn=one vepoch=2");
+Deno.test("a trace syntax error shows its position, the line with a caret, and what was expected", () => {
+  const error = errorOf("store seg=a1 lsn=one vepoch=2");
   assertEquals(
     error.message,
     [
@@ -142,8 +138,8 @@ const CASES: readonly (readonly [line: string, column: number, says: string])[] 
 
 for (const [line, column, says] of CASES) {
   const shown = line.length > 60 ? `${line.slice(0, 60)}...` : line;
-  Deno.test(`${JSON.stringify(shown)} is rejected at column ${column}: ${says.slice(0, 60)}`, () => {
-    const error = complaint(line);
+  Deno.test(`the trace parser rejects ${JSON.stringify(shown)} with an error at column ${column}`, () => {
+    const error = errorOf(line);
     assertEquals({ column: error.column, says: error.message.split("\n").at(-1) }, {
       column,
       says,
@@ -151,24 +147,10 @@ for (const [line, column, says] of CASES) {
   });
 }
 
-Deno.test("a long line is shown around its mistake, and control characters cannot reach a terminal", () => {
-  const shown = complaint(`crash node=${"a".repeat(300)} # \u001b[2J`).message.split("\n");
+Deno.test("a trace syntax error shortens a long line and escapes its control characters", () => {
+  const shown = errorOf(`crash node=${"a".repeat(300)} # \u001b[2J`).message.split("\n");
   assertEquals(shown[1]!.indexOf("\u241b"), shown[2]!.indexOf("^"));
   assertEquals(shown[1]!.length < 120 && !shown[1]!.includes("\u001b"), true);
-});
-
-Deno.test("no damaged line, in either encoding, throws anything but a TraceError", () => {
-  const written = anyEvent.chain((event) => fc.constantFrom(print(event), printJson(event)));
-  const law = fc.property(written.chain(damaged), (line) => {
-    try {
-      parseLine(line);
-    } catch (error) {
-      if (!(error instanceof TraceError)) throw error;
-      const [, , caret] = error.message.split("\n");
-      return error.column >= 1 && error.column <= line.length + 2 && caret !== undefined;
-    }
-  });
-  fc.assert(law, { seed: SEED, numRuns: 3000 });
 });
 
 const TRACE = "trace version=1 clock=order";
@@ -179,7 +161,7 @@ function rejection(...lines: string[]): string {
   return `${error.line}:${error.column} ${error.message.split("\n").at(-1)}`;
 }
 
-Deno.test("header, declarations, events, end: that is a trace", () => {
+Deno.test("the trace parser accepts a header, declarations, events and `end`, in this order", () => {
   const lines = [
     "# note",
     "",
@@ -204,13 +186,13 @@ Deno.test("header, declarations, events, end: that is a trace", () => {
   ]);
 });
 
-Deno.test("a polled kind is declared, and the profile allows the kinds of the neighbours", () => {
+Deno.test("the trace parser accepts polled event kinds, and other designs' kinds under their profile", () => {
   const header = "trace version=2 clock=order profile=neighbours";
   const lines = [header, "declares kinds=decrypt polled=vdl", "vdl lsn=1", "decrypt key=k"];
   assertEquals(parse(lines.join("\n")).length, 4);
 });
 
-Deno.test("errorAt marks the value of a field, or the end of the line, in both encodings", () => {
+Deno.test("a trace error underlines the value of the named field, or else the end of the line", () => {
   const marked = (text: string, field: string | undefined) =>
     errorAt({ file: "t", line: 1, text }, field, "more").message.split("\n")[2]!.slice(6);
   const line = 'read value="a at=1" at=17 page=x # lsn=2';
@@ -238,87 +220,87 @@ const REJECTED: readonly (readonly [why: string, lines: readonly string[], says:
     "1:2 Expected the header first, such as `trace version=2 clock=order`",
   ],
   [
-    "a version of the future",
+    "a format version that is too new",
     ["trace version=3 clock=order"],
     "1:15 Expected a version from 1 to 2; this reader does not know version 3",
   ],
   [
-    "an unknown kind in `polled`",
+    "an unknown event kind in `polled=`",
     [TRACE, "declares kinds=scl polled=scl,sc"],
     '2:31 Expected an event kind; did you mean "scl"?',
   ],
   [
-    "a neighbour's kind in `declares` without the profile",
+    "another design's event kind in `declares` without profile=neighbours",
     [TRACE, "declares kinds=vdl,vote"],
     `2:20 Expected an event kind; vote ${NEEDS_PROFILE}`,
   ],
   [
-    "a neighbour's header line without the profile",
+    "another design's header line without profile=neighbours",
     [TRACE, "disks nodes=d quorum=1"],
     `2:1 Expected an event kind; disks ${NEEDS_PROFILE}`,
   ],
   [
-    "the profile of the neighbours with wall clocks",
+    "profile=neighbours together with wall clocks",
     ["trace version=2 clock=wall error=1 profile=neighbours"],
     "1:23 Expected clock=order; profile=neighbours supports no other clock",
   ],
   ["a second header", [TRACE, DECLARES, TRACE], "3:1 Expected one header: a file holds one trace"],
   [
-    "an event before `declares`",
+    "an event before the `declares` line",
     [TRACE, "vdl lsn=1"],
     "2:1 Expected `declares kinds=...` before the first event; it lists the kinds that are recorded",
   ],
   [
-    "a kind that nobody knows in `declares`",
+    "an unknown event kind in the `declares` line",
     [TRACE, "declares kinds=vdl,vcd"],
     '2:20 Expected an event kind; did you mean "vcl"?',
   ],
   [
-    "a part of another word in `declares`",
+    "a truncated event kind in the `declares` line",
     [TRACE, "declares kinds=vdl,declare"],
     '2:20 Expected an event kind; did you mean "declares"?',
   ],
   [
-    "a kind that `declares` does not name",
+    "an event whose kind is not declared",
     [TRACE, DECLARES, "vdl lsn=1", " vcl lsn=1"],
     "4:2 Expected a kind of the `declares` line; add vcl to kinds=, or to polled= if some of its lines are missing",
   ],
   [
-    "an event after events and the end",
+    "a second `end` line",
     [TRACE, DECLARES, "vdl lsn=1", "end", "end"],
     "5:1 Expected nothing after `end`",
   ],
   [
-    "`declares` after an event",
+    "a `declares` line after an event",
     [TRACE, DECLARES, "vdl lsn=1", DECLARES],
     "4:1 Expected `declares` before the first event",
   ],
   [
-    "`sees`, the former word, after an event",
+    "`sees`, an alias of `declares`, after an event",
     [TRACE, DECLARES, "vdl lsn=1", " sees kinds=vdl"],
     "4:2 Expected `declares` before the first event",
   ],
   [
-    "an event after the end",
+    "an event after the `end` line",
     [TRACE, DECLARES, "end", "vdl lsn=1"],
     "4:1 Expected nothing after `end`",
   ],
   [
-    "a setting after the end",
+    "a setting after the `end` line",
     [TRACE, DECLARES, "end", "lal records=1"],
     "4:1 Expected nothing after `end`",
   ],
   [
-    "JSON in a file of lines",
+    "a JSON line in a text trace",
     [TRACE, '{"kind":"end"}'],
     "2:1 Expected an event kind; one file is either JSON Lines or lines such as `vdl lsn=17`",
   ],
 ];
 
 for (const [why, lines, says] of REJECTED) {
-  Deno.test(`${why} is rejected`, () => assertEquals(rejection(...lines), says));
+  Deno.test(`the trace parser rejects ${why}`, () => assertEquals(rejection(...lines), says));
 }
 
-Deno.test("a misspelled name in capitals gets its suggestion", () => {
+Deno.test("the spelling suggestion finds the nearest name for a misspelt upper-case name", () => {
   assertEquals(nearest("SUBMIT_ORDR", ["CANCEL", "SUBMIT_ORDER"]), "SUBMIT_ORDER");
 });

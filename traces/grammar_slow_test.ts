@@ -16,14 +16,14 @@ import { anyEvent, damaged, eventOfKind, SEED } from "./testing/generators.ts";
 
 // Tests that Ohm parses the first line of each shape, and that the derived matchers agree with Ohm.
 
-Deno.test("trace.ohm.recipe is compiled from trace.ohm", () => {
+Deno.test("the precompiled trace grammar (trace.ohm.recipe) is up to date with trace.ohm", () => {
   assertEquals(recipe, recipeText(), OUT_OF_DATE);
 });
 
 for (const [text, own] of [[source, grammar], [jsonSource, jsonGrammar]] as const) {
   for (const { grammar: name, rule, example, shouldMatch } of extractExamples(text)) {
     const verb = shouldMatch ? "accepts" : "rejects";
-    Deno.test(`${name}: ${rule} ${verb} ${JSON.stringify(example)}`, () => {
+    Deno.test(`the rule ${rule} of the ${name} grammar ${verb} ${JSON.stringify(example)}`, () => {
       assertEquals(own().match(example, rule).succeeded(), shouldMatch);
     });
   }
@@ -46,11 +46,13 @@ function linesParsedByOhm(run: () => void): string[] {
   return lines;
 }
 
-Deno.test("the reader gives Ohm each kind of a shipped trace, and no shape twice", () => {
+Deno.test("the trace parser runs the full grammar only once for lines of the same shape", () => {
   // The extra field gives the lines shapes that no other test has put into the cache.
   const fresh = shipped.replace(/^[a-z-]+/gm, "$& x-fresh=1");
   let events: TraceEvent[] = [];
-  const parsed = linesParsedByOhm(() => events = parse(fresh));
+  const parsed = linesParsedByOhm(() => {
+    events = parse(fresh);
+  });
   const kinds = new Set(parsed.map((line) => line.split(" ")[0]));
   for (const { kind } of events) assert(kinds.has(kind), `no ${kind} line reached Ohm`);
   assert(parsed.length < events.length / 5, `Ohm parsed ${parsed.length} of ${events.length}`);
@@ -72,7 +74,7 @@ function readWithOhm(line: string): TraceEvent | undefined {
   return build(tokens);
 }
 
-Deno.test("matchers read a shipped trace as Ohm does", () => {
+Deno.test("the trace parser's fast path and the full grammar agree on a recorded etcd trace", () => {
   for (const line of shipped.split("\n")) assertEquals(parseLine(line), readWithOhm(line));
 });
 
@@ -87,7 +89,7 @@ function matchesAndAgrees(first: string, other: string): boolean {
   return true;
 }
 
-Deno.test("a matcher reads every line that differs only in numbers and names, as Ohm does", () => {
+Deno.test("the trace parser's fast path handles lines that differ only in numbers and names", () => {
   const pairs = anyEvent.chain((event) => fc.tuple(fc.constant(event), eventOfKind(event.kind)));
   const law = fc.property(pairs, fc.boolean(), ([event, donor], isHex) => {
     const other: Record<string, unknown> = { ...event };
@@ -101,7 +103,7 @@ Deno.test("a matcher reads every line that differs only in numbers and names, as
   fc.assert(law, { seed: SEED, numRuns: 500 });
 });
 
-Deno.test("a matcher accepts a damaged line only with the result that Ohm gives", () => {
+Deno.test("the trace parser's fast path agrees with the full grammar on corrupted lines", () => {
   const counts = { matched: 0, unmatched: 0 };
   const pairs = anyEvent.map((event) => print(event))
     .chain((line) => fc.tuple(fc.constant(line), damaged(line)));
@@ -112,7 +114,7 @@ Deno.test("a matcher accepts a damaged line only with the result that Ohm gives"
   assert(counts.matched > 200 && counts.unmatched > 1000, JSON.stringify(counts));
 });
 
-Deno.test("a number that is too large is rejected in a known shape, at its own column", () => {
+Deno.test("the trace parser's fast path reports an oversized LSN at the right column", () => {
   const cache = new ShapeCache(parseShape);
   cache.read("scl seg=a lsn=1");
   let column;
@@ -124,7 +126,7 @@ Deno.test("a number that is too large is rejected in a known shape, at its own c
   assertEquals(column, 20);
 });
 
-Deno.test("the fields of a line may be in any order, and are printed in one order", () => {
+Deno.test("the fields of a trace line are parsed in any order, and printed in a fixed order", () => {
   const shuffled = anyEvent.chain((event) => {
     const [kind, ...fields] = print(event).match(/(?:[^ "]|"(?:[^"\\]|\\.)*")+/g)!;
     const order = fc.shuffledSubarray(fields, { minLength: fields.length });
@@ -135,7 +137,7 @@ Deno.test("the fields of a line may be in any order, and are printed in one orde
   assertEquals(print(parseLine("scl x-a=1 t=5 lsn=1 seg=a")!), "scl seg=a lsn=1 t=5 x-a=1");
 });
 
-Deno.test("a line with too many names for a matcher is read by Ohm", () => {
+Deno.test("the trace parser reads a line that lists 2,000 nodes", () => {
   const nodes = Array.from({ length: 2000 }, (_, i) => `n${i}`);
   assertEquals(parseLine(`partition nodes=${nodes}`), { kind: "partition", nodes });
 });

@@ -2,14 +2,14 @@ import fc from "fast-check";
 import { assertEquals, assertLess } from "@std/assert";
 import { Names } from "./names.ts";
 
-Deno.test("names that are counted take no room, though they come out of order", () => {
+Deno.test("a compact name set stores 9,000 numbered names in fewer than 100 entries", () => {
   const names = new Names();
   for (let n = 0; n < 9000; n++) names.add(`client-${n % 3}/${Math.floor(n / 3) ^ 3}`);
   assertEquals(names.size, 9000);
   assertLess(names.entries, 100);
 });
 
-Deno.test("ranges have the names that were added, and no other (property)", () => {
+Deno.test("a compact name set contains exactly the names that were added to it", () => {
   const stem = fc.constantFrom("t", "t0", "t1", "", "900719925474099");
   const name = fc.tuple(stem, fc.option(fc.nat(40), { nil: "" })).map((parts) => parts.join(""));
   const first = Array.from({ length: 64 }, (_, i) => `first-${i}`);

@@ -43,7 +43,7 @@ function rejection(bytes: Uint8Array<ArrayBuffer>, size = 1000): Promise<TraceEr
 
 const jsonl = parse(TEXT).map((event) => `${printJson(event)}\n`).join("");
 
-Deno.test("a stream reads as the whole text does, wherever its pieces end", async () => {
+Deno.test("a streamed trace yields the same events wherever its chunks end", async () => {
   const law = fc.asyncProperty(
     fc.constantFrom(TEXT, jsonl),
     fc.integer({ min: 1, max: 40 }),
@@ -54,24 +54,24 @@ Deno.test("a stream reads as the whole text does, wherever its pieces end", asyn
   await fc.assert(law, { seed: SEED, numRuns: 80 });
 });
 
-Deno.test("gzip is recognised by its first bytes, even when they come alone", async () => {
+Deno.test("the trace reader detects gzip even if the first bytes arrive one at a time", async () => {
   const packed = await gzipped(bytesOf(TEXT));
   for (const size of [1, 2, 7, 1000]) {
     assertEquals(await read(inPieces(packed, size)), locate(TEXT));
   }
 });
 
-Deno.test("both encodings hold the same events", () => {
+Deno.test("a text trace and its JSON Lines form parse to the same events", () => {
   assertEquals(parse(jsonl), parse(TEXT));
 });
 
-Deno.test("a byte order mark and Windows line ends change nothing", async () => {
+Deno.test("the trace reader ignores a byte order mark and Windows line endings", async () => {
   const text = `\ufeff${TEXT.replaceAll(/\r?\n/g, "\r\n")}`;
   assertEquals(parse(text), parse(TEXT));
   assertEquals(await read(inPieces(bytesOf(text), 5)), locate(text));
 });
 
-Deno.test("gzip of several members reads as one, however its bytes come", async () => {
+Deno.test("the trace reader reads concatenated gzip members as one trace", async () => {
   const members = await Promise.all(
     [TEXT.slice(0, 40), "", TEXT.slice(40)].map(bytesOf).map(gzipped),
   );
@@ -81,7 +81,7 @@ Deno.test("gzip of several members reads as one, however its bytes come", async 
   }
 });
 
-Deno.test("gzip that is cut, damaged or followed by other bytes is refused", async () => {
+Deno.test("the trace reader rejects gzip data that is truncated, corrupt or followed by other bytes", async () => {
   const packed = await gzipped(bytesOf(TEXT));
   const damaged = packed.slice();
   damaged[20]! ^= 0xff;
@@ -102,7 +102,7 @@ Deno.test("gzip that is cut, damaged or followed by other bytes is refused", asy
   }
 });
 
-Deno.test("text that is not UTF-8 is refused at its line and column", async () => {
+Deno.test("the trace reader rejects invalid UTF-8, and reports its line and column", async () => {
   const good = bytesOf(`${HEADER}crash node="é`);
   const bad = Uint8Array.from([...good, 0xc3, 0x28, ...bytesOf('"\nend\n')]);
   for (const size of [1, 9, 1000]) {
@@ -113,7 +113,7 @@ Deno.test("text that is not UTF-8 is refused at its line and column", async () =
   assertEquals((await rejection(utf16)).message.endsWith("it looks like UTF-16"), true);
 });
 
-Deno.test("a last line that may have been cut is refused, one that cannot have been is taken", async () => {
+Deno.test("the trace reader rejects a last line without a newline only if it may be truncated", async () => {
   for (const last of ["vdl lsn=12", "vdl lsn=", "store"]) {
     const { line, expected } = await rejection(bytesOf(`${HEADER}vdl lsn=1\n${last}`));
     assertEquals({ line, expected }, { line: 4, expected: "a line break" });
@@ -127,7 +127,7 @@ Deno.test("a last line that may have been cut is refused, one that cannot have b
   assertEquals(cut.expected, "a line break");
 });
 
-Deno.test("a line without end is refused before it fills the memory", async () => {
+Deno.test("the trace reader rejects an endless line before it has read 1 MB", async () => {
   let sent = 0;
   const endless = new ReadableStream<Uint8Array>({
     pull(controller) {
@@ -140,19 +140,19 @@ Deno.test("a line without end is refused before it fills the memory", async () =
   assertEquals(sent < 1_000_000, true);
 });
 
-Deno.test("a line of many characters is refused where it should have ended", async () => {
+Deno.test("the trace reader rejects a line of more than 65,536 characters", async () => {
   const { line, column } = await rejection(bytesOf(`${HEADER}# ${"é".repeat(70_000)}\nend\n`));
   assertEquals({ line, column }, { line: 3, column: 65_537 });
 });
 
-Deno.test("a stream without an event is refused", async () => {
+Deno.test("the trace reader rejects a stream that has no events", async () => {
   for (const text of ["", "\n\n# nothing\n"]) {
     const { message } = await rejection(bytesOf(text));
     assertEquals(message.endsWith("the trace is empty"), true);
   }
 });
 
-Deno.test("an error of the source is not blamed on the trace", async () => {
+Deno.test("the trace reader passes on an I/O error, and does not report it as a syntax error", async () => {
   const failing = (first: Uint8Array<ArrayBuffer>) =>
     ReadableStream.from((async function* () {
       yield first;
@@ -164,7 +164,7 @@ Deno.test("an error of the source is not blamed on the trace", async () => {
   }
 });
 
-Deno.test("the source is cancelled when the reader stops, packed or not", async () => {
+Deno.test("the trace reader cancels its input, plain or gzip, when the caller stops reading", async () => {
   const lines = bytesOf(`${HEADER}${"vdl lsn=1\n".repeat(9000)}`);
   for (const chunk of [lines, await gzipped(lines)]) {
     let cancelled = false;
@@ -179,7 +179,7 @@ Deno.test("the source is cancelled when the reader stops, packed or not", async 
   }
 });
 
-Deno.test("events before an error are handed out", async () => {
+Deno.test("the trace reader yields earlier events in order before it reports a syntax error", async () => {
   const seen: number[] = [];
   const lines = `${HEADER}${"vdl lsn=1\n".repeat(20_000)}vdl\n`;
   const error = await assertRejects(async () => {

@@ -14,11 +14,11 @@ import { anyEvent, SEED } from "./testing/generators.ts";
 
 // Tests that the schema file and the README are current, and agree with the reader.
 
-Deno.test("trace.schema.json is generated from the vocabulary", () => {
+Deno.test("the JSON Schema of traces (trace.schema.json) is up to date with the event definitions", () => {
   assertEquals(file, schemaText(), OUT_OF_DATE);
 });
 
-Deno.test("the kinds of the neighbours have their own table, and are in no other list", () => {
+Deno.test("the event kinds of other database designs are documented apart from those of storage", () => {
   for (const kind of Object.keys(NEIGHBOUR_EVENTS)) {
     const row = `| \`${kind} `;
     assert(neighbourKindsTable().includes(row) && !kindsTable().includes(row), kind);
@@ -88,7 +88,7 @@ function isRead(json: unknown): boolean {
   }
 }
 
-Deno.test("the schema takes what is written, and agrees with the reader on damaged objects", () => {
+Deno.test("the JSON Schema of traces and the trace parser agree on valid and corrupted events", () => {
   const taken = fc.property(anyEvent, (event) => fits(whole, JSON.parse(printJson(event))));
   fc.assert(taken, { seed: SEED, numRuns: 200 });
   const counts = { read: 0, rejected: 0 };
@@ -108,7 +108,7 @@ function blocks(language: string): string[] {
   return [...readme.matchAll(fence)].map(([, body]) => body!);
 }
 
-Deno.test("the traces in the README are traces, and go through the other encoding unchanged", () => {
+Deno.test("the example traces in traces/README.md parse, and convert between text and JSON", () => {
   assertEquals([blocks("trace").length, blocks("jsonl").length], [1, 1]);
   for (const text of [...blocks("trace"), ...blocks("jsonl")]) {
     const events = parse(text);
@@ -117,7 +117,7 @@ Deno.test("the traces in the README are traces, and go through the other encodin
   }
 });
 
-Deno.test("the errors in the README are the errors of those lines", () => {
+Deno.test("the error messages in traces/README.md match those of the trace parser", () => {
   const shown = blocks("error");
   assertEquals(shown.length, 2);
   for (const block of shown) {

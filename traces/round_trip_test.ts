@@ -1,4 +1,3 @@
-import fc from "fast-check";
 import { assertEquals, assertThrows } from "@std/assert";
 import type { QuorumRule } from "../model/basics.ts";
 import { TraceError } from "./error.ts";
@@ -6,32 +5,14 @@ import type { EventOf, TraceEvent } from "./events.ts";
 import { fromJson, printJson, toJson } from "./json.ts";
 import { parseLine } from "./parse.ts";
 import { print } from "./print.ts";
-import { ALL_KINDS, anyEvent, eventOfKind, SEED } from "./testing/generators.ts";
+import { testProperties } from "./testing/properties.ts";
 import { DEPTH_MAX, depthOf } from "./values.ts";
 
 // Tests that converting between an event, a line and a JSON object loses nothing.
 
-for (const kind of ALL_KINDS) {
-  Deno.test(`every ${kind} reads back as it was printed, in both encodings`, () => {
-    const law = fc.property(eventOfKind(kind), (event) => {
-      assertEquals(parseLine(print(event)), event);
-      assertEquals(parseLine(print(event, { lsn: "hex" })), event);
-      assertEquals(parseLine(printJson(event)), event);
-      assertEquals(fromJson(toJson(event)), event);
-    });
-    fc.assert(law, { seed: SEED, numRuns: 20 });
-  });
-}
+testProperties(5);
 
-Deno.test("a line that goes through JSON comes back as the same text", () => {
-  const law = fc.property(anyEvent, (event) => {
-    const line = print(event);
-    assertEquals(print(parseLine(printJson(parseLine(line)!))!), line);
-  });
-  fc.assert(law, { seed: SEED, numRuns: 300 });
-});
-
-Deno.test("an LSN is exact up to 2^64-1, however it is written", () => {
+Deno.test("the trace parser reads LSNs up to 2^64-1 exactly, in decimal, hexadecimal and JSON", () => {
   const last = 18_446_744_073_709_551_615n;
   for (
     const text of [
@@ -55,20 +36,20 @@ Deno.test("an LSN is exact up to 2^64-1, however it is written", () => {
   assertEquals(print({ kind: "vdl", lsn: 0x15232a8n }, { lsn: "hex" }), "vdl lsn=0/15232A8");
 });
 
-Deno.test("`sees` is read as `declares`, in both encodings", () => {
+Deno.test("the trace parser reads `sees` as an alias of `declares`, in text and in JSON", () => {
   const event: TraceEvent = { kind: "declares", kinds: ["vdl"] };
   assertEquals(parseLine("sees kinds=vdl"), event);
   assertEquals(parseLine('{"kind":"sees","kinds":["vdl"]}'), event);
   assertEquals(print(event), "declares kinds=vdl");
 });
 
-Deno.test("a flag that is false is a flag that is absent", () => {
+Deno.test("a trace event's flag that is false is printed and parsed as an absent flag", () => {
   const write = { kind: "write", lsn: 1n, pg: "p0", prev: 0n } as const;
   assertEquals(print({ ...write, cpl: false }), print(write));
   assertEquals(fromJson({ ...toJson(write), cpl: false }), write);
 });
 
-Deno.test("a rule of one part is that part", () => {
+Deno.test("an `and` or `or` of a single quorum rule is printed as that rule", () => {
   const count = { count: 4, of: "all" } as const;
   const group = {
     kind: "group",
@@ -80,7 +61,7 @@ Deno.test("a rule of one part is that part", () => {
   assertEquals(parseLine(printJson(event)), { ...group, write: count, read: count });
 });
 
-Deno.test("an event that has no line is rejected when it is written", () => {
+Deno.test("the trace printer rejects an event with an empty or out-of-range field", () => {
   const all = { count: 1, of: "all" } as const;
   const members = [{ segment: "a1", az: "A", kind: "full" }] as const;
   const none: TraceEvent[] = [
@@ -122,7 +103,7 @@ const WRITTEN: readonly (readonly [QuorumRule, string])[] = [
 ];
 
 for (const [rule, text] of WRITTEN) {
-  Deno.test(`${text} is read and written as one rule`, () => {
+  Deno.test(`the quorum rule ${text} is printed and parsed without change`, () => {
     const line = `group pg=p0 members=a1@A write=${text} read=4/all`;
     assertEquals(print(groupWith(rule)), line);
     assertEquals(parseLine(line), groupWith(rule));
@@ -139,7 +120,7 @@ function nestedText(depth: number): string {
   return depth === 1 ? "4/all" : `3/full${depth % 2 === 0 ? "&" : "|"}(${nestedText(depth - 1)})`;
 }
 
-Deno.test("a rule may be nested only so deep, in either encoding", () => {
+Deno.test("the trace parser and printer reject a quorum rule that is nested too deeply", () => {
   const line = (depth: number) => `group pg=p0 members=a1@A write=${nestedText(depth)} read=4/all`;
   const json = (depth: number) => JSON.stringify(groupWith(nested(depth)));
   const deepest = groupWith(nested(DEPTH_MAX));

@@ -10,8 +10,8 @@ const decide = (...readings: Reading[]) =>
   trial([{ id: "9-1", says: "", source: "", readings }])[0]!.findings
     .map(({ isTrue, evidence }) => `${isTrue} by ${evidence}`);
 
-describe("each kind of evidence can come out either way", () => {
-  it("an invariant, for the model and for a mutant", () => {
+describe("the kinds of evidence for a published claim", () => {
+  it("a claim that an invariant holds is true for the correct model, and false for a planted bug", () => {
     const found = decide(
       that("").holds("H2", "keys"),
       that("")
@@ -20,14 +20,14 @@ describe("each kind of evidence can come out either way", () => {
     assertEquals(found, ["true by invariant", "false by counterexample"]);
   });
 
-  it("a rule that is needed for an invariant, and one that is not", () => {
+  it("a claim that a bug violates an invariant is true only if the model checker finds a violation", () => {
     const found = decide(
       ...["H2", "H1"].map((code) => that("").breaks(code, "keys", "disabled-key-unwraps")),
     );
     assertEquals(found, ["true by witness", "false by invariant"]);
   });
 
-  it("a situation that comes about, and one that does not", () => {
+  it("claims that an event sometimes or never occurs are decided by whether it is reachable", () => {
     const { sometimes, never } = that("");
     const [seen, unseen] = ["k1", "k9"].map((name) => on("decrypt", (_, { key }) => key === name));
     assertEquals(
@@ -38,7 +38,7 @@ describe("each kind of evidence can come out either way", () => {
     );
   });
 
-  it("a condition on states", () => {
+  it("a claim about all states of the model is false if the model checker finds a counterexample", () => {
     const found = decide(
       that("").always("keys", () => undefined),
       that("").always("tiny", "two-of-three-is-enough"),
@@ -46,13 +46,13 @@ describe("each kind of evidence can come out either way", () => {
     assertEquals(found, ["true by invariant", "false by counterexample"]);
   });
 
-  it("a count, and a source that cannot tell", () => {
+  it("a claim can be refuted by counting, or left open if its source does not decide it", () => {
     const found = decide(that("").counted(() => [false, ""]), that("").bySource(null, ""));
     assertEquals(found, ["false by enumeration", "null by source"]);
   });
 });
 
-it("a reading that its scope never puts to the test gets no verdict", () => {
+it("checking a claim throws if the search never triggers the invariant or event that it names", () => {
   for (
     const reading of [
       that("It holds.").holds("X1", "keys"),
@@ -65,7 +65,7 @@ it("a reading that its scope never puts to the test gets no verdict", () => {
   assertThrows(() => decide(that("").holds("X9", "keys")), Error, "names X9");
 });
 
-it("a verdict follows from the readings", () => {
+it("a claim is true, partly true, false or open according to the results of its interpretations", () => {
   const of = (id: string, ...values: (boolean | null)[]) =>
     verdictOf(id, values.map((isTrue) => ({ isTrue })));
   assertEquals(
@@ -85,8 +85,8 @@ it("a verdict follows from the readings", () => {
   ]);
 });
 
-describe("the claims", () => {
-  it("are those on record; the full trial is held in spec/exhaustive/claims.ts", () => {
+describe("the list of published claims", () => {
+  it("the list of published claims matches the claims recorded in verdicts.json", () => {
     assertEquals(
       allClaims.map(({ id, says, readings }) => [id, says, readings.map(({ says }) => says)]),
       recordedClaims.map((
@@ -95,13 +95,13 @@ describe("the claims", () => {
     );
   });
 
-  it("are numbered without a gap or a number twice", () => {
+  it("the published claims of each document are numbered consecutively", () => {
     for (const [document, same] of Map.groupBy(allClaims, ({ id }) => id[0])) {
       assertEquals(same.map(({ id }) => id), same.map((_, nth) => `${document}-${nth + 1}`));
     }
   });
 
-  it("ask only of scopes that are small", () => {
+  it("each published claim is checked in a scope that is small enough to search completely", () => {
     const asked = allClaims.flatMap(({ readings }) =>
       readings.flatMap((one) => "scope" in one ? one.scope : [])
     );

@@ -1,18 +1,18 @@
 import { assertEquals, assertThrows } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { postgres, type Workload } from "../../model/mod.ts";
-import { mutants } from "../mutants/catalogue.ts";
+import { mutantNamed } from "../mutants/catalogue.ts";
 import { observed } from "../refinement/neighbours.ts";
 import { compare, measure } from "./compare.ts";
 import { classicPostgres } from "./contenders.ts";
 import { BYTES } from "./meter.ts";
 
-describe("the comparison, counted by hand", () => {
+describe("the cost comparison of database designs, against figures calculated by hand", () => {
   const { designs, published } = compare();
   const of = (name: string) => designs.find((design) => design.name === name)!;
   const log = BYTES.change + BYTES.commit;
 
-  it("Aurora sends six copies of the log, and waits for four of them to answer", () => {
+  it("in the cost comparison, Aurora sends the log to six segments and waits for four acks", () => {
     const { alone, together, wait, replayed, lostWithAz } = of("Aurora");
     assertEquals([alone!.writes, together!.writes, alone!.bytes], [6, 6 / 8, 6 * log]);
     assertEquals([wait, replayed, lostWithAz], [
@@ -22,24 +22,24 @@ describe("the comparison, counted by hand", () => {
     ]);
   });
 
-  it("PostgreSQL logs and writes each page once for two transactions, and has one AZ", () => {
+  it("in the cost comparison, PostgreSQL writes a page per two transactions, and loses all with its AZ", () => {
     const { alone, together, replayed, lostWithAz } = of("PostgreSQL");
     assertEquals([alone!.writes, together!.writes], [1 + 1 / 2, 1 / 8 + 1 / 2]);
     assertEquals([alone!.bytes, replayed, lostWithAz], [log + BYTES.page, 2 * 8, 24]);
   });
 
-  it("mirrored MySQL sends two logs and each page twice, over five links and back", () => {
+  it("in the cost comparison, mirrored MySQL writes two logs and its pages to four disks", () => {
     const { alone, wait } = of("MySQL, mirrored");
     assertEquals([alone!.writes, alone!.diskWrites, wait!.rounds], [2 + 1, 4 * 3, 2 * 5 * 2]);
   });
 
-  it("an asynchronous follower misses a whole batch, and a DSQL snapshot nothing", () => {
+  it("in the cost comparison, an asynchronous replica lags by a batch, and a DSQL snapshot by nothing", () => {
     const names = ["Aurora", "MySQL, binlog", "Logical", "Global", "DSQL"];
     assertEquals(names.map((name) => of(name).late), [8, 8, 8, 8, 0]);
     assertEquals(of("MySQL, binlog").lostWithAz, 8);
   });
 
-  it("several writers wait for a journal, and for what keeps them apart", () => {
+  it("in the cost comparison, multi-writer commits wait for the journal and for conflict handling", () => {
     const journal = 1 + 2 + 1;
     const rounds = (name: string) => [of(name).wait!.rounds, of(name).waitInConflict!.rounds];
     assertEquals(rounds("Global order"), [journal, journal]);
@@ -51,7 +51,7 @@ describe("the comparison, counted by hand", () => {
     assertEquals(rounds("DSQL"), [1 + journal, 2 + 1 + journal]);
   });
 
-  it("says of published figures that some are reproduced, and others not", () => {
+  it("the cost comparison marks some published figures as reproduced, and others as not", () => {
     assertEquals(
       new Set(published.map(({ isReproduced }) => isReproduced)),
       new Set([true, false]),
@@ -59,8 +59,8 @@ describe("the comparison, counted by hand", () => {
   });
 });
 
-it("a run that breaks an invariant, or cannot happen, gives no figures", () => {
-  const mutant = mutants.find(({ name }) => name === "page-before-its-wal")!;
+it("the cost comparison rejects a run that violates an invariant or takes an impossible step", () => {
+  const mutant = mutantNamed("page-before-its-wal");
   const system = (workload: Workload) => observed("hasty", postgres(workload, "on"), mutant);
   const commit: typeof classicPostgres.commit = (batch, done) =>
     classicPostgres.commit(batch, done)

@@ -5,41 +5,55 @@ import { storageScopes } from "../../model/basics.ts";
 import { recovery, storageMachines, storageSystem, writerConfig } from "../../model/mod.ts";
 import { allInvariants } from "../invariants/catalogue.ts";
 import { livenessRequirements } from "../search/liveness_requirements.ts";
-import { counterexampleLengths, livenessMutants, mutants } from "../mutants/catalogue.ts";
+import {
+  counterexampleLengths,
+  livenessMutants,
+  mutantNamed,
+  mutants,
+} from "../mutants/catalogue.ts";
 import { observableStorage } from "../refinement/storage.ts";
 import { modelProperties } from "../search/properties.ts";
 import { recordedRuns } from "../search/scopes.ts";
 import {
   assertMutantIsCaught,
   assertRefutedByNoShorterPath,
+  catcherOf,
   quicklyRefuted,
   quickMutants,
 } from "../testing/searches.ts";
 import { verify, verifyLiveness } from "../search/verify.ts";
 import { refutedClaims } from "../witnesses/catalogue.ts";
 
-describe("mutants", () => {
+describe("planted bugs (mutants)", () => {
   for (const mutant of mutants.filter((mutant) => !quickMutants.has(mutant))) {
-    it(`${mutant.name} is caught by ${mutant.caughtBy}, in the model and in its trace`, () => {
+    it(`the model checker and the monitor find that the bug ${mutant.name} violates ${catcherOf(mutant)}`, () => {
       assertMutantIsCaught(mutant);
     });
   }
 
+  it("the model checker finds a lost commit in 15 steps if the old writer is not fenced", () => {
+    const mutant = mutantNamed("old-writer-not-fenced");
+    const invariants = allInvariants.filter(({ code }) => code === "D1a");
+    const { violation } = verify(mutant.scope, { mutant, invariants }).exploration;
+    assertEquals(violation?.path.length, 15);
+  });
+
   for (const mutant of livenessMutants) {
-    it(`${mutant.name} breaks no invariant of single steps`, () => {
+    it(`the planted liveness bug ${mutant.name} violates no safety invariant`, () => {
       const { exploration } = verify(mutant.scope, { mutant });
       assertEquals([exploration.complete, exploration.violations], [true, []]);
     });
   }
 });
 
-describe("refuted claims", () => {
+describe("plausible but false claims", () => {
   for (const claim of refutedClaims.filter((claim) => !quicklyRefuted.includes(claim))) {
-    it(`${claim.id} is refuted by no shorter path`, () => assertRefutedByNoShorterPath(claim));
+    it(`the recorded counterexample to the false claim ${claim.id} is a shortest one`, () =>
+      assertRefutedByNoShorterPath(claim));
   }
 });
 
-Deno.test("that a write quorum is fenced before anybody is asked is more than the invariants need", () => {
+Deno.test("no invariant is violated if a recovery starts reading after it has fenced only one segment", () => {
   const { bounds } = storageScopes["recovery"]!;
   const hasty = recovery(writerConfig(bounds)).provide({
     guards: { isFenced: ({ context }) => Object.keys(context.fenced).length > 0 },
@@ -52,7 +66,7 @@ Deno.test("that a write quorum is fenced before anybody is asked is more than th
   assertGreater(found.states, recordedRuns.find(({ scope }) => scope === "recovery")!.states);
 });
 
-describe("a mutant that keeps somebody waiting", () => {
+describe("planted bugs that prevent progress", () => {
   for (const mutant of [...mutants, ...livenessMutants]) {
     const { name, scope, caughtBy } = mutant;
     const caught = livenessRequirements.filter(({ catches }) => catches.includes(name));

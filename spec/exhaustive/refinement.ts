@@ -4,9 +4,9 @@ import { mutants } from "../mutants/catalogue.ts";
 import { scopes, systemOfScope } from "../search/scopes.ts";
 import { agreedAlarmsOnWalks } from "../testing/refinement.ts";
 
-describe("a state and the trace that leads to it give the same findings", () => {
+describe("invariant results on model states and on their traces", () => {
   for (const scope of Object.keys(scopes)) {
-    it(`on random walks of ${scope}`, () => {
+    it(`invariants give the same results on states and on traces in random walks of the scope ${scope}`, () => {
       assertEquals(agreedAlarmsOnWalks(systemOfScope(scope), 30), []);
     });
   }
@@ -14,7 +14,7 @@ describe("a state and the trace that leads to it give the same findings", () => 
   // One mutant is skipped. The model's writer discards its acks when it learns new members, but a
   // trace may still count them, so a state can violate Q3 while its trace does not.
   for (const mutant of mutants.filter(({ name }) => name !== "ack-of-a-replaced-copy")) {
-    it(`on random walks of the mutant ${mutant.name}`, () => {
+    it(`invariants give the same results on states and on traces with the planted bug ${mutant.name}`, () => {
       agreedAlarmsOnWalks(systemOfScope(mutant.scope, mutant), 10);
     });
   }

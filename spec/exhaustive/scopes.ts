@@ -3,7 +3,8 @@ import { describe, it } from "@std/testing/bdd";
 import { type ChartCoverage, explore, mergeCoverage } from "../../checker/mod.ts";
 import { unexercised } from "../../model/basics.ts";
 import { livenessRequirements } from "../search/liveness_requirements.ts";
-import { smallScopes, systemOfScope } from "../search/scopes.ts";
+import { largeScopes, smallScopes, systemOfScope } from "../search/scopes.ts";
+import { verify } from "../search/verify.ts";
 import {
   assertHappensEventually,
   assertScopeHolds,
@@ -11,15 +12,15 @@ import {
   quickScopes,
 } from "../testing/searches.ts";
 
-describe("every invariant holds in every state of", () => {
+describe("exhaustive searches of the model", () => {
   const charts: (readonly ChartCoverage[])[] = [];
   for (const scope of smallScopes.filter((scope) => !quickScopes.has(scope))) {
-    it(scope, () => {
+    it(`the model checker finds no violation in any state of the scope ${scope}`, () => {
       charts.push(assertScopeHolds(scope).exploration.charts);
     });
   }
 
-  it("scopes that together exercise every state and transition of the charts, or tell why not", () => {
+  it("the scopes together cover every state and transition of the charts, except those listed", () => {
     // The quick tests already check the invariants in these scopes, so only measure coverage here.
     const quick = [...quickScopes].map((scope) => explore(systemOfScope(scope)).charts);
     // Successive writers share one chart, so merge their coverage.
@@ -43,8 +44,19 @@ describe("every invariant holds in every state of", () => {
   });
 });
 
-describe("the liveness requirements hold in", () => {
+describe("the scopes that take minutes to search", () => {
+  for (const scope of largeScopes) {
+    it(`the model checker finds no violation in the first 2,000 states of the scope ${scope}`, () => {
+      const { exploration } = verify(scope, { maxStates: 2000 });
+      assertEquals([exploration.violation, exploration.complete], [undefined, false]);
+    });
+  }
+});
+
+describe("liveness of the model", () => {
   for (const scope of new Set(livenessRequirements.flatMap(({ scopes }) => scopes))) {
-    if (!quickLivenessScopes.has(scope)) it(scope, () => assertHappensEventually(scope));
+    if (quickLivenessScopes.has(scope)) continue;
+    it(`the liveness requirements hold in the scope ${scope}, under their fairness assumptions`, () =>
+      assertHappensEventually(scope));
   }
 });

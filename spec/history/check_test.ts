@@ -1,5 +1,6 @@
 import { assert, assertEquals, assertStringIncludes, assertThrows } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
+import { examples } from "../testing/runs.ts";
 import { checkHistory, History, HistoryError, type HistoryEvent, RULES } from "./mod.ts";
 import { historyOf, isExplained, randomHistory } from "./testing/histories.ts";
 
@@ -13,19 +14,20 @@ const anomaliesIn = (text: string) =>
   verdictsOn(historyOf(text)).flatMap(({ anomaly }) => anomaly ?? []);
 
 const CORRECT: Readonly<Record<string, string>> = {
-  "appends in sequence": "x+1; x+2 x=1,2; x=1,2",
+  "appends are read in their order": "x+1; x+2 x=1,2; x=1,2",
   "a concurrent read misses an append": "A< x+1; x=; A>; x=1",
-  "an unknown transaction never takes effect": "unknown x+1; x+2; x=2",
-  "an unknown transaction takes effect late": "unknown x+1; x=; x+2; x=2,1",
+  "a transaction of unknown outcome never takes effect": "unknown x+1; x+2; x=2",
+  "a transaction of unknown outcome takes effect late": "unknown x+1; x=; x+2; x=2,1",
   "a transaction never ends": "A< x+1; x=1",
   "a replica lags": "x+1; y+2; replica x=1 y=; replica x= y=",
   "a backtrack undoes a commit": "x+1; mark v1 m1; x+2; x=1,2; backtrack v1 m1; x+3; x=1,3",
-  "a mark has a concurrent commit": "A< x+1; mark v1 m1; A>; backtrack v1 m1; x=1",
-  "a mark lacks a concurrent commit": "A< x+1; mark v1 m1; A>; backtrack v1 m1; x=",
+  "a backtrack target includes a concurrent commit": "A< x+1; mark v1 m1; A>; backtrack v1 m1; x=1",
+  "a backtrack target excludes a concurrent commit": "A< x+1; mark v1 m1; A>; backtrack v1 m1; x=",
   "a backtrack goes forward":
     "mark v1 m1; x+1; mark v1 m2; backtrack v1 m1; x+2; x=2; backtrack v1 m2; x=1",
   "a failed backtrack changes nothing": "mark v1 m1; x+1; failed backtrack v1 m1; x=1",
-  "a replica is still before the mark": "x+1; x+2; mark v1 m1; backtrack v1 m1; replica x=1",
+  "a replica lags behind the target of a backtrack":
+    "x+1; x+2; mark v1 m1; backtrack v1 m1; replica x=1",
   "a clone and its source diverge": "x+1; clone v1 v2; x+2; v2 x+3; x=1,2; delete v1; v2 x=1,3",
 };
 
@@ -77,23 +79,24 @@ const WRONG: readonly (readonly [rule: keyof typeof RULES, name: string, history
   ["clone-keeps-fork-state", "G-single-realtime", "x+1; clone v1 v2; v2 x=1; delete v1; v2 x="],
 ];
 
-describe("a client history", () => {
+describe("the checker of client histories", () => {
   for (const [name, text] of Object.entries(CORRECT)) {
-    it(`has no anomaly where ${name}`, () => assertEquals(anomaliesIn(text), []));
+    it(`the history checker finds no anomaly when ${name}`, () =>
+      assertEquals(anomaliesIn(text), []));
   }
 
   for (const [rule, name, text] of WRONG) {
-    it(`violates ${rule} by ${name}: ${text}`, () => {
+    it(`the history checker reports ${name}, which violates ${rule}, in "${text}"`, () => {
       const [first] = anomaliesIn(text);
       assertEquals([first?.rule, first?.name], [rule, name]);
     });
   }
 
-  it("can violate every rule", () => {
+  it("every rule of the history checker has an example history that violates it", () => {
     assertEquals(new Set(WRONG.map(([rule]) => rule as string)), new Set(Object.keys(RULES)));
   });
 
-  it("is explained by the few operations involved", () => {
+  it("the history checker explains an anomaly with only the transactions involved", () => {
     const [{ operations, given, so } = {}] = anomaliesIn("z+9; x+1; z=9; y+2; replica x= y=2; z=9");
     assertEquals(operations, [
       { line: 4, text: "T4 ok on v1: append(x, 1)" },
@@ -108,26 +111,27 @@ describe("a client history", () => {
     assertEquals(so, ["T4 would come before itself"]);
   });
 
-  it("triggers no rule without a read, and leaves the commit order unknown after an anomaly", () => {
+  it("the history checker reports not applicable without reads, and unknown after a garbage read", () => {
     const verdicts = (text: string) =>
       new Set(verdictsOn(historyOf(text)).map((one) => one.verdict));
     assertEquals(verdicts("x+1; x+2"), new Set(["not-applicable"]));
     assert(verdicts("x+1; x=1; x=1,7").has("unknown"));
   });
 
-  it("has an anomaly exactly if no order of its operations explains it", () => {
+  it("the history checker agrees with a brute-force search for a valid order on random histories", () => {
+    const histories = examples(6000, 300);
     const counts = [0, 0];
-    for (let seed = 1; seed <= 6000; seed++) {
+    for (let seed = 1; seed <= histories; seed++) {
       const { events, operations } = randomHistory(seed, seed % 4 === 0 ? 0 : 0.15);
       const isCorrect = verdictsOn(events).every(({ anomaly }) => anomaly === undefined);
       assertEquals(isCorrect, seed % 4 === 0 || isExplained(operations), `seed ${seed}`);
       counts[Number(isCorrect)]!++;
     }
-    assert(Math.min(...counts) > 500, `${counts}`);
+    assert(Math.min(...counts) > histories / 12, `${counts}`);
   });
 });
 
-describe("a history is rejected", () => {
+describe("malformed client histories", () => {
   const txn = (type: string, value: unknown) => ({ type, process: 0, value });
   const cases: readonly (readonly [string, string | readonly unknown[], number])[] = [
     ["must be unique", "x+1; x+1", 3],
@@ -151,7 +155,7 @@ describe("a history is rejected", () => {
     ['"type" and "process"', [null], 1],
   ];
   for (const [message, input, line] of cases) {
-    it(`with "${message}": ${JSON.stringify(input)}`, () => {
+    it(`the history checker rejects ${JSON.stringify(input)} with the error "${message}"`, () => {
       const events = typeof input === "string" ? historyOf(input) : input as HistoryEvent[];
       const error = assertThrows(() => verdictsOn(events), HistoryError);
       assertStringIncludes(error.message, message);

@@ -9,7 +9,7 @@ function read(text: string): unknown[] {
   return all;
 }
 
-describe("the reader of histories", () => {
+describe("the parser of client histories", () => {
   const event = { type: "ok", value: [["r", 1, null]] };
   const edn = "{:type :ok, :value [[:r 1 nil]]}";
   const json = JSON.stringify(event);
@@ -23,16 +23,17 @@ describe("the reader of histories", () => {
     "a JSON array": `[${json},\n\n{ "type" : "ok",\n"value": [["r", 1, null]] }]`,
   };
   for (const [name, text] of Object.entries(forms)) {
-    it(`takes ${name}`, () => assertEquals(read(text), [[1, event], [3, event]]));
+    it(`the history parser reads events from ${name}`, () =>
+      assertEquals(read(text), [[1, event], [3, event]]));
   }
 
-  it("keeps keys and values apart in the errors that Jepsen records", () => {
+  it("the history parser reads the EDN sets, tagged objects and characters in Jepsen's errors", () => {
     const text = '{:a ##Inf :b #{1 2} :c #object[X 0x1f "}\n"] :d \\} :e 3N :f -1.5 :g a/b}';
     const fields = { a: "##Inf", b: [1, 2], c: ["X", "0x1f", "}\n"], d: "\\}", e: 3, f: -1.5 };
     assertEquals(read(text), [[1, { ...fields, g: "a/b" }]]);
   });
 
-  it("rejects what is cut off or malformed, with its line", () => {
+  it("the history parser rejects truncated or malformed input, and reports the line", () => {
     for (const rest of ["{:type :ok", '{"type":"o', "{:type}", "}", "[".repeat(10_000)]) {
       assertEquals(assertThrows(() => read(`${edn}\n${rest}`), HistoryError).line, 2, rest);
     }
@@ -41,8 +42,8 @@ describe("the reader of histories", () => {
   });
 });
 
-describe("a history for Jepsen", () => {
-  it("has the writer of the first branch, and the operator as the nemesis", () => {
+describe("the export of client histories to Jepsen", () => {
+  it("the Jepsen export keeps writer transactions before a backtrack, and operator actions as nemesis", () => {
     const history = "unknown 1+1; replica 1=; mark v1 m1; A< 1=1; backtrack v1 m1; A>; 1+2";
     assertEquals([...toJepsen(historyOf(history))], [
       "{:index 0, :time 0, :f :txn, :type :invoke, :process p, :value [[:append 1 1]]}\n",

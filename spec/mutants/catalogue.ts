@@ -44,6 +44,13 @@ export const mutants: readonly Mutant[] = all.filter(({ liveness }) => !liveness
 /** The mutants that only a liveness requirement catches. */
 export const livenessMutants: readonly Mutant[] = all.filter(({ liveness }) => liveness);
 
+/** The mutant with a name. */
+export function mutantNamed(name: string): Mutant {
+  const found = all.find((mutant) => mutant.name === name);
+  if (found === undefined) throw new RangeError(`no mutant is named ${name}`);
+  return found;
+}
+
 /**
  * The length of the shortest counterexample (a path or a lasso) of each mutant, by name. To update,
  * run `deno task mutants --ledger spec/mutants/caught.json`.

@@ -4,8 +4,8 @@ import { describe, it } from "@std/testing/bdd";
 import { type Binding, evaluatorOf, type Value, type World } from "./evaluate.ts";
 import { type Formula, parseFormula, sortOf } from "./formula.ts";
 
-describe("a formula", () => {
-  it("binds `not` before `and` before `or` before `->`, and a quantifier reaches to the end", () => {
+describe("the parser of proof formulas", () => {
+  it("the formula parser applies the precedence not, and, or, ->, with quantifiers last", () => {
     const same = (text: string, explicit: string) =>
       assertEquals(parseFormula(text), parseFormula(explicit));
     same("not a(x) and b(x) or c(x) -> d(x)", "(((not a(x)) and b(x)) or c(x)) -> d(x)");
@@ -14,7 +14,7 @@ describe("a formula", () => {
     same("e < f; opened(e)", "(forall f, e: not f <= e) and (forall e: opened(e))");
   });
 
-  it("is rejected with its place", () => {
+  it("the formula parser rejects an incomplete formula with its position, and an unknown variable", () => {
     assertThrows(() => parseFormula("holds(n, x) and"), SyntaxError, "Line 1, col 16");
     assertThrows(() => sortOf("q"), SyntaxError, "no sort has a variable named q");
   });
@@ -67,8 +67,8 @@ const texts = fc.letrec<{ text: string }>((tie) => ({
   ),
 })).text;
 
-describe("the evaluator", () => {
-  it("agrees with the textbook on random formulas and steps", () => {
+describe("the evaluator of proof formulas", () => {
+  it("the formula evaluator agrees with a naive reference evaluator on random formulas", () => {
     const facts = fc.subarray(
       [..."pq"].flatMap((r) => LSNS.flatMap((x) => LSNS.map((y) => r + x + y))),
     );
@@ -82,7 +82,7 @@ describe("the evaluator", () => {
     );
   });
 
-  it("gives the values of a counterexample, and tells whether the premises were met", () => {
+  it("the formula evaluator reports a counterexample, and whether the premises were met", () => {
     const evaluate = evaluatorOf("new p(x, y) -> q(y, x)");
     assertEquals(evaluate(worldOf(["p12"], ["p12"])), { isTriggered: false });
     assertEquals(evaluate(worldOf(["q21"], ["p12"])), { isTriggered: true });

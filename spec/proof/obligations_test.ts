@@ -20,8 +20,8 @@ function negatedIn(formula: Formula, isNegated = false): string[] {
   return isNegated === (formula.time === "new") ? [] : [formula.relation];
 }
 
-describe("the rules", () => {
-  it("never ask that a message was not sent, so one actor's view is enough to check them", () => {
+describe("the protocol rules that the proof assumes", () => {
+  it("no rule of the proof depends on a message not being sent, so each is checkable on one node", () => {
     const messages = MESSAGES.map((word) => signatureOf(word).name);
     const asked = (text: string) =>
       negatedIn(parseFormula(text)).filter((relation) => messages.includes(relation));
@@ -30,8 +30,8 @@ describe("the rules", () => {
   });
 });
 
-describe("the obligations", () => {
-  it("have names of their own, and every lemma and invariant is used", () => {
+describe("the proof obligations", () => {
+  it("proof obligations have unique names, and the proof uses every lemma, invariant and rule", () => {
     const names = obligations().map(({ name, kind }) => `${name}.${kind}`);
     assertEquals(names, [...new Set(names)]);
     const used = [...INVARIANT, ...THEOREMS].flatMap(({ uses }) =>
@@ -40,7 +40,7 @@ describe("the obligations", () => {
     for (const { name } of [...INVARIANT, ...RULES]) assert(used.includes(name), name);
   });
 
-  it("reject a circular proof", () => {
+  it("the proof checker rejects lemmas and invariants that depend on each other in a circle", () => {
     const make = (kind: Proposition["kind"], name: string, ...uses: string[]) => ({
       kind,
       name,
@@ -49,14 +49,14 @@ describe("the obligations", () => {
       formula: "",
     });
     const check = (...all: Proposition[]) => all.forEach((one) => assertNotCircular(one, all));
-    const refused = (...all: Proposition[]) => assertThrows(() => check(...all), RangeError);
+    const assertRejected = (...all: Proposition[]) => assertThrows(() => check(...all), RangeError);
     check(make("lemma", "a", "b"), make("invariant", "b", "a"), make("invariant", "c", "a'"));
-    refused(make("lemma", "a", "a"));
-    refused(make("lemma", "a", "start"));
+    assertRejected(make("lemma", "a", "a"));
+    assertRejected(make("lemma", "a", "start"));
     assertThrows(() => after(parseFormula(RULES[0]!.formula)), RangeError);
-    refused(make("lemma", "a", "b"), make("lemma", "b"));
-    refused(make("invariant", "a", "a'"));
-    refused(make("lemma", "a", "b"), make("invariant", "b", "a'"));
-    refused(make("invariant", "a"), make("lemma", "b", "a'"));
+    assertRejected(make("lemma", "a", "b"), make("lemma", "b"));
+    assertRejected(make("invariant", "a", "a'"));
+    assertRejected(make("lemma", "a", "b"), make("invariant", "b", "a'"));
+    assertRejected(make("invariant", "a"), make("lemma", "b", "a'"));
   });
 });

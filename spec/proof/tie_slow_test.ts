@@ -1,23 +1,17 @@
 import { assertEquals, assertMatch } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { assign, emit, enqueueActions, transition } from "xstate";
-import { actorStepsOf, explore, replay } from "../../checker/mod.ts";
+import { actorStepsOf, replay } from "../../checker/mod.ts";
 import { omit, segment } from "../../model/mod.ts";
 import { NEW_VOLUME } from "../../model/writer/writer_state.ts";
 import { FULL } from "../../model/simulation/mod.ts";
 import type { Mutant } from "../mutants/mutant.ts";
-import { mutants } from "../mutants/catalogue.ts";
+import { mutantNamed } from "../mutants/catalogue.ts";
 import { runPlan } from "../simulation/swarm.ts";
+import { searchProofRules } from "../testing/searches.ts";
 import { checkStep, COVERED, UNCOVERED } from "./tie.ts";
 import { tieOfScope } from "./tie_of_scopes.ts";
 import { VolumeHistory } from "./volume_history.ts";
-
-function search(scope: string, mutant?: Mutant) {
-  const { system, properties } = tieOfScope(scope, mutant);
-  return explore(system, { properties });
-}
-
-const named = (name: string) => mutants.find((mutant) => mutant.name === name)!;
 
 /** Creates a mutant that replaces one rule of a machine. */
 const planted = (rule: string, replacement: unknown): Mutant => ({
@@ -29,59 +23,51 @@ const planted = (rule: string, replacement: unknown): Mutant => ({
   replacement,
 });
 
-describe("the tie in a scope", () => {
-  it("checks the first state and every step", () => {
-    const { violation, checks, transitions } = search("recovery-mid-mtr");
-    assertEquals([violation, checks["start"], checks[COVERED]], [undefined, 1, transitions]);
-  });
-
-  it("ends a path where members change", () => {
-    const { violation, checks, transitions } = search("replacement-narrow");
+describe("the check of the proof's rules in the model checker", () => {
+  it("the check of the proof's rules marks membership changes as not covered", () => {
+    const { violation, checks, transitions } = searchProofRules("replacement-narrow");
     assertEquals([violation, checks[COVERED]! + checks[UNCOVERED]!], [undefined, transitions]);
     assertEquals(checks[UNCOVERED]! > 0, true);
   });
 
-  it("names the rule, the step and the path of a mutant", () => {
-    const { property, why, path } = search("tiny", named("fire-and-forget")).violation!;
-    assertEquals([property, path], ["ack-at-or-below-vdl", ["volume.creates", "writer.allocates"]]);
-    assertEquals(why, 'writer takes "allocate": false for e = 1, x = 1');
-  });
-
-  it("finds what breaks an assumption", () => {
+  it("the check of the proof's rules names the assumption that each of five planted bugs breaks", () => {
     const forgetful = planted(
       "recovery.decideTruncation",
       assign({ sentTruncations: [{ epoch: 2, ranges: [{ from: 0n, to: 9n }] }] }),
     );
     const broken = [
-      ...["write-quorum-of-tails", "lsn-given-twice", "lal-record-by-record"].map(named),
-      ...[named("duplicate-ack-counts-twice"), { ...forgetful, scope: "recovery-joint-twice" }],
-    ].map((mutant) => search(mutant.scope, mutant).violation?.property);
+      ...["write-quorum-of-tails", "lsn-given-twice", "lal-record-by-record"].map(mutantNamed),
+      ...[mutantNamed("duplicate-ack-counts-twice"), {
+        ...forgetful,
+        scope: "recovery-joint-twice",
+      }],
+    ].map((mutant) => searchProofRules(mutant.scope, mutant).violation?.property);
     assertEquals(broken, [
       ...["quorums-meet", "one-record-per-lsn", "whole-mini-transactions"],
       ...["no-invented-messages", "one-truncation-per-epoch"],
     ]);
   });
 
-  it("finds a writer that starts without the log, or acknowledges what it has not written", () => {
+  it("the check of the proof's rules catches a writer that loses its log or invents a commit", () => {
     const start = { ...NEW_VOLUME, epoch: 2, annulledUpto: 9n };
     const forgetful = planted("recovery.openWriter", emit({ type: "open", start }));
     const boastful = planted("writer.queueCommits", assign({ acknowledged: ["T9"] }));
     assertEquals(
-      search("recovery-gaps", forgetful).violation?.property,
+      searchProofRules("recovery-gaps", forgetful).violation?.property,
       "start-with-the-whole-log",
     );
-    assertEquals(search("tiny", boastful).violation?.property, "ack-at-or-below-vdl");
+    assertEquals(searchProofRules("tiny", boastful).violation?.property, "ack-at-or-below-vdl");
   });
 
-  it("finds a segment that changes a record", () => {
+  it("the check of the proof's rules catches a segment that alters a record", () => {
     const stripping = planted(
       "segment.enqueue",
       assign(({ event }) => ({ incoming: [omit(event["record"], "commits")], sender: 1 })),
     );
-    assertEquals(search("tiny", stripping).violation?.property, "one-record-per-lsn");
+    assertEquals(searchProofRules("tiny", stripping).violation?.property, "one-record-per-lsn");
   });
 
-  it("excuses a lost record only where a fault destroys the disk", () => {
+  it("the proof's rules let a segment lose a record when its disk is destroyed, but not in a crash", () => {
     const path = ["volume.creates", "writer.allocates", "a1.stores.1"];
     const steps = replay(tieOfScope("tiny").system, path).transitions.flatMap(actorStepsOf);
     const before = steps.at(-1)!.after;
@@ -95,7 +81,7 @@ describe("the tie in a scope", () => {
     assertEquals(broken, [undefined, "only-truncation-drops"]);
   });
 
-  it("finds a first state in which a segment has voted", () => {
+  it("the check of the proof's rules rejects an initial state in which a segment has sent an ack", () => {
     const { system, properties } = tieOfScope("tiny");
     const sentAcks = [{ epoch: 1, lsn: 1n, scl: 0n }];
     const { violation } = properties.onInitialState!({
@@ -109,17 +95,17 @@ describe("the tie in a scope", () => {
   });
 });
 
-describe("the tie in the simulated cluster", () => {
+describe("the check of the proof's rules in the simulated cluster", () => {
   const plan = { ...FULL, groups: 1, copies: 3, lal: 2, rates: { loss: 600, clone: 200 } } as const;
   const run = (mutant?: Mutant) =>
     runPlan(plan, 1, ({ path }) => path.length < 400, { rules: true, mutant });
 
-  it("follows clones", () => {
+  it("a simulated cluster with clones obeys the rules that the proof assumes", () => {
     const { failure, checks } = run();
     assertEquals([failure, checks["quorums-meet"]! > 1, checks[UNCOVERED]], [undefined, true, 0]);
   });
 
-  it("finds a clone that does not get its fork point, and one that gets more", () => {
+  it("the check of the proof's rules catches a clone that inherits too few or too many records", () => {
     const sharing = (change: (context: never) => object) =>
       planted(
         "segment.sendShared",

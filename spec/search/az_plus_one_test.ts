@@ -4,7 +4,7 @@ import { explore } from "../../checker/mod.ts";
 import { type Bounds, storageScopes } from "../../model/basics.ts";
 import { storageSystem } from "../../model/mod.ts";
 import { invariantsFor } from "../invariants/catalogue.ts";
-import { mutants } from "../mutants/catalogue.ts";
+import { mutantNamed } from "../mutants/catalogue.ts";
 import type { ObservableSystem } from "../refinement/observable_system.ts";
 import { observableStorage } from "../refinement/storage.ts";
 import { systemOfScope } from "./scopes.ts";
@@ -85,7 +85,7 @@ describe("a commit on a write quorum", () => {
 });
 
 Deno.test("a commit that three segments acknowledged is missing when its page is read back", () => {
-  const system = systemOfScope("az-plus-one", mutants.find(({ name }) => name === "ack-at-three"));
+  const system = systemOfScope("az-plus-one", mutantNamed("ack-at-three"));
   const { seen, violated } = outcomeOf(system, [...commitsOn("b2 c1 c2"), ...readBack([])]);
   assertEquals(seen, ["T1 acknowledged", "x read at LSN 0"]);
   assertEquals(violated.includes("D1a"), true);

@@ -8,16 +8,17 @@ import {
   type LivenessRequirement,
   livenessRequirements,
 } from "./liveness_requirements.ts";
-import { livenessMutants, mutants } from "../mutants/catalogue.ts";
+import { mutantNamed } from "../mutants/catalogue.ts";
 import { observableStorage } from "../refinement/storage.ts";
 import { assertHappensEventually, quickLivenessScopes, smallestOf } from "../testing/searches.ts";
 import { checkLivenessOf, verifyLiveness } from "./verify.ts";
 
 /** The verdicts on the goals of a requirement in a scope. */
 function verdictsOn(requirement: LivenessRequirement, scope: string, mutantName?: string) {
-  const mutant = [...mutants, ...livenessMutants].find(({ name }) => name === mutantName);
-  assertEquals(mutant?.name, mutantName);
-  const options = { requirements: [requirement], ...mutant && { mutant } };
+  const options = {
+    requirements: [requirement],
+    ...mutantName && { mutant: mutantNamed(mutantName) },
+  };
   return verifyLiveness(scope, options).findings[0]!.liveness.verdicts;
 }
 
@@ -115,9 +116,8 @@ describe("where copies are down again and again", () => {
 
 describe("a mutant that keeps somebody waiting", () => {
   it("is known for each requirement", () => {
-    const names = [...mutants, ...livenessMutants].map(({ name }) => name);
     for (const { code, catches } of livenessRequirements) {
-      assert(catches.length > 0 && catches.every((name) => names.includes(name)), code);
+      assert(catches.map(mutantNamed).length > 0, code);
     }
   });
 

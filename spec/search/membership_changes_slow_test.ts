@@ -23,14 +23,15 @@ import { observableStorage } from "../refinement/storage.ts";
 import { storageSystemOfScope, systemOfScope } from "./scopes.ts";
 import { alarmsOn } from "../testing/verdicts.ts";
 import { checkLivenessOf, traceOfPath } from "./verify.ts";
-import { membershipMutants } from "../mutants/membership.ts";
+import { mutantNamed } from "../mutants/catalogue.ts";
+import type { Mutant } from "../mutants/mutant.ts";
 import { currentGroup } from "../refinement/membership.ts";
 
 /**
  * The verdict on whether every started change from c1 to c2 ends with `copy` as the member, once
  * the moves that would end the change the other way are removed.
  */
-function endsWith(copy: "c1" | "c2", mutant?: typeof membershipMutants[number]): string {
+function endsWith(copy: "c1" | "c2", mutant?: Mutant): string {
   const other = copy === "c2" ? ".takes.back." : ".replaces.";
   const { moves, ...system } = systemOfScope("repair", mutant, false);
   const check = livenessChecker({
@@ -56,8 +57,7 @@ describe("M4: a change that is under way, wherever it stands", () => {
   });
 
   it("cannot be taken back where the suspect is thrown away at once", () => {
-    const mutant = membershipMutants.find(({ name }) => name === "no-way-back")!;
-    assertEquals(endsWith("c1", mutant), "violated");
+    assertEquals(endsWith("c1", mutantNamed("no-way-back")), "violated");
   });
 });
 
@@ -128,11 +128,11 @@ describe("A4: a recovery while c3 is to take the place of c2", () => {
   ];
   const goesOn = (path: readonly string[]) => {
     const moves = [...asked, ...path, "recovery.computes"];
-    const refused = attempt(() => walkPath(system, moves));
-    if (refused === undefined) {
+    const error = attempt(() => walkPath(system, moves));
+    if (error === undefined) {
       return recoveryIn(walkPath(system, moves).at(-1)!.after).recovered.vdl;
     }
-    assertMatch(`${refused}`, /"recovery.computes", cannot happen there/);
+    assertMatch(`${error}`, /"recovery.computes", cannot happen there/);
     return undefined;
   };
 
@@ -266,7 +266,8 @@ describe("the trace of a membership change that overlaps a recovery raises no al
     ],
   };
   for (const [says, path] of Object.entries(paths)) {
-    it(says, () => assertEquals(alarmsAlong(storageSystem("both", both), path), []));
+    it(`the monitor accepts a recovery during a membership change ${says}`, () =>
+      assertEquals(alarmsAlong(storageSystem("both", both), path), []));
   }
 });
 

@@ -1,9 +1,11 @@
 import { assertEquals, AssertionError, assertMatch, assertThrows } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import { walkPath } from "../../checker/mod.ts";
+import { randomWalk, walkPath } from "../../checker/mod.ts";
+import { parseLine, print } from "../../traces/mod.ts";
 import { allInvariants } from "../invariants/catalogue.ts";
 import { counterexampleLengths, livenessMutants, mutants } from "../mutants/catalogue.ts";
 import { stateFactsOf } from "../refinement/observable_system.ts";
+import { neighbourScopes } from "./neighbour_scopes.ts";
 import { modelProperties } from "./properties.ts";
 import { recoveryWitnesses } from "../witnesses/recovery.ts";
 import { largeScopes, recordedRuns, recordedSmallRuns, scopes, systemOfScope } from "./scopes.ts";
@@ -11,17 +13,19 @@ import {
   assertMutantIsCaught,
   assertRefutedByNoShorterPath,
   assertScopeHolds,
+  catcherOf,
   quicklyRefuted,
   quickMutants,
   quickScopes,
 } from "../testing/searches.ts";
+import { neighbourMachineLaws } from "../testing/neighbour_laws.ts";
+import { messageFlawsIn } from "../testing/traffic.ts";
 import { agreedAlarms, agreedAlarmsOnWalks } from "../testing/refinement.ts";
-import { verify } from "./verify.ts";
 import { refutedClaims, witnesses } from "../witnesses/catalogue.ts";
 
 describe("every invariant holds in every state of", () => {
   for (const scope of quickScopes) {
-    it(scope, () => {
+    it(`the model checker finds no violation in any state of the scope ${scope}`, () => {
       assertScopeHolds(scope);
     });
   }
@@ -56,36 +60,27 @@ Deno.test("each witness is promised by scopes that there are", () => {
   assertEquals([...promised].filter((scope) => !(scope in scopes)), []);
 });
 
-describe("a scope that takes minutes, and is explored by hand", () => {
-  for (const scope of largeScopes) {
-    it(`keeps every invariant in its first 2,000 states: ${scope}`, () => {
-      const { exploration } = verify(scope, { maxStates: 2000 });
-      assertEquals([exploration.violation, exploration.complete], [undefined, false]);
-    });
-  }
-
-  it("shows what three copies cannot: a record annulled on a copy, and alive after all", () => {
-    const first = ["b1", "c1", "d1"];
-    const second = ["b1", "c1", "e1"];
-    const path = [
-      ...["volume.creates", "writer.allocates", "a1.stores.1", "e1.stores.1", "recovery.starts"],
-      ...first.map((copy) => `${copy}.enters.epoch.2`),
-      ...["b1.answers", "c1.answers", "d1.answers", "recovery.computes"],
-      ...["a1.truncates.at.epoch.2", "recovery.crashes", "recovery.starts"],
-      ...second.map((copy) => `${copy}.enters.epoch.3`),
-      ...["b1.answers", "c1.answers", "e1.answers", "recovery.computes"],
-      ...["b1", "c1"].map((copy) => `${copy}.takes.back.1`),
-      ...second.map((copy) => `${copy}.truncates.at.epoch.3`),
-      "recovery.opens",
-    ];
-    const system = systemOfScope("recovery-of-five-twice");
-    const { sometimes, onTransition } = modelProperties(system, [], recoveryWitnesses);
-    const seen = walkPath(system, path)
-      .flatMap((transition) =>
-        onTransition(transition, () => true, () => true).witnessed.map((index) => sometimes[index])
-      );
-    assertEquals(seen.at(-1), "annulled-on-a-copy-and-alive-after-all");
-  });
+it("shows what three copies cannot: a record annulled on a copy, and alive after all", () => {
+  const first = ["b1", "c1", "d1"];
+  const second = ["b1", "c1", "e1"];
+  const path = [
+    ...["volume.creates", "writer.allocates", "a1.stores.1", "e1.stores.1", "recovery.starts"],
+    ...first.map((copy) => `${copy}.enters.epoch.2`),
+    ...["b1.answers", "c1.answers", "d1.answers", "recovery.computes"],
+    ...["a1.truncates.at.epoch.2", "recovery.crashes", "recovery.starts"],
+    ...second.map((copy) => `${copy}.enters.epoch.3`),
+    ...["b1.answers", "c1.answers", "e1.answers", "recovery.computes"],
+    ...["b1", "c1"].map((copy) => `${copy}.takes.back.1`),
+    ...second.map((copy) => `${copy}.truncates.at.epoch.3`),
+    "recovery.opens",
+  ];
+  const system = systemOfScope("recovery-of-five-twice");
+  const { sometimes, onTransition } = modelProperties(system, [], recoveryWitnesses);
+  const seen = walkPath(system, path)
+    .flatMap((transition) =>
+      onTransition(transition, () => true, () => true).witnessed.map((index) => sometimes[index])
+    );
+  assertEquals(seen.at(-1), "annulled-on-a-copy-and-alive-after-all");
 });
 
 describe("refuted claims", () => {
@@ -132,13 +127,6 @@ describe("mutants", () => {
     });
   }
 
-  it("old-writer-not-fenced loses a commit, because an ack goes to the sender of the write", () => {
-    const mutant = mutants.find(({ name }) => name === "old-writer-not-fenced")!;
-    const invariants = allInvariants.filter(({ code }) => code === "D1a");
-    const { violation } = verify(mutant.scope, { mutant, invariants }).exploration;
-    assertEquals(violation?.path.length, 15);
-  });
-
   it("cover every invariant but some, which only traces violate", () => {
     const by = new Set(mutants.map(({ caughtBy }) => caughtBy));
     assertEquals(
@@ -162,4 +150,24 @@ describe("mutants", () => {
     const hint = "they are recorded by deno task mutants --ledger spec/mutants/caught.json";
     assertEquals(Object.keys(counterexampleLengths).sort(), names.sort(), hint);
   });
+});
+
+describe("the state machines of the model", () => {
+  it("the writer, the segments and a recovery exchange data only through messages", () => {
+    const { madeUpByAMove, carriedByAMove } = messageFlawsIn([systemOfScope("recovery-mid-mtr")]);
+    assertEquals([madeUpByAMove, carriedByAMove], [[], []]);
+  });
+
+  neighbourMachineLaws([neighbourScopes["keys"]!]);
+});
+
+describe("a chart of a neighbour shows lines that the grammar reads as they are meant", () => {
+  for (const [name, scope] of Object.entries(neighbourScopes)) {
+    it(`the trace events of the scope ${name} are unchanged by printing and parsing`, () => {
+      const system = scope.system();
+      const walk = randomWalk(system, Array.from({ length: 40 }, (_, nth) => nth ** 3 % 101));
+      const events = [...system.header!, ...walk.flatMap((step) => system.eventsOf(step))];
+      assertEquals(events.map((event) => parseLine(print(event))), events);
+    });
+  }
 });

@@ -5,12 +5,13 @@
  * @module
  */
 import { assert, assertEquals } from "@std/assert";
-import { explore } from "../../checker/mod.ts";
+import { type Exploration, explore } from "../../checker/mod.ts";
 import { print } from "../../traces/mod.ts";
 import { allInvariants } from "../invariants/catalogue.ts";
 import { livenessRequirements } from "../search/liveness_requirements.ts";
 import { counterexampleLengths, mutants } from "../mutants/catalogue.ts";
 import type { Mutant } from "../mutants/mutant.ts";
+import { tieOfScope } from "../proof/tie_of_scopes.ts";
 import { stateFactsOf } from "../refinement/observable_system.ts";
 import { refutedClaims } from "../witnesses/catalogue.ts";
 import { recordedSmallRuns, systemOfScope } from "../search/scopes.ts";
@@ -21,27 +22,23 @@ import { verdictsOn } from "./verdicts.ts";
 /** The scopes that are explored by default, sorted by their number of transitions. */
 const bySize = recordedSmallRuns.toSorted((one, other) => one.steps - other.steps);
 
-/** The scopes that `deno task test` searches: those with at most 1,500 transitions. */
+/** The scopes that the quick tests search: `tiny`, and those with at most 200 transitions. */
 export const quickScopes: ReadonlySet<string> = new Set(
-  bySize.filter(({ steps }) => steps <= 1_500).map(({ scope }) => scope),
+  bySize.filter(({ scope, steps }) => scope === "tiny" || steps <= 200).map(({ scope }) => scope),
 );
 
-/**
- * For each invariant, the mutant with the shortest counterexample, if that has at most eight
- * steps.
- */
+/** For each invariant, the mutant with the shortest counterexample in a quick scope, if any. */
 export const quickMutants: ReadonlySet<Mutant> = new Set(
   allInvariants.flatMap(({ code }) =>
-    mutants.filter(({ caughtBy }) => caughtBy === code)
+    mutants.filter(({ caughtBy, scope }) => caughtBy === code && quickScopes.has(scope))
       .sort((one, other) => lengthOf(one) - lengthOf(other))
       .slice(0, 1)
-      .filter((mutant) => lengthOf(mutant) <= 8)
   ),
 );
 
 /** The claims that a short search refutes. */
 export const quicklyRefuted: readonly RefutedClaim[] = refutedClaims
-  .filter(({ path }) => path.length <= 6);
+  .filter(({ path }) => path.length <= 3);
 
 /** For each liveness requirement, the smallest scope that the requirement names. */
 export const quickLivenessScopes: ReadonlySet<string> = new Set(
@@ -74,6 +71,11 @@ export function assertScopeHolds(scope: string): Verification {
     RECORD_COUNTS,
   );
   return run;
+}
+
+/** The name and the code of the invariant that catches a mutant, for the title of a test. */
+export function catcherOf({ caughtBy }: Mutant): string {
+  return `${allInvariants.find(({ code }) => code === caughtBy)!.id} (${caughtBy})`;
 }
 
 /**
@@ -130,4 +132,10 @@ export function assertHappensEventually(scope: string): void {
     const found = new Set(liveness.verdicts.map(({ verdict }) => verdict));
     assertEquals(found, new Set(["holds"]), requirement.code);
   }
+}
+
+/** Checks every step of a scope against the rules of the proof. */
+export function searchProofRules(scope: string, mutant?: Mutant): Exploration {
+  const { system, properties } = tieOfScope(scope, mutant);
+  return explore(system, { properties });
 }

@@ -2,26 +2,22 @@ import { assert, assertEquals, assertMatch, assertThrows } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { FULL } from "../../model/simulation/mod.ts";
 import { print } from "../../traces/mod.ts";
-import { mutants } from "../mutants/catalogue.ts";
-import { examples } from "../testing/runs.ts";
-import { verdictOn } from "../testing/verdicts.ts";
+import { mutantNamed } from "../mutants/catalogue.ts";
 import { overlapsInFullSystem } from "../testing/overlaps.ts";
 import { CheckedRun, STALLED } from "./run.ts";
-import { replayDraw, runPlan, runSeed, shrinkSeed } from "./swarm.ts";
+import { replayDraw, runPlan } from "./swarm.ts";
 
-const mutantNamed = (name: string) => mutants.find((one) => one.name === name)!;
-
-describe("the full system", () => {
-  it("violates nothing, and leaves nothing unknown", () => {
+describe("the simulated cluster with all mechanisms", () => {
+  it("a random run of the simulated cluster has no violated or unknown invariant", () => {
     const run = new CheckedRun(FULL);
-    run.walk(1, () => run.path.length < examples(60_000, 6000));
+    run.walk(1, () => run.path.length < 6000);
     run.settle();
     assertEquals(run.failure, undefined);
     assertEquals(run.verdicts().filter(({ verdict }) => verdict === "unknown"), []);
     assert(run.cluster.commits > 50);
   });
 
-  it("ends a recovery whose fenced quorum has gone down", () => {
+  it("a simulated recovery resends its fence to other segments when fenced segments are lost", () => {
     const run = new CheckedRun({ ...FULL, groups: 1, rates: {} });
     const deliveries = ["a1", "a2", "b1", "b2"].flatMap((one) => [
       `deliver v1 recovery2>${one}:fence2`,
@@ -43,7 +39,7 @@ describe("the full system", () => {
     assert(inFlight.some(({ name }) => name === "recovery2>c1:fence2"));
   });
 
-  it("gives the same path for the same seed, and the same trace for the same path", () => {
+  it("the simulated cluster takes the same steps for the same seed, and replays to the same trace", () => {
     const [first, second] = [1, 2].map(() => {
       const lines: string[] = [];
       const run = new CheckedRun(FULL, { onLine: (line) => lines.push(print(line)) });
@@ -55,13 +51,13 @@ describe("the full system", () => {
     assertEquals(replayed.slice(0, first!.lines.length), first!.lines);
   });
 
-  it("has every pair of mechanisms at work together", () => {
+  it("in random runs of the simulated cluster, every pair of mechanisms is active at the same time", () => {
     const { pairs, violated } = overlapsInFullSystem();
     assertEquals([pairs.length, violated], [21, undefined]);
     assertEquals(pairs.filter(({ steps }) => steps === 0), []);
   });
 
-  it("stalls if a write quorum is never counted", () => {
+  it("the simulation reports a stall if the writer never counts a write quorum", () => {
     const mutant = { ...mutantNamed("ack-at-three"), replacementFor: () => () => {} };
     const plan = { ...FULL, rates: {} };
     const { failure } = runPlan(plan, 1, ({ path }) => path.length < 10, { mutant });
@@ -69,7 +65,7 @@ describe("the full system", () => {
   });
 });
 
-describe("a cluster that is stepped from outside", () => {
+describe("the simulated cluster under scripted steps", () => {
   /** Takes steps, and after each runs the cluster without faults until it commits again. */
   function traceOf(...steps: (string | ((run: CheckedRun) => string))[]) {
     const lines: string[] = [];
@@ -84,7 +80,7 @@ describe("a cluster that is stepped from outside", () => {
     return { run, trace: `${lines.join("\n")}\n` };
   }
 
-  it("survives AZ+1, and reads the commit back", () => {
+  it("the simulated cluster reads a commit back after losing an AZ and one more segment", () => {
     const read = ({ cluster }: CheckedRun) => {
       const volume = cluster.volumes.get("v1")!;
       const newcomer = volume.membersOf("p1").find((one) => one.startsWith("c"));
@@ -95,7 +91,7 @@ describe("a cluster that is stepped from outside", () => {
     assertMatch(trace, /\nread page=p1\.9 .*seg=c[5-9] .*lsn=1 /);
   });
 
-  it("clones a rewound volume, rewinds the clone, and outlives the source", () => {
+  it("in the simulated cluster, a clone of a backtracked volume can backtrack and outlive its source", () => {
     const backtrack = (name: string) => ({ cluster }: CheckedRun) =>
       `backtrack ${name} ${cluster.volumes.get(name)!.marks.at(-1)}`;
     const steps = [
@@ -110,7 +106,7 @@ describe("a cluster that is stepped from outside", () => {
     assertEquals(trace.match(/\nbacktrack /g)?.length, 2);
   });
 
-  it("rejects a step that cannot happen, and rejects one that is malformed", () => {
+  it("the simulated cluster declines a step that is not enabled, and throws on a malformed step", () => {
     const run = new CheckedRun(FULL);
     assertEquals(["commit v1 w9 p1.0", "restart a1", "kill v7 w1"].map((one) => run.take(one)), [
       false,
@@ -123,33 +119,10 @@ describe("a cluster that is stepped from outside", () => {
     }
   });
 
-  it("keeps a source until its clone has its segments", () => {
+  it("the simulated cluster deletes a source volume only after its clone has all its segments", () => {
     const run = new CheckedRun(FULL);
     assertEquals([run.take("clone v1 w1"), run.take("delete v1")], [true, false]);
     run.settle();
     assertEquals([run.take("delete v1"), run.failure], [true, undefined]);
-  });
-});
-
-describe("a swarm", () => {
-  it("finds nothing in the correct machines", () => {
-    for (let seed = 1; seed <= examples(400, 15); seed++) {
-      assertEquals(runSeed(seed)!.failure, undefined, `seed ${seed}`);
-    }
-  });
-
-  it("shrinks a failure to a shorter path, whose trace shows it", () => {
-    const options = { mutant: mutantNamed("recovery-from-one-copy") };
-    const seed = Array.from({ length: 20 }, (_, nth) => nth + 1).find((one) =>
-      runSeed(one, options)?.failure
-    )!;
-    const found = runSeed(seed, options)!;
-    const { draw, failure } = shrinkSeed(seed, found, options);
-    assert(failure!.path.length < Math.min(20, found.failure!.path.length));
-    const { lines } = replayDraw(draw, failure!.path, options);
-    assertEquals(
-      verdictOn(failure!.property, `${lines.map((line) => print(line)).join("\n")}\n`),
-      "violated",
-    );
   });
 });

@@ -1,10 +1,13 @@
-import { assertEquals } from "@std/assert";
+/**
+ * Checks that the machines of the model communicate only by messages.
+ *
+ * @module
+ */
 import type { AnyStateMachine } from "xstate";
 import { type Delivery, keyOf, type Move, randomWalk, type System } from "../../checker/mod.ts";
-import { ONLY_SIMULATED, storageScopes, unexercised } from "../../model/basics.ts";
-import { CLUSTER_TASKS, storageSystem } from "../../model/mod.ts";
+import { ONLY_SIMULATED, unexercised } from "../../model/basics.ts";
+import { CLUSTER_TASKS } from "../../model/mod.ts";
 import { messagesOf } from "../refinement/observable_system.ts";
-import { systemOfScope } from "./scopes.ts";
 
 /**
  * The events that a move may inject into each machine: client and operator requests, faults, and
@@ -34,11 +37,6 @@ const ENVIRONMENT: Readonly<Record<string, string>> = {
   geometry: "create",
   engine: "write read crash",
 };
-
-const SCOPES = "undo-alone failover-narrow replica reads scrub hydration repair pipeline " +
-  "recovery-joint backup-retention clone-rewound " +
-  "life-stops life-deletion life-instances life-statuses growth backup " +
-  "failover-endpoints small undo-reads az-given-up az-plus-one";
 
 /** The events that occur in no scope, because only the simulated cluster sends them. */
 const SIMULATED_ONLY = unexercised.filter(({ why }) => why === ONLY_SIMULATED)
@@ -111,21 +109,13 @@ function isMessage(event: string): boolean {
   return !/^(tell|askFor)[A-Z]/.test(type) && !ENVIRONMENT[id]?.split(" ").includes(type);
 }
 
-/**
- * A system that backtracks to the start of the log, since short walks rarely reach later targets.
- */
-function earlyBacktrack(): System {
-  const { bounds } = storageScopes["backtrack-recovery"]!;
-  return storageSystem("early", { ...bounds, recovery: { ...bounds.recovery!, backtrackTo: 0n } });
-}
-
-Deno.test("every event has a sender, every message a receiver, and no move carries data across", () => {
+/** The flaws in the message flow that random walks through some systems show. */
+export function messageFlawsIn(systems: readonly System[]) {
   const traffic = new Traffic();
-  for (const scope of SCOPES.split(" ")) traffic.walk(systemOfScope(scope));
-  traffic.walk(earlyBacktrack());
+  for (const system of systems) traffic.walk(system);
   const { charted, given, routed, sentTypes, varying } = traffic;
   const routedTypes = new Set([...routed].map((event) => event.split(".")[1]));
-  assertEquals({
+  return {
     madeUpByAMove: [...given].filter(isMessage),
     sentByNobody: [
       ...charted.difference(given).difference(routed).difference(new Set(SIMULATED_ONLY)),
@@ -133,5 +123,5 @@ Deno.test("every event has a sender, every message a receiver, and no move carri
     // A `page` message answers a client, and clients are not modelled as machines.
     receivedByNobody: [...sentTypes.difference(routedTypes)].filter((type) => type !== "page"),
     carriedByAMove: [...varying].filter((field) => !READ_FROM_STATE.some((is) => is.test(field))),
-  }, { madeUpByAMove: [], sentByNobody: [], receivedByNobody: [], carriedByAMove: [] });
-});
+  };
+}

@@ -1,0 +1,6 @@
+// Runs the quick tests that check a small random sample again, with all their examples.
+import { tryAllExamples } from "../testing/runs.ts";
+
+tryAllExamples();
+await import("../history/check_test.ts");
+await import("../simulation/swarm_test.ts");

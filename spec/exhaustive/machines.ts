@@ -1,0 +1,37 @@
+import { assertEquals } from "@std/assert";
+import { describe, it } from "@std/testing/bdd";
+import type { System } from "../../checker/mod.ts";
+import { storageScopes } from "../../model/basics.ts";
+import { storageSystem } from "../../model/mod.ts";
+import { neighbourScopes } from "../search/neighbour_scopes.ts";
+import { systemOfScope } from "../search/scopes.ts";
+import { neighbourMachineLaws } from "../testing/neighbour_laws.ts";
+import { messageFlawsIn } from "../testing/traffic.ts";
+
+const SCOPES = "undo-alone failover-narrow replica reads scrub hydration repair pipeline " +
+  "recovery-joint backup-retention clone-rewound " +
+  "life-stops life-deletion life-instances life-statuses growth backup " +
+  "failover-endpoints small undo-reads az-given-up az-plus-one";
+
+/**
+ * A system that backtracks to the start of the log, since short walks rarely reach later targets.
+ */
+function earlyBacktrack(): System {
+  const { bounds } = storageScopes["backtrack-recovery"]!;
+  return storageSystem("early", { ...bounds, recovery: { ...bounds.recovery!, backtrackTo: 0n } });
+}
+
+it("in the model, every event has a sender, every message a receiver, and no data bypasses them", () => {
+  const systems = [...SCOPES.split(" ").map((scope) => systemOfScope(scope)), earlyBacktrack()];
+  assertEquals(messageFlawsIn(systems), {
+    madeUpByAMove: [],
+    sentByNobody: [],
+    receivedByNobody: [],
+    carriedByAMove: [],
+  });
+});
+
+// `scopes.ts` checks that some scope takes every transition of these machines.
+describe("the state machines of other database designs", () => {
+  neighbourMachineLaws(Object.values(neighbourScopes));
+});

@@ -1,0 +1,17 @@
+import { assertEquals } from "@std/assert";
+import { it } from "@std/testing/bdd";
+import { mutantNamed } from "../mutants/catalogue.ts";
+import { searchProofRules } from "../testing/searches.ts";
+import { COVERED } from "./tie.ts";
+
+it("every step of a small model with a recovery obeys the rules that the proof assumes", () => {
+  const { violation, checks, transitions } = searchProofRules("recovery-mid-mtr");
+  assertEquals([violation, checks["start"], checks[COVERED]], [undefined, 1, transitions]);
+});
+
+it("a writer that acknowledges commits at once breaks the proof's rule ack-at-or-below-vdl", () => {
+  const { property, why, path } = searchProofRules("tiny", mutantNamed("fire-and-forget"))
+    .violation!;
+  assertEquals([property, path], ["ack-at-or-below-vdl", ["volume.creates", "writer.allocates"]]);
+  assertEquals(why, 'writer takes "allocate": false for e = 1, x = 1');
+});

@@ -1,0 +1,3 @@
+import { testProperties } from "./testing/properties.ts";
+
+testProperties(100);
