@@ -71,7 +71,7 @@ describe("planted bugs that prevent progress", () => {
     const { name, scope, caughtBy } = mutant;
     const caught = livenessRequirements.filter(({ catches }) => catches.includes(name));
     if (caught.length === 0) continue;
-    it(`${name} is caught by ${caught.map(({ code }) => code)}`, () => {
+    it(`the planted bug ${name} violates the liveness requirement ${caught.map(({ id }) => id).join(" and ")}`, () => {
       const requirements = livenessRequirements.filter(({ scopes, catches }) =>
         scopes.includes(scope) || catches.includes(name)
       );

@@ -48,10 +48,10 @@ function outcomeOf(system: ObservableSystem, path: readonly string[]) {
   return { seen, violated: violations.map(({ invariant }) => invariant.code) };
 }
 
-describe("a commit on a write quorum", () => {
+describe("a commit that four of six segments have stored", () => {
   const committed = commitsOn("b1 b2 c1 c2");
 
-  it("is read back after the loss of an AZ and one more disk, and writes go on", () => {
+  it("a commit is read back after the loss of an AZ and one more disk, and writes continue", () => {
     const path = [
       ...[...committed, "reader.drops.x", ...readBack(each("b3 c3 c4", "learns.1.from.b1"))],
       ...["newWriter.allocates", ...each(REPAIRED, "stores.3"), ...each(REPAIRED, "acks.3")],
@@ -62,18 +62,18 @@ describe("a commit on a write quorum", () => {
     });
   });
 
-  describe("with the loss of an AZ and two more disks", () => {
+  describe("the loss of an AZ and two more disks", () => {
     const bounds: Bounds = {
       ...storageScopes["az-plus-one"]!.bounds,
       destroyed: ["b1", "b2", "c1", "c2"],
     };
     const system = observableStorage(storageSystem("az-plus-two", bounds));
 
-    it("is lost", () => {
+    it("a commit is reported as lost if an AZ and two more disks held all its four segments", () => {
       assertEquals(outcomeOf(system, [...committed, "disks.are.destroyed"]).violated, ["D1c"]);
     });
 
-    it("is never read back: no repair begins, and no recovery opens the volume", () => {
+    it("after the loss of an AZ and two more disks, no repair starts and no recovery opens the volume", () => {
       const { complete, charts } = explore(system);
       const unreached = charts.flatMap(({ machine, unreached }) =>
         unreached.map((state) => `${machine} ${state}`)
@@ -84,7 +84,7 @@ describe("a commit on a write quorum", () => {
   });
 });
 
-Deno.test("a commit that three segments acknowledged is missing when its page is read back", () => {
+Deno.test("a commit acknowledged by only three of six segments is lost with an AZ and one more disk", () => {
   const system = systemOfScope("az-plus-one", mutantNamed("ack-at-three"));
   const { seen, violated } = outcomeOf(system, [...commitsOn("b2 c1 c2"), ...readBack([])]);
   assertEquals(seen, ["T1 acknowledged", "x read at LSN 0"]);

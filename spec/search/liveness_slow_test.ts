@@ -31,13 +31,14 @@ function requirementOf(code: string): LivenessRequirement {
   return livenessRequirements.find((requirement) => requirement.code === code)!;
 }
 
-describe("what must eventually happen", () => {
+describe("the liveness requirements", () => {
   for (const scope of quickLivenessScopes) {
-    it(`happens in ${scope}`, () => assertHappensEventually(scope));
+    it(`the liveness requirements hold in the scope ${scope}, under their fairness assumptions`, () =>
+      assertHappensEventually(scope));
   }
 
   for (const requirement of livenessRequirements) {
-    it(`need not happen if nothing is assumed: ${requirement.code}`, () => {
+    it(`the liveness requirement ${requirement.id} fails without fairness assumptions`, () => {
       const { verdict, lasso } = firstOn(
         { ...requirement, fairness: () => [] },
         smallestOf(requirement.scopes),
@@ -46,7 +47,7 @@ describe("what must eventually happen", () => {
     });
   }
 
-  it("has a verdict for each goal", () => {
+  it("a liveness check gives a separate verdict for each goal, such as each commit", () => {
     assertEquals(verdictsOn(requirementOf("C4"), "tiny").map(({ property }) => property), [
       "the acknowledgement of T1",
       "the acknowledgement of T2",
@@ -55,7 +56,7 @@ describe("what must eventually happen", () => {
   });
 });
 
-describe("where a node takes every step apart, and may crash between", () => {
+describe("liveness when a segment can crash between receiving and storing a record", () => {
   const bounds: Bounds = {
     ...storageScopes["pipeline"]!.bounds,
     workload: [[{ pg: "p1", commits: "T1" }]],
@@ -67,13 +68,13 @@ describe("where a node takes every step apart, and may crash between", () => {
       [...new Set(liveness.verdicts.map(({ verdict }) => verdict))].join()
     );
 
-  it("the liveness requirements hold", () => {
+  it("the liveness requirements hold if segments can crash between receiving and storing a record", () => {
     const asked = livenessRequirements.filter(({ scopes }) => scopes.includes("tiny"));
     assertEquals(asked.map(({ code }) => code), ["L2", "L12", "C4", "C5"]);
     assertEquals(verdicts(asked), ["holds", "holds", "holds", "holds"]);
   });
 
-  it("but not to a client, if a node leaves in memory what it received", () => {
+  it("a client can wait forever if segments need not persist the records that they receive", () => {
     const fairness =
       () => [strongEach("*.receives.*"), weakEach("*.restarts"), ...acksArriveFairly];
     const lazy = livenessRequirements.map((requirement): LivenessRequirement => ({
@@ -84,7 +85,7 @@ describe("where a node takes every step apart, and may crash between", () => {
   });
 });
 
-describe("where copies are down again and again", () => {
+describe("liveness when segments crash repeatedly", () => {
   const weakly = (requirement: LivenessRequirement): LivenessRequirement => ({
     ...requirement,
     fairness: (bounds) =>
@@ -97,7 +98,7 @@ describe("where copies are down again and again", () => {
   const isReturn = (action: unknown) =>
     typeof action === "function" && action({ label: { action: "restart" } });
 
-  it("weak fairness is not enough for steps that need a running copy", () => {
+  it("weak fairness does not guarantee gossip or commits if segments crash repeatedly", () => {
     const cycles = ["L12", "C4", "C5"].map((code) =>
       firstOn(weakly(requirementOf(code)), "outage").lasso?.cycle
     );
@@ -108,20 +109,20 @@ describe("where copies are down again and again", () => {
     ]);
   });
 
-  it("what is down must come back", () => {
+  it("gossip is not guaranteed to fill a gap in the log if a crashed segment never restarts", () => {
     const { lasso } = firstOn(withoutReturn(requirementOf("L12")), "outage");
     assertEquals([lasso?.stem.at(-1), lasso?.cycle], ["a1.crashes", []]);
   });
 });
 
-describe("a mutant that keeps somebody waiting", () => {
-  it("is known for each requirement", () => {
+describe("planted bugs that prevent progress", () => {
+  it("every liveness requirement names at least one planted bug that it catches", () => {
     for (const { code, catches } of livenessRequirements) {
       assert(catches.map(mutantNamed).length > 0, code);
     }
   });
 
-  it("leaves a hole that no peer fills, for ever", () => {
+  it("a segment that gossips with only one peer can miss a record forever", () => {
     const { property, lasso } = firstOn(requirementOf("L12"), "tiny", "gossip-with-one-peer");
     assertEquals([property, lasso!.cycle], ["record 1 on a1", []]);
     assert(lasso!.stem.includes("b1.stores.1") && !lasso!.stem.includes("a1.stores.1"));

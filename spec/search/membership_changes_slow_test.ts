@@ -47,21 +47,21 @@ function endsWith(copy: "c1" | "c2", mutant?: Mutant): string {
   return check({ properties, fairness: [weakEach(() => true)] }).verdicts[0]!.verdict;
 }
 
-describe("M4: a change that is under way, wherever it stands", () => {
-  it("can be completed: where nobody takes it back, it is", () => {
+describe("a membership change in progress", () => {
+  it("a membership change that is never reverted eventually completes", () => {
     assertEquals(endsWith("c2"), "holds");
   });
 
-  it("can be taken back: where nobody completes it, it is", () => {
+  it("a membership change that is never completed is eventually reverted", () => {
     assertEquals(endsWith("c1"), "holds");
   });
 
-  it("cannot be taken back where the suspect is thrown away at once", () => {
+  it("a membership change cannot be reverted if the suspect segment is discarded at once", () => {
     assertEquals(endsWith("c1", mutantNamed("no-way-back")), "violated");
   });
 });
 
-describe("M6: a commit that is written while members change is not sure to be acknowledged", () => {
+describe("commits during a membership change", () => {
   const verdictOn = (scope: string, ...fair: readonly string[]) => {
     const requirement = {
       ...writesGoOnWhileMembersChange,
@@ -71,18 +71,18 @@ describe("M6: a commit that is written while members change is not sure to be ac
       .verdict;
   };
 
-  it("where records or answers never arrive", () => {
+  it("a commit during a membership change is acknowledged only if records and acks are delivered", () => {
     assertEquals(verdictOn("repair", "*.stores.*"), "violated");
     assertEquals(verdictOn("repair", "membership.*"), "violated");
     assertEquals(verdictOn("repair", "*.stores.*", "*.acks.*"), "holds");
   });
 
-  it("where a transition stops halfway: copies of its epoch refuse the writer", () => {
+  it("a commit can wait forever if a membership change stops halfway through an epoch change", () => {
     assertEquals(verdictOn("replacement", "*.stores.*", "*.acks.*"), "violated");
   });
 });
 
-describe("an AZ and one copy more", () => {
+describe("write availability after the loss of an AZ and one more segment", () => {
   const six = storageScopes["az-given-up"]!.bounds;
   const system = storageSystem("az-plus-one", { ...six, faults: { azs: 1, copies: 1 } });
   /** Whether the segments that are up after these moves can still complete a write. */
@@ -95,12 +95,12 @@ describe("an AZ and one copy more", () => {
   };
   const givesUp = ["membership.suspects.C.at.epoch.1", "membership.gives.up.C.at.epoch.2"];
 
-  it("leave no write quorum of six", () => {
+  it("a group of six segments has no write quorum after losing an AZ and one more segment", () => {
     assert(isWritable("C.goes.down"));
     assert(!isWritable("C.goes.down", "a1.crashes"));
   });
 
-  it("leave one if the AZ was given up between the two, and only if that was done", () => {
+  it("writes survive the loss of an AZ and then a segment only if the AZ was removed in between", () => {
     assert(isWritable("C.goes.down", ...givesUp, "a1.crashes"));
     assert(!isWritable("C.goes.down", givesUp[0]!, "a1.crashes"), "half of it is not enough");
     assert(!isWritable("C.goes.down", "a1.crashes"));
@@ -111,7 +111,7 @@ const { bounds } = storageScopes["recovery-joint"]!;
 const each = (action: string, copies: string) =>
   copies.split(" ").map((copy) => `${copy}.${action}`);
 
-describe("A4: a recovery while c3 is to take the place of c2", () => {
+describe("a recovery while one segment replaces another", () => {
   const system = storageSystem("joint", {
     ...bounds,
     volume: { groups: { p1: "sixCopies" } },
@@ -136,22 +136,22 @@ describe("A4: a recovery while c3 is to take the place of c2", () => {
     return undefined;
   };
 
-  it("does not go on with a1, a2 and c3, which know nothing of the record", () => {
+  it("a recovery's read quorum does not count a new segment that lacks a durable record", () => {
     assertEquals(goesOn(each("answers", "a1 a2 c3")), undefined);
     assertEquals(goesOn(each("answers", "a1 a2 c3 b1")), 1n);
   });
 
-  it("goes on with them once c3 has the record", () => {
+  it("a recovery's read quorum counts a new segment once that segment has the durable record", () => {
     const hydrated = [...asked.slice(0, -1), "c3.learns.1.from.c1", "c3.enters.epoch.2"];
     const path = [...hydrated, ...each("answers", "a1 a2 c3"), "recovery.computes"];
     assertEquals(recoveryIn(walkPath(system, path).at(-1)!.after).recovered.vdl, 1n);
   });
 });
 
-describe("a change of members that meets a recovery", () => {
+describe("a membership change that overlaps a recovery", () => {
   const twice: Bounds = { ...bounds, membership: { ...bounds.membership!, transitions: 2 } };
 
-  it("waits for no record that the recovery has annulled", () => {
+  it("a membership change does not wait for a record that a recovery has annulled", () => {
     const path = [
       "volume.creates",
       "writer.allocates",
@@ -182,7 +182,7 @@ describe("a change of members that meets a recovery", () => {
     "membership.replaces.c1.at.epoch.2",
   ];
 
-  it("waits until a write quorum of the new members knows the volume epoch", () => {
+  it("a membership change waits until a write quorum of the new members knows the volume epoch", () => {
     const system = storageSystem("fenced", alive);
     assertMatch(
       `${attempt(() => walkPath(system, fenced))}`,
@@ -193,14 +193,14 @@ describe("a change of members that meets a recovery", () => {
 
   // No scope covers this case. Without the wait, b1 and c2 would give the old writer a quorum for
   // annulled records.
-  it("waits for the fence alone, while no segment knows the truncation yet", () => {
+  it("before any truncation, a membership change waits only for the new members to be fenced", () => {
     const system = storageSystem("fenced", alive);
     const untold = fenced.filter((move) => !move.includes(".truncates."));
     assertMatch(`${attempt(() => walkPath(system, untold))}`, /Step 9 of the path, .* cannot/);
     assert(walkPath(system, untold.toSpliced(-1, 0, "c2.enters.epoch.2")).length > 0);
   });
 
-  it("lets the old writer acknowledge what is annulled, if it does not wait for that", () => {
+  it("a membership change that does not wait for fencing lets the old writer ack a lost commit", () => {
     const hasty = membership(membershipConfig(alive)).provide({ guards: { isFenced: () => true } });
     const machines = { ...storageMachines(alive), membership: hasty };
     const path = [
@@ -218,7 +218,7 @@ describe("a change of members that meets a recovery", () => {
   });
 });
 
-describe("the trace of a membership change that overlaps a recovery raises no alarm", () => {
+describe("the trace of a membership change that overlaps a recovery", () => {
   const both: Bounds = {
     ...bounds,
     membership: { ...bounds.membership!, transitions: 2 },

@@ -23,7 +23,7 @@ import { messageFlawsIn } from "../testing/traffic.ts";
 import { agreedAlarms, agreedAlarmsOnWalks } from "../testing/refinement.ts";
 import { refutedClaims, witnesses } from "../witnesses/catalogue.ts";
 
-describe("every invariant holds in every state of", () => {
+describe("exhaustive searches of the smallest scopes", () => {
   for (const scope of quickScopes) {
     it(`the model checker finds no violation in any state of the scope ${scope}`, () => {
       assertScopeHolds(scope);
@@ -31,8 +31,8 @@ describe("every invariant holds in every state of", () => {
   }
 });
 
-describe("the ledger", () => {
-  it("has each scope with the bounds that it has now, but for large ones not yet counted", () => {
+describe("the recorded state counts (ledger.json)", () => {
+  it("the recorded state counts list every default scope, with its current bounds", () => {
     const recorded = recordedRuns.map(({ scope }) => scope);
     const due = Object.keys(scopes)
       .filter((scope) => recorded.includes(scope) || !largeScopes.includes(scope));
@@ -46,7 +46,7 @@ describe("the ledger", () => {
   // A segment has 3 states for each record (absent, stored, acknowledged), so 3^n for n records.
   const choose3 = (n: number) => n * (n - 1) * (n - 2) / 6;
 
-  it("tiny is counted by hand", () => {
+  it("the recorded state count of the scope `tiny` equals a count derived by hand", () => {
     // The states are: no volume; an empty volume; and C(k + 2, 3) states in which each of three
     // interchangeable segments is in one of k states.
     const tiny = recordedSmallRuns.find(({ scope }) => scope === "tiny")!;
@@ -55,12 +55,12 @@ describe("the ledger", () => {
   });
 });
 
-Deno.test("each witness is promised by scopes that there are", () => {
+Deno.test("every reachability check (witness) names only scopes that exist", () => {
   const promised = new Set(witnesses.flatMap((witness) => witness.scopes));
   assertEquals([...promised].filter((scope) => !(scope in scopes)), []);
 });
 
-it("shows what three copies cannot: a record annulled on a copy, and alive after all", () => {
+it("with five segments, a record that one recovery annulled on a segment can survive the next", () => {
   const first = ["b1", "c1", "d1"];
   const second = ["b1", "c1", "e1"];
   const path = [
@@ -83,9 +83,9 @@ it("shows what three copies cannot: a record annulled on a copy, and alive after
   assertEquals(seen.at(-1), "annulled-on-a-copy-and-alive-after-all");
 });
 
-describe("refuted claims", () => {
+describe("plausible but false claims", () => {
   for (const { id, scope, path, holds } of refutedClaims) {
-    it(`${id} is refuted by the last step of its path`, () => {
+    it(`the false claim ${id} first fails at the last step of its counterexample`, () => {
       const system = systemOfScope(scope);
       const factsIn = stateFactsOf(system);
       const verdicts = walkPath(system, path).map(({ after }) => holds(factsIn(after)) === true);
@@ -94,18 +94,19 @@ describe("refuted claims", () => {
   }
 
   for (const claim of quicklyRefuted) {
-    it(`${claim.id} is refuted by no shorter path`, () => assertRefutedByNoShorterPath(claim));
+    it(`the recorded counterexample to the false claim ${claim.id} is a shortest one`, () =>
+      assertRefutedByNoShorterPath(claim));
   }
 });
 
-describe("a state and the trace that leads to it give the same findings", () => {
+describe("invariant results on model states and on their traces", () => {
   for (const scope of quickScopes) {
-    it(`on random walks of ${scope}`, () => {
+    it(`invariants give the same results on states and on traces in random walks of the scope ${scope}`, () => {
       assertEquals(agreedAlarmsOnWalks(systemOfScope(scope), 3), []);
     });
   }
 
-  it("unless the steps leave out an event", () => {
+  it("comparing invariant results on states and on traces fails if the trace omits an event kind", () => {
     const system = systemOfScope("tiny");
     const path = "volume.creates writer.allocates a1.stores.1 b1.stores.1 a1.acks.1 b1.acks.1";
     const steps = walkPath(system, path.split(" "));
@@ -120,14 +121,14 @@ describe("a state and the trace that leads to it give the same findings", () => 
 
 const all = [...mutants, ...livenessMutants];
 
-describe("mutants", () => {
+describe("planted bugs (mutants)", () => {
   for (const mutant of quickMutants) {
-    it(`${mutant.name} is caught by ${mutant.caughtBy}, in the model and in its trace`, () => {
+    it(`the model checker and the monitor find that the bug ${mutant.name} violates ${catcherOf(mutant)}`, () => {
       assertMutantIsCaught(mutant);
     });
   }
 
-  it("cover every invariant but some, which only traces violate", () => {
+  it("every invariant catches a planted bug, except those listed that only traces can violate", () => {
     const by = new Set(mutants.map(({ caughtBy }) => caughtBy));
     assertEquals(
       allInvariants.map(({ code }) => code).filter((code) => !by.has(code)).join(" "),
@@ -135,7 +136,7 @@ describe("mutants", () => {
     );
   });
 
-  it("are those of the catalogue of which there are machines, but for some", () => {
+  it("each of the 114 numbered bugs is implemented as a mutant, except six that are listed", () => {
     const numbers = new Set(all.map(({ number }) => number));
     const missing = Array.from({ length: 114 }, (_, at) => at + 1).filter((no) => !numbers.has(no));
     // Catalogue numbers without a mutant. 26 needs more than one changed rule. 87 needs a moving
@@ -144,7 +145,7 @@ describe("mutants", () => {
     assertEquals(missing, [26, 87, 88, 90, 91, 92]);
   });
 
-  it("have names of their own, and each a number of steps on record", () => {
+  it("every planted bug has a unique name and a recorded counterexample length", () => {
     const names = all.map(({ name }) => name);
     assertEquals(new Set(names).size, names.length);
     const hint = "they are recorded by deno task mutants --ledger spec/mutants/caught.json";
@@ -161,7 +162,7 @@ describe("the state machines of the model", () => {
   neighbourMachineLaws([neighbourScopes["keys"]!]);
 });
 
-describe("a chart of a neighbour shows lines that the grammar reads as they are meant", () => {
+describe("the trace events of other database designs", () => {
   for (const [name, scope] of Object.entries(neighbourScopes)) {
     it(`the trace events of the scope ${name} are unchanged by printing and parsing`, () => {
       const system = scope.system();

@@ -22,9 +22,9 @@ import { verdictsOn } from "./verdicts.ts";
 /** The scopes that are explored by default, sorted by their number of transitions. */
 const bySize = recordedSmallRuns.toSorted((one, other) => one.steps - other.steps);
 
-/** The scopes that the quick tests search: `tiny`, and those with at most 200 transitions. */
+/** The scopes that the quick tests search: small ones, of different kinds of systems. */
 export const quickScopes: ReadonlySet<string> = new Set(
-  bySize.filter(({ scope, steps }) => scope === "tiny" || steps <= 200).map(({ scope }) => scope),
+  ["tiny", "long-mtr", "replica-sixteen", "life-clone", "clone-of-clone-rewound", "dsql-journal"],
 );
 
 /** For each invariant, the mutant with the shortest counterexample in a quick scope, if any. */

@@ -20,6 +20,10 @@ const bits = fc.oneof(
 
 const whole = fc.oneof(fc.nat(100), fc.constantFrom(0, Number.MAX_SAFE_INTEGER));
 
+/** Any code point but a surrogate. The `"binary"` unit of fast-check takes two seconds to set up. */
+const anyCharacter = fc.nat(0x10ffff - 0x800)
+  .map((code) => String.fromCodePoint(code < 0xd800 ? code : code + 0x800));
+
 const text = fc.oneof(
   fc.constantFrom(
     "a1",
@@ -34,7 +38,7 @@ const text = fc.oneof(
     "é",
     "\u{1f9ea}",
   ),
-  fc.string({ unit: "binary", maxLength: 6 }),
+  fc.string({ unit: anyCharacter, maxLength: 6 }),
   fc.string({
     unit: fc.constantFrom('"', "\\", ",", "@", ":", "=", "#", "{", "\n", "\ud800"),
     maxLength: 3,
@@ -138,7 +142,7 @@ export function damaged(line: string): fc.Arbitrary<string> {
         "\t",
         "é",
       ),
-      fc.string({ unit: "binary", maxLength: 2 }),
+      fc.string({ unit: anyCharacter, maxLength: 2 }),
     ),
   });
   return fc.array(accident, { minLength: 1, maxLength: 2 }).map((accidents) =>
