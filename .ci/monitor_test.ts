@@ -16,7 +16,7 @@ const EXPECTATIONS = /\/(\w*mutants|stories|allowed)\.ts$|^spec\/(claims|mutants
 const CODES = allInvariants.map(({ code }) => code.replace(/[a-z]$/, ""));
 const CODE_IN_A_STRING = new RegExp(`["'\`](${CODES.join("|")})[a-z]?["'\`]`);
 
-const DEFINITION = /(\/invariants\/.*|liveness_properties)\.ts:\d+: code: "\w+",$/;
+const DEFINITION = /(\/invariants\/.*|liveness_requirements)\.ts:\d+: code: "\w+",$/;
 
 /** The model names its transactions T1, T2 and T3, which are also invariant codes. */
 const TRANSACTION_NAME = /\/(witnesses\/\w+|contenders)\.ts:\d+: .*"T[1-3]"/;
