@@ -7,7 +7,7 @@ import { inTempFolder } from "../../conformance/testing/commands.ts";
 const STAND_IN = `#!/bin/sh
 case "$(basename "$0") $*" in
   *"$BROKEN") eval "$HOW" ;;
-  *"task test"*) echo "ok | 2 passed (3 steps) | 0 failed (1s)" ;;
+  *"task test"* | *" test") echo "ok | 2 passed (3 steps) | 0 failed (1s)" ;;
   node*) echo 20 ;;
 esac`;
 
@@ -29,20 +29,21 @@ async function assertEnds(broken: string, how: string, lastLine: string, shown =
 
 if (Deno.build.os === "linux") {
   Deno.test("the CI script adds up the passed tests of all its test commands", () =>
-    assertEnds("nothing", "", "35 passed, 0 failed"));
+    assertEnds("nothing", "", "25 passed, 0 failed"));
 
-  for (const task of ["task test", "task test:exhaustive"]) {
+  for (const task of ["test", "task test", "task test:exhaustive"]) {
     Deno.test(`the CI script fails if \`deno ${task}\` fails, is killed or runs no test`, async () => {
+      const call = `deno@2.9.6 ${task}`;
       const summary = "FAILED | 1 passed | 1 failed (2 steps)";
-      await assertEnds(task, `echo "${summary}"; exit 1`, "31 passed, 3 failed", summary);
-      await assertEnds(task, 'echo "ok | 5 passed | 0 failed"; kill $$', "35 passed, 1 failed");
-      await assertEnds(task, "", "30 passed, 1 failed");
+      await assertEnds(call, `echo "${summary}"; exit 1`, "21 passed, 3 failed", summary);
+      await assertEnds(call, 'echo "ok | 5 passed | 0 failed"; kill $$', "25 passed, 1 failed");
+      await assertEnds(call, "", "20 passed, 1 failed");
     });
   }
 
   Deno.test("the CI script fails if a check or a background installation fails", async () => {
-    for (const gate of ["task types", "apt-get update -qq", "nodejs=22"]) {
-      await assertEnds(gate, "echo no luck; exit 1", "35 passed, 1 failed", "no luck");
+    for (const gate of ["task lint", "apt-get update -qq", "nodejs=22"]) {
+      await assertEnds(gate, "echo no luck; exit 1", "25 passed, 1 failed", "no luck");
     }
   });
 }

@@ -1,4 +1,4 @@
-/** Measures a live PostgreSQL. Needs PostgreSQL, so only `deno task test:postgres` runs it. */
+/** Measures a live PostgreSQL. Needs PostgreSQL, so only `deno task test:live` runs it. */
 import { assertEquals, assertRejects } from "@std/assert";
 import { Interrupted, Timeouts } from "../runtime/processes.ts";
 import { emptyTempFolder, leftovers } from "../testing/commands.ts";

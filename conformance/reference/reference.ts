@@ -215,7 +215,7 @@ function drivenMutantsPage(): string {
     "Mutants that `drive` catches",
     "The mutants of the five mechanisms under `drive model --mutant NAME --values-only`, with the " +
       "default seed and budget. Those of membership changes, garbage collection, the read path, undo " +
-      "and tail segments are left out. `deno task drive:mutants` measures this again; times are " +
+      "and tail segments are left out. `record_catches.ts` measures this again; times are " +
       "processor times.",
     `Of ${caught + missed} mutants that may harm a client, ${caught} are caught ` +
       `(${Math.floor(100 * caught / (caught + missed))}%).`,

@@ -1,4 +1,4 @@
-/** Drives NATS through the example adapter. Only `deno task test:adapters` runs it. */
+/** Drives NATS through the example adapter. Only `deno task test:live` runs it. */
 import { fileURLToPath } from "node:url";
 import { assertCaught, assertPasses } from "../../testing/adapters.ts";
 

@@ -1,4 +1,4 @@
-/** Drives qcow2 images. Needs the programs of QEMU, so only `deno task test:adapters` runs it. */
+/** Drives qcow2 images. Needs the programs of QEMU, so only `deno task test:live` runs it. */
 import { assertCaught, assertPasses } from "../../testing/adapters.ts";
 import { MISCONFIGURATIONS, open } from "./qcow2.ts";
 

@@ -2,7 +2,7 @@
  * Writes a picture of every view of the explorer and of every step of its stories,
  * at each size and in each theme, into pictures/.
  *
- *     deno task pictures [PATTERN]
+ *     deno run -A conformance/explorer/testing/pictures.ts [PATTERN]
  *
  * @module
  */

@@ -1,4 +1,4 @@
-/** Drives a live etcd. Needs etcd, so only `deno task test:adapters` runs it. */
+/** Drives a live etcd. Needs etcd, so only `deno task test:live` runs it. */
 import { assertEquals } from "@std/assert";
 import { assertCaught, assertPasses } from "../../../testing/adapters.ts";
 import { emptyTempFolder, inTempFolder, leftovers } from "../../../testing/commands.ts";

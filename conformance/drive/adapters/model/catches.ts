@@ -16,7 +16,7 @@ export interface Catch {
   readonly seconds: number;
 }
 
-/** The recorded results by mutant. `deno task drive:mutants` records them again. */
+/** The recorded results by mutant. `record_catches.ts` records them again. */
 export const CATCHES: Readonly<Record<string, Catch>> = recorded;
 
 const PLACEMENT = "it chooses another instance, which has the same data";

@@ -1,6 +1,8 @@
 /**
- * `deno task drive:mutants [NAME...]`: drives the model with each mutant of the five mechanisms, as
- * `drive model --mutant NAME --values-only` does, and records the first failure in `catches.json`.
+ * Drives the model with each mutant of the five mechanisms, as `drive model --mutant NAME
+ * --values-only` does, and records the first failure in `catches.json`.
+ *
+ *     deno run -A conformance/drive/adapters/model/record_catches.ts [NAME...]
  *
  * @module
  */

@@ -1,4 +1,4 @@
-/** Drives a live PostgreSQL. Needs PostgreSQL, so only `deno task test:postgres` runs it. */
+/** Drives a live PostgreSQL. Needs PostgreSQL, so only `deno task test:live` runs it. */
 import { assert, assertEquals } from "@std/assert";
 import { assertCaught } from "../../../testing/adapters.ts";
 import { emptyTempFolder, leftovers } from "../../../testing/commands.ts";
