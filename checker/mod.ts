@@ -102,25 +102,12 @@ export {
   numbered,
   type Participant,
   type SequenceDiagram,
-  sequenceDiagramOf,
   toMermaid,
   violationNote,
 } from "./search/sequence_diagram.ts";
-export {
-  estimateByRepeatVisits,
-  randomWalk,
-  simulate,
-  type SimulateOptions,
-  type Simulation,
-  type SimulationProgress,
-  walkPath,
-} from "./search/simulate.ts";
-export {
-  estimateByLevels,
-  estimateSize,
-  type SizeEstimate,
-  type SizeEstimateOptions,
-} from "./search/state_space_size.ts";
+export { simulate, type SimulateOptions, type Simulation } from "./search/simulate.ts";
+export { estimateByLevels } from "./search/size_estimate.ts";
+export { randomWalk, walkPath } from "./search/walks.ts";
 export {
   type Delivery,
   type Event,
@@ -135,5 +122,5 @@ export {
   type System,
 } from "./system/system.ts";
 export { memoizeRule, memoizeTransitionRule } from "./system/transition_system.ts";
-export { minimized, Random } from "./search/simulate.ts";
+export { Random } from "./search/random.ts";
 export { ActorNetwork, type ActorStep } from "./system/actor_network.ts";

@@ -64,13 +64,13 @@ const FROM_MANY_STATES: readonly (readonly [System, TlcCounts])[] = [
   [changRoberts(3), [137, 227, 10]],
 ];
 
-describe("TLC counts the same states, steps and depth", () => {
+describe("the model checker compared with the published counts of TLC", () => {
   const all = [
     ...FROM_ONE_STATE.map((row) => [...row, 0] as const),
     ...FROM_MANY_STATES.map((row) => [...row, 1] as const),
   ];
   for (const [system, published, more] of all) {
-    it(`of ${system.name}${system.symmetry ? ", up to symmetry" : ""}`, () => {
+    it(`the model checker's counts match TLC's for ${system.name}${system.symmetry ? ", with symmetry" : ""}`, () => {
       const { states, transitions, depth } = explore(system);
       // TLC counts initial states as generated, and depth in states.
       const counts = [states - more, transitions + 1 - more, depth + 1 - more];
@@ -79,7 +79,7 @@ describe("TLC counts the same states, steps and depth", () => {
   }
 });
 
-describe("the same states are counted", () => {
+describe("the model checker compared with other published state counts", () => {
   const { symmetry: _, ...threads } = increment(2);
   const published: readonly (readonly [by: string, System, number])[] = [
     ["Stateright", pingPong(5), 11],
@@ -96,20 +96,20 @@ describe("the same states are counted", () => {
     ["the OEIS", followers(6), 338],
   ];
   for (const [by, system, states] of published) {
-    it(`by ${by}: ${states} of ${system.name}`, () => {
+    it(`the model checker finds the ${states} states that ${by} publishes for ${system.name}`, () => {
       assertEquals(explore(system).states, states);
     });
   }
 });
 
-describe("Stateright counts the states of a register, finds it linearizable, and reads a value", () => {
+describe("the model checker compared with Stateright's register examples", () => {
   const registers = [
     [singleCopyRegister(1, 2), 1, 93, 3], // 4c38512, examples/single-copy-register.rs
     [abdRegister(2, 2), 2, 544, 11], // 70c7375, examples/linearizable-register.rs
     [paxos(3, 2), 3, 16_668, 8], // 585b1a9, examples/paxos.rs
   ] as const;
   for (const [system, servers, count, steps] of registers) {
-    it(`after ${steps} steps: ${system.name}`, () => {
+    it(`the model checker matches Stateright's state count and finds ${system.name} linearizable`, () => {
       const properties = stateProperties({ linearizable: isLinearizable }, {
         read: (state) => isValueRead(state, servers),
       });
@@ -119,7 +119,7 @@ describe("Stateright counts the states of a register, finds it linearizable, and
   }
 });
 
-describe("a published violation is found by the same steps", () => {
+describe("published counterexamples", () => {
   const violations: readonly (readonly [System, StatePredicate, readonly string[]])[] = [
     [increment(2), (state) => isExact(state, 2), [
       "thread1.reads",
@@ -135,14 +135,14 @@ describe("a published violation is found by the same steps", () => {
     ]],
   ];
   for (const [system, holds, path] of violations) {
-    it(system.name, () => {
+    it(`the model checker finds the published counterexample of ${system.name}`, () => {
       const properties = stateProperties({ holds });
       assertEquals(explore(system, { properties }).violation?.path, path);
     });
   }
 });
 
-describe("what a protocol is for holds in all states, and not for want of trying", () => {
+describe("the safety properties of the example protocols", () => {
   const sound = (isDetected: StatePredicate, count: number): StatePredicate => (state) =>
     !isDetected(state) || isTerminated(state, count);
   const hasOne = (name: string, is: (state: LocalState) => boolean): StatePredicate => (state) =>
@@ -156,7 +156,7 @@ describe("what a protocol is for holds in all states, and not for want of trying
     [pnueliZuck(3), (at) => isExclusive(at, 3), hasOne("process", (it) => it.matches("at14")), 8],
   ];
   for (const [system, holds, witness, steps] of cases) {
-    it(system.name, () => {
+    it(`the model checker finds ${system.name} safe, and reaches a state that tests its safety`, () => {
       const properties = stateProperties({ holds }, { witness });
       const { violation, witnesses } = explore(system, { properties });
       assertEquals([violation, witnesses["witness"]?.length], [undefined, steps]);

@@ -36,9 +36,9 @@ function verdictsOf(
   properties: readonly LivenessProperty[],
   cases: readonly Case[],
 ): void {
-  describe(title, () => {
+  describe(`the liveness property "${title}"`, () => {
     for (const [what, fairness, expected, lasso] of cases) {
-      it(`${expected}: ${what}`, () => {
+      it(`the liveness property "${title}" ${expected === "holds" ? "holds" : "is violated"} ${what}`, () => {
         const { verdicts } = checkLiveness(system, { properties, fairness });
         assertEquals([...new Set(verdicts.map(({ verdict }) => verdict))], [expected]);
         const found = verdicts[0]!.lasso;
@@ -65,22 +65,26 @@ const obtains = clients.flatMap((client) =>
     )
   )
 );
-verdictsOf("an allocator gives each client what it wants", allocator(3, 2), obtains, [
-  ["strongly fair to each client", [...returnsAll, ...eachClient(strong, "gets.*")], "holds"],
+verdictsOf("an allocator serves every client", allocator(3, 2), obtains, [
   [
-    "strongly fair to each resource",
+    "with strong fairness for each client",
+    [...returnsAll, ...eachClient(strong, "gets.*")],
+    "holds",
+  ],
+  [
+    "with strong fairness for each resource",
     [...returnsAll, strongEach(["*.gets.r1", "*.gets.r2"])],
     "holds",
   ],
   [
-    "weakly fair to each client: one starves by another that comes again and again",
+    "with only weak fairness for each client",
     [...returnsAll, ...eachClient(weak, "gets.*")],
     "violated",
     [["client1.requests.r1"], ["client2.requests.r1", "client2.gets.r1", "client2.ends.r1"]],
   ],
-  ["strongly fair to any client, as one action", [...returnsAll, strong("*.gets.*")], "violated"],
+  ["if all grants are one strongly fair action", [...returnsAll, strong("*.gets.*")], "violated"],
   [
-    "clients return what they hold only after they got all they want",
+    "if clients hold resources while they wait",
     [...eachClient(weak, "ends.*"), ...eachClient(strong, "gets.*")],
     "violated",
   ],
@@ -93,42 +97,46 @@ const isSatisfied = clients.flatMap((client) => {
     alwaysEventually(`${client} is satisfied`, wantsNothing),
   ];
 });
-verdictsOf("a client of an allocator is satisfied, and returns all", allocator(3, 2), isSatisfied, [
-  ["strongly fair to each client", [...returnsAll, ...eachClient(strong, "gets.*")], "holds"],
+verdictsOf("an allocator's clients return all resources", allocator(3, 2), isSatisfied, [
+  [
+    "with strong fairness for each client",
+    [...returnsAll, ...eachClient(strong, "gets.*")],
+    "holds",
+  ],
 ]);
 
 // Source: Wayne, "Learn TLA+": the property is violated with fair, and holds with fair+.
 const threads = numberedNames("thread", 2);
 const getsLock = threads.map((thread) => alwaysEventually(thread, is(thread, "holding")));
-verdictsOf("a thread gets a lock again and again", lock(2), getsLock, [
-  ["weakly fair threads", threads.map((name) => weak(`${name}.*`)), "violated"],
-  ["strongly fair threads", threads.map((name) => strong(`${name}.*`)), "holds"],
-  ["each gets it strongly fairly", [weakEach("*"), strongEach("*.gets")], "holds"],
-  ["one of them gets it strongly fairly", [weakEach("*"), strong("*.gets")], "violated"],
+verdictsOf("every thread gets the lock repeatedly", lock(2), getsLock, [
+  ["with weakly fair threads", threads.map((name) => weak(`${name}.*`)), "violated"],
+  ["with strongly fair threads", threads.map((name) => strong(`${name}.*`)), "holds"],
+  ["if each thread's acquisition is strongly fair", [weakEach("*"), strongEach("*.gets")], "holds"],
+  ["if all acquisitions are one fair action", [weakEach("*"), strong("*.gets")], "violated"],
 ]);
 
 // The following verdicts are derived by reasoning, not taken from a publication.
 const processes = ["p1", "p2"];
 const enters = processes.map((p) => leadsTo(p, is(p, "asking"), is(p, "critical")));
 const asks = ["p1.asks", "p1.announces", "p1.yields", "p2.asks", "p2.announces"];
-verdictsOf("who asks gets in by Peterson's algorithm", peterson(), enters, [
-  ["weakly fair processes", processes.map((p) => weak(`${p}.*`)), "holds"],
-  ["nobody has to ask", [weakEach(({ name }) => !name.endsWith("asks"))], "holds"],
-  ["no fairness", [], "violated", [["p1.asks"], []]],
-  ["one process may ask and stop", [weak("p1.*")], "violated", [asks, []]],
+verdictsOf("Peterson's algorithm admits every requester", peterson(), enters, [
+  ["with weakly fair processes", processes.map((p) => weak(`${p}.*`)), "holds"],
+  ["even if no process has to request", [weakEach(({ name }) => !name.endsWith("asks"))], "holds"],
+  ["without fairness", [], "violated", [["p1.asks"], []]],
+  ["if one process may stop", [weak("p1.*")], "violated", [asks, []]],
 ]);
 
 const philosophers = numberedNames("philosopher", 4);
 const eats = philosophers.map((name) => leadsTo(name, is(name, "reaching"), is(name, "eating")));
-verdictsOf("a philosopher with one fork eats", diningPhilosophers(4), eats, [
-  ["all may hold one fork", [strongEach("*")], "violated", [
+verdictsOf("every dining philosopher eats", diningPhilosophers(4), eats, [
+  ["by the deadlock in which all hold one fork", [strongEach("*")], "violated", [
     philosophers.map((name, index) => `${name}.takes.fork${index + 1}`),
     [],
   ]],
 ]);
-verdictsOf("the same, one of them left-handed", oneLeftHanded(4), eats, [
-  ["taking a fork is strongly fair", [weakEach("*.eats"), strongEach("*.takes.*")], "holds"],
-  ["a neighbour may always be quicker", [weakEach("*")], "violated", [
+verdictsOf("all philosophers eat, one being left-handed", oneLeftHanded(4), eats, [
+  ["if taking a fork is strongly fair", [weakEach("*.eats"), strongEach("*.takes.*")], "holds"],
+  ["with only weak fairness", [weakEach("*")], "violated", [
     ["philosopher1.takes.fork1"],
     ["philosopher2.takes.fork2", "philosopher2.takes.fork3", "philosopher2.eats"],
   ]],
@@ -139,8 +147,8 @@ const getsIn = numberedNames("station", 3).map((station) =>
 );
 const works = [weakEach("*.enters"), weakEach("*.leaves"), weak("*.starts")];
 verdictsOf("a token ring serves every station", tokenRing(3), getsIn, [
-  ["passing the token is strongly fair", [...works, strongEach("*.passes")], "holds"],
-  ["weakly: the holder may work again each time", [...works, weakEach("*.passes")], "violated", [
+  ["if passing the token is strongly fair", [...works, strongEach("*.passes")], "holds"],
+  ["if passing the token is only weakly fair", [...works, weakEach("*.passes")], "violated", [
     ["station1.wants", "station2.starts"],
     ["station2.wants", "station2.enters", "station2.leaves"],
   ]],
@@ -153,11 +161,11 @@ const isDecided: StatePredicate = (state) => !is("tm", "collecting")(state);
 const arrive = [weakEach("rm*.commit"), weakEach("rm*.abort")];
 const ends = [leadsTo("a decision is carried out", isDecided, areDone)];
 verdictsOf("two-phase commit carries out a decision", twoPhaseCommit(3), ends, [
-  ["each message arrives", arrive, "holds"],
-  ["a commit may be lost", arrive.slice(1), "violated"],
+  ["if every message arrives", arrive, "holds"],
+  ["if a commit message may be lost", arrive.slice(1), "violated"],
 ]);
 const stays = [eventuallyAlways("all are done", areDone)];
 verdictsOf("two-phase commit ends", twoPhaseCommit(3), stays, [
-  ["nobody has to decide", arrive, "violated"],
-  ["the transaction manager may give up", [...arrive, weak("tm.decideAbort")], "holds"],
+  ["if the coordinator need not decide", arrive, "violated"],
+  ["if the coordinator eventually aborts", [...arrive, weak("tm.decideAbort")], "holds"],
 ]);

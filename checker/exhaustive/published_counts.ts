@@ -4,15 +4,15 @@ import { explore } from "../search/breadth_first_search.ts";
 import { ewd998 } from "../examples/termination_detection.ts";
 import { twoPhaseCommit } from "../examples/two_phase_commit.ts";
 
-describe("two-phase commit", () => {
-  it("has the states and steps that TLC finds, with 7 resource managers", () => {
+describe("the model checker on two-phase commit", () => {
+  it("the model checker's counts match TLC's for two-phase commit with 7 resource managers", () => {
     const { states, transitions, depth } = explore(twoPhaseCommit(7));
     // TLC counts the first state as generated, and depth in states.
     assertEquals([states, transitions + 1, depth + 1], [296_448, 2_744_706, 23]);
   });
 });
 
-it("EWD998 with 3 nodes has the states, steps and depth that TLC finds", () => {
+it("the model checker's counts match TLC's for termination detection (EWD998) with 3 nodes", () => {
   const { states, transitions, depth } = explore(ewd998(3));
   // TLC has many initial states. Here a move leads to each, adding one state and one level.
   assertEquals([states - 1, transitions, depth], [321_370, 2_808_396, 47]);

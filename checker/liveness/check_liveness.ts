@@ -247,17 +247,20 @@ class PendingStates {
       if (goal[state] === 1 || this.#before[state] !== NOT_PENDING) return;
       this.#before[state] = before;
       far[state] = steps;
-      states[found++] = state;
+      states[found] = state;
+      found++;
     };
     while (start < size || next < found) {
       const isStartNearer = start < size &&
         (next === found || distance[order[start]!]! <= far[states[next]!]!);
       if (isStartNearer) {
-        const state = order[start++]!;
+        const state = order[start]!;
+        start++;
         if (starts[state] === 1) find(state, BECOMES_PENDING, distance[state]!);
         continue;
       }
-      const at = states[next++]!;
+      const at = states[next]!;
+      next++;
       for (let step = offsets[at]!; step < offsets[at + 1]!; step++) {
         find(targets[step]!, at, far[at]! + 1);
       }

@@ -29,23 +29,23 @@ const count = (counter: string): StatePredicate => (state) =>
 const full = count("counter1");
 const neverTrue: StatePredicate = () => false;
 
-describe("a property is pending in so many states, which form so many components", () => {
+describe("the states in which a liveness goal is pending", () => {
   const one = counters(1, 3);
   const is = (n: number): StatePredicate => (state) => state.local("counter1").context.count === n;
   // One counter to 3 has four states, the last of which is the goal.
   const cases: readonly (readonly [System, LivenessProperty, string, number, number])[] = [
-    [one, eventually("full", full), "holds", 3, 3],
+    [one, eventually("eventually full", full), "holds", 3, 3],
     [one, leadsTo("two leads to full", is(2), full), "holds", 1, 1],
     // Three more counters run independently: 4 x 4 x 4 states, each a component.
-    [counters(4, 3), leadsTo("one of four", is(2), full), "holds", 64, 64],
+    [counters(4, 3), leadsTo("two leads to full, with 4 counters", is(2), full), "holds", 64, 64],
     [one, eventuallyAlways("stays full", full), "holds", 3, 4],
-    [one, eventuallyAlways("even", (at) => !is(1)(at) && !full(at)), "violated", 2, 4],
-    [one, leadsTo("never pending", neverTrue, full), "unknown", 0, 0],
-    [one, leadsTo("met at once", full, full), "unknown", 0, 0],
-    [one, eventually("met at the start", () => true), "unknown", 0, 0],
+    [one, eventuallyAlways("stays even", (at) => !is(1)(at) && !full(at)), "violated", 2, 4],
+    [one, leadsTo("false leads to full", neverTrue, full), "unknown", 0, 0],
+    [one, leadsTo("full leads to full", full, full), "unknown", 0, 0],
+    [one, eventually("eventually true", () => true), "unknown", 0, 0],
   ];
   for (const [system, property, expected, states, parts] of cases) {
-    it(`${property.name}: ${states}`, () => {
+    it(`the liveness check of "${property.name}" reports ${expected}, with ${states} pending states`, () => {
       const options = { properties: [property], fairness: [weakEach("*")] };
       const { verdict, pendingStates, components } = checkLiveness(system, options).verdicts[0]!;
       assertEquals([verdict, pendingStates, components], [expected, states, parts]);
@@ -53,8 +53,8 @@ describe("a property is pending in so many states, which form so many components
   }
 });
 
-describe("a system that is explored once", () => {
-  it("can be asked again, under other assumptions", () => {
+describe("the reuse of a state graph for liveness checks", () => {
+  it("one explored state graph answers liveness questions under different fairness assumptions", () => {
     const ask = livenessChecker(counters(1, 3));
     const stays = { properties: [eventuallyAlways("full", full)], fairness: [weakEach("*")] };
     const assumed = stays;
@@ -67,8 +67,8 @@ describe("a system that is explored once", () => {
   });
 });
 
-describe("a lasso", () => {
-  it("says for each assumption why it is fair", () => {
+describe("liveness counterexamples", () => {
+  it("a liveness counterexample explains why it satisfies each fairness assumption", () => {
     const ring = tokenRing(2);
     const property = leadsTo(
       "station 1 gets in",
@@ -99,7 +99,7 @@ describe("a lasso", () => {
     });
   });
 
-  it("is fair to the delivery of a message that it never sends", () => {
+  it("a liveness counterexample need not deliver a message that is never sent on its path", () => {
     const { verdicts } = checkLiveness(twoPhaseCommit(1), {
       properties: [eventually("committed", (state) => state.local("rm1").matches("committed"))],
       fairness: [weak("rm1.commit"), weak("rm1.abort")],
@@ -115,10 +115,10 @@ describe("a lasso", () => {
   });
 });
 
-describe("a check of liveness", () => {
+describe("the liveness checker", () => {
   const properties = [eventually("full", full)];
 
-  it("visits the states and steps that explore() does, without symmetry", () => {
+  it("the liveness checker visits the same states and steps as a safety search without symmetry", () => {
     for (const system of smallExamples) {
       const { states, transitions, complete } = checkLiveness(system, {
         properties: [eventually("never", neverTrue)],
@@ -132,7 +132,7 @@ describe("a check of liveness", () => {
     }
   });
 
-  it("says what breaks within a limit, and is unknown where nothing does", () => {
+  it("a liveness check that hits its state limit reports a violation or unknown, never holds", () => {
     const cut = { properties, maxStates: 20 };
     const { complete, states, verdicts } = checkLiveness(counters(3, 3), cut);
     assertEquals([complete, states < 30, verdicts[0]?.verdict], [false, true, "violated"]);
@@ -141,7 +141,7 @@ describe("a check of liveness", () => {
     assertEquals(checkLiveness(counters(3, 3), { ...fairly, maxStates: 64 }).complete, true);
   });
 
-  it("tells its progress", () => {
+  it("the liveness checker reports its progress every 4,096 states", () => {
     const told: LivenessProgress[] = [];
     const onProgress = (progress: LivenessProgress) => told.push(progress);
     checkLiveness(counters(4, 9), { properties, onProgress });
@@ -149,7 +149,7 @@ describe("a check of liveness", () => {
     assertEquals(told[0], { states: 1, frontier: 1, transitions: 0 });
   });
 
-  it("rejects no properties, and two of one name", () => {
+  it("the liveness checker rejects an empty list of properties, and duplicate property names", () => {
     const check = (...properties: LivenessOptions["properties"]) => () =>
       checkLiveness(counters(1, 3), { properties });
     assertThrows(check(), ModelError, "There is no property to check");
@@ -160,7 +160,7 @@ describe("a check of liveness", () => {
     );
   });
 
-  it("fails as the model fails, with the path", () => {
+  it("an unhandled event fails a liveness check with the path that leads to the event", () => {
     const deaf = machine({ id: "deaf", initial: "a", states: { a: { on: { go: "b" } }, b: {} } });
     const moves = [{ name: "it.goes", plan: () => [{ to: "it", event: { type: "go" } }] }];
     const error = assertThrows(
@@ -171,7 +171,7 @@ describe("a check of liveness", () => {
     assertEquals(error.path, ["it.goes", "it.goes"]);
   });
 
-  it("fails as a property fails, by name", () => {
+  it("a liveness property that throws causes an error that names the property", () => {
     const wrong = eventually("four", (state) => state.local("counter1").context.litres.big === 4);
     assertThrows(
       () => checkLiveness(counters(1, 3), { properties: [wrong] }),
@@ -190,7 +190,7 @@ function assumed(system: System, ...fairness: Fairness[]): readonly string[] {
 
 const three = counters(3, 1);
 
-describe("fairness is assumed of an action", () => {
+describe("the selection of moves for fairness assumptions", () => {
   const isNoFault = ({ fault }: Move) => !fault;
   const some = ["counter1.*", "counter3.increments"];
   const cases: readonly (readonly [System, Fairness, readonly string[]])[] = [
@@ -214,10 +214,11 @@ describe("fairness is assumed of an action", () => {
     ],
   ];
   for (const [system, fairness, assumptions] of cases) {
-    it(assumptions.join(), () => assertEquals(assumed(system, fairness), assumptions));
+    it(`the liveness checker lists its fairness assumptions as: ${assumptions.join(", ")}`, () =>
+      assertEquals(assumed(system, fairness), assumptions));
   }
 
-  it("has moves: a misspelt one is told", () => {
+  it("a fairness assumption that matches no move is an error that lists the moves", () => {
     for (const name of ["counter1.increment", "counter.*", "Counter*"]) {
       assertThrows(
         () => assumed(three, weak("counter1.increments"), weakEach(name)),
@@ -233,7 +234,7 @@ describe("fairness is assumed of an action", () => {
     );
   });
 
-  it("may be a message that was not sent within a limit", () => {
+  it("fairness of a message that is not sent within the state limit is dropped, not an error", () => {
     const within = (maxStates: number) =>
       checkLiveness(twoPhaseCommit(1), {
         properties: [never],

@@ -84,7 +84,10 @@ class FairnessChecker {
     this.#part = part;
     this.#constraints = constraints;
     constraints.forEach(({ moves }, index) => {
-      for (const move of moves) (this.#of[move] ??= []).push(index);
+      for (const move of moves) {
+        this.#of[move] ??= [];
+        this.#of[move].push(index);
+      }
     });
     this.#enabled = new Int32Array(constraints.length);
     this.#counted = new Int32Array(constraints.length);
@@ -173,7 +176,8 @@ export class StronglyConnectedComponents {
 
   /** Makes `states` a new part, and splits it into strongly connected components. */
   cut(states: Int32Array, onComponent: OnComponent): void {
-    const part = ++this.parts;
+    this.parts++;
+    const part = this.parts;
     for (let i = 0; i < states.length; i++) {
       this.part[states[i]!] = part;
       this.#met[states[i]!] = 0;
@@ -191,7 +195,8 @@ export class StronglyConnectedComponents {
     while (length > 0) {
       const at = this.#path[length - 1]!;
       if (this.#next[at]! < offsets[at + 1]!) {
-        const to = targets[this.#next[at]!++]!;
+        const to = targets[this.#next[at]!]!;
+        this.#next[at]!++;
         if (this.part[to] !== part) continue;
         if (this.#met[to] === 0) length = this.#visit(to, length);
         else this.#reaches(at, this.#met[to]!);
@@ -204,8 +209,11 @@ export class StronglyConnectedComponents {
   }
 
   #visit(state: number, length: number): number {
-    this.#met[state] = this.#low[state] = ++this.#meetings;
-    this.#stack[this.#height++] = state;
+    this.#meetings++;
+    this.#met[state] = this.#meetings;
+    this.#low[state] = this.#meetings;
+    this.#stack[this.#height] = state;
+    this.#height++;
     this.#next[state] = this.#graph.offsets[state]!;
     this.#path[length] = state;
     return length + 1;
@@ -217,9 +225,13 @@ export class StronglyConnectedComponents {
 
   /** Pops a component: all states on the stack down to its root. */
   #take(first: number, onComponent: OnComponent): void {
-    const part = ++this.parts;
+    this.parts++;
+    const part = this.parts;
     const top = this.#height;
-    do this.part[this.#stack[--this.#height]!] = part; while (this.#stack[this.#height] !== first);
+    do {
+      this.#height--;
+      this.part[this.#stack[this.#height]!] = part;
+    } while (this.#stack[this.#height] !== first);
     onComponent(this.#stack.subarray(this.#height, top), part);
   }
 }

@@ -274,23 +274,23 @@ function compare({ table, property, assumed }: Case): void {
 const kinds: readonly [what: string, cases: fc.Arbitrary<Case>, numRuns: number][] = [
   ["4 states and 3 moves", anywhere(4, 3), 200],
   ["6 states and 2 moves", anywhere(6, 2), 200],
-  ["a round of 3 that can be left", roundAndOut(3), 200],
-  ["a round of 4 that can be left", roundAndOut(4), 100],
+  ["a 3-cycle that has exits", roundAndOut(3), 200],
+  ["a 4-cycle that has exits", roundAndOut(4), 100],
 ];
 
-describe("a check of liveness says what a plain one says", () => {
+describe("the liveness checker compared with a brute-force search", () => {
   for (const [what, cases, numRuns] of kinds) {
-    it(`of ${what}`, () => {
+    it(`the liveness checker agrees with a brute-force search on random graphs with ${what}`, () => {
       fc.assert(fc.property(cases, compare), { seed: 19720, numRuns });
     });
   }
 
-  it("with each verdict often enough", () => {
+  it("the random liveness tests cover every verdict and every kind of counterexample", () => {
     for (const [what, times] of Object.entries(told)) assert(times > 15, `${what}: ${times}`);
   });
 });
 
-it("a strongly connected component may be as long as there are states", () => {
+it("the liveness checker finds a strongly connected component of 300,000 states", () => {
   const size = 300_000;
   const graph: StateGraph = {
     size,
@@ -314,8 +314,8 @@ const round = (thread: string) =>
   ["gets", "releases", "resets"].map((action) => `${thread}.${action}`);
 const starved = { stem: [], cycle: round("thread2") };
 
-describe("checkLasso()", () => {
-  it("confirms a lasso, and says why it is fair", () => {
+describe("the validation of liveness counterexamples", () => {
+  it("a valid liveness counterexample is confirmed, with the reason why it is fair", () => {
     assertEquals(
       checkLasso(system, property, [weakEach("thread1.*"), weak("thread2.*")], starved),
       [
@@ -327,18 +327,18 @@ describe("checkLasso()", () => {
     );
   });
 
-  it("confirms one that stutters", () => {
+  it("a liveness counterexample that stops for ever is valid if no fairness is assumed", () => {
     assertEquals(checkLasso(system, property, [], { stem: ["thread2.gets"], cycle: [] }), []);
   });
 
-  it("confirms one whose goal is met, but before it is pending again", () => {
+  it("a liveness counterexample may meet its goal before the goal becomes pending again", () => {
     const again = leadsTo("again", is("thread1", "done"), is("thread1", "holding"));
     const path = { stem: ["thread1.gets", "thread1.releases"], cycle: [] };
     assertEquals(checkLasso(system, again, [], path), []);
     assertEquals(checkLasso(system, property, [], path), []);
   });
 
-  it("confirms one whose goal is met again and again, but not kept", () => {
+  it("a cycle that meets a goal repeatedly but does not keep it refutes `eventuallyAlways`", () => {
     const path = { stem: [], cycle: round("thread1") };
     assertEquals(checkLasso(system, free, [weak("thread1.*")], path), [
       { assumption: "weak fairness of thread1.*", because: "taken" },
@@ -348,12 +348,12 @@ describe("checkLasso()", () => {
 
   const refused: readonly [what: string, run: () => unknown, why: string][] = [
     [
-      "a step that cannot happen",
+      "a step that is not enabled",
       () => checkLasso(system, property, [], { stem: ["thread1.releases"], cycle: [] }),
       'Step 1, "thread1.releases", cannot happen: thread1 does not take "release"',
     ],
     [
-      "a move that is none",
+      "an unknown move",
       () =>
         checkLasso(system, property, [], { stem: ["thread2.gets", "thread2.sings"], cycle: [] }),
       'Step 2, "thread2.sings", cannot happen: nothing that can happen has that name',
@@ -372,12 +372,12 @@ describe("checkLasso()", () => {
       "The cycle does not close",
     ],
     [
-      "a cycle that puts off what is enabled again and again",
+      "a cycle that violates strong fairness",
       () => checkLasso(system, property, [strongEach("*.gets")], starved),
       "The cycle is not fair: it breaks strong fairness of thread1.gets",
     ],
     [
-      "a cycle that puts off what is always enabled",
+      "a cycle that violates weak fairness",
       () => checkLasso(system, property, [weakEach("*")], { stem: ["thread2.gets"], cycle: [] }),
       "The cycle is not fair: it breaks weak fairness of thread2.releases",
     ],
@@ -387,7 +387,7 @@ describe("checkLasso()", () => {
       'The goal of "thread 1 gets the lock" is met: step 1',
     ],
     [
-      "a stem that meets the goal",
+      "a path to its cycle that meets the goal",
       () => {
         const once = eventually("once", is("thread1", "holding"));
         return checkLasso(system, once, [], { stem: round("thread1"), cycle: [] });
@@ -395,12 +395,12 @@ describe("checkLasso()", () => {
       'The goal of "once" is met: step 1',
     ],
     [
-      "a goal that is kept",
+      "a cycle that keeps an `eventuallyAlways` goal true",
       () => checkLasso(system, free, [], { stem: round("thread1"), cycle: round("thread2") }),
       'The goal of "thread 1 stays out" is kept: it is true all along the cycle',
     ],
     [
-      "a goal that is not pending",
+      "no state in which the goal is pending",
       () => {
         const first = leadsTo("first", is("thread1", "holding"), is("thread2", "holding"));
         return checkLasso(system, first, [], { stem: [], cycle: round("thread2") });
@@ -409,7 +409,7 @@ describe("checkLasso()", () => {
     ],
   ];
   for (const [what, run, why] of refused) {
-    it(`rejects ${what}`, () => {
+    it(`a liveness counterexample is rejected if it has ${what}`, () => {
       assertThrows(run, Error, why);
     });
   }

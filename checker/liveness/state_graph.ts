@@ -70,12 +70,14 @@ export class GraphBuilder implements StateGraph {
       this.moves = doubled(this.moves);
     }
     this.targets[this.#steps] = to;
-    this.moves[this.#steps++] = move;
+    this.moves[this.#steps] = move;
+    this.#steps++;
   }
 
   /** Finishes the state being expanded, and moves on to the next state. */
   endState(): void {
-    if (++this.expanded === this.offsets.length) this.offsets = doubled(this.offsets);
+    this.expanded++;
+    if (this.expanded === this.offsets.length) this.offsets = doubled(this.offsets);
     this.offsets[this.expanded] = this.#steps;
   }
 
@@ -210,7 +212,8 @@ export function shortestPaths(graph: StateGraph): ShortestPaths {
       if (to === 0 || before[to]! >= 0) continue;
       before[to] = at;
       distance[to] = distance[at]! + 1;
-      order[found++] = to;
+      order[found] = to;
+      found++;
     }
   }
   const statesTo = (state: number) => {

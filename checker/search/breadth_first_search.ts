@@ -343,7 +343,10 @@ export class StateExpansion {
       const transition = ids[i]!;
       const rank = ranks[moves[transition]!]!;
       let at = i;
-      for (; at > start && ranks[moves[ids[at - 1]!]!]! > rank; at--) ids[at] = ids[at - 1]!;
+      while (at > start && ranks[moves[ids[at - 1]!]!]! > rank) {
+        ids[at] = ids[at - 1]!;
+        at--;
+      }
       ids[at] = transition;
     }
   }

@@ -20,6 +20,7 @@ import {
   printState,
 } from "../testing/plain_search.ts";
 import { machine, smallExamples, withoutSymmetry } from "../testing/systems.ts";
+import { sample } from "../testing/sample_size.ts";
 
 /** Predicates about all actors at once, so that they treat interchangeable actors alike. */
 function predicatesOf({ actors }: System): Record<string, StatePredicate> {
@@ -33,10 +34,10 @@ function predicatesOf({ actors }: System): Record<string, StatePredicate> {
   );
 }
 
-describe("a search finds what a plain one finds, by paths of the same length", () => {
-  for (const example of smallExamples) {
+describe("the model checker compared with a naive search", () => {
+  for (const example of smallExamples.filter((_, at) => at % sample(3, 1) === 0)) {
     const system = withoutSymmetry(example);
-    it(system.name, () => {
+    it(`the model checker finds the same counts and path lengths as a naive search: ${system.name}`, () => {
       const plain = plainExplore(system);
       const always = predicatesOf(system);
       const sometimes = Object.fromEntries(
@@ -82,8 +83,8 @@ function firstOf(broken: readonly number[], isChecked: (property: number) => boo
     : { ...results, violation: { property, why: "so it is" } };
 }
 
-describe("violations", () => {
-  it("may be in the first state, and in a terminal state", () => {
+describe("violations that the model checker reports", () => {
+  it("the model checker finds violations in the initial state and in terminal states", () => {
     const properties: Properties = {
       always: ["started", "hungry", "rested", "fed"],
       sometimes: [],
@@ -100,7 +101,7 @@ describe("violations", () => {
     }
   });
 
-  it("end the search at the first, which is the first in the order of properties", () => {
+  it("the model checker stops at the first violation, and reports the first violated property", () => {
     const properties = stateProperties({ one: () => true, two: isNotFull, three: isNotFull });
     const { violation, violations, complete } = explore(dieHard, { properties });
     assertEquals(violation, {
@@ -112,7 +113,7 @@ describe("violations", () => {
     assertEquals([violations, complete], [[violation!], false]);
   });
 
-  it("of one step are all found if all are asked for", () => {
+  it("with `allViolations`, the model checker reports every property that one step violates", () => {
     const properties = stateProperties({ one: isNotFull, fine: () => true, two: isNotFull });
     const { violations, checks } = explore(dieHard, { properties, allViolations: true });
     assertEquals(violations.map(({ property }) => property), ["one", "two"]);
@@ -121,7 +122,7 @@ describe("violations", () => {
     assertEquals(checks, { one: 6, fine: 97, two: 6 });
   });
 
-  it("hide no witness of the same step, and end even if a property tells them again", () => {
+  it("the model checker reports a repeated violation once, and a witness in the same step too", () => {
     const properties: Properties = {
       always: ["no end"],
       sometimes: ["end"],
@@ -135,8 +136,8 @@ describe("violations", () => {
   });
 });
 
-describe("a search", () => {
-  it("sums checks as the properties say: one for each litre poured, by hand", () => {
+describe("the breadth-first search of the model checker", () => {
+  it("the model checker sums the check counts that a property reports for each step", () => {
     const properties: Properties = {
       always: ["nothing is spilt", "never asked"],
       sometimes: [],
@@ -155,13 +156,13 @@ describe("a search", () => {
     });
   });
 
-  it("counts how often each move was taken, and asks XState about local states only", () => {
+  it("the model checker counts the uses of each move, and runs XState once for each local state", () => {
     const { states, timesTaken, computedTransitions } = explore(counters(3, 9));
     assertEquals([states, computedTransitions], [1000, 10]);
     assertEquals(new Set(Object.values(timesTaken)), new Set([900]));
   });
 
-  it("stops at a limit and says that it is not complete", () => {
+  it("the model checker stops at `maxStates` and reports the search as incomplete", () => {
     const { states, complete, frontier, depth, levels } = explore(counters(3, 9), {
       maxStates: 100,
     });
@@ -171,7 +172,7 @@ describe("a search", () => {
     assertEquals([999, 1000, 1001].map(isComplete), [false, true, true]);
   });
 
-  it("tells its progress", () => {
+  it("the model checker reports its progress every 4,096 states", () => {
     const told: Progress[] = [];
     const { states } = explore(counters(4, 9), { onProgress: (progress) => told.push(progress) });
     assertEquals(told.length, Math.ceil(states / 4096));
@@ -181,7 +182,7 @@ describe("a search", () => {
     assert(bytes > 0 && bytes < third!.bytes && second!.states < third!.states);
   });
 
-  it("fails as the model fails, with machine, state and event", () => {
+  it("an unhandled event fails the search with an error that names machine, state and event", () => {
     const deaf = machine({ id: "deaf", initial: "a", states: { a: { on: { go: "b" } }, b: {} } });
     const moves = [{ name: "go", plan: () => [{ to: "it", event: { type: "go" } }] }];
     assertThrows(
@@ -191,7 +192,7 @@ describe("a search", () => {
     );
   });
 
-  it("calls a state terminal where only faults, or steps that change nothing, are left", () => {
+  it("the model checker counts a state as terminal if only faults can change it", () => {
     const lamp = machine({
       initial: "lit",
       states: {
@@ -211,23 +212,25 @@ describe("a search", () => {
   });
 });
 
-describe("a search that goes on when it is told to", () => {
-  it("ends as one in one go does, though it is looked into after every state", () => {
+describe("the incremental search of the model checker", () => {
+  it("a search that is advanced and inspected state by state ends like an uninterrupted search", () => {
     const properties = stateProperties({
       low: (state) => !JSON.stringify(state.local("counter1").context).includes("3"),
     });
     for (const options of [{}, { maxStates: 20 }, { properties }]) {
       const search = startSearch(counters(3, 3), options);
-      while (search.advance(1)) {
+      let isRunning = search.advance(1);
+      while (isRunning) {
         assertEquals(search.result().complete, false);
         search.neighbours(0);
+        isRunning = search.advance(1);
       }
       assertEquals(search.advance(1), false);
       assertEquals(search.result(), explore(counters(3, 3), options));
     }
   });
 
-  it("knows no number for a neighbour that is not found yet", () => {
+  it("an incremental search numbers a successor -1 until that state is stored", () => {
     const search = startSearch(counters(2, 3));
     const next = () => search.neighbours(0).next.map(({ to }) => to);
     assertEquals([search.neighbours(0).parent, next()], [-1, [-1, -1]]);
@@ -235,7 +238,7 @@ describe("a search that goes on when it is told to", () => {
     assertEquals([search.progress.states, next()], [3, [1, 2]]);
   });
 
-  it("gives each state the path and the neighbours that a plain walk finds", () => {
+  it("an incremental search gives each state the same parent and successors as a naive walk", () => {
     const system = counters(2, 3);
     const search = startSearch(system);
     search.advance(Infinity);

@@ -5,7 +5,6 @@
  * @module
  */
 import { type CoverageMark, visitChart } from "../system/chart_parts.ts";
-import type { MachineTransitions } from "../system/machine_transitions.ts";
 import type { Machine } from "../system/system.ts";
 import type { TransitionSystem } from "../system/transition_system.ts";
 
@@ -19,19 +18,16 @@ export interface ChartCoverage {
   readonly unreached: readonly string[];
   /** Transitions that were taken, such as `online --crash--> crashed`. */
   readonly taken: readonly string[];
-  /** Transitions that the search or simulation never took. */
+  /** Transitions that the search never took. */
   readonly never: readonly string[];
 }
 
 /**
  * The coverage of each machine of a system so far. A transition counts only if its whole move was
  * taken, that is, if no other actor rejected the move.
- *
- * @param marks The coverage marks of a machine's actors. Default: the marks of every step found.
  */
 export function chartCoverageOf(
   { system, machines, actors: names }: TransitionSystem,
-  marks: (machine: MachineTransitions) => Iterable<CoverageMark> = (machine) => machine.marks(),
 ): ChartCoverage[] {
   return [...new Set(machines)].map((machine) => {
     const actors = names.filter((_, variable) => machines[variable] === machine);
@@ -39,35 +35,25 @@ export function chartCoverageOf(
     const isAlone = others.every(({ id }) => id !== machine.id);
     const whose = actors.join(", ");
     const name = isAlone || whose === machine.id ? machine.id : `${machine.id} of ${whose}`;
-    return coverageOfMarks(system.actors[actors[0]!]!, name, marks(machine));
+    return coverageOfMarks(system.actors[actors[0]!]!, name, machine.marks());
   });
 }
 
 /** The coverage of one chart, computed from its coverage marks. */
-export function coverageOfMarks(
+function coverageOfMarks(
   machine: Machine,
   name: string,
   marks: Iterable<CoverageMark>,
 ): ChartCoverage {
   const used = new Set(Array.from(marks, (mark) => "state" in mark ? mark.state : mark.transition));
-  return coverageOf(machine, name, (part) => used.has(part));
-}
-
-/**
- * The coverage of one chart, reported under `name`. `isUsed` receives the name and the XState
- * object of each state and transition, and returns whether it was exercised.
- */
-export function coverageOf(
-  machine: Machine,
-  name: string,
-  isUsed: (name: string, part: object) => boolean,
-): ChartCoverage {
-  const [reached, unreached]: [string[], string[]] = [[], []];
-  const [taken, never]: [string[], string[]] = [[], []];
+  const states: string[] = [];
+  const transitions: string[] = [];
   visitChart(machine, {
-    state: (state, node) => (isUsed(state, node) ? reached : unreached).push(state),
-    transition: (text, definition) => (isUsed(text, definition) ? taken : never).push(text),
+    state: (state) => states.push(state),
+    transition: (transition) => transitions.push(transition),
   });
+  const [reached, unreached] = partitioned(states, used);
+  const [taken, never] = partitioned(transitions, used);
   return { machine: name, reached, unreached, taken, never };
 }
 
@@ -82,7 +68,11 @@ export function mergeCoverage(runs: readonly (readonly ChartCoverage[])[]): Char
 
 /** Merges `[used, unused]` pairs. A part is used if any pair lists it as used. */
 function merged(pairs: readonly (readonly string[])[][]): [string[], string[]] {
-  const used = new Set(pairs.flatMap(([used]) => used));
-  const all = [...new Set(pairs.flat(2))];
+  const used = new Set(pairs.flatMap(([used]) => used!));
+  return partitioned([...new Set(pairs.flat(2))], used);
+}
+
+/** Splits the parts of a chart into `[used, unused]`. */
+function partitioned(all: readonly string[], used: ReadonlySet<string>): [string[], string[]] {
   return [all.filter((part) => used.has(part)), all.filter((part) => !used.has(part))];
 }

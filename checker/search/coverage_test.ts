@@ -12,8 +12,8 @@ function coverageOf(subject: AnyStateMachine, ...types: string[]) {
   return { done: [...reached, ...taken], undone: [...unreached, ...never] };
 }
 
-describe("the coverage of a chart", () => {
-  it("names a dead transition and a state that is never reached", () => {
+describe("the coverage of one state chart", () => {
+  it("chart coverage lists the transitions never taken and the states never reached", () => {
     const lamp = machine({
       initial: "off",
       states: {
@@ -31,12 +31,12 @@ describe("the coverage of a chart", () => {
     }]);
   });
 
-  it("does not count what is ignored explicitly, which can never be taken", () => {
+  it("chart coverage does not list an explicitly ignored event as an untaken transition", () => {
     const deaf = machine({ id: "deaf", on: { hear: {}, "*": { guard: () => false } } });
     assertEquals(coverageOf(deaf, "hear", "see"), { done: ["deaf"], undone: [] });
   });
 
-  it("names a wildcard, an always, the end of a state and a state that is passed in a step", () => {
+  it("chart coverage includes wildcard, `always` and `onDone` transitions, and transient states", () => {
     const through = machine({
       initial: "start",
       states: {
@@ -56,7 +56,7 @@ describe("the coverage of a chart", () => {
     });
   });
 
-  it("tells transitions of one event apart, by guard where it has a name, and in order", () => {
+  it("chart coverage distinguishes the transitions of one event by guard name and position", () => {
     const go = [
       { guard: "isRed", target: "b" },
       { guard: () => false, target: "b" },
@@ -71,7 +71,7 @@ describe("the coverage of a chart", () => {
     });
   });
 
-  it("goes by what XState takes: of two regions that both lead out, only one does", () => {
+  it("if two parallel regions exit on one event, coverage counts only the transition that ran", () => {
     const region = { initial: "r", states: { r: { on: { leave: "#out" } } } };
     const both = machine({
       initial: "in",
@@ -84,7 +84,7 @@ describe("the coverage of a chart", () => {
     assertEquals(coverageOf(both, "leave").undone, ["in.other.r --leave--> out"]);
   });
 
-  it("has a history as a target, and never as a state", () => {
+  it("chart coverage lists a history state as a transition's target, never as a state", () => {
     const remembering = machine({
       initial: "on",
       on: { "*": { guard: () => false } },
@@ -97,7 +97,7 @@ describe("the coverage of a chart", () => {
     assertEquals([done.at(-1), undone], ["off --on--> on.last", []]);
   });
 
-  it("does not change what the machine itself is", () => {
+  it("measuring chart coverage does not modify the machine's definition", () => {
     const go = { target: "b", actions: ["say"] };
     const lamp = machine({ initial: "a", entry: ["wake"], states: { a: { on: { go } }, b: {} } });
     exploreAlone(lamp);
@@ -105,7 +105,7 @@ describe("the coverage of a chart", () => {
   });
 });
 
-describe("the coverage of a system", () => {
+describe("the chart coverage of a system of actors", () => {
   const door = (id: string) =>
     machine({
       id,
@@ -118,7 +118,7 @@ describe("the coverage of a system", () => {
   };
   const stuck = machine({ id: "stuck", on: { open: {} } });
 
-  it("counts a step only where every actor of the move takes part", () => {
+  it("chart coverage counts a transition only if every actor of the move accepts its event", () => {
     const system = {
       name: "doors",
       actors: { left: door("door"), right: stuck },
@@ -136,7 +136,7 @@ describe("the coverage of a system", () => {
     ]);
   });
 
-  it("tells once of actors that share a machine, and names those of another with its id", () => {
+  it("chart coverage reports a shared machine once, and names the actors if machine ids clash", () => {
     const shared = door("door");
     const other = door("door");
     const charts = (right: AnyStateMachine, third: AnyStateMachine) =>
@@ -146,13 +146,13 @@ describe("the coverage of a system", () => {
     assertEquals(charts(shared, other), [["door of left, right", 1], ["door of third", 0]]);
   });
 
-  it("is the same up to symmetry", () => {
+  it("symmetry reduction does not change chart coverage", () => {
     const system = symmetricTwoPhaseCommit(3);
     assertEquals(explore(system).charts, explore(withoutSymmetry(system)).charts);
   });
 });
 
-describe("mergeCoverage()", () => {
+describe("the merged chart coverage of several searches", () => {
   const chart = (machine: string, taken: string[], never: string[]): ChartCoverage => ({
     machine,
     reached: taken,
@@ -161,7 +161,7 @@ describe("mergeCoverage()", () => {
     never,
   });
 
-  it("takes for exercised what one of several runs exercised, and keeps the order of the chart", () => {
+  it("merged coverage counts what any search exercised, and keeps the order of the chart", () => {
     assertEquals(
       mergeCoverage([
         [chart("a", ["x"], ["y", "z"]), chart("b", [], ["x"])],

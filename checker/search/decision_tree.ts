@@ -109,7 +109,8 @@ export class Successors {
     this.#checker.refresh();
     if (this.#edition !== this.#checker.edition) this.#begin();
     const sent = vector[this.#messages]!;
-    this.#tree.follow(vector, this.#starts[sent] ??= this.#startsOf(sent, vector));
+    this.#starts[sent] ??= this.#startsOf(sent, vector);
+    this.#tree.follow(vector, this.#starts[sent]);
   }
 
   /** Adds the node visits since the last call to the move and property counts. */
@@ -150,7 +151,8 @@ export class Successors {
       depth: -1,
     };
     return this.#moves.flatMap((moves, variable) => {
-      const messages = inboxes.get(model.actors[variable]!) ?? [], key = `${variable} ${messages}`;
+      const messages = inboxes.get(model.actors[variable]!) ?? [];
+      const key = `${variable} ${messages}`;
       if (moves.length + messages.length === 0) return [];
       if (!this.#sharedStarts.has(key)) {
         const deliveries = messages.map((one) => ({
@@ -303,18 +305,30 @@ type OnUnknownValue = (
 
 // Layout of a node: its visit count, its first test (if any), the number of enabled transitions,
 // and then their ids.
-const PASSES = 0, NEXT = 1, COUNT = 2, NODE_WORDS = 3;
+const PASSES = 0;
+const NEXT = 1;
+const COUNT = 2;
+const NODE_WORDS = 3;
 
 // Layout of a test: its variable (complemented if a part is read); the next test after its subtree;
 // the offset and capacity of its answer array, which is indexed by value; its number; the count of
 // values seen.
-const VARIABLE = 0, ANSWERS = 2, CAPACITY = 3, NUMBER = 4, SEEN = 5, TEST_WORDS = 6;
+const VARIABLE = 0;
+const ANSWERS = 2;
+const CAPACITY = 3;
+const NUMBER = 4;
+const SEEN = 5;
+const TEST_WORDS = 6;
 
 // A test's answer for a value is NEVER_SEEN, SEEN_ONCE, or the offset of a node.
-const NEVER_SEEN = 0, SEEN_ONCE = 1;
+const NEVER_SEEN = 0;
+const SEEN_ONCE = 1;
 
-/** The offset of the first test, and the marker that ends a chain of tests. */
-const FIRST_TEST = 2, END = 0;
+/** The offset of the first test. */
+const FIRST_TEST = 2;
+
+/** The marker that ends a chain of tests. */
+const END = 0;
 
 /** The tests and nodes of a decision tree. Each test links to the next, so no stack is needed. */
 export class DecisionTree {
@@ -374,22 +388,27 @@ export class DecisionTree {
     this.#words[node + COUNT] = transitions.length;
     this.#words.set(transitions, node + NODE_WORDS);
     this.#addTests(tests);
-    return this.#nodes.push(node) - 1;
+    this.#nodes.push(node);
+    return this.#nodes.length - 1;
   }
 
   /** Visits all nodes that match a state vector, and collects their transitions. */
   follow(vector: Int32Array, starts: readonly number[]): void {
-    this.size = this.#started = 0;
-    for (let test = END; (test = this.#run(test, vector, starts)) !== END;) {
+    this.size = 0;
+    this.#started = 0;
+    let test = this.#run(END, vector, starts);
+    while (test !== END) {
       const node = this.#lead(test, this.#valueOf(test, vector), vector);
-      test = (node === NO_NODE ? END : this.#pass(node)) || this.#words[test + NEXT]!;
+      const inner = node === NO_NODE ? END : this.#pass(node);
+      test = this.#run(inner === END ? this.#words[test + NEXT]! : inner, vector, starts);
     }
   }
 
   /** Appends a transition id to `found`. */
   find(transition: number): void {
     if (this.size === this.found.length) this.found = doubled(this.found);
-    this.found[this.size++] = transition;
+    this.found[this.size] = transition;
+    this.size++;
   }
 
   /**
@@ -397,10 +416,15 @@ export class DecisionTree {
    * is nearly full. Returns that test, or `END` if all tests have run.
    */
   #run(test: number, vector: Int32Array, starts: readonly number[]): number {
-    const words = this.#words, { found } = this;
-    let { size } = this, started = this.#started;
+    const words = this.#words;
+    const { found } = this;
+    let { size } = this;
+    let started = this.#started;
     while (test !== END || started < starts.length) {
-      if (test === END) test = starts[started++]!;
+      if (test === END) {
+        test = starts[started]!;
+        started++;
+      }
       const variable = words[test + VARIABLE]!;
       const value = variable >= 0 ? vector[variable]! : this.#valueOf(test, vector);
       if (value >= words[test + CAPACITY]!) break;
@@ -493,7 +517,8 @@ export class DecisionTree {
       const test = this.#allocate(TEST_WORDS);
       this.#words[test + VARIABLE] = part ? ~variable : variable;
       this.#words[test + NEXT] = nth + 1 < tests.length ? this.#end : this.#following;
-      this.#words[test + NUMBER] = this.#parts.push(part) - 1;
+      this.#words[test + NUMBER] = this.#parts.length;
+      this.#parts.push(part);
     });
   }
 

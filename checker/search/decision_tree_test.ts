@@ -4,11 +4,12 @@ import { describe, it } from "@std/testing/bdd";
 import { explore } from "./breadth_first_search.ts";
 import { DecisionTree, NO_NODE } from "./decision_tree.ts";
 import { noProperties, type Properties } from "../system/properties.ts";
-import { Random } from "./simulate.ts";
+import { Random } from "./random.ts";
 import { StateStore } from "./state_store.ts";
 import type { GlobalState, LocalState, System } from "../system/system.ts";
 import { assigns, machine } from "../testing/systems.ts";
 import { TransitionSystem } from "../system/transition_system.ts";
+import { sample } from "../testing/sample_size.ts";
 
 /**
  * A counter bound above `MAX_VALUES_AT_ONCE`, so that the tree tests parts of a counter's state.
@@ -77,8 +78,8 @@ function plainCounts(system: System, properties: Properties) {
   return { states: states.size, timesTaken, checks };
 }
 
-describe("a search by a decision tree counts what each move and property says for itself", () => {
-  it("whatever parts of a state they read", () => {
+describe("the decision tree that finds enabled moves, compared with trying every move", () => {
+  it("the decision tree gives the same state, move and check counts as trying every move", () => {
     let most = 0;
     fc.assert(
       fc.property(cases, (moves) => {
@@ -106,12 +107,12 @@ describe("a search by a decision tree counts what each move and property says fo
         );
         most = Math.max(most, states);
       }),
-      { seed: 20261122, numRuns: 40 },
+      { seed: 20261122, numRuns: sample(10, 40) },
     );
     assertEquals(most, TOP ** 2);
   });
 
-  it("where a part fails in states in which no rule asks for it", () => {
+  it("the decision tree tolerates a projection that throws in states where no move reads it", () => {
     const isLow = (state: LocalState) => number(state) < LOW;
     const half = (state: LocalState) => {
       if (!isLow(state)) throw new Error("only low numbers have a half");
@@ -148,7 +149,8 @@ function treeOfThree(most?: number) {
     if (isNew) return NO_NODE;
     const follows = test === 0 ? [{ variable: 1, part: remainder }] : [];
     if (test === 0) names.push(`remainder after ${value}`);
-    return tree.node([found.push(`${names[test]} is ${value}`) - 1], follows);
+    found.push(`${names[test]} is ${value}`);
+    return tree.node([found.length - 1], follows);
   }, most);
   const starts = names.map((_, variable) => tree.start({ variable, part: undefined }));
   const follow = (vector: readonly number[]) => {
@@ -158,8 +160,8 @@ function treeOfThree(most?: number) {
   return { tree, follow, learned: () => learned };
 }
 
-describe("a decision tree", () => {
-  it("learns at the second time, and then knows, of values near each other and of others", () => {
+describe("the model checker's decision tree of cached moves", () => {
+  it("the decision tree caches a value on its second occurrence, for dense and sparse values", () => {
     const random = new Random(20261122);
     const { follow, learned } = treeOfThree();
     const values = Array.from({ length: 40 }, (_, n) => n < 20 ? n : random.next() >>> 12);
@@ -179,7 +181,7 @@ describe("a decision tree", () => {
     assertEquals(learned(), before);
   });
 
-  it("has no more nodes than it may: what would lead to one is new each time", () => {
+  it("the decision tree stays within its node limit, and recomputes what it cannot cache", () => {
     const { tree, follow, learned } = treeOfThree(2);
     for (let round = 0; round < 3; round++) follow([5, 6, 7]);
     const before = learned();

@@ -153,10 +153,13 @@ function play(player: Player, path: readonly string[]): Replay {
     ...impossible && { impossible },
     possible: () => [...possibleSteps(player, end)].map(({ step }) => step.move.name),
     outlook() {
-      const [refusals, content]: [Refusal[], unknown] = [[], contentOf(end)];
-      const [steps, stutters]: [ReplayedTransition[], ReplayedTransition[]] = [[], []];
+      const content = contentOf(end);
+      const refusals: Refusal[] = [];
+      const steps: ReplayedTransition[] = [];
+      const stutters: ReplayedTransition[] = [];
       for (const next of possibleSteps(player, end, refusals)) {
-        (isEqual(content, contentOf(next.end)) ? stutters : steps).push(next.step);
+        if (isEqual(content, contentOf(next.end))) stutters.push(next.step);
+        else steps.push(next.step);
       }
       return { steps, stutters, refusals };
     },
@@ -261,7 +264,8 @@ function tryMove(
     const receivers: LocalState[] = [];
     let unheard: string | undefined;
     const waiting = [...planned];
-    for (let delivery = waiting.shift(); delivery !== undefined; delivery = waiting.shift()) {
+    while (waiting.length > 0) {
+      const delivery = waiting.shift()!;
       const { to, event, lossy } = delivery;
       const local = globalStateIn(end).local(to) as AnyMachineSnapshot;
       const response = player.respond(local, event);
@@ -303,14 +307,15 @@ export function emittedBy(state: LocalState, event: Event): Event[] {
 export function actorStepsOf({ move, before }: Transition): ActorStep[] {
   const steps: ActorStep[] = [];
   const waiting = [...move.plan(before) ?? []];
-  for (let delivery = waiting.shift(); delivery !== undefined; delivery = waiting.shift()) {
+  while (waiting.length > 0) {
+    const delivery = waiting.shift()!;
     const { to: actor, event } = delivery;
     const state = steps.findLast((step) => step.actor === actor)?.after ?? before.local(actor);
     const [after, actions] = respond(state as AnyMachineSnapshot, event) ?? [];
     if (after === undefined) continue;
     const sent = emittedIn(actions!);
     steps.push({ actor, machine: after.machine.id, event, before: state, after, sent });
-    waiting.unshift(...sent.flatMap((message) => routed(delivery!, message)));
+    waiting.unshift(...sent.flatMap((message) => routed(delivery, message)));
   }
   return steps;
 }
@@ -343,7 +348,8 @@ function isEqual(one: unknown, other: unknown): boolean {
   if (Array.isArray(one) !== Array.isArray(other)) return false;
   const left = new Map(Object.entries(other));
   for (const [name, value] of Object.entries(one)) {
-    if (!isEqual(value, left.get(name)) || !left.delete(name)) return false;
+    if (!left.has(name) || !isEqual(value, left.get(name))) return false;
+    left.delete(name);
   }
   return left.size === 0;
 }

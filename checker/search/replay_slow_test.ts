@@ -18,13 +18,13 @@ import {
   replay,
   type Trail,
 } from "./replay.ts";
-import { randomWalk } from "./simulate.ts";
+import { randomWalk } from "./walks.ts";
 import type { GlobalState, System } from "../system/system.ts";
 import { plainSteps, plainWalk, printState } from "../testing/plain_search.ts";
 import { machine, smallExamples, withoutSymmetry } from "../testing/systems.ts";
 
-describe("a replay", () => {
-  it("shows the states of a plain walk, what can happen at its end, and whether that is terminal", () => {
+describe("the replay of a path through XState", () => {
+  it("replaying a path gives the same states, enabled moves and terminal flag as a naive walk", () => {
     const systems = fc.constantFrom(...smallExamples.map(withoutSymmetry));
     fc.assert(
       fc.property(systems, fc.array(fc.nat(1000), { maxLength: 30 }), (system, choices) => {
@@ -56,7 +56,7 @@ describe("a replay", () => {
     );
   });
 
-  it("is the same when it is memoized, whatever was played before", () => {
+  it("a cached replay gives the same states as an uncached replay, whatever was replayed before", () => {
     for (const system of smallExamples) {
       const memoized = memoizedReplay(system);
       const seen = ({ transitions, outlook }: Replay) =>
@@ -74,7 +74,7 @@ describe("a replay", () => {
     }
   });
 
-  it("tells which event of a move is refused, by the actor as the move has left it", () => {
+  it("a replay reports each rejected event with the actor's state at that point of the move", () => {
     const door = machine({ initial: "shut", states: { shut: { on: { open: "ajar" } }, ajar: {} } });
     const open = { to: "door", event: { type: "open" } };
     const moves = [{ name: "once", plan: () => [open] }, {
@@ -88,7 +88,7 @@ describe("a replay", () => {
     assertEquals(refusedAfter("once"), ["once: open to door, ajar", "twice: open to door, ajar"]);
   });
 
-  it("says who took what, and which actor had sent it", () => {
+  it("a replay reports the sender, the receiver and the event of each step", () => {
     const path = ["rm1.prepare", "tm.prepared.rm.rm1", "tm.decideAbort", "rm2.abort"];
     const { transitions } = replay(twoPhaseCommit(2), path);
     assertEquals(transitions.map(({ from, deliveries }) => [from, ...deliveries]), [
@@ -99,7 +99,7 @@ describe("a replay", () => {
     ]);
   });
 
-  it("tells messages apart that differ by the type of a field only, whichever is sent first", () => {
+  it("a replay distinguishes messages that differ only in the type of a field", () => {
     const says = (a: unknown) => {
       const params = { to: "ear", event: { type: "hear", a } };
       return machine({ id: "speaker", on: { speak: { actions: { type: "send", params } } } });
@@ -125,7 +125,7 @@ describe("a replay", () => {
   });
 });
 
-describe("a step that cannot happen", () => {
+describe("the replay of a step that is not enabled", () => {
   const door = machine({
     id: "door",
     initial: "shut",
@@ -160,14 +160,14 @@ describe("a step that cannot happen", () => {
       [["burn", "open"], 'door does not take "open" in state "ashes"'],
     ] as const
   ) {
-    it(`has a place and a reason: ${path}`, () => {
+    it(`a replay stops at a disabled step and gives its position and the reason: ${why}`, () => {
       const { transitions, impossible } = replay(house, [...path, "open"]);
       assertEquals(transitions.length, path.length - 1);
       assertEquals(impossible, { step: path.length, name: path.at(-1)!, why });
     });
   }
 
-  it("is no step at all where a machine fails on entering its first state", () => {
+  it("a replay throws a model error if a machine fails on entering its initial state", () => {
     const context = () => {
       throw new RangeError("out of cheese");
     };
@@ -179,7 +179,7 @@ describe("a step that cannot happen", () => {
   });
 });
 
-describe("a counterexample", () => {
+describe("the confirmation of counterexamples by replay", () => {
   const properties = stateProperties({
     fine: () => true,
     "never full": (state) => litresIn(state, "big") !== 5,
@@ -194,7 +194,7 @@ describe("a counterexample", () => {
   const message = (counterexample: Counterexample, system = dieHard, asked = properties) =>
     assertThrows(() => confirmByReplay(system, asked, counterexample), Error).message;
 
-  it("is confirmed where its replay breaks the same property in the last step", () => {
+  it("replay confirms a counterexample that first violates its property in the last step", () => {
     confirmByReplay(dieHard, properties, found);
     const atStart = { property: "never empty", why: '"never empty" is false', path: [] };
     confirmByReplay(dieHard, properties, { ...found, ...atStart });
@@ -214,7 +214,7 @@ describe("a counterexample", () => {
       [{ inTerminalState: true }, "its last state is not terminal"],
     ] as const
   ) {
-    it(`is refused with ${JSON.stringify(wrong)}`, () => {
+    it(`replay rejects a counterexample that is falsified with ${JSON.stringify(wrong)}`, () => {
       const said = message({ ...found, ...wrong });
       assertEquals(
         said.split("does not: ")[1],
@@ -223,7 +223,7 @@ describe("a counterexample", () => {
     });
   }
 
-  it("in a terminal state is confirmed in a deadlock only", () => {
+  it("replay confirms a deadlock counterexample only if its last state is terminal", () => {
     const asked: Properties = {
       always: ["never terminal"],
       sometimes: [],
@@ -249,7 +249,7 @@ describe("a counterexample", () => {
     assertMatch(message({ ...deadlock, inTerminalState: false }, table, asked), /property holds/);
   });
 
-  it("of a search is replayed before it is told, each one", () => {
+  it("the model checker replays every counterexample, and fails if one does not reproduce", () => {
     const lamp = machine({
       initial: "off",
       states: { off: { on: { go: "on" } }, on: { on: { go: {} } } },
@@ -257,7 +257,7 @@ describe("a counterexample", () => {
     const isDark = (lamp: string) => (state: GlobalState) => state.local(lamp).matches("off");
     const go = (to: string) => [{ to, event: { type: "go" } }];
     // The plan of "second.goes" has hidden state: it is enabled only once, so the replay fails.
-    let asked = 0;
+    let wasEnabled = false;
     const system: System = {
       name: "lamps",
       actors: { first: lamp, second: lamp },
@@ -265,7 +265,11 @@ describe("a counterexample", () => {
         { name: "first.goes", plan: () => go("first") },
         {
           name: "second.goes",
-          plan: (state) => isDark("second")(state) && asked++ === 0 ? go("second") : undefined,
+          plan(state) {
+            if (!isDark("second")(state) || wasEnabled) return undefined;
+            wasEnabled = true;
+            return go("second");
+          },
         },
       ],
     };
@@ -279,14 +283,14 @@ describe("a counterexample", () => {
   });
 });
 
-describe("a path as text", () => {
+describe("the text encoding of a path of moves", () => {
   /** Well-formed Unicode strings, including characters that are special in shells and URLs. */
   const word = fc.string({ unit: "binary", maxLength: 12 });
   const special = [",", "/", "%", "#", "%2C", " ", 'ear.{"a":1}', "~", "'", "\n", "+"];
   const name = fc.oneof(word.filter((text) => text !== ""), fc.constantFrom(...special));
   const path = fc.array(name, { maxLength: 12 });
 
-  it("is read back as it was, whatever the names are, with its system and without", () => {
+  it("a path with arbitrary move names survives encoding as URL-safe text and decoding", () => {
     const trail: fc.Arbitrary<Trail> = fc.record(
       { system: word, variant: word, path },
       { requiredKeys: ["system", "path"], noNullPrototype: true },
@@ -303,7 +307,7 @@ describe("a path as text", () => {
     );
   });
 
-  it("is short and readable, and may be broken into lines, as a terminal does", () => {
+  it("an encoded path keeps plain move names readable, and decodes despite line breaks", () => {
     assertEquals(
       encodeTrail({ system: "die hard", variant: "full", path: ["fill.big", 'ear.{"a":1}'] }),
       "die%20hard/full/fill.big,ear.%7B%22a%22%3A1%7D",
@@ -314,7 +318,7 @@ describe("a path as text", () => {
     });
   });
 
-  it("is refused where something is missing or cannot be read", () => {
+  it("encoding or decoding a path fails clearly for empty names and malformed text", () => {
     const mustFollow = "has a % that two hexadecimal digits of UTF-8 must follow";
     const trail = "a trail is SYSTEM/PATH or SYSTEM/VARIANT/PATH";
     for (

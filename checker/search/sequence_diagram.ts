@@ -1,12 +1,9 @@
 /**
- * A path as a Mermaid sequence diagram.
+ * Sequence diagrams of counterexamples, as Mermaid text.
  *
  * @module
  */
-import { keyOf } from "../system/plain_values.ts";
 import type { Counterexample } from "../system/properties.ts";
-import type { ReplayedTransition } from "./replay.ts";
-import type { Event, LocalState, System } from "../system/system.ts";
 
 /** One column of a diagram. */
 export interface Participant {
@@ -142,35 +139,8 @@ function escaped(text: string): string {
   return text.replace(/[<>&#;%$\\`]|(?<=^(no)?wrap):/gi, (char) => `#${char.charCodeAt(0)};`);
 }
 
-// Any path of any system as a sequence diagram.
-
 /** The violation that ends a diagram. */
 export type DiagramEnding = Pick<Counterexample, "property" | "why">;
-
-/**
- * Draws a path as a sequence diagram. Each event is an arrow from its sender or the environment,
- * and each state change is a note. Rows carry the step numbers.
- *
- * @param transitions The steps of a replay.
- * @param ending The violation in the last step, if any.
- */
-export function sequenceDiagramOf(
-  system: System,
-  transitions: readonly ReplayedTransition[],
-  ending?: DiagramEnding,
-): SequenceDiagram {
-  const actors = Object.keys(system.actors);
-  const environment = actors.includes("environment") ? "the environment" : "environment";
-  const participants = [environment, ...actors].map((name) => ({ name }));
-  const rows = transitions.flatMap((transition, at) =>
-    numbered(at + 1, rowsOf(transition, environment))
-  );
-  return {
-    title: system.name,
-    participants,
-    rows: [...rows, ...violationNote(participants, rows, ending)],
-  };
-}
 
 /** Prefixes the first row of a step with the step number. */
 export function numbered(step: number, [first, ...others]: readonly DiagramRow[]): DiagramRow[] {
@@ -187,98 +157,8 @@ export function violationNote(
 ): Note[] {
   if (ending === undefined) return [];
   const shown = participantsIn(participants, rows);
-  const [first = participants[0]!, last = first] = [shown[0], shown.at(-1)];
+  const first = shown[0] ?? participants[0]!;
+  const last = shown.at(-1) ?? first;
   const text = `${ending.property} is violated: ${ending.why}`;
   return [{ over: [first.name, last.name], text, alarm: true }];
-}
-
-/** The rows of a step: an arrow for each event, and each actor's changes after its last event. */
-function rowsOf(transition: ReplayedTransition, environment: string): DiagramRow[] {
-  const { move, deliveries } = transition;
-  if (deliveries.length === 0) return [{ over: [environment], text: words(move.name) }];
-  return deliveries.flatMap(({ to }, at) => {
-    const isLast = deliveries.findLastIndex((other) => other.to === to) === at;
-    return [arrowOf(transition, at, environment), ...isLast ? changes(transition, to) : []];
-  });
-}
-
-function arrowOf(
-  { move, deliveries, from }: ReplayedTransition,
-  at: number,
-  environment: string,
-): Arrow {
-  const { to, event } = deliveries[at]!;
-  // A routed message names the actor that emitted it earlier in the step.
-  const { from: sender, ...message } = event;
-  const emitter = deliveries.slice(0, at).find((one) =>
-    one.to === sender && one.routes?.[event.type]
-  );
-  if (emitter) return { from: emitter.to, to, text: eventText(message) };
-  const name = from === undefined && at === 0 ? [words(withoutActor(to, move.name))] : [];
-  const isNamed = from === undefined && deliveries.length === 1;
-  return {
-    from: from ?? environment,
-    to,
-    text: [...name, ...isNamed ? [] : [eventText(event)]].join(": "),
-    ...move.fault && { kind: "fault" },
-  };
-}
-
-function withoutActor(actor: string, name: string): string {
-  return name.startsWith(`${actor}.`) ? name.slice(actor.length + 1) : name;
-}
-
-function words(name: string): string {
-  return name.replaceAll(".", " ");
-}
-
-function eventText({ type, ...rest }: Event): string {
-  return [type, ...Object.values(rest).map(shortText)].join(" ");
-}
-
-function changes({ before, after }: ReplayedTransition, actor: string): Note[] {
-  const old = before.local(actor);
-  const now = after.local(actor);
-  if (old === now) return [];
-  const facts = [...valueChange(old, now), ...contextChanges(old.context ?? {}, now.context ?? {})];
-  return facts.length > 0 ? [{ over: [actor], text: facts.join(", ") }] : [];
-}
-
-function valueChange(old: LocalState, now: LocalState): string[] {
-  return keyOf(old.value) === keyOf(now.value) ? [] : [valueText(now.value)];
-}
-
-/** `a`, or `a.b` for a state within a state, or `x: a, y: b` for regions. */
-function valueText(value: string | object): string {
-  if (typeof value === "string") return value;
-  const regions = Object.entries(value);
-  const sep = regions.length === 1 ? "." : ": ";
-  return regions.map(([name, inner]) => `${name}${sep}${valueText(inner)}`).join(", ");
-}
-
-type Fields = Readonly<Record<string, unknown>>;
-
-function contextChanges(old: Fields, now: Fields): string[] {
-  return Object.keys({ ...old, ...now }).filter((field) => keyOf(old[field]) !== keyOf(now[field]))
-    .map((field) => `${field} ${shortText(now[field])}`);
-}
-
-/** The longest value that is shown in full, in characters. */
-const MAX_VALUE_LENGTH = 30;
-
-function shortText(value: unknown): string {
-  const text = valueInWords(value);
-  return text.length > MAX_VALUE_LENGTH ? `${text.slice(0, MAX_VALUE_LENGTH - 1)}…` : text;
-}
-
-/**
- * A value without quotes and braces, such as `(a 1, b 2)`; a field that is true shows as its name.
- */
-function valueInWords(value: unknown): string {
-  if (typeof value !== "object" || value === null) return String(value);
-  if (Array.isArray(value)) return `(${value.map(valueInWords).join(", ")})`;
-  const fields = Object.entries(value);
-  return `(${
-    fields.map(([key, field]) => field === true ? key : `${key} ${valueInWords(field)}`).join(", ")
-  })`;
 }

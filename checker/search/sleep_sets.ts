@@ -63,15 +63,20 @@ export class SleepSets {
     this.#first++;
     const { changes, changeCount } = this.#model.transitions;
     while (changeCount > this.#sleepsIn.length) this.#sleepsIn = doubled(this.#sleepsIn);
-    const words = this.#words, mask = words.length - 1, sleepsIn = this.#sleepsIn;
-    const start = this.#start, end = this.#start = start + 1 + words[start & mask]!;
+    const words = this.#words;
+    const mask = words.length - 1;
+    const sleepsIn = this.#sleepsIn;
+    const start = this.#start;
+    const end = start + 1 + words[start & mask]!;
+    this.#start = end;
     for (let word = start + 1; word < end; word++) sleepsIn[words[word & mask]!] = at;
     let asleep = 0;
     for (let i = 0; i < size; i++) {
       const id = ids[i]!;
       if (sleepsIn[changes[id]!] !== at) continue;
       ids[i] = ids[asleep]!;
-      ids[asleep++] = id;
+      ids[asleep] = id;
+      asleep++;
     }
     return asleep;
   }
@@ -88,18 +93,25 @@ export class SleepSets {
     if (this.#store.size === this.#size) return;
     this.#size = this.#store.size;
     while (this.#end - this.#start + nth + 2 > this.#words.length) this.#grow();
-    const words = this.#words, mask = words.length - 1, head = this.#end;
+    const words = this.#words;
+    const mask = words.length - 1;
+    const head = this.#end;
     let end = head + 1;
     if (head - this.#start < this.#most) {
-      const taken = ids[nth]!, dependence = this.#dependence;
-      const undoing = this.#undoing[taken] ??= this.#undo(taken);
-      const { changes } = this.#model.transitions, { encoder } = this.#store;
+      const taken = ids[nth]!;
+      const dependence = this.#dependence;
+      this.#undoing[taken] ??= this.#undo(taken);
+      const undoing = this.#undoing[taken];
+      const { changes } = this.#model.transitions;
+      const { encoder } = this.#store;
       dependence.select(taken);
       for (let i = 0; i <= nth; i++) {
         if (i === nth ? undoing < 0 : dependence.disturbs(ids[i]!)) continue;
         // Rename the change to match the canonical form of the new state.
         const renamed = encoder.renamedChange(i === nth ? undoing : changes[ids[i]!]!);
-        if (renamed >= 0) words[end++ & mask] = renamed;
+        if (renamed < 0) continue;
+        words[end & mask] = renamed;
+        end++;
       }
     }
     words[head & mask] = end - head - 1;

@@ -17,6 +17,7 @@ import {
   smallExamples,
 } from "../testing/systems.ts";
 import { TransitionSystem } from "../system/transition_system.ts";
+import { sample } from "../testing/sample_size.ts";
 
 const numberOf = ({ context }: LocalState): number => context.n;
 
@@ -124,7 +125,7 @@ function search(system: System, sleeps: boolean, most?: number) {
   };
 }
 
-describe("a search with sleep sets", () => {
+describe("the sleep sets of the model checker", () => {
   let fewer = 0;
   const compare = (system: System) => {
     const whole = search(system, false);
@@ -133,26 +134,26 @@ describe("a search with sleep sets", () => {
     if (withSleepSets.looks < whole.looks) fewer++;
   };
 
-  it("finds all states of the examples in the same order", () => {
-    [...smallExamples, symmetricCounters(5, 2), followers(5)].forEach(compare);
+  it("sleep sets do not change the states of the example systems, or their order of discovery", () => {
+    [...smallExamples, symmetricCounters(5, 2), followers(sample(4, 5))].forEach(compare);
   });
 
-  it("finds all states of random systems in the same order, up to a renaming too", () => {
+  it("sleep sets do not change the states found in random systems, with or without symmetry", () => {
     const friends = friendsCases("nothing").map(friendsSystem);
     for (const systems of [randomSystems(4, 3, 8), friends]) {
-      fc.assert(fc.property(systems, compare), { seed: 20261122, numRuns: 100 });
+      fc.assert(fc.property(systems, compare), { seed: 20261122, numRuns: sample(15, 100) });
     }
-    assert(fewer > 50, `only ${fewer} systems have fewer states looked up`);
+    assert(fewer > sample(10, 50), `only ${fewer} systems have fewer states looked up`);
   });
 
-  it("looks each state up once where no move disturbs another, be there many states or changes", () => {
+  it("with sleep sets, the search looks up each state once if all moves are independent", () => {
     for (const [count, top] of [[4, 3], [5, 4], [2, 40]] as const) {
       assertEquals(search(counters(count, top), true).looks, (top + 1) ** count - 1);
     }
     assertEquals(search(counters(4, 3), false).looks, 768);
   });
 
-  it("looks up more where sleep sets may take few words only, and finds the same", () => {
+  it("a memory limit on sleep sets causes more state lookups, but the same search result", () => {
     const whole = search(counters(4, 3), false);
     const few = search(counters(4, 3), true, 40);
     assertEquals(few.found, whole.found);
@@ -160,7 +161,7 @@ describe("a search with sleep sets", () => {
   });
 });
 
-describe("a transition that another one does not disturb", () => {
+describe("the independence relation of sleep sets", () => {
   const times = { undisturbed: 0, disturbed: 0 };
 
   /** In up to 200 states, asserts that a transition survives any step that does not disturb it. */
@@ -190,9 +191,9 @@ describe("a transition that another one does not disturb", () => {
     }
   }
 
-  it("is the same after it, and changes other actors", () => {
+  it("independent transitions change different actors, and one leaves the other enabled", () => {
     smallExamples.forEach(tryPairs);
-    const options = { seed: 20261122, numRuns: 100 };
+    const options = { seed: 20261122, numRuns: sample(15, 100) };
     fc.assert(fc.property(randomSystems(3, 3, 6), tryPairs), options);
     assert(times.undisturbed > 1000 && times.disturbed > 1000, JSON.stringify(times));
   });

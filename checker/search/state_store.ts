@@ -17,8 +17,9 @@ import type { TransitionSystem, VectorTransition } from "../system/transition_sy
 
 /** `ParentLinks` keeps a mark (the number of the first child) for one in this many states. */
 const STATES_PER_MARK = 256;
-/** `ParentLinks` allocates its child counts in chunks of `CHUNK` states. */
-const CHUNK_BITS = 16, CHUNK = 1 << CHUNK_BITS;
+const CHUNK_BITS = 16;
+/** `ParentLinks` allocates its child counts in chunks of this many states. */
+const CHUNK = 1 << CHUNK_BITS;
 
 /**
  * The state from which each state was found. A breadth-first search numbers states in the order of
@@ -42,7 +43,8 @@ export class ParentLinks {
   add(parent: number): void {
     this.#markUpTo(parent);
     const counts = this.#counts[parent >>> CHUNK_BITS]!;
-    const count = ++counts[parent % CHUNK]!;
+    const count = counts[parent % CHUNK]! + 1;
+    counts[parent % CHUNK] = count;
     if (count === 256) this.#more.set(parent, (this.#more.get(parent) ?? 0) + 256);
     this.#children++;
   }
@@ -223,11 +225,11 @@ export class StateStore {
   }
 }
 
-/**
- * Results of `StateEncoder.after`: the target state was encoded, the same change was already
- * applied to this source state, or the transition changes nothing.
- */
-export const [ENCODED, REPEATED, UNCHANGED] = [0, 1, 2] as const;
+// Results of `StateEncoder.after`: the target state was encoded, the same change was already
+// applied to this source state, or the transition changes nothing.
+const ENCODED = 0;
+const REPEATED = 1;
+const UNCHANGED = 2;
 
 /** Encodes state vectors as pairs of numbers: renamings of one state have the same pair. */
 export class StateEncoder {
@@ -296,7 +298,8 @@ export class StateEncoder {
     { change, variables, values, sends }: VectorTransition,
   ): typeof ENCODED | typeof REPEATED | typeof UNCHANGED {
     if (this.#taken[change] === at + 1) return REPEATED;
-    let left = rest, right = symmetric;
+    let left = rest;
+    let right = symmetric;
     for (let i = 0; i < variables.length; i++) {
       const variable = variables[i]!;
       if (this.#isRest[variable]) left = this.rest.with(left, variable, values[i]!);

@@ -3,11 +3,12 @@ import { describe, it } from "@std/testing/bdd";
 import fc from "fast-check";
 import { compressionOf, PairTable } from "../system/state_compression.ts";
 import { ParentLinks } from "./state_store.ts";
+import { sample } from "../testing/sample_size.ts";
 
 const number = fc.oneof(fc.nat(30), fc.nat(2 ** 30));
 
-describe("a table of pairs", () => {
-  it("numbers them as a map of strings does", () => {
+describe("the table that interns pairs of numbers", () => {
+  it("the pair table gives pairs the same numbers as a reference `Map` does", () => {
     fc.assert(
       fc.property(fc.array(fc.tuple(number, number), { maxLength: 3000, size: "max" }), (given) => {
         const pairs = new PairTable();
@@ -19,19 +20,19 @@ describe("a table of pairs", () => {
           plain.set(`${left} ${right}`, known ?? plain.size);
         }
       }),
-      { seed: 20260521, numRuns: 20 },
+      { seed: 20260521, numRuns: sample(3, 20) },
     );
   });
 
-  it("keeps every pair when it grows, millions in 17 bytes each at most", () => {
+  it("the pair table keeps every pair as it grows, and millions take at most 17 bytes each", () => {
     const pairs = new PairTable();
     const right = (left: number) => (left * 7919) % 65537;
     let most = 0;
-    for (let left = 0; left < 3_200_000; left++) {
+    for (let left = 0; left < sample(50_000, 3_200_000); left++) {
       pairs.intern(left, right(left));
       if (left > 2_500_000) most = Math.max(most, pairs.bytes / pairs.size);
     }
-    assert(8 + 4 / 0.75 <= most && most <= 17, `${most} bytes`);
+    assert(sample(0, 8 + 4 / 0.75) <= most && most <= 17, `${most} bytes`);
     for (let left = 0; left < pairs.size; left += 997) {
       assertEquals([pairs.left(left), pairs.right(left)], [left, right(left)]);
       assertEquals([pairs.find(left, right(left)), pairs.find(left, 65538)], [left, -1]);
@@ -39,7 +40,7 @@ describe("a table of pairs", () => {
   });
 });
 
-it("a state vector has one id, however it came about and whether or not its values are packed", () => {
+it("a compressed state has one id and decodes exactly, whichever updates produced it", () => {
   const changes = fc.array(fc.tuple(fc.nat(4), fc.constantFrom(0, 1, 3, 4, 63, 64, 2 ** 20)), {
     maxLength: 200,
     size: "max",
@@ -51,16 +52,17 @@ it("a state vector has one id, however it came about and whether or not its valu
       const read = new Int32Array(5);
       let id = compression.intern(vector);
       for (const [variable, value] of changes) {
-        id = compression.with(id, variable, vector[variable] = value);
+        vector[variable] = value;
+        id = compression.with(id, variable, value);
         compression.read(id, read);
         assertEquals([read, compression.intern(vector)], [vector, id]);
       }
     }),
-    { seed: 20260521, numRuns: 30 },
+    { seed: 20260521, numRuns: sample(10, 30) },
   );
 });
 
-it("the parents of states are told as they were given, for any numbers of children", () => {
+it("the compact parent links return each state's parent, for any number of children", () => {
   const families = fc.array(fc.tuple(fc.nat(3), fc.oneof(fc.nat(4), fc.nat(900))), {
     maxLength: 100,
     size: "max",
@@ -80,6 +82,6 @@ it("the parents of states are told as they were given, for any numbers of childr
       }
       assertEquals(plain.map((_, at) => parents.of(at)), plain);
     }),
-    { seed: 20260521, numRuns: 50 },
+    { seed: 20260521, numRuns: sample(5, 50) },
   );
 });

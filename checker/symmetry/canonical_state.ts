@@ -82,8 +82,12 @@ export class CanonicalStates {
   renamedChange(rest: number, symmetric: number, change: number): number {
     const { by } = this.#canonicalActors(rest, symmetric);
     let known = this.#changes.get(by);
-    if (known === undefined) this.#changes.set(by, known = []);
-    return known[change] ??= this.#renamedChange(change, by);
+    if (known === undefined) {
+      known = [];
+      this.#changes.set(by, known);
+    }
+    known[change] ??= this.#renamedChange(change, by);
+    return known[change];
   }
 
   #canonicalActors(rest: number, symmetric: number): CanonicalActors {
@@ -146,7 +150,8 @@ export class CanonicalStates {
       for (let i = 0; i < variables.length && order <= 0; i++) {
         const variable = variables[i]!;
         const content = values[variable]!;
-        const value = image[i] = renaming.renamed(content, vector[renaming.from[variable]!]!);
+        const value = renaming.renamed(content, vector[renaming.from[variable]!]!);
+        image[i] = value;
         const other = least[variable]!;
         if (order === 0 && value !== other) {
           order = content.keyOf(value) < content.keyOf(other) ? -1 : 1;
@@ -197,12 +202,12 @@ export class VectorRenaming {
 
   /** The number of the renamed value. */
   renamed(values: RenamableValues, id: number): number {
-    let known = this.#known.get(values);
-    if (known === undefined) this.#known.set(values, known = new Int32Array(64));
+    let known = this.#known.get(values) ?? new Int32Array(64);
     if (id < known.length && known[id]! > 0) return known[id]! - 1;
     const other = this.#learn(values, id);
-    while (id >= known.length) this.#known.set(values, known = doubled(known));
+    while (id >= known.length) known = doubled(known);
     known[id] = other + 1;
+    this.#known.set(values, known);
     return other;
   }
 }
@@ -223,7 +228,8 @@ export class RenamingGroup {
     for (const renaming of symmetry) assertPermutation(renaming);
     this.values = [...machines, messageSets];
     const others = new Set(symmetry.flatMap(Object.keys)).difference(new Set(actors));
-    const names = this.#names = [...actors, MESSAGES, ...others];
+    const names = [...actors, MESSAGES, ...others];
+    this.#names = names;
     const points = new Map(names.map((name, point) => [name, point]));
     const generators = symmetry.map((renaming) =>
       names.map((name) => points.get(renaming[name] ?? name)!)

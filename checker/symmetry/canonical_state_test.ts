@@ -9,6 +9,7 @@ import type { Message, Renaming, System } from "../system/system.ts";
 import { renameValue } from "../testing/plain_search.ts";
 import { TransitionSystem } from "../system/transition_system.ts";
 import { CanonicalStates } from "./canonical_state.ts";
+import { sample } from "../testing/sample_size.ts";
 
 /** An actor whose context can be set to any value by an event. */
 const talker = () =>
@@ -106,27 +107,27 @@ const copies = ["a1", "a2", "b1", "b2", "c1", "c2"];
 
 /** Groups of renamings, each with the actors that it renames. */
 const groups: Readonly<Record<string, readonly [readonly string[], readonly Renaming[]]>> = {
-  "all orders of six": [six, neighbourSwaps(six)],
-  "all orders of three, twice": [six, [
+  "all permutations of six actors": [six, neighbourSwaps(six)],
+  "permutations of two triples": [six, [
     ...neighbourSwaps(six.slice(0, 3)),
     ...neighbourSwaps(six.slice(3)),
   ]],
-  "turns of a ring": [six, rotation(six)],
-  "turns and mirrors of a ring": [six, [
+  "rotations of a ring": [six, rotation(six)],
+  "rotations and reflections": [six, [
     ...rotation(six),
     exchange(["n1", "n6"], ["n2", "n5"], ["n3", "n4"]),
   ]],
-  "three pairs that go together": [copies, [
+  "permutations of three pairs": [copies, [
     exchange(["a1", "b1"], ["a2", "b2"]),
     exchange(["b1", "c1"], ["b2", "c2"]),
   ]],
-  "copies in an AZ, and AZs": [copies, [
+  "swaps within and between AZs": [copies, [
     ...["a", "b", "c"].map((az) => exchange([`${az}1`, `${az}2`])),
     exchange(["a", "b"], ["a1", "b1"], ["a2", "b2"]),
     exchange(["b", "c"], ["b1", "c1"], ["b2", "c2"]),
   ]],
-  "even orders of five": [six, [3, 4, 5].map((n) => rotation(["n1", "n2", `n${n}`])[0]!)],
-  "two exchanges at once": [six, [exchange(["n1", "n2"], ["n3", "n4"])]],
+  "even permutations of five": [six, [3, 4, 5].map((n) => rotation(["n1", "n2", `n${n}`])[0]!)],
+  "two simultaneous swaps": [six, [exchange(["n1", "n2"], ["n3", "n4"])]],
 };
 
 /** The renaming that swaps each of the given pairs. */
@@ -181,11 +182,11 @@ function talks(symmetric: readonly string[], all: readonly string[]): fc.Arbitra
   });
 }
 
-describe("the canonical state", () => {
+describe("canonical states under symmetry reduction", () => {
   for (const [title, [symmetric, symmetry]] of Object.entries(groups)) {
     const all = [...new Set([...symmetric, ...symmetry.flatMap(Object.keys)])];
     const renamings = allRenamings(all, symmetry);
-    it(`is the same for all renamings, and one of them: ${title}`, () => {
+    it(`all renamings of a state share one canonical state among them, under ${title}`, () => {
       const talk = new Talk(talking(symmetric, symmetry));
       assertEquals(talk.order, renamings.length);
       fc.assert(
@@ -197,14 +198,14 @@ describe("the canonical state", () => {
           assertEquals(fresh.least(other), least);
           const isLeast = (renaming: Renaming) =>
             talk.text(renamedTalk(said, symmetric, renaming)) === least;
-          if (n % 10 === 0) assert(renamings.some(isLeast));
+          if (n % sample(3, 10) === 0) assert(renamings.some(isLeast));
         }),
-        { seed: 6174, numRuns: 60 },
+        { seed: 6174, numRuns: sample(6, 60) },
       );
     });
   }
 
-  it("is not looked for among more than 10,000 renamings", () => {
+  it("the model checker rejects a symmetry group of more than 10,000 renamings", () => {
     const all = numberedNames("n", 8);
     assertThrows(() => new Talk(talking(all, neighbourSwaps(all))), ModelError, "fewer actors");
   });

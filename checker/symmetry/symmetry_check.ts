@@ -62,7 +62,9 @@ export class SymmetryCheck {
   /** The next renaming in turn, skipping the identity if there is any other. */
   #renaming(): VectorRenaming {
     const { all } = this.#group;
-    return all[1 + this.#looks++ % (all.length - 1)] ?? all[0]!;
+    const renaming = all[1 + this.#looks % (all.length - 1)] ?? all[0]!;
+    this.#looks++;
+    return renaming;
   }
 }
 
@@ -146,7 +148,8 @@ class RenamedComparison {
     const steps = movesByResult(this.#model, vector, (after) => this.#group.renamed(after, by));
     const others = movesByResult(this.#model, pair.image, (after) => after);
     for (const step of new Set([...steps.keys(), ...others.keys()])) {
-      const [here = [], there = []] = [steps.get(step), others.get(step)];
+      const here = steps.get(step) ?? [];
+      const there = others.get(step) ?? [];
       if (here.length === there.length) continue;
       const isMore = here.length > there.length;
       const { name } = this.#model.move((isMore ? here : there)[0]!);

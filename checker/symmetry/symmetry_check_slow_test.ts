@@ -44,9 +44,9 @@ function plainOrbits(system: System): number {
   return orbits;
 }
 
-describe("a search up to symmetry visits one state of each orbit, and counts all", () => {
+describe("state counts under symmetry reduction", () => {
   for (const system of symmetricExamples) {
-    it(`of ${system.name}`, () => {
+    it(`symmetry reduction visits exactly one state of each equivalence class: ${system.name}`, () => {
       const reduced = explore(system);
       const full = explore(withoutSymmetry(system));
       const orbits = plainOrbits(system);
@@ -74,7 +74,7 @@ describe("a search up to symmetry visits one state of each orbit, and counts all
   const choices = ["one", "two"].map((choice) => ({ type: "go", choice }));
   const choose = assigns(({ event }) => ({ guest: event["choice"] }));
 
-  it("of histories, which are kept where the rest is renamed", () => {
+  it("symmetry reduction preserves XState history when it renames actors", () => {
     const states = { x: { on: { turn: "y" } }, y: { on: { turn: "x" } }, h: { type: "history" } };
     const keeper = machine({
       initial: "on",
@@ -91,7 +91,7 @@ describe("a search up to symmetry visits one state of each orbit, and counts all
     assertEquals(explore(system).states, (14 * 14 + 14) / 2);
   });
 
-  it("of machines that are done, whose output is renamed", () => {
+  it("symmetry reduction renames the actors in the output of a finished machine", () => {
     const voter = machine({
       initial: "undecided",
       context: { guest: "nobody" },
@@ -110,17 +110,17 @@ const three = symmetricCounters(3, 2);
 const all = numberedNames("counter", 3);
 const countOf = (state: GlobalState, name: string): number => state.local(name).context.count;
 
-describe("renamings", () => {
+describe("declared symmetries", () => {
   const declare = (...symmetry: Renaming[]) => explore({ ...three, symmetry });
 
-  it("generate a group, which may be declared twice or change nothing", () => {
+  it("declared renamings generate the right symmetry group, despite duplicates and identities", () => {
     const turn = { counter1: "counter2", counter2: "counter3", counter3: "counter1" };
     const [swap] = neighbourSwaps(all) as [Renaming];
     const generators = [[], [swap], [swap, {}, swap], [turn], [swap, turn], neighbourSwaps(all)];
     assertEquals(generators.map((some) => declare(...some).symmetry), [1, 2, 2, 3, 6, 6]);
   });
 
-  it("are refused where names become the same, or actors of other machines are exchanged", () => {
+  it("the model checker rejects a renaming that merges names or swaps different machines", () => {
     assertThrows(() => declare({ counter1: "counter2" }), ModelError, "the same name");
     assertThrows(
       () => declare({ counter1: "x", x: "counter1" }),
@@ -131,7 +131,7 @@ describe("renamings", () => {
     assertThrows(() => explore({ ...three, actors }), ModelError, "are not interchangeable");
   });
 
-  it("of actors that are not interchangeable are found out by the steps of their orbits", () => {
+  it("the reference symmetry check detects that a ring's stations cannot be permuted freely", () => {
     const wrong = { ...tokenRing(4), symmetry: neighbourSwaps(numberedNames("station", 4)) };
     assertEquals(countOrbits(wrong).areAlike, false);
   });
@@ -166,7 +166,7 @@ function visits(unwelcome: string): System {
   };
 }
 
-describe("what tells interchangeable actors apart is refused", () => {
+describe("the detection of wrongly declared symmetries", () => {
   const refusal = (system: System, properties: Properties = stateProperties({})): string => {
     const { message, path } = assertThrows(() => explore(system, { properties }), ModelError);
     assertStringIncludes(message, "distinguishes actors that are declared interchangeable");
@@ -179,7 +179,7 @@ describe("what tells interchangeable actors apart is refused", () => {
     onTransition: ({ after }) => ({ checks: [checks(after)], witnessed: [] }),
   });
 
-  it("with both states", () => {
+  it("the error for a property that breaks symmetry shows the state and its renamed twin", () => {
     const commit = symmetricTwoPhaseCommit(3);
     const aborted = (state: GlobalState) =>
       numberedNames("rm", 3).filter((rm) => state.local(rm).matches("aborted")).join();
@@ -208,7 +208,7 @@ describe("what tells interchangeable actors apart is refused", () => {
       three,
       stateProperties({}, { "it counts": (at) => countOf(at, "counter3") > 0 }),
     ],
-    "a property of the first state": [
+    "a property of the initial state": [
       "is broken at the start in the state",
       { ...three, actors: { ...three.actors, bold } },
       stateProperties({ other: (at) => at.local("bold").context.name !== "counter2" }),
@@ -221,28 +221,30 @@ describe("what tells interchangeable actors apart is refused", () => {
         onTerminalState: (at) => ({ checks: [countOf(at, "counter1")], witnessed: [] }),
       },
     ],
-    "a plan": [
+    "the plan of a move": [
       "can happen in the state",
       countersThat((at, name) => name === "counter2" || countOf(at, "counter2") < 2),
     ],
-    "a machine that knows a name": ["Move", visits("n2")],
-    "a move more": [
+    "a guard that names one actor": ["Move", visits("n2")],
+    "an extra move of one actor": [
       "Move",
       { ...three, moves: [...three.moves, { ...three.moves[0]!, name: "again" }] },
     ],
-    "a fault": [
+    "a move that is a fault for one actor only": [
       "Move",
       { ...three, moves: three.moves.map((move, index) => ({ ...move, fault: index === 0 })) },
     ],
   };
   for (const [what, [message, system, properties]] of Object.entries(cases)) {
-    it(`by ${what}`, () => assertStringIncludes(refusal(system, properties), message));
+    it(`the model checker rejects a declared symmetry that is broken by ${what}`, () =>
+      assertStringIncludes(refusal(system, properties), message));
   }
 
-  it("and nothing else", () => assertEquals(explore(visits("nobody")).symmetry, 6));
+  it("the model checker accepts a declared symmetry if all actors are treated alike", () =>
+    assertEquals(explore(visits("nobody")).symmetry, 6));
 });
 
-describe("what is found up to a renaming", () => {
+describe("verdicts under symmetry reduction in random systems", () => {
   /** Counts of each outcome, to confirm that the random cases cover all of them. */
   const times = { broken: 0, seen: 0, refused: 0, harmless: 0 };
 
@@ -263,7 +265,7 @@ describe("what is found up to a renaming", () => {
   }
 
   for (const partial of ["nothing", "a rule", "the property", "the witness"] as const) {
-    it(`is what is found by names, or refused, where ${partial} looks at one actor`, () => {
+    it(`symmetry reduction keeps all verdicts or reports an error, if ${partial} singles out an actor`, () => {
       fc.assert(
         fc.property(friendsCases(partial), (one) => {
           try {
@@ -280,7 +282,7 @@ describe("what is found up to a renaming", () => {
     });
   }
 
-  it("is tested where it matters", () => {
+  it("the random symmetry tests include violations, witnesses, and accepted and rejected systems", () => {
     for (const [what, count] of Object.entries(times)) assert(count > 25, `${what}: ${count}`);
   });
 });

@@ -66,7 +66,8 @@ export class ActorNetwork {
     const running = this.#actors.get(actor);
     if (running === undefined) return undefined;
     const before = running.getSnapshot();
-    const sent: Event[] = this.#sent = [];
+    const sent: Event[] = [];
+    this.#sent = sent;
     running.send(event);
     const after = running.getSnapshot();
     if (after.status === "error") throw after.error;

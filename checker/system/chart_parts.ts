@@ -20,8 +20,6 @@ export interface ChartVisitor {
   state(name: string, node: AnyStateNode): void;
   /** Called for each transition, except those with neither a target nor actions. */
   transition(name: string, definition: AnyTransitionDefinition): void;
-  /** Called for each transition with neither a target nor actions, which ignores its event. */
-  ignoring?(name: string, definition: AnyTransitionDefinition): void;
 }
 
 /**
@@ -41,11 +39,8 @@ export function visitChart(machine: Machine, visitor: ChartVisitor): void {
     const taken = new Map<string, number>();
     // `concat` is several times faster than `flat`.
     for (const definition of none.concat(...node.transitions.values(), node.always ?? [])) {
+      if (definition.target === undefined && definition.actions.length === 0) continue;
       const text = transitionName(definition);
-      if (definition.target === undefined && definition.actions.length === 0) {
-        visitor.ignoring?.(text, definition);
-        continue;
-      }
       const nth = (taken.get(text) ?? 0) + 1;
       taken.set(text, nth);
       visitor.transition(nth === 1 ? text : `${text} (${nth})`, definition);
@@ -62,34 +57,19 @@ export function nodesFrom(node: AnyStateNode, found: AnyStateNode[] = []): AnySt
 
 function transitionName({ source, eventType, guard, target }: AnyTransitionDefinition): string {
   const condition = typeof guard === "string" ? guard : (guard as { type?: unknown })?.type;
-  const event = eventName(eventType, source) +
+  const event = eventName(eventType) +
     (typeof condition === "string" ? ` [${condition}]` : "");
   return `${stateName(source)} --${event}--> ${(target ?? [source]).map(stateName).join(", ")}`;
 }
 
-/** The display name of an event. Built-in events become `done`, `after(500)` or `load.error`. */
-function eventName(eventType: string, source: AnyStateNode): string {
+/** The display name of an event. XState's built-in events become `always` and `done`. */
+function eventName(eventType: string): string {
   if (eventType === "") return "always";
-  if (!eventType.startsWith("xstate.")) return eventType;
-  if (eventType.startsWith("xstate.done.state.")) return "done";
-  const delayed = source.after.find((one) => one.eventType === eventType);
-  if (delayed) return `after(${delayed.delay})`;
-  const [, outcome, id] = /^xstate\.(done|error|snapshot)\.(?:actor\.)?(.*)$/.exec(eventType) ?? [];
-  if (outcome === undefined) return eventType;
-  const index = source.invoke.findIndex((_, index) => id === `${index}.${source.id}`);
-  return `${index < 0 ? id : invokedName(source, index)}.${outcome}`;
-}
-
-/** Names an invoked actor that has no id after its logic, or else after the invoking state. */
-export function invokedName(node: AnyStateNode, index: number): string {
-  const { src } = [node.config.invoke!].flat()[index]!;
-  if (typeof src === "string") return src;
-  return (src as Partial<AnyStateMachine>).config?.id ??
-    `${stateName(node)}${node.invoke.length > 1 ? `#${index + 1}` : ""}`;
+  return eventType.startsWith("xstate.done.state.") ? "done" : eventType;
 }
 
 /** The path of a state, or the id of the machine. */
-export function stateName(node: AnyStateNode): string {
+function stateName(node: AnyStateNode): string {
   return node.path.length > 0 ? node.path.join(".") : node.id;
 }
 

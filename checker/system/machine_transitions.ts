@@ -29,7 +29,7 @@ export class MachineTransitions {
   /** The id of the initial state. */
   readonly initial: number;
   /** The coverage marks of entering the initial state. */
-  readonly initialMarks: readonly CoverageMark[];
+  readonly #initialMarks: readonly CoverageMark[];
   /** The number of steps computed by XState. All other steps came from the cache. */
   computed = 0;
   readonly #values: ValueTable;
@@ -60,7 +60,7 @@ export class MachineTransitions {
     );
     this.initial = next;
     this.initialOutputs = outputs;
-    this.initialMarks = marks;
+    this.#initialMarks = marks;
   }
 
   /** The machine, instrumented with coverage marks. */
@@ -71,11 +71,6 @@ export class MachineTransitions {
   /** The number of local states found so far. */
   get states(): number {
     return this.#states.size;
-  }
-
-  /** The total size of the interned contexts and events, in fields and characters. */
-  get valueSize(): number {
-    return this.#values.size;
   }
 
   get id(): string {
@@ -99,10 +94,8 @@ export class MachineTransitions {
 
   /** Groups local states by their response to the event with this id: see `ReplyPart`. */
   reply(event: number): ReplyPart {
-    return this.#replies[event] ??= new ReplyPart(
-      (state) => this.#answer(state, event),
-      this.#values,
-    );
+    this.#replies[event] ??= new ReplyPart((state) => this.#answer(state, event), this.#values);
+    return this.#replies[event];
   }
 
   /** Looks up an event by id. */
@@ -122,7 +115,8 @@ export class MachineTransitions {
     const known = this.#eventIds.get(number);
     if (known !== undefined) return known;
     this.#eventIds.set(number, this.#events.length);
-    return this.#events.push(this.#values.at(number) as AnyEventObject) - 1;
+    this.#events.push(this.#values.at(number) as AnyEventObject);
+    return this.#events.length - 1;
   }
 
   /** The id of a local state after renaming its context and output. State names do not change. */
@@ -140,7 +134,8 @@ export class MachineTransitions {
   keyOf(id: number): string {
     const state = this.snapshot(id);
     // `deepFreeze` caches the keys of all parts, most of which are shared with other states.
-    return this.#keys[id] ??= `${keyOf(deepFreeze(state.context))},${keyWithoutContext(state)}`;
+    this.#keys[id] ??= `${keyOf(deepFreeze(state.context))},${keyWithoutContext(state)}`;
+    return this.#keys[id];
   }
 
   /**
@@ -159,11 +154,6 @@ export class MachineTransitions {
     return this.#answer(state, event).outputs;
   }
 
-  /** The coverage marks of the transition for `event` in `state`. */
-  marksOf(state: number, event: number): readonly CoverageMark[] {
-    return this.#answer(state, event).marks;
-  }
-
   /** Records that a transition was taken as part of a move that every actor accepted. */
   took(state: number, event: number): void {
     this.#answer(state, event).isTaken = true;
@@ -172,22 +162,27 @@ export class MachineTransitions {
   /** The coverage marks of the initial state and of all transitions taken. */
   marks(): ReadonlySet<CoverageMark> {
     // Most steps share their array of marks, so deduplicate the arrays first.
-    const happened = new Set([this.initialMarks]);
+    const happened = new Set([this.#initialMarks]);
     for (const answers of this.#answers) {
-      answers?.forEach(({ isTaken, marks }) => isTaken && happened.add(marks));
+      // The array has holes, which `forEach` skips.
+      answers?.forEach(({ isTaken, marks }) => {
+        if (isTaken) happened.add(marks);
+      });
     }
     return new Set([...happened].flat());
   }
 
   #answer(state: number, event: number): MachineTransition {
-    const known = this.#answers[state] ??= [];
-    return known[event] ??= this.compute(this.snapshot(state), this.event(event));
+    this.#answers[state] ??= [];
+    const known = this.#answers[state];
+    known[event] ??= this.#compute(this.snapshot(state), this.event(event));
+    return known[event];
   }
 
   /**
    * Computes a transition with XState. Interns the next state but does not cache the transition.
    */
-  compute(before: AnyMachineSnapshot, event: AnyEventObject): MachineTransition {
+  #compute(before: AnyMachineSnapshot, event: AnyEventObject): MachineTransition {
     if (before.status !== "active") return REFUSED_TRANSITION;
     this.computed++;
     const where = () => `Machine "${this.id}" in state ${JSON.stringify(before.value)}`;
@@ -214,7 +209,7 @@ export class MachineTransitions {
 }
 
 /** What a machine does with an event in a local state. */
-export interface MachineTransition {
+interface MachineTransition {
   /** The id of the next state, or `REFUSED`. */
   readonly next: number;
   readonly outputs: readonly Output[];
@@ -348,7 +343,8 @@ class PureMachine {
    */
   step(state: AnyMachineSnapshot, event: AnyEventObject): XStateStep {
     const before = { ...state, matches: this.#matches };
-    [this.#outputs, this.#marks] = [[], []];
+    this.#outputs = [];
+    this.#marks = [];
     const after = this.machine.transition(before, event, this.#scope);
     this.#assertNoActors(after);
     // XState returns the same snapshot for a step without effect and for no step at all.
@@ -464,12 +460,12 @@ class LocalStateTable {
 }
 
 /** A local state without its context. */
-export type StateWithoutContext = Pick<
+type StateWithoutContext = Pick<
   AnyMachineSnapshot,
   "value" | "status" | "historyValue" | "output" | "error"
 >;
 
-export function keyWithoutContext(
+function keyWithoutContext(
   { value, status, historyValue, output, error }: StateWithoutContext,
 ): string {
   // Sort the history: XState orders it by exit time, which no guard or action can observe.
@@ -515,7 +511,8 @@ class LocalStatePart implements VariablePart {
     const value = this.#all.of(this.#of(this.#state(id) as never));
     let number = this.#known.get(value);
     if (number === undefined) {
-      number = this.#values.push(this.#all.at(value)) - 1;
+      number = this.#values.length;
+      this.#values.push(this.#all.at(value));
       this.#known.set(value, number);
     }
     while (this.#numbers.length < id) this.#numbers.push(undefined as never);
@@ -561,7 +558,8 @@ export class ReplyPart implements VariablePart {
       const said = this.#all.of([next === REFUSED, outputs, marks]);
       number = this.#known.get(said);
       if (number === undefined) {
-        number = this.#states.push(id) - 1;
+        number = this.#states.length;
+        this.#states.push(id);
         this.#known.set(said, number);
       }
     }

@@ -24,22 +24,22 @@ const door = machine({
   },
 });
 
-describe("the transitions of a machine", () => {
+describe("the model checker's cache of a machine's transitions", () => {
   const along = (...types: string[]) => statesAlong(new MachineTransitions(door), ...types);
 
-  it("give equal local states one id and others another", () => {
+  it("the model checker gives equal actor states one id, and different states different ids", () => {
     assertEquals(new Set(along("open", "close", "open")).size, 4);
     assertEquals(along("open", "open"), [0, 1, 1]);
   });
 
-  it("give equal events one id, whatever the order of their fields", () => {
+  it("the model checker gives equal events one id, whatever the order of their fields", () => {
     const transitions = new MachineTransitions(door);
     const [one, same, other] = [{ a: 1, b: 2 }, { b: 2, a: 1 }, { a: 1, b: 3 }]
       .map((fields) => transitions.eventId({ type: "open", ...fields }));
     assertEquals([one === same, one === other], [true, false]);
   });
 
-  it("are computed once for each local state and event", () => {
+  it("the model checker runs XState only once for each pair of actor state and event", () => {
     const transitions = new MachineTransitions(door);
     const open = transitions.eventId({ type: "open" });
     for (let times = 0; times < 5; times++) assertEquals(transitions.next(0, open), 1);
@@ -47,7 +47,7 @@ describe("the transitions of a machine", () => {
     assertEquals(transitions.computed, 1);
   });
 
-  it("are refused by a guard, or where the chart ignores the event", () => {
+  it("the model checker treats an event as rejected if its guard fails or the chart ignores it", () => {
     assertEquals(along("close"), [0, REFUSED]);
     assertEquals(along("open", "slam"), [0, 1, REFUSED]);
   });
@@ -72,15 +72,15 @@ const side = (name: string) => ({
   },
 });
 
-describe("a history", () => {
-  it("is part of the state: on x or y without a memory, off or on with one of two", () => {
+describe("XState history states in the model checker", () => {
+  it("the model checker distinguishes states that differ only in their XState history", () => {
     const patient = machine({ ...side("a"), on: { "*": { guard: () => false } } });
     assertEquals(exploreAlone(patient, "a.off", "a.on", "a.turn").states, 2 + 2 + 4);
     const path = ["a.off", "a.on", "a.turn", "a.off", "a.on"];
     assertEquals(valuesAlong(patient, ...path).at(-1), { on: "y" });
   });
 
-  it("is the same in whatever order two were made", () => {
+  it("the order in which two XState histories were recorded does not create a new state", () => {
     const two = machine({ type: "parallel", states: { a: side("a"), b: side("b") } });
     const transitions = new MachineTransitions(two);
     const [one, other] = [["a.off", "b.off"], ["b.off", "a.off"]]
@@ -88,7 +88,7 @@ describe("a history", () => {
     assertEquals(one, other);
   });
 
-  it("may be deep, of several regions: their order is no part of it either", () => {
+  it("a deep XState history of parallel regions does not depend on the order of their steps", () => {
     const noted = (bit: number) => assigns(({ context }) => ({ n: context["n"]! * 2 + bit }));
     const region = (turn: string, bit: number) => ({
       initial: "x",
@@ -119,19 +119,19 @@ describe("a history", () => {
   });
 });
 
-describe("a final state", () => {
+describe("XState final states in the model checker", () => {
   const mortal = machine({
     initial: "alive",
     on: { tick: { actions: "tock" }, die: ".dead" },
     states: { alive: {}, dead: { type: "final" } },
   });
 
-  it("ends an actor, though XState's transition() would go on and enter states again", () => {
+  it("an actor in a final state rejects all further events", () => {
     assertEquals(valuesAlong(mortal, "tick", "die", "tick"), ["alive", "alive", "dead", REFUSED]);
     assertEquals(exploreAlone(mortal, "tick", "die").terminalStates, 1);
   });
 
-  it("lets every active state exit first, the innermost and last first", () => {
+  it("a machine that finishes runs all exit actions, innermost and last state first", () => {
     const leaving = (name: string, table: object = {}) => ({ exit: `${name} exits`, ...table });
     const both = machine({
       type: "parallel",
@@ -153,7 +153,7 @@ describe("a final state", () => {
     );
   });
 
-  it("is another one with another output", () => {
+  it("the model checker distinguishes final states that differ only in their output", () => {
     const voter = machine({
       initial: "open",
       output: ({ event }: { event: { output: unknown } }) => event.output,
@@ -165,7 +165,7 @@ describe("a final state", () => {
     assertEquals(exploreAlone(voter, "yes", "no").states, 3);
   });
 
-  it("may only be reached, not sent: XState's own events are no moves", () => {
+  it("the model checker rejects a move that sends a built-in XState event or the wildcard", () => {
     const transitions = new MachineTransitions(mortal);
     for (const type of ["xstate.stop", "xstate.error.actor.it", "xstate.done.state.it", "*"]) {
       assertThrows(() => transitions.eventId({ type }), ModelError);
@@ -173,7 +173,7 @@ describe("a final state", () => {
   });
 });
 
-it("a context is the same whatever the order of its fields", () => {
+it("the order of the fields in a machine's context does not create a new state", () => {
   const set = (...fields: readonly string[]) => ({
     actions: assigns(() => Object.fromEntries(fields.map((field) => [field, true]))),
   });
@@ -183,8 +183,8 @@ it("a context is the same whatever the order of its fields", () => {
 
 // XState pitfalls for a model checker: which state handles an event.
 
-describe("always", () => {
-  it("is taken in the step of the event, with what was raised, and its outputs are in order", () => {
+describe("eventless XState transitions in the model checker", () => {
+  it("`always` transitions and raised events run within one step, with outputs in order", () => {
     const chain = machine({
       initial: "start",
       states: {
@@ -202,15 +202,15 @@ describe("always", () => {
   });
 });
 
-describe("an event", () => {
-  it("that is ignored explicitly is refused, and the states around it are not asked", () => {
+describe("XState's choice of the transition for an event", () => {
+  it("an event that a state explicitly ignores is rejected, and does not reach the parent state", () => {
     const inner = (on: object) =>
       machine({ initial: "a", on: { go: ".b" }, states: { a: { on }, b: {} } });
     assertEquals(valuesAlong(inner({ go: {} }), "go"), ["a", REFUSED]);
     assertEquals(valuesAlong(inner({}), "go"), ["a", "b"]);
   });
 
-  it("is taken by a wildcard where the guards of its own name all fail", () => {
+  it("a wildcard transition takes an event if the guards of all its named transitions fail", () => {
     const no = { guard: () => false, target: "b" };
     const wild = machine({
       initial: "a",
@@ -219,7 +219,7 @@ describe("an event", () => {
     for (const event of ["go", "anything"]) assertEquals(valuesAlong(wild, event), ["a", "c"]);
   });
 
-  it("resets the other regions where its own region is entered again, as XState has it", () => {
+  it("re-entering one parallel region resets its sibling regions, as it does in XState", () => {
     const regions = machine({
       type: "parallel",
       states: {
@@ -238,7 +238,7 @@ describe("an event", () => {
     ]);
   });
 
-  it("may be mentioned by a prefix, which ends at a dot", () => {
+  it("the event pattern `mouse.*` matches `mouse` and `mouse.move`, but not `mousetrap`", () => {
     const mouse = machine({ on: { "mouse.*": {} } });
     for (const event of ["mouse", "mouse.move"]) {
       assertEquals(valuesAlong(mouse, event), [{}, REFUSED]);
@@ -252,15 +252,19 @@ describe("an event", () => {
   const goes = { go: "b" };
   const leaves = { go: "out" };
   for (
-    const [one, other, around, after] of [
-      [goes, goes, {}, { both: { one: "b", other: "b" } }],
-      [goes, {}, leaves, { both: { one: "b", other: "a" } }],
-      [{}, {}, leaves, "out"],
-      [ignores, {}, leaves, REFUSED],
-      [ignores, goes, leaves, { both: { one: "a", other: "b" } }],
+    const [expected, one, other, around, after] of [
+      ["moves both if both handle it", goes, goes, {}, { both: { one: "b", other: "b" } }],
+      ["skips their parent if one region handles it", goes, {}, leaves, {
+        both: { one: "b", other: "a" },
+      }],
+      ["goes to their parent if neither handles it", {}, {}, leaves, "out"],
+      ["is rejected if one ignores it and the other has no handler", ignores, {}, leaves, REFUSED],
+      ["moves one region even if the other ignores it", ignores, goes, leaves, {
+        both: { one: "a", other: "b" },
+      }],
     ] as const
   ) {
-    it(`leads two regions to ${JSON.stringify(after)}`, () => {
+    it(`an event for two parallel regions ${expected}`, () => {
       const states = { one: region(one), other: region(other) };
       const both = { type: "parallel", on: around, states };
       const regions = machine({ initial: "both", states: { both, out: {} } });
@@ -271,7 +275,7 @@ describe("an event", () => {
 
 // XState pitfalls for a model checker: the outputs of a step.
 
-describe("the outputs of a step", () => {
+describe("the outputs of a machine's step", () => {
   const outputs = (actions: unknown): unknown[] => {
     const transitions = new MachineTransitions(
       machine({ context: { n: 0 }, on: { go: { actions }, echo: { actions: "echoed" } } }),
@@ -289,7 +293,7 @@ describe("the outputs of a step", () => {
     enqueue(tell as never);
   });
 
-  it("are the actions with a name of the model, written or not, and events that are emitted", () => {
+  it("the outputs of a machine's step are its named actions and its emitted events", () => {
     assertEquals(outputs(["creak", log("x"), emit({ type: "x" }), { type: "knock", params: 2 }]), [
       0,
       ["creak", undefined],
@@ -298,17 +302,17 @@ describe("the outputs of a step", () => {
     ]);
   });
 
-  it("have params of the moment in which they were said, not of the end of the step", () => {
+  it("an action's params reflect the context when the action ran, not at the end of the step", () => {
     assertEquals(outputs([tell, counts("n"), tell]), [1, ["tell", 0], ["tell", 1]]);
     assertEquals(outputs(many), [1, ["knock", undefined], ["tell", 1]]);
   });
 
-  it("may be all that a step does: it is taken, though XState gives the same state back", () => {
+  it("a step that produces an output but changes no state still counts as taken", () => {
     assertEquals(outputs("creak"), [0, ["creak", undefined]]);
     assertEquals(outputs(raise({ type: "echo" })), [0, ["echoed", undefined]]);
   });
 
-  it("of entering the first state are told as well", () => {
+  it("the model checker records the outputs of entering a machine's initial state", () => {
     const greeter = machine({ entry: ["hello", raise({ type: "x" })] });
     const hello = [{ type: "hello", params: undefined }];
     assertEquals(new MachineTransitions(greeter).initialOutputs, hello);

@@ -87,7 +87,8 @@ export class MemoizedRule<T> {
     const readings: RecordedRead[] = [];
     const byVariable: RecordedRead[][] = [];
     const answer = this.#compute((variable, part) => {
-      const earlier = byVariable[variable] ??= [];
+      byVariable[variable] ??= [];
+      const earlier = byVariable[variable];
       let isCovered = false;
       for (const one of earlier) {
         if (one.part === part) return one.value;
@@ -109,10 +110,13 @@ export class MemoizedRule<T> {
       this.#root = leaf;
       return;
     }
-    let branch = this.#root = branchAt(this.#root, readings[0]!);
+    let branch = branchAt(this.#root, readings[0]!);
+    this.#root = branch;
     for (let i = 1; i < readings.length; i++) {
       const { value } = readings[i - 1]!;
-      branch = branch.next[value] = branchAt(branch.next[value], readings[i]!);
+      const next = branchAt(branch.next[value], readings[i]!);
+      branch.next[value] = next;
+      branch = next;
     }
     const { value } = readings.at(-1)!;
     if (branch.next[value] !== undefined) throw impureRuleError();
@@ -156,7 +160,8 @@ export class ReadSets {
 
   /** The number of a variable or part, assigned on first use. */
   number(variable: number, part: VariablePart | undefined): number {
-    const known = this.#byVariable[variable] ??= [];
+    this.#byVariable[variable] ??= [];
+    const known = this.#byVariable[variable];
     const found = known.find((reading) => this.#parts[reading] === part);
     if (found !== undefined) return found;
     this.#parts.push(part);

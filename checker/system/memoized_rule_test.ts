@@ -22,8 +22,8 @@ function decide(tree: Tree, read: ReadVariable): number {
   return "answer" in tree ? tree.answer : decide(tree.branches[read(tree.variable)]!, read);
 }
 
-describe("a memoized rule", () => {
-  it("answers as the function does, whatever it reads and in whatever order it is asked", () => {
+describe("memoized functions of the state", () => {
+  it("a memoized function of the state returns the same results as the original function", () => {
     const vectors = fc.array(fc.array(fc.nat(2), { minLength: 4, maxLength: 4 }), {
       maxLength: 60,
     });
@@ -39,7 +39,7 @@ describe("a memoized rule", () => {
     );
   });
 
-  it("asks once for all states that differ in what it does not read, be the answer undefined", () => {
+  it("a memoized function runs once for all states that agree on the variables it reads", () => {
     let asked = 0;
     const rule = new MemoizedRule((read) => {
       asked++;
@@ -51,22 +51,23 @@ describe("a memoized rule", () => {
     assertEquals([ask(1, 1, 9), asked], [{ second: 9 }, 3]);
   });
 
-  it("rejects a function that reads something else at another time", () => {
+  it("memoization rejects a function whose reads depend on anything but the state", () => {
     const cases: readonly ((read: ReadVariable) => number)[] = [
       (read) => read(1),
       () => 0,
       (read) => read(1) + read(0),
     ];
     for (const second of cases) {
-      let times = 0;
-      const rule = new MemoizedRule((read) => times++ === 0 ? read(0) : second(read));
+      let compute = (read: ReadVariable) => read(0);
+      const rule = new MemoizedRule((read) => compute(read));
       rule.ask(Int32Array.of(1, 1));
+      compute = second;
       assertThrows(() => rule.ask(Int32Array.of(2, 2)), ModelError, "no input but that state");
     }
   });
 });
 
-describe("what rules read", () => {
+describe("the read sets of memoized functions", () => {
   const parity = { of: (value: number) => value % 2 };
   const third = { of: (value: number) => value % 3 };
   const fails = {
@@ -75,7 +76,7 @@ describe("what rules read", () => {
     },
   };
 
-  it("is numbered by variable and part, and changed where a part differs or fails", () => {
+  it("a read of a state projection counts as changed only if the projection differs or throws", () => {
     const sets = new ReadSets();
     const numbers = () => [undefined, parity, third].map((part) => sets.number(3, part));
     assertEquals([numbers(), numbers(), sets.number(2, parity)], [[0, 1, 2], [0, 1, 2], 3]);

@@ -35,7 +35,9 @@ export class MessageSets {
 
   /** The id of `set` with `message` added. */
   with(set: number, message: number): number {
-    return this.#grown[set]![message] ??= this.#intern([...this.#sets[set]!, message]);
+    const grown = this.#grown[set]!;
+    grown[message] ??= this.#intern([...this.#sets[set]!, message]);
+    return grown[message];
   }
 
   /** The id of `set` with all `messages` added. */
@@ -54,8 +56,8 @@ export class MessageSets {
 
   /** The messages of a set as one string: equal sets, equal strings. */
   keyOf(set: number): string {
-    return this.#keys[set] ??= [...this.#sets[set]!].map((id) => keyOf(this.#messages[id])).sort()
-      .join();
+    this.#keys[set] ??= [...this.#sets[set]!].map((id) => keyOf(this.#messages[id])).sort().join();
+    return this.#keys[set];
   }
 
   /**
@@ -83,7 +85,8 @@ export class MessageSets {
     if (known !== undefined) return known;
     this.#setIds.set(key, this.#sets.length);
     this.#grown.push([]);
-    return this.#sets.push(set) - 1;
+    this.#sets.push(set);
+    return this.#sets.length - 1;
   }
 }
 

@@ -39,7 +39,7 @@ const move = (to: string, type: string): Move => ({
     state.local("it").matches("b") || type === "go" ? [{ to, event: { type } }] : undefined,
 });
 
-describe("the error of a search names actor, machine, state, event and path", () => {
+describe("the model checker's errors for a faulty model", () => {
   const events: Readonly<Record<string, string>> = {
     go: 'Machine "walker" in state "b" fails on event "go": out of cheese',
     shout: 'System "two" has no actor "nobody", it has other, it',
@@ -51,7 +51,7 @@ describe("the error of a search names actor, machine, state, event and path", ()
       'with "xstate." are XState\'s own',
   };
   for (const [type, what] of Object.entries(events)) {
-    it(`of "${type}"`, () => {
+    it(`a model error on the event "${type}" names the actor, the cause and the path to it`, () => {
       const error = errorOf(walker, ...[...new Set([type, "go"])].map((each) => move("it", each)));
       assertEquals(error.message, `Actor "it": ${what} (on the path it.go it.${type})`);
       assertEquals(error.path, ["it.go", `it.${type}`]);
@@ -59,7 +59,7 @@ describe("the error of a search names actor, machine, state, event and path", ()
     });
   }
 
-  it("where several actors take part in a move, or a plan fails", () => {
+  it("a model error names the failing actor of a joint move, or the move whose plan throws", () => {
     const both = ["other", "it"].map((to) => ({ to, event: { type: "go" } }));
     assertEquals(
       errorOf(walker, { name: "both.go", plan: () => both }).message,
@@ -71,7 +71,7 @@ describe("the error of a search names actor, machine, state, event and path", ()
     );
   });
 
-  it("where the first state cannot be entered, or greets nobody", () => {
+  it("a model error names an actor that fails at start, or that sends to an unknown actor", () => {
     const needy = machine({ id: "needy", entry: assigns(bug) });
     const greeting = { type: "send", params: { to: "nobody", event: { type: "hello" } } };
     const first = 'Actor "it": Machine "needy" fails on entering its first state: out of cheese';
@@ -104,7 +104,7 @@ function going(transition: unknown, context: object = {}, b: object = {}): AnySt
 const ON_GO = 'Machine "m" in state "a" fails on event "go": ';
 const AT_FIRST = 'Machine "m" fails on entering its first state: ';
 
-describe("a machine is refused", () => {
+describe("machines that the model checker rejects", () => {
   const push = assigns(({ context }) => {
     context.log.push(1);
     return {};
@@ -117,30 +117,52 @@ describe("a machine is refused", () => {
   const delay = "it starts a delay, but time is not modelled: make the end of it a move";
   const needsInput = ({ input }: { input: { name: string } }) => ({ name: input.name });
   const cases: Readonly<Record<string, readonly [AnyStateMachine, string]>> = {
-    "an assign that fails": [going({ actions: assigns(bug) }), `${ON_GO}out of cheese`],
-    "params that fail": [going({ actions: { type: "x", params: bug } }), `${ON_GO}out of cheese`],
-    "a guard that fails": [going({ guard: bug, target: "b" }), "out of cheese"],
-    "a guard that is not written": [
+    "an assignment that throws": [going({ actions: assigns(bug) }), `${ON_GO}out of cheese`],
+    "action params that throw": [
+      going({ actions: { type: "x", params: bug } }),
+      `${ON_GO}out of cheese`,
+    ],
+    "a guard that throws": [going({ guard: bug, target: "b" }), "out of cheese"],
+    "an unimplemented guard": [
       going({ guard: "isX", target: "b" }),
       "'isX' is not implemented",
     ],
-    "an output that fails": [going("b", {}, { type: "final", output: bug }), "out of cheese"],
-    "an input that is missing": [machine({ id: "m", context: needsInput }), AT_FIRST],
-    "a context that is changed": [going({ actions: push }, { log: [] }), `${ON_GO}Cannot add`],
-    "an event that is changed": [going({ actions: spoil }), `${ON_GO}Cannot add`],
-    "an actor started at first": [machine({ id: "m", invoke }), "starts another actor"],
-    "an actor started later": [going("b", {}, { invoke }), "starts another actor: compose actors"],
-    "a child that is told": [going({ actions: sendTo("child", { type: "x" }) }), "child"],
-    "a circle of always": [going("b", {}, { always: "c" }), `${ON_GO}Infinite loop detected`],
-    "a circle of raise": [going({ actions: raise({ type: "go" }) }), "more than 1000 microsteps"],
-    "a Map": [going("b", { held: [new Map()] }), "in the field held.0"],
-    "a delay": [going("b", {}, { after: { 1000: "a" } }), `${ON_GO}${delay}`],
+    "an output function that throws": [
+      going("b", {}, { type: "final", output: bug }),
+      "out of cheese",
+    ],
+    "a required input that is missing": [machine({ id: "m", context: needsInput }), AT_FIRST],
+    "an action that mutates the context": [
+      going({ actions: push }, { log: [] }),
+      `${ON_GO}Cannot add`,
+    ],
+    "an action that mutates the event": [going({ actions: spoil }), `${ON_GO}Cannot add`],
+    "a child actor in its initial state": [machine({ id: "m", invoke }), "starts another actor"],
+    "a child actor in a later state": [
+      going("b", {}, { invoke }),
+      "starts another actor: compose actors",
+    ],
+    "a `sendTo` to a child that does not exist": [
+      going({ actions: sendTo("child", { type: "x" }) }),
+      "child",
+    ],
+    "an endless loop of `always` transitions": [
+      going("b", {}, { always: "c" }),
+      `${ON_GO}Infinite loop detected`,
+    ],
+    "an endless loop of raised events": [
+      going({ actions: raise({ type: "go" }) }),
+      "more than 1000 microsteps",
+    ],
+    "a Map in its context": [going("b", { held: [new Map()] }), "in the field held.0"],
+    "a delayed transition": [going("b", {}, { after: { 1000: "a" } }), `${ON_GO}${delay}`],
   };
   for (const [what, [subject, message]] of Object.entries(cases)) {
-    it(`for ${what}`, () => assertStringIncludes(errorOnGo(subject).message, message));
+    it(`the model checker rejects a machine with ${what}`, () =>
+      assertStringIncludes(errorOnGo(subject).message, message));
   }
 
-  it("for a Map, Set, function or class in a context, in an event and in params", () => {
+  it("the model checker rejects a Map, Set, function or class in a context, event or params", () => {
     for (const value of [new Map(), new Set(), () => {}, new (class Jug {})()]) {
       const key = "Cannot make a key";
       assertStringIncludes(errorOnGo(going("b", { held: value })).message, `${AT_FIRST}${key}`);
@@ -153,7 +175,7 @@ describe("a machine is refused", () => {
     }
   });
 
-  it("after as many microsteps as it allows itself", () => {
+  it("a machine can raise the model checker's limit of 1,000 microsteps with `maxIterations`", () => {
     const guard = ({ context }: RuleInput) => context["n"]! < 1500;
     const chain = (options: object) =>
       machine({

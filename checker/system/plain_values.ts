@@ -93,7 +93,8 @@ export function deepFreeze<T>(value: T): T {
   if (typeof value === "object" && value !== null && !keysOfFrozen.has(value)) {
     Object.values(value).forEach(deepFreeze);
     const key = keyOfObject(value);
-    keysOfFrozen.set(Object.freeze(value), key);
+    Object.freeze(value);
+    keysOfFrozen.set(value, key);
   }
   return value;
 }
@@ -137,12 +138,6 @@ export class ValueTable {
   #ends = new Int32Array(1 << 8);
   readonly #noNames: FieldOrder = { names: [], next: new Map(), shape: undefined };
   readonly #shapes = new Map<string, RecordShape>();
-  #characters = 0;
-
-  /** The size of the table, in fields and characters. */
-  get size(): number {
-    return this.#sequences.size + this.#characters;
-  }
 
   /** The deeply frozen value with the given number. */
   at(number: number): unknown {
@@ -165,8 +160,8 @@ export class ValueTable {
       if (this.#values[number] !== value) return number;
     } else {
       assertPlain(value);
-      if (typeof value === "string") this.#characters += value.length;
-      number = this.#values.push(value) - 1;
+      number = this.#values.length;
+      this.#values.push(value);
     }
     this.#numbers.set(value, number);
     return number;
@@ -182,8 +177,9 @@ export class ValueTable {
     while (end >= this.#ends.length) this.#ends = doubled(this.#ends);
     const known = this.#ends[end]!;
     if (known > 0) return known - 1;
-    this.#ends[end] = this.#values.push(Object.freeze(value));
-    return this.#ends[end]! - 1;
+    this.#values.push(Object.freeze(value));
+    this.#ends[end] = this.#values.length;
+    return this.#values.length - 1;
   }
 
   #array(items: unknown[]): number {
@@ -197,7 +193,8 @@ export class ValueTable {
     let names = this.#noNames;
     for (const name in record) names = names.next.get(name) ?? withField(names, name);
     assertPlain(record, names.names.length);
-    const shape = names.shape ??= this.#shapeOf(names.names);
+    names.shape ??= this.#shapeOf(names.names);
+    const { shape } = names;
     let end = shape.start;
     for (let i = 0; i < shape.names.length; i++) end = this.#then(end, record, shape.names[i]!);
     return end;

@@ -49,8 +49,8 @@ const REFUSED: readonly (readonly [word: string, value: unknown])[] = [
   ["beside an array", Object.assign([1], { a: 1 })],
 ];
 
-describe("a key, and a number in a table of values,", () => {
-  it("is the same for two values if and only if they are deeply equal", () => {
+describe("the keys and interned ids of plain values", () => {
+  it("two values have the same state key and interned id if and only if they are deeply equal", () => {
     const values = new ValueTable();
     const compare = (one: unknown, other: unknown) => {
       const isSame = isDeepStrictEqual(one, other);
@@ -61,7 +61,7 @@ describe("a key, and a number in a table of values,", () => {
     for (const one of UNLIKE) for (const other of UNLIKE) compare(one, other);
   });
 
-  it("does not depend on the order of fields, nor on what is frozen", () => {
+  it("a value's state key and interned id do not depend on field order or on freezing", () => {
     const values = new ValueTable();
     fc.assert(
       fc.property(anyPlainValue, (value) => {
@@ -77,7 +77,7 @@ describe("a key, and a number in a table of values,", () => {
   });
 
   for (const [word, value] of REFUSED) {
-    it(`is refused for what is not plain, wherever it stands: ${word}`, () => {
+    it(`state keys reject data that is not plain, at any depth, with an error that says "${word}"`, () => {
       const values = new ValueTable();
       assertThrows(() => deepFreeze({ at: [{ depth: value }] }), TypeError, word);
       for (const wrong of [value, { at: [{ depth: value }] }, [value]]) {
@@ -90,8 +90,8 @@ describe("a key, and a number in a table of values,", () => {
   }
 });
 
-describe("a table of values", () => {
-  it("puts what is known in the place of its equals, so that states share their parts", () => {
+describe("the table that interns plain values", () => {
+  it("interning replaces equal nested values with one instance, so that states share memory", () => {
     const values = new ValueTable();
     const [first, second] = [0, 1].map((n) => ({ log: [{ lsn: 1 }], n }));
     values.of(first);
@@ -99,9 +99,9 @@ describe("a table of values", () => {
     assert(first!.log === second!.log);
   });
 
-  it("freezes what it keeps, at any depth, also in a value that others froze", () => {
+  it("interning freezes a value at every depth, even if its top level is already frozen", () => {
     for (const value of [{ log: [{ lsn: 1 }] }, Object.freeze({ log: [{ lsn: 1 }] })]) {
-      for (const keep of [deepFreeze, (value: object) => void new ValueTable().of(value)]) {
+      for (const keep of [deepFreeze, (value: object) => new ValueTable().of(value)]) {
         const copy = Object.isFrozen(value) ? Object.freeze(structuredClone(value)) : { ...value };
         keep(copy);
         assertThrows(() => copy.log.push({ lsn: 2 }), TypeError);
@@ -110,7 +110,7 @@ describe("a table of values", () => {
     }
   });
 
-  it("rejects a hidden field in a value of which an equal one is known in plain sight", () => {
+  it("interning rejects a non-enumerable field, even if the visible fields equal a known value", () => {
     const values = new ValueTable();
     values.of({ a: 1 });
     const wrong = Object.defineProperty({ a: 1 }, "b", { value: 2 });

@@ -109,7 +109,8 @@ export class PropertyChecker {
 
   /** The results of the properties on a transition, memoized by the variables that they read. */
   ruleFor(transition: VectorTransition): MemoizedRule<CountedResults> {
-    return this.#rules[transition.id] ??= this.#check(transition);
+    this.#rules[transition.id] ??= this.#check(transition);
+    return this.#rules[transition.id]!;
   }
 
   /**

@@ -68,7 +68,8 @@ export class PairTable {
         const at = (entry & mask) - 1;
         if (this.left(at) === left && this.right(at) === right) return place;
       }
-      if (++place === table.length) place = 0;
+      place++;
+      if (place === table.length) place = 0;
     }
     return ~place;
   }
@@ -80,17 +81,17 @@ export class PairTable {
   /** A small table grows fourfold, to save time; a large one grows by a quarter, to save memory. */
   #grow(): void {
     const { length } = this.#table;
-    const table = this.#table = new Int32Array(
-      Math.ceil(length * (length < SMALL_TABLE ? 4 : 1.25)),
-    );
+    const table = new Int32Array(Math.ceil(length * (length < SMALL_TABLE ? 4 : 1.25)));
+    this.#table = table;
     const room = Math.floor(table.length * 3 / 4);
     const pairs = this.#pairs;
-    (this.#pairs = new Int32Array(2 * room)).set(pairs);
+    this.#pairs = new Int32Array(2 * room);
+    this.#pairs.set(pairs);
     this.#numberBits = 32 - Math.clz32(room + 1);
     for (let at = 0; at < this.size; at++) {
       const h = hashPair(this.left(at), this.right(at));
       let place = tableIndexOf(h, table.length);
-      while (table[place] !== 0) if (++place === table.length) place = 0;
+      while (table[place] !== 0) place = place + 1 === table.length ? 0 : place + 1;
       table[place] = this.#entry(h, at);
     }
   }
@@ -226,16 +227,23 @@ class VariableTree implements StateCompression {
       this.#second.read(this.#right(id), vector);
       return;
     }
-    const { variables } = this, bits = this.#bits, mask = (1 << bits) - 1;
-    for (let i = 0; i < variables.length; i++, id >>= bits) vector[variables[i]!] = id & mask;
+    const { variables } = this;
+    const bits = this.#bits;
+    const mask = (1 << bits) - 1;
+    for (let i = 0; i < variables.length; i++) {
+      vector[variables[i]!] = id & mask;
+      id >>= bits;
+    }
   }
 
   with(id: number, variable: number, value: number): number {
-    const place = this.#places[variable]!, bits = this.#bits;
+    const place = this.#places[variable]!;
+    const bits = this.#bits;
     if (id < this.#firstPair && value >> bits === 0) {
       return id & ~((1 << bits) - 1 << bits * place) | value << bits * place;
     }
-    const left = this.#left(id), right = this.#right(id);
+    const left = this.#left(id);
+    const right = this.#right(id);
     return place < this.#middle
       ? this.#idOf(this.#first.with(left, variable, value), right)
       : this.#idOf(left, this.#second.with(right, variable, value));

@@ -39,7 +39,8 @@ export class MoveOrder {
 
   /** Adds the next move of the system. */
   declare(move: number): void {
-    this.ranks[move] = this.moves.push(move) - 1;
+    this.ranks[move] = this.moves.length;
+    this.moves.push(move);
     this.#declared++;
   }
 
@@ -249,7 +250,8 @@ export class TransitionSystem {
       throw new ModelError(`System "${this.system.name}" has two moves named "${name}"`);
     }
     this.#moveNames.add(name);
-    return this.#plans.push(plan) - 1;
+    this.#plans.push(plan);
+    return this.#plans.length - 1;
   }
 }
 
@@ -333,7 +335,8 @@ function memoizeInModel<T>(
   return (model) => {
     let answers = known.get(model);
     if (answers === undefined) {
-      known.set(model, answers = new MemoizedRule((read) => compute(model, read)));
+      answers = new MemoizedRule((read) => compute(model, read));
+      known.set(model, answers);
     }
     return answers;
   };
@@ -446,13 +449,15 @@ export class TransitionTable {
     const waiting = [...deliveries];
     let sends = NO_MESSAGES;
     let isHeard = true;
-    for (let step = waiting.shift(); step !== undefined; step = waiting.shift()) {
+    while (waiting.length > 0) {
+      const step = waiting.shift()!;
       const { variable, event, route } = step;
       let at = variables.indexOf(variable);
       let local = at < 0 && route ? this.#asked(variable, event, read) : undefined;
       if (local === undefined) {
         if (at < 0) {
-          at = variables.push(variable) - 1;
+          at = variables.length;
+          variables.push(variable);
           before.push(read(variable));
           after.push(before[at]!);
         }

@@ -43,19 +43,19 @@ function namesAfter(system: System, ...path: string[]): string[] {
   return enabled(end).map(({ name }) => name);
 }
 
-describe("a move", () => {
-  it("happens for all of its actors or for none", () => {
+describe("the moves of a system of machines", () => {
+  it("a move of several actors is enabled only if every actor accepts its event", () => {
     const system = lights(move("both", ["one", "on"], ["other", "on"]), move("one", ["one", "on"]));
     assertEquals(namesAfter(system), ["both", "one"]);
     assertEquals([namesAfter(system, "one"), namesAfter(system, "both")], [[], []]);
   });
 
-  it("may deliver several events to one actor, one after the other, or nothing", () => {
+  it("a move may deliver several events to one actor in sequence, or no event at all", () => {
     const system = lights(move("flash", ["one", "on"], ["one", "off"]), move("wait"));
     assertEquals(namesAfter(system, "flash", "wait"), ["flash", "wait"]);
   });
 
-  it("is a model error where its actor is not there, its plan fails, or its name is taken", () => {
+  it("a move with an unknown actor, a plan that throws or a duplicate name is a model error", () => {
     const absent = 'System "lights" has no actor "two", it has one, other';
     assertThrows(() => namesAfter(lights(move("x", ["two", "on"]))), ModelError, absent);
     const plan = () => {
@@ -69,7 +69,7 @@ describe("a move", () => {
   });
 });
 
-describe("a message", () => {
+describe("messages between actors in the model checker", () => {
   const ear = machine({ id: "ear", on: { hear: { actions: "listen" } } });
   const speaking = (...params: unknown[]): System => ({
     name: "speech",
@@ -83,7 +83,7 @@ describe("a message", () => {
     moves: params.map((_, i) => move(`s${i}.speaks`, [`s${i}`, "speak"])),
   });
 
-  it("can arrive once it was sent, and again and again", () => {
+  it("the model checker can deliver a message only after it is sent, and then repeatedly", () => {
     const system = speaking({ to: "ear", event: { type: "hear", word: "hello" } });
     const both = ["s0.speaks", "ear.hear.word.hello"];
     assertEquals(namesAfter(system), ["s0.speaks"]);
@@ -91,14 +91,14 @@ describe("a message", () => {
     assertEquals(namesAfter(system, ...both, "s0.speaks"), both);
   });
 
-  it("may be sent on entering the first state", () => {
+  it("an actor can send a message on entering its initial state", () => {
     const host = machine({
       entry: { type: "send", params: { to: "ear", event: { type: "hear" } } },
     });
     assertEquals(namesAfter({ name: "greeting", actors: { host, ear }, moves: [] }), ["ear.hear"]);
   });
 
-  it("is an event for an actor that is there", () => {
+  it("a malformed message, or a message to an unknown actor, is a model error", () => {
     for (const params of [undefined, {}, { to: "ear" }, { to: "ear", event: { word: 1 } }]) {
       const why = 'The params of "send" are { to: actor, event: { type, ... } }, not';
       assertThrows(() => namesAfter(speaking(params)), ModelError, why);
@@ -119,12 +119,12 @@ describe("a message", () => {
     'ear.{"at":{"lsn":1n},"type":"hear"}': { at: { lsn: 1n } },
   };
   for (const [name, fields] of Object.entries(names)) {
-    it(`is named ${name}`, () => {
+    it(`the move that delivers a message is named after its receiver and fields: ${name}`, () => {
       assertEquals(messageName({ to: "ear", event: { type: "hear", ...fields } }), name);
     });
   }
 
-  it("has a name that no other one has (property)", () => {
+  it("the moves that deliver different messages never have the same name", () => {
     const word = fc.constantFrom("a", "b", "a.b", "", "1", "-1", "true", "null", '{"a":1}', "a.1");
     const value = fc.oneof(
       word,
@@ -150,8 +150,8 @@ describe("a message", () => {
   });
 });
 
-describe("the order of moves", () => {
-  it("has moves of the system first, and deliveries by what they deliver, whenever they came", () => {
+describe("the order in which the model checker tries moves", () => {
+  it("the model checker tries declared moves first, then deliveries sorted by message", () => {
     const order = new MoveOrder();
     for (const move of [0, 1]) order.declare(move);
     for (const [move, key] of [[2, "m"], [3, "z"], [4, "a"], [5, "n"]] as const) {
@@ -161,7 +161,7 @@ describe("the order of moves", () => {
     assertEquals(order.moves.map((move) => order.ranks[move]), [0, 1, 2, 3, 4, 5]);
   });
 
-  it("decides between paths of one length: z is sent before a, and a is delivered first", () => {
+  it("the choice between equally short counterexamples does not depend on the order of sending", () => {
     const send = (type: string) => ({ type: "send", params: { to: "hearer", event: { type } } });
     const sender = machine({ entry: [send("z"), send("a")] });
     const hearer = machine({
@@ -217,10 +217,10 @@ const office = (routing: object): System => ({
 });
 const heard = (state: GlobalState) => state.local("client").context.heard;
 
-describe("what an actor emits", () => {
+describe("events that an actor emits along routes", () => {
   const asked = office({ routes: { answer: "client" }, lossy: true });
 
-  it("is taken in the same step by who is named, with the name of the sender", () => {
+  it("an emitted event reaches its routed receiver in the same step, with the sender's name", () => {
     const { transitions } = replay(asked, ["asks", "asks"]);
     assertEquals(transitions.map(({ after }) => heard(after)), [
       ["1 from clerk"],
@@ -229,13 +229,13 @@ describe("what an actor emits", () => {
     assertEquals(transitions[0]?.deliveries.map(({ to }) => to), ["clerk", "client"]);
   });
 
-  it("is lost where it is not taken, and the step happens all the same", () => {
+  it("on a lossy route, a rejected event is dropped and the step still happens", () => {
     const { transitions } = replay(asked, ["asks", "asks", "asks"]);
     assertEquals(transitions.map(({ after }) => heard(after).length), [1, 2, 2]);
     assertEquals(explore(asked).states, 4);
   });
 
-  it("stops the step where a receiver rejects it, unless it may be lost", () => {
+  it("on a reliable route, a rejected event disables the whole move", () => {
     const strict = office({ routes: { answer: ["client", "client"] } });
     assertEquals([replay(strict, ["asks", "asks"]).impossible?.step, explore(strict).states], [
       2,
@@ -243,18 +243,18 @@ describe("what an actor emits", () => {
     ]);
   });
 
-  it("is heard by nobody where nobody is named", () => {
+  it("an emitted event without a route reaches no actor, and the step still happens", () => {
     const { transitions } = replay(office({}), ["asks"]);
     assertEquals(transitions.map(({ after }) => heard(after)), [[]]);
     assertEquals(explore(office({})).states, 4);
   });
 
-  it("is the same to the search and to the second player, who plays every violation again", () => {
+  it("a counterexample that depends on routed events is found and confirmed by replay", () => {
     const properties = stateProperties({ "two answers are enough": (at) => heard(at).length < 2 });
     assertEquals(explore(asked, { properties }).violation?.path, ["asks", "asks"]);
   });
 
-  it("is all that is read of a state that does not change by it", () => {
+  it("states that give the same reply to a read-only request share one cached transition", () => {
     const door = setup({
       types: {
         context: {} as { readonly passed: number },

@@ -207,7 +207,9 @@ export function countOrbits(system: System): OrbitCount {
       `${orbitOf(after)} ${model.move(move).fault ?? false}`
     );
     const signature = [...new Set(steps)].sort().join();
-    areAlike &&= (signatures[orbitOf(vector)] ??= signature) === signature;
+    const orbit = orbitOf(vector);
+    signatures[orbit] ??= signature;
+    areAlike &&= signatures[orbit] === signature;
   }
   return { orbits: Object.keys(signatures).length, areAlike };
 }

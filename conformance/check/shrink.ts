@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { DeltaDebugger } from "../../checker/delta_debugger.ts";
 import {
   type FirstViolation,
   type Invariant,
@@ -23,6 +24,9 @@ export interface Shrunk {
 
 /** The work limit of shrinking, in lines fed to the monitor: about half a minute. */
 const MAX_WORK = 5_000_000;
+
+/** The limit on cascading removals. Each round checks all lines, so long cascades are abandoned. */
+const MAX_ROUNDS = 4;
 
 /**
  * Removes every line after the header that the first violation does not need. Returns `undefined`
@@ -46,17 +50,24 @@ export function shrink(
   const fixed = lines.filter(isFixed);
   const whole = (kept: readonly Located[]) => [...fixed, ...kept].sort((a, b) => a.line - b.line);
   let work = 0;
-  const stillFails = (kept: readonly Located[]) => {
-    work += kept.length;
-    const earlier = violationsBefore(found, whole(kept), invariants);
-    if (earlier === undefined) return undefined;
-    // A line that is wrong only because its cause was removed must be removed with it.
-    const rest = kept.filter(({ line }) => !earlier.has(line));
-    return rest.length === kept.length - earlier.size ? rest : undefined;
+  // A line that is wrong only because its cause was removed must be removed with its cause.
+  const failingPart = (candidate: readonly Located[]) => {
+    let kept = candidate;
+    for (let round = 0; round < MAX_ROUNDS; round++) {
+      work += kept.length;
+      const earlier = violationsBefore(found, whole(kept), invariants);
+      if (earlier === undefined || fixed.some(({ line }) => earlier.has(line))) return undefined;
+      if (earlier.size === 0) return kept;
+      kept = kept.filter(({ line }) => !earlier.has(line));
+    }
   };
-  const removable = lines.filter((located, i) => !isFixed(located, i));
-  const kept = minimize(removable, stillFails, () => work < MAX_WORK);
-  return { lines: whole(kept), found, isMinimal: work < MAX_WORK };
+  const search = new DeltaDebugger(lines.filter((located, i) => !isFixed(located, i)));
+  for (const candidate of search.candidates()) {
+    if (work >= MAX_WORK) break;
+    const failing = failingPart(candidate);
+    if (failing) search.keep(failing);
+  }
+  return { lines: whole(search.shortest), found, isMinimal: search.isMinimal };
 }
 
 /**
@@ -99,45 +110,4 @@ function violationsBefore(
 /** Returns a key that is equal for violations with the same explanation. */
 function argumentOf({ reason, why, given }: Violation): string {
   return [reason, why, ...given].join("\n");
-}
-
-/**
- * Tests a candidate. Returns `items` if the failure still occurs, a subset to test instead, or
- * `undefined` if the failure is gone.
- */
-export type StillFails<T> = (items: readonly T[]) => readonly T[] | undefined;
-
-/**
- * Reduces failing items until no single item can be removed, or until `keepGoing` is false. Source:
- * Zeller and Hildebrandt, "Simplifying and Isolating Failure-Inducing Input", 2002.
- */
-export function minimize<T>(
-  items: readonly T[],
-  fails: StillFails<T>,
-  keepGoing = () => true,
-): readonly T[] {
-  let kept = items;
-  for (let size = kept.length; kept.length > 0 && keepGoing(); size = Math.ceil(size / 2)) {
-    const before = kept.length;
-    for (let from = 0; from < kept.length && keepGoing();) {
-      const fewer = untilStable(kept.toSpliced(from, size), fails);
-      if (fewer === undefined) from += size;
-      else kept = fewer;
-    }
-    if (size === 1 && kept.length === before) break;
-  }
-  return kept;
-}
-
-/**
- * The limit on cascading removals. Each round retests all items, so long cascades are abandoned.
- */
-const MAX_ROUNDS = 4;
-
-function untilStable<T>(items: readonly T[], fails: StillFails<T>): readonly T[] | undefined {
-  for (let round = 0; round < MAX_ROUNDS; round++) {
-    const fewer = fails(items);
-    if (fewer === undefined || fewer.length === items.length) return fewer;
-    items = fewer;
-  }
 }

@@ -1,4 +1,3 @@
-import fc from "fast-check";
 import { assertEquals, assertNotEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { invariants } from "../../spec/mod.ts";
@@ -7,7 +6,7 @@ import { quorumLog } from "../testing/quorum_log.ts";
 import { checkTrace } from "./check_trace.ts";
 import { violatedIn } from "./report.ts";
 import { selectInvariants } from "./selection.ts";
-import { minimize, shrink, type StillFails } from "./shrink.ts";
+import { shrink } from "./shrink.ts";
 
 const textOf = (lines: readonly Located[]) => lines.map(({ text }) => `${text}\n`).join("");
 
@@ -64,55 +63,5 @@ describe("shrink", () => {
 
   it("has no result without a violation", () => {
     assertEquals(shrink(twoRecords("clock=order").slice(0, 9), invariants), undefined);
-  });
-});
-
-const SEED = 19990;
-const when = (fails: (items: readonly number[]) => boolean): StillFails<number> => (items) =>
-  fails(items) ? items : undefined;
-
-describe("minimize", () => {
-  it("finds exactly the items that a failure needs, wherever they stand", () => {
-    const items = fc.uniqueArray(fc.nat(200), { maxLength: 60 });
-    fc.assert(
-      fc.property(items, fc.func(fc.boolean()), (items, isNeeded) => {
-        const needed = items.filter((item) => isNeeded(item));
-        const fails = when((some) => needed.every((item) => some.includes(item)));
-        assertEquals(minimize(items, fails), needed);
-      }),
-      { seed: SEED },
-    );
-  });
-
-  it("leaves nothing in that can be left out, where any of several would do", () => {
-    fc.assert(
-      fc.property(fc.array(fc.nat(9), { maxLength: 30 }), (items) => {
-        const fails = when((some) => some.reduce((sum, item) => sum + item, 0) >= 10);
-        const left = minimize([...items, 5, 5], fails);
-        assertEquals(fails(left), left);
-        for (const i of left.keys()) assertEquals(fails(left.toSpliced(i, 1)), undefined);
-      }),
-      { seed: SEED },
-    );
-  });
-
-  it("takes fewer items where the test proposes them", () => {
-    const fails: StillFails<number> = (some) =>
-      some.includes(7) ? some.filter((item) => item > 3) : undefined;
-    assertEquals(minimize([1, 2, 3, 7], fails), [7]);
-  });
-
-  it("stops when it is told to", () => {
-    assertEquals(minimize([1, 2], (some) => some, () => false), [1, 2]);
-  });
-
-  it("asks about a long list only so often as the few needed items make it", () => {
-    let asked = 0;
-    const fails = when((some) => {
-      asked++;
-      return [5, 5_000, 9_999].every((item) => some.includes(item));
-    });
-    assertEquals(minimize([...Array(10_000).keys()], fails), [5, 5_000, 9_999]);
-    assertEquals(asked < 200, true);
   });
 });

@@ -1,9 +1,9 @@
 /**
- * Shrinks a failing schedule by delta debugging. Source: Zeller and Hildebrandt, "Simplifying and
- * Isolating Failure-Inducing Input", 2002.
+ * Shrinks a failing schedule by delta debugging.
  *
  * @module
  */
+import { DeltaDebugger } from "../../checker/delta_debugger.ts";
 import type { Plan } from "./run/run.ts";
 
 /** The result of shrinking a failing schedule. */
@@ -40,25 +40,22 @@ export async function shrunk(
   const hasTime = (share: number) =>
     isVirtual || performance.now() < began + share * seconds * 1000;
   let best = first;
-  let isMinimal = false;
-  const isSpared = async (start: number, size: number) => {
+  const search = new DeltaDebugger(first.steps);
+  for (const steps of search.candidates()) {
+    if (!hasTime(0.5)) break;
     for (let nth = 0; nth < (isVirtual ? SEEDS_IN_VIRTUAL_TIME : 1); nth++) {
-      const plan = { seed: best.seed + nth, steps: best.steps.toSpliced(start, size) };
-      if (await fails(plan, true)) return void (best = plan);
+      const plan = { seed: best.seed + nth, steps };
+      if (!await fails(plan, true)) continue;
+      best = plan;
+      search.keep(steps);
+      break;
     }
-  };
-  for (let size = best.steps.length; !isMinimal && hasTime(0.5);) {
-    const before = best;
-    let end = best.steps.length;
-    for (size = Math.ceil(size / 2) || 1; end > 0 && hasTime(0.5); end -= size) {
-      await isSpared(Math.max(0, end - size), Math.min(size, end));
-    }
-    isMinimal = size === 1 && end <= 0 && best === before;
   }
   let repeats = 0;
   let recurrences = 0;
-  do if (await fails(best, false)) recurrences++; while (
-    ++repeats < (isVirtual ? 1 : REPEATS) && hasTime(1)
-  );
-  return { from: first.steps.length, isMinimal, repeats, recurrences };
+  do {
+    repeats++;
+    if (await fails(best, false)) recurrences++;
+  } while (repeats < (isVirtual ? 1 : REPEATS) && hasTime(1));
+  return { from: first.steps.length, isMinimal: search.isMinimal, repeats, recurrences };
 }

@@ -4,7 +4,8 @@
  *
  * @module
  */
-import { minimized, simulate } from "../../checker/mod.ts";
+import { DeltaDebugger } from "../../checker/delta_debugger.ts";
+import { simulate } from "../../checker/mod.ts";
 import { type CloneBounds, cloneMachines, describeCloneBounds, omit } from "../../model/mod.ts";
 import { describePlan, type Plan } from "../../model/simulation/mod.ts";
 import type { TraceEvent } from "../../traces/mod.ts";
@@ -139,15 +140,16 @@ export function shrinkPath(outcome: Outcome, options: RunOptions = {}): Outcome 
   let failure = outcome.failure!;
   if ("family" in draw || failure.property === STALLED) return outcome;
   let replayed = 0;
-  minimized(failure.path, (path) => {
+  const search = new DeltaDebugger(failure.path);
+  for (const path of search.candidates()) {
     replayed += path.length;
-    if (replayed > MAX_REPLAYED) return undefined;
+    if (replayed > MAX_REPLAYED) break;
     const run = new CheckedRun(draw.plan, options);
     for (const step of path) if (run.failure === undefined) run.take(step);
-    if (run.failure?.property !== failure.property) return undefined;
+    if (run.failure?.property !== failure.property) continue;
     failure = { ...run.failure, path: run.path };
-    return run.path;
-  });
+    search.keep(run.path);
+  }
   return { ...outcome, failure };
 }
 

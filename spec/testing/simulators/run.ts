@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { Random } from "../../../checker/search/simulate.ts";
+import { Random } from "../../../checker/search/random.ts";
 
 /** A seeded source of random choices. */
 export class Dice extends Random {

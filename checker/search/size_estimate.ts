@@ -1,57 +1,8 @@
 /**
- * Estimates the size of a state space from a partial search and some random walks.
+ * Estimates the size of a state space from a partial search, to predict the time that is left.
  *
  * @module
  */
-import { explore } from "./breadth_first_search.ts";
-import { simulate } from "./simulate.ts";
-import type { System } from "../system/system.ts";
-
-/** The sample sizes and seed of a size estimate. */
-export interface SizeEstimateOptions {
-  /** The state limit of the partial search. Default: 20,000. */
-  readonly states?: number;
-  /** The total steps of the random walks. Default: 20,000. */
-  readonly steps?: number;
-  /** The random seed of the walks. Default: 1. */
-  readonly seed?: number;
-}
-
-/** The estimated number of states of a system, up to symmetry. */
-export interface SizeEstimate {
-  /** The number of states visited. */
-  readonly seen: number;
-  /** True if the search was complete, so that `seen` is exact. */
-  readonly exact: boolean;
-  /** A low estimate of the total, from the random walks: see `estimateByRepeatVisits`. */
-  readonly byRepeatVisits: number;
-  /** An estimate of the total, from the growth of the search: see `estimateByLevels`. */
-  readonly byLevels: number | undefined;
-}
-
-/** Estimates the number of states of a system by exploring a part of it. */
-export function estimateSize(
-  system: System,
-  { states = 20_000, steps = 20_000, seed = 1 }: SizeEstimateOptions = {},
-): SizeEstimate {
-  const start = explore(system, { maxStates: states });
-  if (start.complete) {
-    return {
-      seen: start.states,
-      exact: true,
-      byRepeatVisits: start.states,
-      byLevels: start.states,
-    };
-  }
-  const walks = simulate(system, { seed, steps });
-  const seen = Math.max(start.states, walks.states);
-  return {
-    seen,
-    exact: false,
-    byRepeatVisits: Math.max(seen, walks.estimatedStates),
-    byLevels: estimateByLevels(start.levels),
-  };
-}
 
 /** The number of recent growth ratios used for the fit. */
 const FITTED_RATIOS = 3;

@@ -1,0 +1,23 @@
+import { assert, assertEquals } from "@std/assert";
+import { it } from "@std/testing/bdd";
+import { estimateByLevels } from "./size_estimate.ts";
+
+it("the estimate of a bell-shaped state space is within 2% after a third of the search depth", () => {
+  const bell = Array.from(
+    { length: 41 },
+    (_, at) => Math.round(1e6 * Math.exp(-((at - 20) ** 2) / 50)),
+  );
+  const size = bell.reduce((a, b) => a + b);
+  for (let known = 14; known <= bell.length; known++) {
+    const likely = estimateByLevels(bell.slice(0, known))!;
+    assert(Math.abs(likely / size - 1) < 0.02, `${known}: ${likely} for ${size}`);
+  }
+  assertEquals(estimateByLevels([800, 400, 200, 100]), 1600);
+});
+
+it("the size of a state space is not estimated from few levels, or while growth is steady", () => {
+  // Growth of 8, 7.5, 7 is too early to extrapolate: the estimate would be 10^17.
+  for (const levels of [[1, 2, 3], [1, 2, 4, 8, 16], [1, 1, 1, 1], [1, 8, 60, 420]]) {
+    assertEquals(estimateByLevels(levels), undefined);
+  }
+});

@@ -1,0 +1,17 @@
+/**
+ * The size of the samples in the checker's tests. The quick tests take small samples, and
+ * `exhaustive/full_samples.ts` runs the same tests with full samples.
+ *
+ * @module
+ */
+let isFull = false;
+
+/** Selects full samples for the test files that are loaded afterwards. */
+export function useFullSamples(): void {
+  isFull = true;
+}
+
+/** Returns the value for the selected size. */
+export function sample<T>(quick: T, full: T): T {
+  return isFull ? full : quick;
+}
