@@ -31,6 +31,8 @@ export function concernsAllVolumes({ kind, volume }: TraceEvent): boolean {
 export class FactStore implements PartSource {
   line!: Line;
   readonly #parts = new Map<Naming, Parts>();
+  /** The parts that were last asked for. Most lines are about the same volume as the last line. */
+  #recent: Parts | undefined;
   /** The `delete-volume` lines of the volumes whose facts are to be dropped. */
   readonly #deletions: Line[] = [];
   readonly #shared: Part[] = [];
@@ -43,11 +45,13 @@ export class FactStore implements PartSource {
   }
 
   partsOf(volume: Naming): Parts {
+    if (this.#recent?.volume === volume) return this.#recent;
     let parts = this.#parts.get(volume);
     if (parts === undefined) {
       parts = new Parts(this, volume, TYPES.length);
       this.#parts.set(volume, parts);
     }
+    this.#recent = parts;
     return parts;
   }
 
@@ -77,6 +81,7 @@ export class FactStore implements PartSource {
     while (this.#deletions.length > 0 && this.#deletions[0]!.at.reached + error < horizon) {
       const { volume } = this.#deletions.shift()!;
       if (!volume.hasHeirs && volumes.find(volume.name) !== volume) this.#parts.delete(volume);
+      this.#recent = undefined;
     }
   }
 

@@ -64,7 +64,7 @@ export class Parts {
   /** The other parts, indexed by class number. */
   readonly #single: (Part | undefined)[];
 
-  constructor(readonly source: PartSource, private readonly volume: Naming, classes: number) {
+  constructor(readonly source: PartSource, readonly volume: Naming, classes: number) {
     this.#keyed = new Array(classes);
     this.#single = new Array(classes);
   }

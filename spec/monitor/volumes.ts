@@ -6,7 +6,6 @@
  */
 import { type Lsn, maxLsn } from "../../model/basics.ts";
 import type { EventOf, TraceEvent } from "../../traces/mod.ts";
-import { getOrAdd } from "./collections.ts";
 import { Naming, type NamingContext, termOf, type Written } from "./naming.ts";
 import type { Recording } from "./recording.ts";
 import type { Clock, Moment } from "./time.ts";
@@ -85,7 +84,12 @@ export class Volumes implements NamingContext {
    * The volume with this name. A volume that no line has named yet is created with an unknown past.
    */
   named(name: string): Naming {
-    return getOrAdd(this.#byName, name, () => new Naming(name, this));
+    let volume = this.#byName.get(name);
+    if (volume === undefined) {
+      volume = new Naming(name, this);
+      this.#byName.set(name, volume);
+    }
+    return volume;
   }
 
   #volumeOf(event: TraceEvent): Naming {
