@@ -15,7 +15,7 @@ const transcripts = (await Array.fromAsync(Deno.readDir(folder), ({ name }) => n
   .filter((name) => name.endsWith(".console"));
 
 for (const name of transcripts) {
-  Deno.test(`${name} is what the commands in it print`, async () => {
+  Deno.test(`the commands in ${name} print exactly the recorded output`, async () => {
     const file = new URL(name, folder);
     const commands = (await Deno.readTextFile(file)).match(/^\$ .+$/gm)!;
     const shown = [];
@@ -39,7 +39,7 @@ async function replay(line: string): Promise<string> {
   return `${line}\n${written.out}${errors}exit ${code}\n`;
 }
 
-describe("an exception", () => {
+describe("an exception inside a command", () => {
   const failing = async (error: Error, ...options: string[]) => {
     const { io, written } = capturedIo();
     const stdin = () => {
@@ -48,14 +48,14 @@ describe("an exception", () => {
     return { code: await run(["check", "-", ...options], { ...io, stdin }), err: written.err };
   };
 
-  it("is a bug: one clear message, exit code 70, and a stack trace only with --debug", async () => {
+  it("an unexpected exception exits with 70, and prints a stack trace only with --debug", async () => {
     const { code, err } = await failing(new TypeError("planted"));
     assertEquals([code, err.includes("    at ")], [70, false]);
     assertStringIncludes(err, "error: this is a bug in redoubt: TypeError: planted");
     assertStringIncludes((await failing(new TypeError("planted"), "--debug")).err, "    at ");
   });
 
-  it("of a model that cannot be explored says so, with exit code 3", async () => {
+  it("an error in the model is reported as bad input, with exit code 3", async () => {
     const { code, err } = await failing(new ModelError("planted"));
     assertEquals([code, err], [3, "error: this model cannot be explored: planted\n"]);
   });
@@ -74,7 +74,7 @@ interface ModuleGraph {
   }[];
 }
 
-describe("the command line as a process", () => {
+describe("the command line in a separate process", () => {
   const root = new URL("../", import.meta.url);
   const broken = "conformance/testdata/acked_at_three.trace";
   const deno = (args: string[], cwd = root) => {
@@ -95,12 +95,12 @@ describe("the command line as a process", () => {
     ]);
   const text = (bytes: Uint8Array) => new TextDecoder().decode(bytes);
 
-  it("writes no colour and no progress to a pipe", async () => {
+  it("`check` writes no colour and no progress line to a pipe", async () => {
     const { code, stdout, stderr } = await check(["--allow-read"], broken, "--only", "C2").output();
     assertEquals([code, text(stderr), text(stdout).includes("\x1b")], [1, "", false]);
   });
 
-  it("says so where its output cannot be written, and never that something is violated", async () => {
+  it("`check` exits with 3 and an error message if standard output cannot be written", async () => {
     for (const file of ["traces/conforming/first_commit.trace", "--help"]) {
       const shell = `exec "$0" run --no-check --allow-read conformance/cli.ts check ${file}`;
       const { code, stderr } = await new Deno.Command("sh", {
@@ -115,7 +115,7 @@ describe("the command line as a process", () => {
     }
   });
 
-  it("calls no input a bug: an empty name, links in a circle, JSON that is nested deep", async () => {
+  it("`check` exits with 3 for an empty file name, a symbolic link loop and deeply nested JSON", async () => {
     await inTempFolder(async (folder) => {
       await Deno.symlink("b", `${folder}/a`);
       await Deno.symlink("a", `${folder}/b`);
@@ -137,14 +137,14 @@ describe("the command line as a process", () => {
     });
   });
 
-  it("keeps its exit code when the reader of its output has left", async () => {
+  it("`check` still exits with its verdict if the reader closes the output pipe", async () => {
     const process = check(["--allow-read"], "traces/violating").spawn();
     await process.stdout.cancel();
     const { code } = await process.status;
     assertEquals([code, await new Response(process.stderr).text()], [1, ""]);
   });
 
-  it("says which permission is missing, without a stack trace", async () => {
+  it("`check` names the missing Deno permission if it may not read the trace", async () => {
     const { code, stderr } = await check([], broken).output();
     assertEquals(code, 3);
     assertStringIncludes(
@@ -153,7 +153,7 @@ describe("the command line as a process", () => {
     );
   });
 
-  it("loads no machine to check a trace", async () => {
+  it("`check` does not load XState, which would slow down its start", async () => {
     const { stdout } = await deno(["info", "--json", "conformance/commands/check.ts"]).output();
     const { roots, modules }: ModuleGraph = JSON.parse(text(stdout));
     const loaded = new Set(roots);
@@ -166,7 +166,7 @@ describe("the command line as a process", () => {
     assertEquals(loaded.size > 20, true);
   });
 
-  it("takes paths from where it was called, as a task too", async () => {
+  it("`deno task check` resolves paths from the folder in which it was called", async () => {
     const args = ["task", "check", "first_commit.trace", "--only", "C1"];
     const { code, stdout } = await deno(args, new URL("traces/conforming/", root)).output();
     assertEquals(code, 0);

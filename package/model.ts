@@ -4,7 +4,7 @@
  * @module
  */
 import type { System } from "../checker/mod.ts";
-import { invariantsAsked, mutantNamed, scopesNamed } from "../conformance/commands/scopes.ts";
+import { invariantsAsked, mutantNamed, scopesNamed } from "../conformance/searches/names.ts";
 import * as spec from "../spec/verification.ts";
 import type { TraceEvent } from "../traces/mod.ts";
 

@@ -7,7 +7,7 @@ const root = new URL("../..", import.meta.url).pathname.replace(/\/$/, "");
 const names = async (...paths: string[]) =>
   (await findTraces(paths, capturedIo().io)).map(({ name }) => name);
 
-Deno.test("findTraces walks folders in sorted order and takes traces only", async () => {
+Deno.test("the search for traces in a folder is recursive and sorted, and skips other files", async () => {
   const found = await names(`${root}/conformance/testdata/folder`);
   assertEquals(
     found.map((name) => name.slice(`${root}/conformance/testdata/folder/`.length)),
@@ -15,23 +15,23 @@ Deno.test("findTraces walks folders in sorted order and takes traces only", asyn
   );
 });
 
-Deno.test("findTraces takes a file of any name, and each only once", async () => {
+Deno.test("a trace that is named on the command line may have any extension, and is checked once", async () => {
   const readme = `${root}/conformance/testdata/folder/README.md`;
   assertEquals(await names(readme, readme), [readme]);
 });
 
-Deno.test("findTraces rejects a path that does not exist and a folder without traces", async () => {
+Deno.test("the search for traces rejects a missing path and a folder without traces", async () => {
   await assertRejects(() => names("no/such.trace"), UsageError, "there is no file no/such.trace");
   await assertRejects(() => names(`${root}/.ci/std-assert`), UsageError, "holds no trace");
 });
 
-Deno.test("findTraces reads standard input for -", async () => {
+Deno.test("the trace name - stands for standard input", async () => {
   const [source] = await findTraces(["-"], capturedIo({ stdin: "end\n" }).io);
   assertEquals(source!.name, "standard input");
   assertEquals(await new Response(await source!.open()).text(), "end\n");
 });
 
-Deno.test("findTraces names the link in a folder that leads nowhere", async () => {
+Deno.test("the search for traces in a folder names a broken symbolic link in its error", async () => {
   const folder = await Deno.makeTempDir();
   try {
     await Deno.symlink(`${folder}/gone`, `${folder}/a.trace`);

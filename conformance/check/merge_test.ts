@@ -230,8 +230,8 @@ describe("`check` on a folder of node logs", () => {
 
   it("`check --merge` gives the source file and line of a violation in the header", async () => {
     const weak = [...header("vdl"), GROUP.replace("write=2", "write=1")];
-    const { out } = await check({ a: header("vdl"), b: weak, c: weak }, "--merge", "--tap");
-    assertMatch(out, /^ {2}at: "logs\/b\.trace:3"$/m);
+    const { out } = await check({ a: header("vdl"), b: weak, c: weak }, "--merge");
+    assertMatch(out, /^ {2}logs\/b\.trace:3$/m);
   });
 
   it("`check --merge` names the log that has a syntax error or a conflicting group definition", async () => {

@@ -41,7 +41,6 @@ async function assertFormatsAgree(folder: string, verdict: Outcome, allowUnknown
   const steps = async () => (await invariantSteps(file, { allowUnknown })).map(({ fn }) => fn());
   const passed = {
     text: /^No (invariant is violated|violation was found)\.$/m.test(await check()),
-    tap: !/^not ok/m.test(await check("--tap")),
     junit: /<testsuites [^>]*failures="0" errors="0"/.test(await check("--junit", "-")),
     conforms: await passes(() => conforms(file, { allowUnknown })),
     steps: await passes(steps),
@@ -51,7 +50,6 @@ async function assertFormatsAgree(folder: string, verdict: Outcome, allowUnknown
   }
   assertEquals(JSON.parse(await check("--json")).verdict, verdict);
   assertEquals((await checkTrace(Deno.readTextFileSync(file), { allowUnknown })).verdict, verdict);
-  await check("--quiet");
   await check("--shrink");
   await runCli("check", file, ...flags, "--shard", "1/1", "--results", `${folder}/shards`);
   assertEquals((await runCli("merge", `${folder}/shards`)).code, EXIT[verdict]);

@@ -112,7 +112,7 @@ function validFinding(finding: Finding): Finding {
 export function namedIn<T extends { readonly id: string; readonly code: string }>(
   all: readonly T[],
   names: readonly string[],
-  { what = "invariant", hint = "; check --list shows them" } = {},
+  { what = "invariant", hint = "; docs/reference/invariants.md lists them" } = {},
 ): T[] {
   if (!Array.isArray(names) || names.some((name) => typeof name !== "string")) {
     throw new UsageError(`expected an array of ${what} names, not ${JSON.stringify(names)}`);

@@ -12,6 +12,8 @@ import { type Io, type Style, wrap } from "./terminal.ts";
 export interface Command {
   /** The name that is typed after `redoubt` or `deno task`. */
   readonly name: string;
+  /** The heading under which the help lists the command. */
+  readonly group: string;
   /** What the command does, in one sentence. */
   readonly summary: string;
   /** The synopsis of the command's arguments. */
@@ -66,17 +68,17 @@ export async function commandHelp(command: Command, style: Style): Promise<strin
 
 /** The help of the tool: its commands and exit codes. */
 export function overviewHelp(commands: readonly Command[], style: Style): string {
+  const longest = Math.max(...commands.map(({ name }) => name.length));
   return [
-    "Checks recorded runs of a storage system against the invariants of its design.",
-    "",
-    `${style.strong("Usage")}    ${redoubt("COMMAND")} ...`,
-    "",
-    style.strong("Commands"),
-    ...alignedRows(commands.map(({ name, summary }) => [name, summary] as const)),
-    "",
+    ...[...Map.groupBy(commands, ({ group }) => group)].flatMap(([group, same]) => [
+      style.strong(group),
+      ...alignedRows(same.map(({ name, summary }) => [name.padEnd(longest), summary])),
+      "",
+    ]),
     style.strong("Exit codes"),
     ...alignedRows(EXIT_CODE_MEANINGS.map(([code, meaning]) => [`${code}`, meaning])),
     "",
+    `${style.strong("Usage")}    ${redoubt("COMMAND")} [--help] ...`,
     `${style.strong("Example")}  ${redoubt(commands[0]!.example)}`,
     "",
   ].join("\n");
@@ -277,12 +279,7 @@ export function unknownName(what: string, name: string, names: readonly string[]
   );
 }
 
-/** Formats the results of searches and random walks for `--json`. */
+/** Formats results for `--json`. */
 export function resultsAsJson(results: unknown): string {
   return `${JSON.stringify(results, null, 2)}\n`;
-}
-
-/** Does the argument contain a dot or a slash? Names of scopes and machines never do. */
-export function isFileName(argument: string): boolean {
-  return /[./\\]/.test(argument);
 }

@@ -10,14 +10,14 @@ const OPTIONS = {
   list: { type: "boolean", summary: "lists them", besides: ["only"] },
 } as const satisfies Options;
 
-describe("readArguments", () => {
-  it("gives options by name and the rest in order", () => {
+describe("the option parser", () => {
+  it("the option parser returns options by name, and other arguments in order", () => {
     const { values, positionals } = readArguments(["a", "--only", "C1", "--json", "-"], OPTIONS);
     assertEquals(values, { only: ["C1"], json: true });
     assertEquals(positionals, ["a", "-"]);
   });
 
-  it("names the option that was meant", () => {
+  it("the option parser suggests the nearest option for a misspelled one", () => {
     assertThrows(
       () => readArguments(["--jsn"], OPTIONS),
       UsageError,
@@ -25,38 +25,38 @@ describe("readArguments", () => {
     );
   });
 
-  it("names no option where none is near", () => {
+  it("the option parser suggests nothing for an unknown option that resembles no other", () => {
     const error = assertThrows(() => readArguments(["--colour"], OPTIONS), UsageError);
     assertEquals(error.message, "there is no option --colour");
   });
 
-  it("rejects an option without its value, and a value without need", () => {
+  it("the option parser rejects a missing value, and a value for a flag", () => {
     assertThrows(() => readArguments(["--only"], OPTIONS), UsageError, "--only");
     assertThrows(() => readArguments(["--json=yes"], OPTIONS), UsageError, "--json");
   });
 
-  it("splits lists at commas, given once or more often", () => {
+  it("the option parser splits a list at commas, and joins repeated list options", () => {
     const { values } = readArguments(["--only", "C1,C2", "--only", "L1"], OPTIONS);
     assertEquals(values.only, ["C1", "C2", "L1"]);
   });
 
-  it("reads numbers, and rejects what is none or out of bounds", () => {
+  it("the option parser converts numbers, and rejects malformed or out-of-range values", () => {
     const { values } = readArguments(["--seconds", "2.5", "--steps", "0"], OPTIONS);
     assertEquals(values, { seconds: 2.5, steps: 0 });
-    const refused = (...args: string[]) =>
+    const errorOf = (...args: string[]) =>
       assertThrows(() => readArguments(args, OPTIONS), UsageError).message;
-    assertEquals(refused("--seconds", "10"), "--seconds takes a number from 1 to 9, not 10");
-    assertEquals(refused("--steps", "1.5"), "--steps takes a whole number from 0 up, not 1.5");
-    assertEquals(refused("--steps", ""), "--steps takes a whole number from 0 up, not nothing");
+    assertEquals(errorOf("--seconds", "10"), "--seconds takes a number from 1 to 9, not 10");
+    assertEquals(errorOf("--steps", "1.5"), "--steps takes a whole number from 0 up, not 1.5");
+    assertEquals(errorOf("--steps", ""), "--steps takes a whole number from 0 up, not nothing");
   });
 
-  it("rejects an option that would be ignored beside another", () => {
+  it("the option parser rejects two options that cannot be combined", () => {
     const message = "--list and --json cannot be given together";
     assertThrows(() => readArguments(["--list", "--json"], OPTIONS), UsageError, message);
     assertEquals(readArguments(["--list", "--only", "C1"], OPTIONS).values.list, true);
   });
 
-  it("takes what stands behind -- as no option", () => {
+  it("the option parser treats everything after -- as plain arguments", () => {
     assertEquals(readArguments(["--", "--json"], OPTIONS).positionals, ["--json"]);
   });
 });

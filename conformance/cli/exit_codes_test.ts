@@ -1,7 +1,7 @@
 import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { witnesses } from "../../spec/verification.ts";
-import { allMutants, mutantNamed } from "../commands/scopes.ts";
+import { allMutants, mutantNamed } from "../searches/names.ts";
 import { inTempFolder, runCli } from "../testing/commands.ts";
 
 const RAFT = `${import.meta.dirname}/../../docs/examples/raft/`;
@@ -16,8 +16,8 @@ function planted<T>(catalogue: readonly T[], entry: T): Disposable {
   };
 }
 
-describe("exit code 2", () => {
-  it("is for a mutant that is missed", async () => {
+describe("exit code 2 for inconclusive searches", () => {
+  it("`mutants` and `verify` exit with 2 if a mutant is not caught", async () => {
     using _ = planted(allMutants, {
       ...mutantNamed("ack-at-three"),
       name: "missed",
@@ -30,7 +30,7 @@ describe("exit code 2", () => {
     assertEquals((await runCli("verify", "--mutant", "missed", "--only", "C1")).code, 2);
   });
 
-  it("is for a witness that is never seen", async () => {
+  it("`verify` and `merge` exit with 2 if a required situation (witness) is never reached", async () => {
     using _ = planted(witnesses, {
       ...witnesses[0]!,
       id: "impossible",
@@ -47,7 +47,7 @@ describe("exit code 2", () => {
   });
 });
 
-describe("exit code 3, with the old file left as it was,", () => {
+describe("exit code 3 for a full disk", () => {
   const assertFails = (old: string, write: (out: string) => Promise<number>) =>
     inTempFolder(async (folder) => {
       const out = `${folder}/x.trace`;
@@ -69,7 +69,7 @@ describe("exit code 3, with the old file left as it was,", () => {
       ["# Written by redoubt import\n", "import", `${RAFT}mapping.sql`, RAFT],
     ]
   ) {
-    it(`is for ${command} on a file system that takes no more bytes`, () =>
+    it(`\`${command} --out\` exits with 3 and keeps the old file if the disk is full`, () =>
       assertFails(old!, async (out) => {
         const script = `
         import { run } from "${import.meta.resolve("../cli.ts")}";

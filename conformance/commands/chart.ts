@@ -39,29 +39,25 @@ import {
   unknownName,
   UsageError,
 } from "../cli/command.ts";
-import { isStandardOutput, reportWritten, writeOutput } from "../runtime/files.ts";
 import type { Io } from "../cli/terminal.ts";
+import { isStandardOutput, reportWritten, writeOutput } from "../runtime/files.ts";
 
-const WRITERS = {
-  mermaid: toMermaid,
-  svg: toSvg,
-  dot: toDot,
-  scxml: toScxml,
-  json: (chart: Chart) => `${chartToJson(chart)}\n`,
+/** The function that draws a chart, for each extension of the output file. */
+const WRITERS: Readonly<Record<string, (chart: Chart) => string | Promise<string>>> = {
+  ".mmd": toMermaid,
+  ".svg": toSvg,
+  ".dot": toDot,
+  ".scxml": toScxml,
+  ".json": (chart) => `${chartToJson(chart)}\n`,
 };
-type Format = keyof typeof WRITERS;
-const FORMATS = Object.keys(WRITERS) as Format[];
+const EXTENSIONS = Object.keys(WRITERS).join(", ");
 
 export const options = {
-  format: {
-    type: "string",
-    value: "FORMAT",
-    summary: `${FORMATS.join(", ")}; by the extension of --out, else mermaid`,
-  },
   out: {
     type: "string",
     value: "FILE",
-    summary: "Writes to this file; .mmd, .svg, .dot, .scxml and .json select the format",
+    summary:
+      `Writes to this file, in the format of its extension: ${EXTENSIONS}. Default: Mermaid on standard output`,
   },
 } as const satisfies Options;
 
@@ -104,54 +100,16 @@ export const names: NamedArguments = {
  * Draws one chart and returns the exit code. Throws a {@link UsageError} for an unknown machine or
  * format, and for a file that cannot be written.
  */
-export async function run(
-  args: string[],
-  io: Io,
-  machines: Readonly<Record<string, AnyStateMachine>> = modelMachines,
-): Promise<number> {
-  const { values, positionals } = readArguments(args, options);
-  const { out } = values;
-  const format = requestedFormat(values.format, isStandardOutput(out) ? undefined : out);
-  const [name, ...others] = positionals;
-  const known = Object.keys(machines);
-  if (name === undefined) {
-    throw new UsageError(`no machine is named${nameList("machine", known)}`);
-  }
-  if (others.length > 0) {
-    throw new UsageError(`one machine at a time, not ${positionals.join(" and ")}`);
-  }
-  if (!Object.hasOwn(machines, name)) throw unknownName("machine", name, known);
-  const text = await WRITERS[format](chartOf(machines[name]!));
-  if (out === undefined) io.out(text);
-  else {
-    await writeOutput(out, "state chart", text, io);
-    reportWritten([out], io);
-  }
+export async function run(args: string[], io: Io): Promise<number> {
+  const { values: { out = "-" }, positionals } = readArguments(args, options);
+  const draw = isStandardOutput(out) ? toMermaid : WRITERS[extname(out).toLowerCase()];
+  if (!draw) throw new UsageError(`${out} has no known extension: use one of ${EXTENSIONS}`);
+  const [name, other] = positionals;
+  const known = Object.keys(modelMachines);
+  if (name === undefined) throw new UsageError(`no machine is named${nameList("machine", known)}`);
+  if (other !== undefined) throw new UsageError(`one machine at a time, not ${name} and ${other}`);
+  if (!known.includes(name)) throw unknownName("machine", name, known);
+  await writeOutput(out, "state chart", await draw(chartOf(modelMachines[name]!)), io);
+  reportWritten([out], io);
   return EXIT.holds;
-}
-
-const FORMAT_BY_ENDING: Readonly<Record<string, Format>> = {
-  ".svg": "svg",
-  ".mmd": "mermaid",
-  ".mermaid": "mermaid",
-  ".dot": "dot",
-  ".gv": "dot",
-  ".scxml": "scxml",
-  ".json": "json",
-};
-
-/** Returns the format given by `--format`, or else by the extension of the output file. */
-function requestedFormat(format: string | undefined, out: string | undefined): Format {
-  const known = FORMATS.find((one) => one === format);
-  if (known) return known;
-  if (format !== undefined) {
-    throw new UsageError(`there is no format ${format}; the formats are ${FORMATS.join(", ")}`);
-  }
-  if (out === undefined) return "mermaid";
-  const ending = FORMAT_BY_ENDING[extname(out).toLowerCase()];
-  if (ending) return ending;
-  const endings = Object.keys(FORMAT_BY_ENDING).join(", ");
-  throw new UsageError(
-    `${out} has no known extension: use one of ${endings}, or pass --format`,
-  );
 }

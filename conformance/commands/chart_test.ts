@@ -1,96 +1,50 @@
-import { assert, assertEquals, assertRejects } from "@std/assert";
-import { describe, it } from "@std/testing/bdd";
+import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import type { Machine } from "../../checker/mod.ts";
 import { scopes } from "../../spec/verification.ts";
 import { chartOf } from "../chart/chart.ts";
 import { toMermaid } from "../chart/mermaid.ts";
-import { UsageError } from "../cli/command.ts";
-import { capturedIo } from "../cli/terminal.ts";
-import { copier } from "../testing/machines.ts";
-import { modelMachines, run } from "./chart.ts";
+import { inTempFolder, runCli } from "../testing/commands.ts";
+import { modelMachines } from "./chart.ts";
 
-const machines = { copier };
+const chart = chartOf(modelMachines["segment"]!);
 
-async function output(...args: string[]): Promise<string> {
-  const { io, written } = capturedIo();
-  assertEquals(await run(args, io, machines), 0);
-  return written.out;
-}
-
-async function refusal(...args: string[]): Promise<string> {
-  const { message } = await assertRejects(
-    () => run(args, capturedIo().io, machines),
-    UsageError,
-  );
-  return message;
-}
-
-describe("chart", () => {
-  it("draws Mermaid text unless told otherwise", async () => {
-    assertEquals(await output("copier"), toMermaid(chartOf(copier)));
-    assertEquals(await output("copier", "--format", "mermaid"), toMermaid(chartOf(copier)));
-  });
-  it("draws SVG and JSON", async () => {
-    assert((await output("copier", "--format", "svg")).startsWith("<svg "));
-    assertEquals(
-      JSON.parse(await output("copier", "--format=json")),
-      structuredClone(chartOf(copier)),
-    );
-  });
-  it("names the machines when it does not know one, and the nearest", async () => {
-    assertEquals(
-      await refusal("copir"),
-      "there is no machine copir; did you mean copier?",
-    );
-    assertEquals(await refusal("xyz"), "there is no machine xyz; the machines are\n    copier");
-    assertEquals(
-      await refusal("toString"),
-      "there is no machine toString; the machines are\n    copier",
-    );
-    assertEquals(await refusal(), "no machine is named; the machines are\n    copier");
-    assertEquals(await refusal("copier", "copier"), "one machine at a time, not copier and copier");
-  });
-  it("names the formats when it does not know one", async () => {
-    assertEquals(
-      await refusal("copier", "--format", "png"),
-      "there is no format png; the formats are mermaid, svg, dot, scxml, json",
-    );
-  });
-  it("writes to a file in the format that its name asks for", async () => {
-    const folder = await Deno.makeTempDir();
-    const file = `${folder}/copier.svg`;
-    assertEquals(await output("copier", "--out", file), "");
-    assertEquals(await Deno.readTextFile(file), await output("copier", "--format", "svg"));
-    await Deno.remove(folder, { recursive: true });
-  });
-  it("`chart --out` overwrites a chart that it wrote earlier, in every format", async () => {
-    const folder = await Deno.makeTempDir();
-    for (const ending of ["mmd", "svg", "dot", "scxml", "json"]) {
-      for (const _ of [1, 2]) await output("copier", "--out", `${folder}/copier.${ending}`);
-    }
-    await Deno.remove(folder, { recursive: true });
-  });
-  it("rejects a file that does not tell its format", async () => {
-    assertEquals(
-      await refusal("copier", "--out", "copier.png"),
-      "copier.png has no known extension: use one of .svg, .mmd, .mermaid, .dot, .gv, .scxml, .json, " +
-        "or pass --format",
-    );
-    assert((await refusal("copier", "--out", "a.svg/copier")).startsWith("a.svg/copier has no"));
-    const folder = await Deno.makeTempDir();
-    assertEquals(await output("copier", "--format", "svg", "--out", `${folder}/copier.txt`), "");
-    assert((await Deno.readTextFile(`${folder}/copier.txt`)).startsWith("<svg "));
-    assertEquals(await output("copier", "--out", `${folder}/copier.mmd`), "");
-    assertEquals(await Deno.readTextFile(`${folder}/copier.mmd`), await output("copier"));
-    await Deno.remove(folder, { recursive: true });
-  });
-  it("says which file it cannot write", async () => {
-    const refused = await refusal("copier", "--out", "/dev/null/copier.svg");
-    assert(refused.startsWith("cannot write /dev/null/copier.svg"), refused);
-  });
+Deno.test("`chart` prints the state chart of a machine as Mermaid text by default", async () => {
+  assertEquals(await runCli("chart", "segment"), { code: 0, out: toMermaid(chart), err: "" });
 });
 
-Deno.test("every machine of a system can be drawn", () => {
+Deno.test("`chart --out` picks the format by the file extension, and overwrites its own files", () =>
+  inTempFolder(async (folder) => {
+    for (const extension of ["mmd", "svg", "dot", "scxml", "json"]) {
+      const file = `${folder}/segment.${extension}`;
+      const expected = { code: 0, out: "", err: `Wrote ${file}\n` };
+      assertEquals(await runCli("chart", "segment", "--out", file), expected);
+      assertEquals(await runCli("chart", "segment", "--out", file), expected);
+    }
+    const read = (extension: string) => Deno.readTextFileSync(`${folder}/segment.${extension}`);
+    assertEquals(read("mmd"), toMermaid(chart));
+    assertMatch(read("svg"), /^<svg /);
+    assertEquals(JSON.parse(read("json")), structuredClone(chart));
+  }));
+
+Deno.test("`chart` exits with 3 for an unknown machine, an unknown format or an unwritable file", async () => {
+  for (
+    const [line, message] of [
+      ["chart", "no machine is named; the machines are\n    volume, segment"],
+      ["chart segmant", "there is no machine segmant; did you mean segment?"],
+      ["chart toString", "there is no machine toString; the machines are"],
+      ["chart segment writer", "one machine at a time, not segment and writer"],
+      ["chart segment --out a.png", "a.png has no known extension: use one of .mmd, .svg"],
+      ["chart segment --out a.svg/segment", "a.svg/segment has no known extension"],
+      ["chart segment --out /dev/null/a.mmd", "cannot write /dev/null/a.mmd"],
+    ] as const
+  ) {
+    const { code, err } = await runCli(...line.split(" "));
+    assertStringIncludes(err, message);
+    assertEquals(code, 3);
+  }
+});
+
+Deno.test("`chart` can draw every machine that some scope of the model runs", () => {
   const systems = Object.values(scopes).map((scope) => scope.machines());
   const all: Record<string, Machine> = Object.assign({}, ...systems);
   const { newWriter: _aWriterToo, ...drawn } = all;

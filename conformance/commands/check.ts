@@ -8,7 +8,7 @@ import { checkBatches, checkBytes, type CheckOptions, hasHexLsns } from "../chec
 import { findTraces, type InputTrace } from "../check/inputs.ts";
 import { areLogsOfOneRun, mergedTrace } from "../check/merge.ts";
 import { type FileReport, type Report, reportOf } from "../check/report.ts";
-import { type InvariantSelection, selectInvariants } from "../check/selection.ts";
+import { selectInvariants } from "../check/selection.ts";
 import { shrink } from "../check/shrink.ts";
 import { traceBytes } from "../check/sniff.ts";
 import {
@@ -17,6 +17,7 @@ import {
   type Options,
   type OptionValues,
   readArguments,
+  resultsAsJson,
   SHARD_OPTIONS,
   SHARDING,
   UsageError,
@@ -34,13 +35,13 @@ import {
   statusLine,
   wrap,
 } from "../cli/terminal.ts";
-import { fileRow, fileText, invariantListText, runText, violationsText } from "../reports/text.ts";
+import { testCasesOf } from "../reports/test_cases.ts";
+import { fileRow, fileText, summaryText, violationsText } from "../reports/text.ts";
 import { titleOf } from "../reports/violation.ts";
 import { reportingBeside, reportWritten, STDIN, tryOutput, writeOutput } from "../runtime/files.ts";
 import { type JobResult, openShard } from "../runtime/shards.ts";
 
-const SELECTING = ["only", "except", "invariants"];
-const CHECKING = [...SELECTING, "merge", "separate", "allow-unknown"];
+const CHECKING = ["only", "except", "invariants", "merge", "separate", "allow-unknown"];
 const REPORTING = [...CHECKING, "retain", "html", "junit", ...SHARDING];
 
 export const options = {
@@ -68,8 +69,7 @@ export const options = {
     value: "N",
     summary: "Keeps at least the latest N records in memory (default: 100000)",
   },
-  json: { type: "boolean", summary: "Prints the report as JSON", besides: ["list", ...REPORTING] },
-  tap: { type: "boolean", summary: "Prints the report as TAP", besides: REPORTING },
+  json: { type: "boolean", summary: "Prints the report as JSON", besides: REPORTING },
   junit: { type: "string", value: "FILE", summary: "Also writes the report as JUnit XML" },
   html: {
     type: "string",
@@ -81,12 +81,6 @@ export const options = {
     summary: "Prints a minimal trace with the same first violation",
     besides: CHECKING,
   },
-  list: {
-    type: "boolean",
-    summary: "Lists the invariants with their sources",
-    besides: ["json", ...SELECTING],
-  },
-  quiet: { type: "boolean", summary: "Prints only what fails the check" },
   ...SHARD_OPTIONS,
 } as const satisfies Options;
 
@@ -98,7 +92,6 @@ export async function run(args: string[], terminal: Io): Promise<ExitCode> {
   const { junit, html } = values;
   const io = reportingBeside([junit, html], terminal);
   const how = { ...values, invariants: await ownInvariants(values.invariants) };
-  if (values.list) return list(how, values, io);
   selectInvariants(how); // rejects a wrong name before any trace is read
   if (positionals.length === 0) throw new UsageError("no trace is named: a file, a folder or -");
   if (junit !== undefined) await tryOutput(junit, "JUnit report");
@@ -113,12 +106,12 @@ export async function run(args: string[], terminal: Io): Promise<ExitCode> {
   for (const trace of shard?.jobs ?? traces) {
     const file = await checkFile(trace, how, io);
     files.push(file);
-    if (!values.json && !values.tap) printFile(file, traces.length === 1, values, io);
+    if (!values.json) printFile(file, traces.length === 1, values, io);
   }
   const report = reportOf(files, values["allow-unknown"]);
-  if (values.json) io.out(`${JSON.stringify(report, null, 2)}\n`);
-  else if (!values.quiet && !values.tap) printSummary(report, args, values, io);
-  if (values.tap || junit !== undefined) await writeTestCases(report, values, io);
+  if (values.json) io.out(resultsAsJson(report));
+  else io.out(summaryText(report, shrinkCommand(report, args, values), pageFor(io), values));
+  if (junit !== undefined) await writeJunit(junit, report, io);
   await page?.write(files, io);
   await shard?.save(files.map((file) => jobResultOf(file, values)), io);
   return EXIT[report.verdict];
@@ -133,13 +126,6 @@ function jobResultOf(file: FileReport, values: CheckValues): JobResult {
 async function ownInvariants(paths: readonly string[] = []) {
   if (paths.length === 0) return [];
   return await (await import("../check/invariant_file.ts")).loadInvariants(paths);
-}
-
-function list(selection: InvariantSelection, { json }: CheckValues, io: Io): ExitCode {
-  const rows = selectInvariants(selection)
-    .map(({ id, code, statement, source }) => ({ id, code, statement, source }));
-  io.out(json ? `${JSON.stringify(rows, null, 2)}\n` : invariantListText(rows, pageFor(io)));
-  return EXIT.holds;
 }
 
 async function mergedIfOneRun(
@@ -184,8 +170,8 @@ async function checkFile(trace: InputTrace, how: CheckOptions, io: Io): Promise<
 }
 
 /**
- * Prints the result for one trace: in full if it is the only trace and `--quiet` is not set.
- * Otherwise prints its violations, and a summary row if it is unknown or `--all` is set.
+ * Prints the result for one trace: in full if it is the only trace. Otherwise prints its
+ * violations, and a summary row if it is unknown or `--all` is set.
  */
 function printFile(file: FileReport, isSingle: boolean, values: CheckValues, io: Io): void {
   const page = pageFor(io);
@@ -195,47 +181,29 @@ function printFile(file: FileReport, isSingle: boolean, values: CheckValues, io:
       : `  format: ${shipped(file.isHistory ? "docs/client_histories.md" : "traces/README.md")}\n`;
     return io.err(`error: ${printableLines(file.error.message)}\n${format}`);
   }
-  if (isSingle && !values.quiet) return io.out(fileText(file, page, values));
+  if (isSingle) return io.out(fileText(file, page, values));
   io.out(violationsText(file, page, values));
-  const { verdict } = reportOf([file], values.quiet && values["allow-unknown"]);
-  if (verdict === "unknown" || values.all && !values.quiet) io.out(fileRow(file, page));
+  if (file.verdict === "unknown" || values.all) io.out(fileRow(file, page));
 }
 
-function printSummary(report: Report, args: readonly string[], values: CheckValues, io: Io): void {
-  const page = pageFor(io);
-  const { files, verdict, totals } = report;
-  if (totals.unreadable === totals.files) return;
-  if (files.length > 1) {
-    const isSpaced = values.all || files.some((file) => file.verdict === "unknown");
-    io.out(`${isSpaced ? "\n" : ""}${runText(report, page, values)}`);
+/** Returns the command that shrinks the checked trace, if `--shrink` can be added to this one. */
+function shrinkCommand(
+  { files }: Report,
+  args: readonly string[],
+  values: CheckValues,
+): string | undefined {
+  if (files.length > 1 || files[0]!.file === STDIN || files[0]!.isHistory) return undefined;
+  if (Object.keys(values).some((name) => name !== "all" && !CHECKING.includes(name))) {
+    return undefined;
   }
-  const { good, unsure, strong } = page.style;
-  if (verdict === "holds") {
-    const passed = totals.unknown > 0 ? "No violation was found." : "No invariant is violated.";
-    io.out(`\n${good(passed)}\n`);
-  } else if (verdict === "unknown" && files.every(({ triggered }) => triggered)) {
-    const advice = "Record what is asked for above, or pass --allow-unknown.";
-    io.out(`\n${unsure("Unknown.")} ${advice}\n`);
-  } else if (verdict === "violated" && files.length === 1 && files[0]!.file !== STDIN) {
-    if (files[0]!.isHistory) return;
-    if (Object.keys(values).some((name) => name !== "all" && !CHECKING.includes(name))) return;
-    const same = args.filter((arg) => arg !== "--all").map(shellQuoted);
-    io.out(`\n${strong("Next")}  ${[redoubt("check"), ...same, "--shrink"].join(" ")}\n`);
-  }
+  const same = args.filter((arg) => arg !== "--all").map(shellQuoted);
+  return [redoubt("check"), ...same, "--shrink"].join(" ");
 }
 
-async function writeTestCases(
-  report: Report,
-  { tap, junit, quiet }: CheckValues,
-  io: Io,
-): Promise<void> {
-  const { testCasesOf, toTap } = await import("../reports/test_cases.ts");
-  const cases = testCasesOf(report);
-  if (tap) io.out(toTap(cases));
-  if (junit === undefined) return;
+async function writeJunit(path: string, report: Report, io: Io): Promise<void> {
   const { toJunit } = await import("../reports/junit.ts");
-  await writeOutput(junit, "JUnit report", toJunit(cases), io);
-  if (!quiet) reportWritten([junit], io);
+  await writeOutput(path, "JUnit report", toJunit(testCasesOf(report)), io);
+  reportWritten([path], io);
 }
 
 /** Prints a minimal trace with the same first violation. The exit code is that of the check. */

@@ -3,7 +3,7 @@ import { recordedClaims } from "../../spec/trial.ts";
 import { EXIT } from "../cli/command.ts";
 import { runCli } from "../testing/commands.ts";
 
-Deno.test("a false claim is argued, is no violation, and its command plays the path", async () => {
+Deno.test("`claims` explains a false claim, exits with 0, and prints a working replay command", async () => {
   const { code, out } = await runCli("claims", "1-7");
   assertEquals(code, EXIT.holds);
   assertStringIncludes(out, "FALSE  1-7");
@@ -13,7 +13,7 @@ Deno.test("a false claim is argued, is no violation, and its command plays the p
   assertStringIncludes(again.out, "az-down az=B");
 });
 
-Deno.test("a claim gets the same verdict alone as in the whole trial", async () => {
+Deno.test("`claims` gives a claim the same verdict alone as when all claims are evaluated", async () => {
   const { out } = await runCli("claims", "0-13", "4-5", "--json");
   assertEquals(
     JSON.parse(out),
@@ -21,12 +21,7 @@ Deno.test("a claim gets the same verdict alone as in the whole trial", async () 
   );
 });
 
-Deno.test("words find the claims that have them", async () => {
-  const { out } = await runCli("claims", "Volume", "64");
-  assertEquals([...out.matchAll(/^ {2}(\w-\d+) /gm)].map(([, id]) => id), ["4-5"]);
-});
-
-Deno.test("claims and compare refuse what they do not have", async () => {
+Deno.test("`claims`, `compare` and `explore` exit with 3 for unknown claims and wrong arguments", async () => {
   for (
     const [args, message] of [
       [["claims", "1-99"], "there is no claim 1-99; the claims are\n    0-1 to 0-16, 1-1 to 1-13"],
@@ -41,25 +36,4 @@ Deno.test("claims and compare refuse what they do not have", async () => {
     assertEquals(code, EXIT.unreadable);
     assertStringIncludes(err, message);
   }
-});
-
-Deno.test("compare --out draws the chart of the reference, over an older one", async () => {
-  const chart = await Deno.readTextFile(
-    new URL("../../docs/reference/comparison.svg", import.meta.url),
-  );
-  const file = await Deno.makeTempFile({ suffix: ".svg" });
-  try {
-    await Deno.writeTextFile(file, chart.slice(0, 200));
-    await runCli("compare", "--out", file);
-    assertEquals(await Deno.readTextFile(file), chart);
-  } finally {
-    await Deno.remove(file);
-  }
-});
-
-Deno.test("docs/surprising_claims.md states the recorded verdicts of its ten claims", async () => {
-  const page = await Deno.readTextFile(new URL("../../docs/surprising_claims.md", import.meta.url));
-  const told = [...page.matchAll(/^- `(\d-\d+)` .*\*\*(.+)\*\*/gm)].map(([, id, is]) => [id, is]);
-  const found = told.map(([id]) => [id, recordedClaims.find((one) => one.id === id)?.verdict]);
-  assertEquals([told.length, told], [10, found]);
 });

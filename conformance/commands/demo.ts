@@ -4,16 +4,16 @@
  *
  * @module
  */
+import { verify } from "../../spec/verification.ts";
 import { checkTrace } from "../check/check_trace.ts";
 import { selectInvariants } from "../check/selection.ts";
 import { EXIT, type Options, readArguments, UsageError } from "../cli/command.ts";
 import { redoubt, shipped } from "../cli/installation.ts";
 import { type Io, type Page, pageFor } from "../cli/terminal.ts";
-import { violationInTrace, violationLines } from "../reports/violation.ts";
+import { safetyText, safetyVerdict } from "../reports/safety.ts";
+import { mutantNamed } from "../searches/names.ts";
 import { run as check } from "./check.ts";
 import { run as drive } from "./drive.ts";
-import { mutantNamed } from "./scopes.ts";
-import { exploreScope, verificationText } from "./search.ts";
 
 export const options: Options = {};
 
@@ -32,8 +32,8 @@ export async function run(args: string[], io: Io): Promise<number> {
   const title = (text: string) => io.out(`${page.style.strong(`--- ${text}`)}\n\n`);
 
   title("1. Explore the model: every reachable state within bounds");
-  const run = exploreScope(SCOPE, {}, io);
-  io.out(`${verificationText(run, page)}\n`);
+  const run = verify(SCOPE);
+  io.out(`${safetyText({ ...run, counterexamples: [] }, page)}\n`);
 
   title("2. Check recorded traces: examples, and a live PostgreSQL on a 4-of-6 quorum");
   const checked = await check(["traces/conforming", "traces/postgresql"].map(shipped), io);
@@ -48,7 +48,7 @@ export async function run(args: string[], io: Io): Promise<number> {
 
   const next = ["drive model", "verify small", "check FILE", `verify --mutant ${MUTANT}`];
   io.out(`Next  ${next.map(redoubt).join("\n      ")}\n`);
-  const green = run.exploration.violation === undefined && run.missing.length === 0 && caught;
+  const green = safetyVerdict(run) === "holds" && caught;
   return green ? checked || driven : EXIT.violated;
 }
 
@@ -56,11 +56,14 @@ export async function run(args: string[], io: Io): Promise<number> {
 async function showMutant(io: Io, page: Page): Promise<boolean> {
   const mutant = mutantNamed(MUTANT);
   const only = [mutant.caughtBy];
-  const run = exploreScope(mutant.scope, { mutant, invariants: selectInvariants({ only }) }, io);
-  io.out(`${verificationText(run, page)}\n`);
+  const run = verify(mutant.scope, { mutant, invariants: selectInvariants({ only }) });
   if (run.counterexample === undefined) return false;
-  const report = await checkTrace(run.counterexample, { file: `${MUTANT}.trace`, only });
-  const [file] = report.files;
-  io.out(`${violationLines(violationInTrace(file!, file!.invariants[0]!), page).join("\n")}\n\n`);
-  return report.verdict === "violated";
+  const { files, verdict } = await checkTrace(run.counterexample, {
+    file: `${MUTANT}.trace`,
+    only,
+  });
+  if (verdict !== "violated") return false;
+  const counterexamples = [{ ...run.exploration.violation!, report: files[0]! }];
+  io.out(`${safetyText({ ...run, counterexamples }, page)}\n`);
+  return true;
 }

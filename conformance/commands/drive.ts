@@ -16,24 +16,17 @@ import {
   UsageError,
 } from "../cli/command.ts";
 import { redoubt, shipped } from "../cli/installation.ts";
-import {
-  type Io,
-  labelled,
-  pageFor,
-  PLAIN_PAGE,
-  shellQuoted,
-  statusLine,
-  wrap,
-} from "../cli/terminal.ts";
+import { type Io, pageFor, PLAIN_PAGE, shellQuoted, statusLine } from "../cli/terminal.ts";
 import { ADAPTERS } from "../drive/adapters/mod.ts";
 import type { Target } from "../drive/protocol/connection.ts";
 import {
   type DriveReport,
   driveReport,
+  driveReportText,
   failureLines,
   type ReportedScenario,
   scenarioLine,
-  tableText,
+  scenarioText,
   testCaseOf,
   withExpectation,
 } from "../drive/report.ts";
@@ -53,7 +46,7 @@ import {
   writeOutput,
 } from "../runtime/files.ts";
 import { untilInterrupted } from "../runtime/interrupts.ts";
-import { type JobResult, openShard } from "../runtime/shards.ts";
+import { type JobResult, openShard, verdictOfJobs } from "../runtime/shards.ts";
 
 export const options = {
   only: {
@@ -135,9 +128,9 @@ export async function run(args: string[], terminal: Io): Promise<number> {
       const report = driveReport(results.map((result) => withExpectation(result, expected)));
       await printReport(report, { values, expected, replayOf }, io);
       if (values.html !== undefined) await writeTimelines(values.html, results, io);
-      await shard?.save(report.scenarios.map((one) => jobResultOf(one, replayOf)), io);
-      return { failed: EXIT.violated, unknown: EXIT.unknown }[report.verdict as string] ??
-        EXIT.holds;
+      const jobs = report.scenarios.map((one) => jobResultOf(one, replayOf));
+      await shard?.save(jobs, io);
+      return EXIT[verdictOfJobs(jobs)];
     },
   );
 }
@@ -158,15 +151,8 @@ function jobResultOf(scenario: ReportedScenario, replayOf: Driving["replayOf"]):
 }
 
 function list(scenarios: readonly Scenario[], { json }: Values, io: Io): number {
-  const page = pageFor(io);
-  const text = ({ name, mechanisms, summary, steps }: Scenario) =>
-    [
-      `${page.style.strong(name)}  ${page.style.faint(mechanisms.join(", "))}`,
-      ...wrap(summary, page.width - 2).map((line) => `  ${line}`),
-      ...steps ? labelled("Schedule", steps.join("; "), page, "faint") : [],
-      "",
-    ].join("\n");
-  io.out(json ? resultsAsJson(scenarios) : scenarios.map(text).join("\n"));
+  if (json) io.out(resultsAsJson(scenarios));
+  else io.out(scenarios.map((one) => scenarioText(one, pageFor(io))).join("\n"));
   return EXIT.holds;
 }
 
@@ -176,7 +162,8 @@ async function chosenAdapter(
   { mutant, misconfig, "values-only": valuesOnly }: Values,
 ): Promise<Chosen> {
   const flags = valuesOnly ? ["--values-only"] : [];
-  const [option, setting] = name === "model" ? ["mutant", mutant] : ["misconfig", misconfig];
+  const option = name === "model" ? "mutant" : "misconfig";
+  const setting = mutant ?? misconfig;
   if (mutant !== undefined && name !== "model") throw new UsageError("--mutant is for model");
   if (misconfig !== undefined && (name === undefined || name === "model")) {
     throw new UsageError("--misconfig is for the real stores that ship");
@@ -263,33 +250,9 @@ async function printReport(
   },
   io: Io,
 ): Promise<void> {
-  const { scenarios } = report;
-  const page = pageFor(io);
-  const failed = scenarios.filter(({ verdict }) => verdict === "failed");
-  const explained = [...Map.groupBy(failed, ({ failure }) => failure!.rules[0]).values()].map((
-    [first],
-  ) => first!);
-  const fixed = scenarios.filter(({ name, verdict }) =>
-    verdict === "passed" && expected.includes(name)
-  );
-  const kept = scenarios.filter((one) => !explained.includes(one)).flatMap(({ folder }) =>
-    folder ?? []
-  );
-  const lines = [
-    ...explained.flatMap((one) => ["", ...failureLines(one, page, replayOf)]),
-    ...kept.length > 0
-      ? ["", `${explained.length > 0 ? "Other runs" : "Runs"} that are kept:`]
-      : [],
-    ...kept.map((folder) => `  ${folder}`),
-    ...fixed.length > 0
-      ? ["", `Expected to fail, but passed: ${fixed.map(({ name }) => name)}`]
-      : [],
-    "",
-    tableText(report, page),
-  ];
-  io.out(json ? resultsAsJson(report) : lines.join("\n"));
+  io.out(json ? resultsAsJson(report) : driveReportText(report, expected, replayOf, pageFor(io)));
   if (junit === undefined) return;
-  const cases = scenarios.map((scenario) => testCaseOf(scenario, replayOf));
+  const cases = report.scenarios.map((scenario) => testCaseOf(scenario, replayOf));
   await writeOutput(junit, "JUnit report", toJunit([cases]), io);
   reportWritten([junit], io);
 }

@@ -3,17 +3,12 @@ import { describe, it } from "@std/testing/bdd";
 import { run } from "../cli.ts";
 import { temporaryFolder } from "../runtime/file_system.ts";
 import { runToEnd } from "../runtime/processes.ts";
-import { capturedIo } from "../cli/terminal.ts";
+import { runCli } from "../testing/commands.ts";
 import { programThat } from "../testing/stores.ts";
-
-async function redoubt(...args: string[]) {
-  const { io, written } = capturedIo();
-  return { code: await run(args, io), ...written };
-}
 
 const childrenLeft = async () => (await runToEnd("pgrep", ["-fx", "sleep 7071"])).stdout;
 
-const BROKEN = [
+const WITH_MUTANT = [
   "model",
   "--mutant",
   "backtrack-cuts-nothing",
@@ -21,21 +16,25 @@ const BROKEN = [
   "backtrack-to-a-mark,az-down",
 ];
 
-describe("drive", () => {
-  const faults = {
-    "not JSON; logs belong on standard error\n    ready": "echo ready",
-    "ended with exit code 7": "exit 7",
-    "hangs: it has not answered this request in 2 s": ":",
-    "is not that of an open request": `yes '{"id":99}' | head -100000`,
-    "floods its output": "head -c 70000000 /dev/zero",
-    "outcome must be equal to one of the allowed values": `echo '{"id":3,"outcome":"yes"}'`,
-    "must be supported": `echo '{"id":3,"outcome":"unsupported"}'`,
-  };
-  for (const [message, code] of Object.entries(faults)) {
-    it(`exits with 3, keeps the history and leaves no child: ${message.split("\n")[0]}`, async () => {
+describe("the drive command", () => {
+  const faults = [
+    ["prints a log line", "echo ready", "not JSON; logs belong on standard error\n    ready"],
+    ["exits", "exit 7", "ended with exit code 7"],
+    ["hangs", ":", "hangs: it has not answered this request in 2 s"],
+    ["answers no request", `yes '{"id":99}' | head -100000`, "is not that of an open request"],
+    ["floods its output", "head -c 70000000 /dev/zero", "floods its output"],
+    [
+      "sends an invalid outcome",
+      `echo '{"id":3,"outcome":"yes"}'`,
+      "outcome must be equal to one of the allowed values",
+    ],
+    ["lacks a required operation", `echo '{"id":3,"outcome":"unsupported"}'`, "must be supported"],
+  ] as const;
+  for (const [fault, code, message] of faults) {
+    it(`\`drive\` exits with 3, saves the history and leaves no process if the adapter ${fault}`, async () => {
       await using out = await temporaryFolder();
-      const program = programThat(code, message.startsWith("hangs") ? 1 : 20);
-      const result = await redoubt("drive", "--out", out.path, "--", ...program);
+      const program = programThat(code, fault === "hangs" ? 1 : 20);
+      const result = await runCli("drive", "--out", out.path, "--", ...program);
       assertEquals(result.code, 3);
       for (const part of [message, "last words"]) assertStringIncludes(result.err, part);
       const history = Deno.readTextFileSync(
@@ -46,48 +45,56 @@ describe("drive", () => {
     });
   }
 
-  it("stops the adapter and its children on Ctrl-C", async () => {
+  it("`drive` stops the adapter and its child processes on Ctrl-C, and exits with 130", async () => {
     const program = programThat("kill -INT $PPID");
     const args = ["run", "-A", "--no-check", "conformance/cli.ts", "drive", "--", ...program];
     assertEquals((await new Deno.Command(Deno.execPath(), { args }).output()).code, 130);
     assertEquals(await childrenLeft(), "");
   });
 
-  it("leaves a folder that replays, and whose histories check reads", async () => {
+  it("`drive` saves a failed run in a folder that `--replay` repeats and `check` can read", async () => {
     await using out = await temporaryFolder();
     const junit = `${out.path}/junit.xml`;
-    const failed = await redoubt("drive", ...BROKEN, "--out", out.path, "--json", "--junit", junit);
+    const failed = await runCli(
+      "drive",
+      ...WITH_MUTANT,
+      "--out",
+      out.path,
+      "--json",
+      "--junit",
+      junit,
+    );
     const { folder } = JSON.parse(failed.out).scenarios[1];
     assertEquals(failed.code, 1);
     assertStringIncludes(Deno.readTextFileSync(junit), 'tests="2" failures="1"');
-    const replay = await redoubt(
+    const replay = await runCli(
       "drive",
       "--replay",
       folder,
-      ...BROKEN.slice(0, 3),
+      ...WITH_MUTANT.slice(0, 3),
       "--out",
       out.path,
     );
     assertEquals(replay.code, 1);
     assertStringIncludes(replay.out, "backtrack-to-a-mark-replay-");
-    assertEquals((await redoubt("check", `${folder}/history.jsonl`)).code, 1);
-    assert((await redoubt("check", `${folder}/jepsen.edn`)).code !== 3);
+    assertEquals((await runCli("check", `${folder}/history.jsonl`)).code, 1);
+    assert((await runCli("check", `${folder}/jepsen.edn`)).code !== 3);
   });
 
-  it("passes with expected failures, and merges its shards", async () => {
+  it("`merge` exits with 0 if the shards of `drive --expect` fail only the expected scenarios", async () => {
     await using out = await temporaryFolder();
     Deno.writeTextFileSync(`${out.path}/expected`, "backtrack-to-a-mark  # a known bug\n");
-    const args = [...BROKEN, "--out", out.path, "--expect", `${out.path}/expected`];
+    const args = [...WITH_MUTANT, "--out", out.path, "--expect", `${out.path}/expected`];
     for (const shard of ["1/2", "2/2"]) {
-      await redoubt("drive", ...args, "--shard", shard, "--results", `${out.path}/shards`);
+      await runCli("drive", ...args, "--shard", shard, "--results", `${out.path}/shards`);
     }
-    const merged = await redoubt("merge", `${out.path}/shards`);
+    const merged = await runCli("merge", `${out.path}/shards`);
     assertEquals(merged.code, 0);
     assertStringIncludes(merged.out, "2 of 2 shards");
   });
 
-  it("does not pass if every scenario is skipped, and rejects wrong names", async () => {
-    assertEquals((await redoubt("drive", "--only", "clones", "--", ...programThat(":"))).code, 2);
+  it("`drive` exits with 2 if every scenario is skipped, and with 3 for wrong arguments", async () => {
+    assertEquals((await runCli("drive", "--only", "clones", "--", ...programThat(":"))).code, 2);
     const wrong = ["modle", "model --only az", "model --mutant x", "-- ", "-- ./none"];
     for (
       const args of [
@@ -95,7 +102,7 @@ describe("drive", () => {
         ...[...wrong, "model --out /dev/null/x"].map((one) => one.split(" ")),
       ]
     ) {
-      assertEquals((await redoubt("drive", ...args)).code, 3, args.join(" "));
+      assertEquals((await runCli("drive", ...args)).code, 3, args.join(" "));
     }
   });
 });

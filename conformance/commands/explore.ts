@@ -7,22 +7,15 @@ import { spawn } from "node:child_process";
 import { mkdtemp } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import process from "node:process";
 import { pathToFileURL } from "node:url";
-import {
-  EXIT,
-  type ExitCode,
-  isFileName,
-  type Options,
-  readArguments,
-  UsageError,
-} from "../cli/command.ts";
+import { EXIT, type ExitCode, type Options, readArguments, UsageError } from "../cli/command.ts";
+import { redoubt } from "../cli/installation.ts";
+import type { Io } from "../cli/terminal.ts";
 import { addressOf, evidencePlace } from "../explorer/address.ts";
 import { isRun, type PageContent, recordings, writePage } from "../explorer/write.ts";
 import { tryOutput } from "../runtime/files.ts";
-import { redoubt } from "../cli/installation.ts";
-import type { Io } from "../cli/terminal.ts";
-import { scopesNamed } from "./scopes.ts";
+import { scopesNamed } from "../searches/names.ts";
+import process from "node:process";
 
 /** The options of `explore`. */
 export const options = {
@@ -49,7 +42,8 @@ export async function run(args: string[], io: Io): Promise<ExitCode> {
 
 async function contentFor(name: string | undefined, io: Io): Promise<PageContent> {
   if (name === undefined) return {};
-  if (isFileName(name) || isRun(name)) return await recordings([name], io);
+  // Names of scopes and claims contain no dot and no slash.
+  if (/[./\\]/.test(name) || isRun(name)) return await recordings([name], io);
   return { start: await addressNamed(name) };
 }
 

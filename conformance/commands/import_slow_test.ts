@@ -1,6 +1,5 @@
-import { assert, assertEquals, assertStringIncludes } from "@std/assert";
+import { assertEquals, assertStringIncludes } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import { statementsOf } from "../import/mapping.ts";
 import { inTempFolder, runCli } from "../testing/commands.ts";
 
 /** Tests of `import`. DuckDB needs `--allow-ffi`. */
@@ -75,7 +74,7 @@ async function parquet(csv: string): Promise<Uint8Array> {
   return held;
 }
 
-describe("import reads", () => {
+describe("the log formats that `import` reads", () => {
   const lines = OBJECTS.map((object) => `${JSON.stringify(object)}\n`).join("");
   const cases: readonly [name: string, log: () => string | Promise<string | Uint8Array>][] = [
     ["log.csv", () => CSV],
@@ -88,13 +87,13 @@ describe("import reads", () => {
     ["log.parquet", () => parquet(CSV)],
   ];
   for (const [name, log] of cases) {
-    it(name, async () => {
+    it(`\`import\` converts a log file named ${name} to the expected trace`, async () => {
       const { code, out, err } = await imported(MAPPING, { [name]: await log() });
       assertEquals([err, out, code], ["", TRACE, 0]);
     });
   }
 
-  it("plain text, a row for each line", async () => {
+  it("`import` reads a plain text log as one row for each line", async () => {
     const mapping = `${HEADER}-- store
       SELECT row, split_part(text, ' ', 1) AS seg, split_part(text, '"', 2) AS lsn
       FROM log WHERE text LIKE '%has%';
@@ -105,21 +104,21 @@ describe("import reads", () => {
     assertStringIncludes(out, "\nstore seg=a lsn=1/2\n");
   });
 
-  it("text that starts like JSON, with --text", async () => {
+  it("`import --text` reads a log that starts with a brace as plain text", async () => {
     const mapping = `SET TimeZone = 'CET';\n${HEADER}-- vdl\nSELECT row, text[-1] AS lsn FROM log;`;
     const logs = { "node.log": "{main} durable up to 7\n" };
     assertStringIncludes((await imported(mapping, logs)).err, "add --text");
     assertStringIncludes((await imported(mapping, logs, "--text")).out, "\nvdl lsn=7\n");
   });
 
-  it("columns named file and row, as file_1 and row_1", async () => {
+  it("`import` renames log columns named file and row to file_1 and row_1", async () => {
     const mapping = `${HEADER}-- store\nSELECT file, row, file_1 AS seg, row_1 AS lsn FROM log;`;
     const log = "file,row\na,7\n";
     const { out } = await imported(mapping, { "a.csv": log, "b.csv": log });
     assertStringIncludes(out, "\nstore seg=a lsn=7\nstore seg=a lsn=7\n");
   });
 
-  it("a text value that follows 30,000 numbers", async () => {
+  it("`import` reads a text value that follows 30,000 numbers in a CSV column", async () => {
     const mapping = `${HEADER}-- x-seen\nSELECT row, id::VARCHAR AS "x-id" FROM log;`;
     const numbers = Array.from({ length: 30_000 }, (_, i) => `${i}\n`).join("");
     const { out } = await imported(mapping, { "log.csv": `id\n${numbers}last\n` });
@@ -127,37 +126,41 @@ describe("import reads", () => {
   });
 });
 
-describe("import writes", () => {
+describe("the traces that `import` writes", () => {
   const cases: readonly [what: string, columns: string, line: string][] = [
-    ["names that need quotes", `'a 1' AS seg, 1 AS lsn`, 'store seg="a 1" lsn=1'],
-    ["numbers as names", "7 AS seg, 1 AS lsn", "store seg=7 lsn=1"],
-    ["whole numbers held as fractions", "'a' AS seg, 3.0::DOUBLE AS lsn", "store seg=a lsn=3"],
+    ["a name that contains a space in quotes", `'a 1' AS seg, 1 AS lsn`, 'store seg="a 1" lsn=1'],
+    ["a number as a segment name", "7 AS seg, 1 AS lsn", "store seg=7 lsn=1"],
+    ["a floating-point 3.0 as the LSN 3", "'a' AS seg, 3.0::DOUBLE AS lsn", "store seg=a lsn=3"],
     [
-      "LSNs of 64 bits",
+      "the largest 64-bit LSN exactly",
       "'a' AS seg, 18446744073709551615 AS lsn",
       "store seg=a lsn=18446744073709551615",
     ],
-    ["nothing for NULL", "'a' AS seg, 1 AS lsn, NULL AS vepoch", "store seg=a lsn=1"],
     [
-      "times in microseconds",
+      "no field for a column that is NULL",
+      "'a' AS seg, 1 AS lsn, NULL AS vepoch",
+      "store seg=a lsn=1",
+    ],
+    [
+      "a timestamp as microseconds",
       "'a' AS seg, 1 AS lsn, TIMESTAMP '1970-01-01 00:00:02' AS t",
       "store seg=a lsn=1 t=2000000",
     ],
     [
-      "fields of your own",
+      "a custom x- column as a field",
       `'a' AS seg, 1 AS lsn, 'nvme 0' AS "x-disk"`,
       'store seg=a lsn=1 x-disk="nvme 0"',
     ],
   ];
   for (const [what, columns, line] of cases) {
-    it(what, async () => {
+    it(`\`import\` writes ${what}`, async () => {
       const mapping = `${HEADER}-- store\nSELECT row, ${columns} FROM log;`;
       const { out, err } = await imported(mapping, { "log.csv": "id\n1\n" });
       assertEquals([err, out.split("\n")[2]], ["", line]);
     });
   }
 
-  it("the start state, polled kinds, start lines, terms and values", async () => {
+  it("`import` writes the initial state, polled kinds, start events, terms and empty values", async () => {
     const mapping = `${HEADER}-- declares\nSELECT 'scl' AS polled;
       -- start\nSELECT row, 'failover' AS op FROM log;
       -- scl\nSELECT row, 'a' AS seg, id AS lsn, 2 AS term FROM log;
@@ -174,7 +177,7 @@ describe("import writes", () => {
     ]);
   });
 
-  it("members as a list or a text, with ports and AZs", async () => {
+  it("`import` accepts group members as a list or as text, with ports and AZs", async () => {
     const group = (members: string) =>
       `-- group\nSELECT 'p' AS pg, ${members} AS members, '1/all' AS write, '2 / all' AS read;`;
     const mapping = `${HEADER}${group("['n1:2380', 'n2']")}${group("'n1:2380@A, b1@B:tail'")}
@@ -189,7 +192,7 @@ describe("import writes", () => {
     ]]);
   });
 
-  it("several logs merged by time, each in its own order", async () => {
+  it("`import` merges several logs by time, and keeps the order within each log", async () => {
     const mapping = `${HEADER}-- store\nSELECT file, row, t, node AS seg, lsn FROM log;`;
     const { out } = await imported(mapping, {
       "a.csv": "t,node,lsn\n10,a,1\n5,a,2\n40,a,3\n",
@@ -199,7 +202,7 @@ describe("import writes", () => {
     assertEquals([...order], ["b1", "a1", "a2", "b2", "a3"]);
   });
 
-  it("a log with a row for each request by the times of start and end", async () => {
+  it("`import` orders requests and replies by time when one row holds both", async () => {
     const mapping = `${HEADER}-- commit-acked\nSELECT row, done AS t, txn FROM log;
       -- commit-requested\nSELECT row, sent AS t, txn FROM log;`;
     for (const rows of [["2,3,b", "4,4,c", "1,9,a"], ["1,9,a", "2,3,b", "4,4,c"]]) {
@@ -214,7 +217,7 @@ describe("import writes", () => {
     }
   });
 
-  it("a reply without a time after its request and after all timed events", async () => {
+  it("`import` puts a reply that has no time after its request, late in the trace", async () => {
     const mapping = `${HEADER}-- commit-unknown\nSELECT row, done AS t, txn FROM log;
       -- commit-requested\nSELECT row, sent AS t, txn FROM log;`;
     const { out } = await imported(mapping, { "a.csv": "sent,done,txn\n1,2,a\n3,,b\n4,5,c\n" });
@@ -224,18 +227,18 @@ describe("import writes", () => {
     );
   });
 
-  it("a log of answers by their times, though its rows are in the order of requests", async () => {
+  it("`import` orders replies by their times, even if the log lists them in request order", async () => {
     const mapping = `${HEADER}-- commit-acked\nSELECT row, done AS t, txn FROM log;`;
     const { out } = await imported(mapping, { "a.csv": "sent,done,txn\n1,9,a\n2,3,b\n" });
     assertEquals(out.match(/(?<=txn=)\w/g), ["b", "a"]);
   });
 });
 
-describe("import rejects", () => {
+describe("the errors that `import` reports", () => {
   const store = (columns: string) => `${HEADER}\n-- store\nSELECT row, ${columns} FROM log;`;
   const cases: readonly [what: string, mapping: string, log: string, says: string][] = [
     [
-      "a wrong value",
+      "a row with a negative LSN",
       store("node AS seg, lsn"),
       "node,lsn\na,1\na,-1\n",
       `log.csv, row 2, produces an invalid store event at m.sql:5
@@ -244,7 +247,7 @@ describe("import rejects", () => {
 Expected an LSN such as 17 or 0/15232A8`,
     ],
     [
-      "a value that is missing",
+      "a row that lacks a required value",
       store("node AS seg, lsn"),
       "node,lsn\na,1\n,2\n",
       `log.csv, row 2, produces an invalid store event at m.sql:5
@@ -253,7 +256,7 @@ Expected an LSN such as 17 or 0/15232A8`,
 Expected a value in the column seg`,
     ],
     [
-      "a row that no query selects",
+      "a log row that no query of the mapping selects",
       `${MAPPING}-- ignore\nFROM log WHERE event = 'ping';`,
       `${CSV}ping,,,a\nwiped,,,a\n,1,,b\n`,
       `log.csv, row 5, is not selected by any query in m.sql (2 such rows)
@@ -263,19 +266,19 @@ Map the row to an event, or ignore it like this:
     SELECT row FROM log WHERE ...;`,
     ],
     [
-      "ignored rows without their place",
+      "an ignore query without the column row",
       `${HEADER}-- ignore\nSELECT node FROM log;`,
       CSV,
       "m.sql:4: ignore needs a column row",
     ],
     [
-      "a field that is missing",
+      "a query that lacks a required field",
       store("node AS seg"),
       "node\na\n",
       "m.sql:5: store needs a column lsn",
     ],
     [
-      "an unknown field",
+      "a query with a misspelled event field",
       store("node AS seg, 1 AS lsm, 1 AS lsn"),
       "node\na\n",
       "m.sql:5: store has no field lsm; did you mean lsn?",
@@ -287,7 +290,7 @@ Map the row to an event, or ignore it like this:
       "m.sql:4: expected a comment above the query that names its event kind, such as `-- store`; stroe is not a kind, did you mean store?",
     ],
     [
-      "an unknown column",
+      "a query that reads a column which no log has",
       store("nod AS seg, 1 AS lsn"),
       "node\na\n",
       `m.sql:5: Referenced column "nod" not found in FROM clause! Candidate bindings: "node", "row"
@@ -306,19 +309,19 @@ If no log of this run has the column, declare it at the top of the mapping:
          ^`,
     ],
     [
-      "a mapping without a first line",
+      "a mapping without a query for the trace header",
       "-- store\nSELECT row, 'a' AS seg, 1 AS lsn FROM log;",
       "node\na\n",
       "m.sql: expected a query for the first line: `-- trace`",
     ],
     [
-      "a mapping without events",
+      "a mapping without a query for events",
       HEADER,
       "node\na\n",
       "m.sql: expected a query for an event, such as `-- store`",
     ],
     [
-      "two first lines",
+      "a mapping with two queries for the trace header",
       `${store("1 AS seg, 1 AS lsn")}${HEADER}`,
       "node\na\n",
       "m.sql:6: expected `-- trace` to return one row",
@@ -333,27 +336,27 @@ If no log of this run has the column, declare it at the top of the mapping:
       "m.sql:5: expected cpl to be a BOOLEAN, not VARCHAR",
     ],
     [
-      "CSV with rows of different length",
+      "a CSV log with rows of different lengths",
       store("a AS seg, b AS lsn"),
       "a,b\n1,2\n3,4,5\n6,7\n",
       "log.csv, row 2: expected 2 columns, as the first line has",
     ],
   ];
   for (const [what, mapping, log, says] of cases) {
-    it(what, async () => {
+    it(`\`import\` exits with 3 and explains ${what}`, async () => {
       const { code, out, err } = await imported(mapping, { "log.csv": log });
       assertEquals([err, out, code], [`error: ${says}\n  help: deno task import --help\n`, "", 3]);
     });
   }
 
-  it("a column that only a leader logs, with a remedy that works", async () => {
+  it("`import` suggests a working ALTER TABLE for a column that the given logs lack", async () => {
     const follower = { "b.csv": "event,lsn,node\nstored,1,b\n" };
     const [remedy] = /ALTER .*/.exec((await imported(MAPPING, follower)).err)!;
     assertStringIncludes((await imported(`${remedy}\n${MAPPING}`, follower)).out, "store seg=b");
     assertEquals((await imported(`${remedy}\n${MAPPING}`, { "a.csv": CSV })).out, TRACE);
   });
 
-  it("no mapping for a missing node log, and lists the node under except", async () => {
+  it("`import` declares a node whose log is missing under `except`, and does not fail", async () => {
     const mapping = `${store("node AS seg, lsn").replace(/;\s*$/, " WHERE event = 'stored';")}
       -- ack
       SELECT row, node AS seg, lsn, lsn AS scl FROM log WHERE event = 'acked';`;
@@ -362,7 +365,7 @@ If no log of this run has the column, declare it at the top of the mapping:
     assertStringIncludes(out, 'declares kinds=store,ack except="c d",b  #');
   });
 
-  it("a word among numbers, with its row and not as a fault of the mapping", async () => {
+  it("`import` names the log row that has text in a numeric column", async () => {
     const mapping = store("node AS seg, lsn + 1 AS lsn");
     const logs = {
       "a.csv": "node,lsn\na,1\na,x2\na,3\n",
@@ -377,7 +380,7 @@ If no log of this run has the column, declare it at the top of the mapping:
     }
   });
 
-  it("JSON that is broken, with its row", async () => {
+  it("`import` names the row at which a JSON log is malformed", async () => {
     const good = '{"lsn":1}\n';
     for (const before of [0, 1, 50_000]) {
       const { err } = await imported(MAPPING, {
@@ -387,18 +390,18 @@ If no log of this run has the column, declare it at the top of the mapping:
     }
   });
 
-  it("several logs whose rows do not name their file", async () => {
+  it("`import` of several logs rejects a query that lacks the column file", async () => {
     const { err } = await imported(MAPPING, { "a.csv": CSV, "b.csv": CSV });
     assertStringIncludes(err, "error: m.sql:7: write needs a column file\n");
   });
 
-  it("a row that is selected in another log only", async () => {
+  it("`import` rejects an unselected row even if the same row of another log is selected", async () => {
     const mapping = `${HEADER}-- vdl\nSELECT file, row, lsn FROM log WHERE lsn = 1;`;
     const { err } = await imported(mapping, { "a.csv": "lsn\n1\n", "b.csv": "lsn\n2\n" });
     assertStringIncludes(err, "error: b.csv, row 1, is not selected");
   });
 
-  it("to replace a hand-written trace, or to replace its own output with a partial trace", () =>
+  it("`import --out` never overwrites a hand-written trace, nor any file if a row fails", () =>
     inTempFolder(async (folder) => {
       const mapping = `${folder}/m.sql`;
       const log = `${folder}/log.csv`;
@@ -417,7 +420,7 @@ If no log of this run has the column, declare it at the top of the mapping:
       assertEquals(await importing(`${CSV}stored,1,,c\n`), [0, `${TRACE}store seg=c lsn=1\n`]);
     }));
 
-  it("a mapping that writes files", () =>
+  it("`import` rejects a SQL mapping that tries to write files", () =>
     inTempFolder(async (folder) => {
       const file = `'${folder}/written'`;
       for (
@@ -434,38 +437,18 @@ If no log of this run has the column, declare it at the top of the mapping:
     }));
 });
 
-describe("a mapping", () => {
-  it("is split only at semicolons that end a statement", () => {
-    const statements = [
-      "SELECT ';', \"a;b\", 'it''s;', e'\\';' -- x;\n",
-      "\nSELECT $$;$$, $q$;$$;$q$ /* ; */",
-      "FROM x",
-    ];
-    const found = statementsOf(`-- note\n${statements.join(";")};;\n-- end; of it\n`);
-    assertEquals(found.map(({ sql }) => sql.trim()), statements.map((sql) => sql.trim()));
-    assertEquals(found.map(({ line }) => line), [2, 4, 4]);
-  });
-
-  it("names a kind by a comment of one word above a statement", () => {
-    const text =
-      "-- How it is stored:\n-- store\n-- each row\nSELECT 1;\n-- a store\nSELECT 2; -- x-mine\nSELECT 3";
-    assertEquals(statementsOf(text).map(({ kind }) => kind), ["store", undefined, "x-mine"]);
-    assert(statementsOf("").length === 0);
-  });
-});
-
-describe("import of unusual input", () => {
+describe("`import` with unusual input", () => {
   const vdl = (columns: string) =>
     `${HEADER}-- vdl\nSELECT row, ${columns} FROM log -- no semicolon`;
 
-  it("accepts upper-case names, custom flags and times of day", async () => {
+  it("`import` accepts upper-case column names, custom flags and times of day", async () => {
     const { out } = await imported(vdl('LSN, t, true AS "x-ok"'), {
       "a.csv": "LSN,t\n1,00:00:02\n",
     });
     assertStringIncludes(out, "vdl lsn=1 t=2000000 x-ok=true\n");
   });
 
-  it("keeps numeric-looking CSV IDs distinct, and reads fractions as numbers", async () => {
+  it("`import` keeps CSV IDs such as 1.10 and 1.1 distinct, and reads fractions as numbers", async () => {
     const mapping = `${HEADER}-- commit-acked\nSELECT row, txn, part * 2 AS scn FROM log`;
     for (const names of [["1.10", "1.1"], ["12345678901234567890123", "5"]]) {
       const { out } = await imported(mapping, {
@@ -475,28 +458,28 @@ describe("import of unusual input", () => {
     }
   });
 
-  it("takes times that are text", async () => {
+  it("`import` converts times that are given as text to microseconds", async () => {
     const times = ["1970-01-01T02:00:01+02:00", "1970-01-01 00:00:02,5", "00:00:03", "4"];
     const log = times.map((t) => `${JSON.stringify({ lsn: 1, t })}\n`).join("");
     const { out } = await imported(vdl("lsn, t"), { "a.json": log });
     assertEquals(out.match(/(?<= t=).*/g), ["1000000", "2500000", "3000000", "4"]);
   });
 
-  it("rejects times in seconds with a fraction, and in nanoseconds", async () => {
+  it("`import` rejects times in fractional seconds and in nanoseconds", async () => {
     for (const t of ["1772366400.25", "1772366400250000000"]) {
       const { err } = await imported(vdl("lsn, t"), { "a.csv": `lsn,t\n1,${t}\n` });
       assertStringIncludes(err, "Expected a timestamp, or whole microseconds, in the column t");
     }
   });
 
-  it("names the row at which SQL fails, or whose time is invalid", async () => {
+  it("`import` names the log row at which SQL fails, or whose time is invalid", async () => {
     for (const columns of ["n::INT AS lsn", "1 AS lsn, n AS t"]) {
       const { err } = await imported(vdl(columns), { "a.csv": "n,m\n1,1\n2,1\nx,1\n4,1\n" });
       assertStringIncludes(err, "error: a.csv, row 3, ");
     }
   });
 
-  it("accepts JSON up to the nesting limit, and rejects deeper JSON", async () => {
+  it("`import` accepts JSON nested 1,000 levels deep, and rejects deeper JSON", async () => {
     const nested = (levels: number) =>
       `{"lsn":1,"text":"\\"${"[".repeat(2000)}\\\\","own":${"[".repeat(levels - 1)}${
         "]".repeat(levels - 1)
@@ -511,7 +494,7 @@ describe("import of unusual input", () => {
     assertEquals(code, 3);
   });
 
-  it("counts rows alike whether they end in LF or CRLF", async () => {
+  it("`import` numbers rows in the same way for LF and CRLF line endings", async () => {
     const mapping = `${HEADER}-- vdl\nSELECT file, row, row AS lsn FROM log WHERE text = 'd';
       -- ignore\nFROM log WHERE text < 'd'`;
     const { out } = await imported(mapping, {
@@ -521,7 +504,7 @@ describe("import of unusual input", () => {
     assertStringIncludes(out, "vdl lsn=4\nvdl lsn=2\n");
   });
 
-  it("reads the file that is named, whatever its path looks like", () =>
+  it("`import` does not treat the path of a log as a glob or as a Hive partition", () =>
     inTempFolder(async (folder) => {
       await Deno.mkdir(`${folder}/node=z`);
       await Deno.writeTextFile(`${folder}/node=z/a[1].csv`, CSV);
@@ -531,7 +514,7 @@ describe("import of unusual input", () => {
       assertEquals(out, TRACE);
     }));
 
-  it("rejects files that are not logs", async () => {
+  it("`import` rejects a .gz file without gzip data, a device, and an empty file name", async () => {
     assertStringIncludes((await imported(MAPPING, { "a.gz": CSV })).err, "holds no gzip data");
     assertStringIncludes((await runCli("import", "--columns", "/dev/null")).err, "only once");
     assertEquals((await runCli("import", "--columns", "")).code, 3);

@@ -5,7 +5,6 @@
  */
 import { readFile, stat } from "node:fs/promises";
 import { dirname } from "node:path";
-import { worstOf } from "../check/report.ts";
 import {
   EXIT,
   type ExitCode,
@@ -24,7 +23,12 @@ import {
   shellQuoted,
 } from "../cli/terminal.ts";
 import { filesIn, readable } from "../runtime/files.ts";
-import { type JobResult, SHARD_FOLDER, type ShardReport } from "../runtime/shards.ts";
+import {
+  type JobResult,
+  SHARD_FOLDER,
+  type ShardReport,
+  verdictOfJobs,
+} from "../runtime/shards.ts";
 
 export const options = {
   json: { type: "boolean", summary: "Prints the combined report as JSON" },
@@ -52,18 +56,12 @@ export async function run(args: string[], io: Io): Promise<ExitCode> {
   const present = new Set(shards.map(({ shard }) => shard));
   const missing = Array.from({ length: first.of }, (_, i) => i + 1).filter((i) => !present.has(i));
   const jobs = shards.flatMap(({ shard, results }) => results.map((one) => ({ shard, ...one })));
-  const verdict = missing.length > 0 ? "unreadable" : verdictOf(jobs);
+  const verdict = missing.length > 0 ? "unreadable" : verdictOfJobs(jobs);
   const { command, of } = first;
   if (values.json) io.out(resultsAsJson({ verdict, command, shards: of, missing, jobs }));
   else printReport(shards, jobs, io);
   if (missing.length > 0) io.err(`error: ${printableLines(missingText(first, missing))}\n`);
   return EXIT[verdict];
-}
-
-/** The worst verdict of the jobs. A run whose jobs are all skipped has checked nothing. */
-function verdictOf(jobs: readonly JobResult[]) {
-  const checked = jobs.flatMap(({ verdict }) => verdict === "skipped" ? [] : { verdict });
-  return checked.length === 0 ? "unknown" : worstOf(checked);
 }
 
 /** Prints the explanation of each job that did not pass, and then the jobs by verdict. */

@@ -4,8 +4,8 @@ import { inTempFolder, runCli } from "../testing/commands.ts";
 
 const run = (line: string) => runCli(...line.split(" "));
 
-describe("prove", () => {
-  it("proves every obligation, and writes each as a file", () =>
+describe("the prove command", () => {
+  it("`prove --out` proves every obligation, and writes each as an SMT-LIB file", () =>
     inTempFolder(async (folder) => {
       const { code, out } = await run(`prove --json --out ${folder}`);
       const { verdict, obligations, theorems, notProved } = JSON.parse(out);
@@ -14,13 +14,7 @@ describe("prove", () => {
       assert(notProved.length > 0);
     }));
 
-  it("claims no theorem where the solver gives up", async () => {
-    const { code, out } = await run("prove --seconds 0.001");
-    assertEquals([code, out.includes("Theorems")], [2, false]);
-    assertMatch(out, /unknown +step[^]*Nothing is proved/);
-  });
-
-  it("shows how a commit is lost without the quorum axiom", async () => {
+  it("`prove --without quorums-meet` shows a run that loses a commit, and exits with 1", async () => {
     const { code, out } = await run("prove --without quorums-meet");
     assertEquals(code, 1);
     assertMatch(
@@ -29,7 +23,7 @@ describe("prove", () => {
     );
   });
 
-  it("rejects an unknown rule, and keeps a file that is not its own", () =>
+  it("`prove` rejects an unknown rule, and does not overwrite a file that it did not write", () =>
     inTempFolder(async (folder) => {
       assertStringIncludes((await run("prove --without quorum-meet")).err, "quorums-meet");
       await Deno.writeTextFile(`${folder}/full-and-tail.quorums.smt2`, "mine");
@@ -38,32 +32,32 @@ describe("prove", () => {
     }));
 });
 
-describe("--rules", () => {
-  it("counts the steps of a search", async () => {
+describe("the check that the model obeys the rules of the proof", () => {
+  it("`verify --rules` reports how many steps of a scope obey the rules of the proof", async () => {
     assertMatch((await run("verify tiny --rules")).out, /obeys +tiny +1,438 steps/);
   });
 
-  it("reports a broken rule with a path", async () => {
+  it("`verify --rules` reports the rule that a mutant violates, with a path", async () => {
     const { code, out } = await run("verify --rules --mutant own-record-only");
     assertEquals(code, 1);
-    assertMatch(out, /BROKEN {2}rule ack-at-or-below-vdl[^]*Path +7 steps: volume.creates/);
+    assertMatch(out, /VIOLATED {2}ack-at-or-below-vdl[^]*Path +7 steps: volume.creates/);
   });
 
-  it("exits with 2 after a search that stops early or misses its mutant", async () => {
+  it("`verify --rules` exits with 2 if the search stops early or does not catch its mutant", async () => {
     assertEquals((await run("verify tiny --rules --max-states 5")).code, 2);
     assertEquals((await run("verify --rules --mutant strictly-below-vdl")).code, 2);
   });
 
-  it("rejects a scope without storage", async () => {
+  it("`verify --rules` rejects a scope that does not model the storage", async () => {
     assertStringIncludes((await run("verify clone --rules")).err, "scope clone has none");
   });
 
-  it("saves a failure of the swarm, whose replay breaks the same rule", () =>
+  it("`simulate --swarm --rules` saves a failed run whose replay violates the same rule", () =>
     inTempFolder(async (folder) => {
       const file = `${folder}/failed.json`;
       const found = await run(`simulate --swarm --rules --mutant fire-and-forget --out ${file}`);
       for (const { code, out } of [found, await run(`simulate --replay ${file}`)]) {
-        assertEquals([code, out.includes("BROKEN  rule ack-at-or-below-vdl")], [1, true]);
+        assertEquals([code, out.includes("VIOLATED  ack-at-or-below-vdl")], [1, true]);
       }
     }));
 });

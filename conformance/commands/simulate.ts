@@ -3,16 +3,32 @@
  *
  * @module
  */
+import { print } from "../../traces/mod.ts";
+import { checkTrace } from "../check/check_trace.ts";
 import {
+  EXIT,
   type ExitCode,
   type Options,
+  type OptionValues,
   readArguments,
+  resultsAsJson,
   SHARD_OPTIONS,
   SHARDING,
   UsageError,
 } from "../cli/command.ts";
-import type { Io } from "../cli/terminal.ts";
-import { replayRun, simulateFull, simulateSwarm } from "./simulate_cluster.ts";
+import { type Io, pageFor, PLAIN_PAGE, textOf } from "../cli/terminal.ts";
+import { hasChecks } from "../reports/safety.ts";
+import { savedRunText, simulationText, simulationToJson } from "../reports/simulation.ts";
+import { reportWritten, writeOutput } from "../runtime/files.ts";
+import { type JobResult, openShard, verdictOfJobs } from "../runtime/shards.ts";
+import { mutantNamed } from "../searches/names.ts";
+import {
+  assertIsSimulated,
+  replaySavedRun,
+  saveFailedRun,
+  simulateFull,
+  simulateSwarm,
+} from "../searches/simulation.ts";
 
 export const options = {
   seed: { type: "number", value: "N", from: 0, summary: "The random seed; default 1" },
@@ -23,24 +39,20 @@ export const options = {
     value: "NAME",
     summary: "Simulates a mutant: the model with one rule replaced",
   },
-  only: { type: "list", value: "NAME,...", summary: "Checks only these invariants" },
   rules: {
     type: "boolean",
     summary: "Checks every step against the rules that `prove` assumes, instead of the invariants",
-    besides: ["seed", "steps", "seconds", "mutant", "all", "swarm", "runs", "out", "json"],
   },
-  all: { type: "boolean", summary: "Lists every invariant" },
   out: {
     type: "string",
     value: "FILE",
-    multiple: true,
     summary: "Where a failed run is saved, as .json",
   },
   swarm: {
     type: "boolean",
     summary:
       "Runs the simulated cluster many times, each seed with different bounds, features and faults",
-    besides: [..."seed runs seconds mutant only rules all out json".split(" "), ...SHARDING],
+    besides: ["seed", "runs", "seconds", "mutant", "rules", "out", "json", ...SHARDING],
   },
   runs: { type: "number", value: "N", to: 1e7, summary: "Ends a swarm after N seeds; default 600" },
   replay: {
@@ -53,17 +65,74 @@ export const options = {
   json: { type: "boolean", summary: "Prints one JSON document" },
 } as const satisfies Options;
 
+const DEFAULT_STEPS = 100_000;
+const DEFAULT_RUNS = 600;
+
 /** Simulates the full system or a swarm, or replays a saved run, and returns the exit code. */
 export async function run(args: string[], io: Io): Promise<ExitCode> {
   const { values, positionals } = readArguments(args, options);
-  const isFull = !values.swarm && values.replay === undefined;
-  if (positionals.some((name) => name !== "full" || !isFull)) {
+  assertConsistent(values, positionals);
+  const { seed = 1, seconds = Infinity, swarm = false, rules, json } = values;
+  if (values.replay !== undefined) return await replayFile(values.replay, values, io);
+  const mutant = values.mutant === undefined ? undefined : mutantNamed(values.mutant);
+  const how = { mutant, rules };
+  assertIsSimulated(how, swarm);
+
+  const isTimed = seconds < Infinity;
+  const { steps = isTimed ? Infinity : DEFAULT_STEPS, runs = isTimed ? Infinity : DEFAULT_RUNS } =
+    values;
+  const allSeeds = values.shard ? [...seedsFrom(seed, runs)] : [];
+  const shard = await openShard(["simulate", ...args], values, allSeeds, String);
+  const simulation = swarm
+    ? simulateSwarm(shard?.jobs ?? seedsFrom(seed, runs), seconds, how, io)
+    : simulateFull(seed, { steps, seconds }, how, io);
+  const replay = simulation.shrunk && await saveFailedRun(simulation, values.out, io);
+  if (json) io.out(resultsAsJson(simulationToJson(simulation, replay)));
+  else io.out(simulationText(simulation, replay, pageFor(io)));
+
+  const results = simulation.tried.map(({ seed, outcome }): JobResult => {
+    const job = `seed ${seed}`;
+    if (outcome?.failure) {
+      return { job, verdict: "violated", text: simulationText(simulation, replay, PLAIN_PAGE) };
+    }
+    if (!outcome || !hasChecks(outcome)) return { job, verdict: "skipped", text: "" };
+    return { job, verdict: mutant ? "unknown" : "holds", text: "" };
+  });
+  await shard?.save(results, io);
+  if (results.every(({ verdict }) => verdict === "skipped")) {
+    throw new UsageError("nothing in these runs triggers a check");
+  }
+  return EXIT[verdictOfJobs(results)];
+}
+
+type SimulateValues = OptionValues<typeof options>;
+
+/** Rejects the combinations of arguments that `besides` cannot express. */
+function assertConsistent(values: SimulateValues, positionals: readonly string[]): void {
+  const { swarm, replay, runs, shard, seconds, out } = values;
+  if (positionals.some((name) => name !== "full" || swarm || replay !== undefined)) {
     throw new UsageError("simulate takes one of `full`, --swarm and --replay");
   }
-  if (values.replay !== undefined) return await replayRun(values.replay, values, io);
-  if (values.swarm) return await simulateSwarm(values, args, io);
-  if (values.runs || SHARDING.some((name) => name in values)) {
-    throw new UsageError("--runs and --shard need --swarm");
+  if (!swarm && (runs || shard)) throw new UsageError("--runs and --shard need --swarm");
+  if (shard && seconds) throw new UsageError("--shard needs --runs, not --seconds");
+  if (out !== undefined && !out.endsWith(".json")) {
+    throw new UsageError("--out takes a .json file; --replay writes its trace");
   }
-  return await simulateFull(values, io);
+}
+
+function* seedsFrom(first: number, count: number): Generator<number> {
+  for (let seed = first; seed < first + count; seed++) yield seed;
+}
+
+/** Replays a saved run, writes its trace next to the saved file, and checks the trace. */
+async function replayFile(path: string, { json }: SimulateValues, io: Io): Promise<ExitCode> {
+  const { saved, lines, failure } = await replaySavedRun(path);
+  const file = `${path.replace(/\.json$/, "")}.trace`;
+  const text = textOf(lines.map((line) => print(line)));
+  await writeOutput(file, "trace", text, io);
+  const checked = await checkTrace(text, { file });
+  if (json) io.out(resultsAsJson({ ...checked, failure }));
+  else io.out(savedRunText(saved, checked.files[0]!, failure, pageFor(io)));
+  reportWritten([file], io);
+  return failure ? EXIT.violated : EXIT[checked.verdict];
 }

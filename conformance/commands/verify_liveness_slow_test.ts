@@ -3,14 +3,14 @@ import { describe, it } from "@std/testing/bdd";
 import { runCli } from "../testing/commands.ts";
 
 /** Runs a command line and returns its output with wrapped lines joined. */
-async function said(...args: string[]) {
+async function runJoined(...args: string[]) {
   const { code, out, err } = await runCli(...args);
   return { code, out: out.replaceAll(/\n {3,}/g, " "), err };
 }
 
 describe("verify --liveness", () => {
-  it("tells bounds, states, checks, and what it assumes for each verdict", async () => {
-    const { code, out, err } = await said("verify", "tiny", "--liveness");
+  it("`verify --liveness` reports each requirement with its checks and fairness assumptions", async () => {
+    const { code, out, err } = await runJoined("verify", "tiny", "--liveness");
     assertEquals([code, err], [0, ""]);
     assertMatch(out, /States +758, 6,464 steps; no symmetry reduction/);
     assertMatch(out, /holds +hole-is-closed-by-gossip \(L12\) +1,176 checks if a copy fetches/);
@@ -21,9 +21,9 @@ describe("verify --liveness", () => {
     assertStringIncludes(out, "in any fair behaviour within these bounds.\n");
   });
 
-  it("checks all scopes that its requirements are made for, if none is named", async () => {
+  it("`verify --liveness` without a scope checks every scope that the requirement names", async () => {
     const args = ["--only", "L12", "--max-states", "20", "--json"];
-    const { code, out } = await said("verify", "--liveness", ...args);
+    const { code, out } = await runJoined("verify", "--liveness", ...args);
     assertEquals(code, 2);
     const runs = JSON.parse(out);
     assertEquals(runs.map(({ scope }: { scope: string }) => scope), [
@@ -37,21 +37,21 @@ describe("verify --liveness", () => {
     assertEquals(runs[0].liveness[0].assumptions.length, 12);
   });
 
-  it("shows a lasso where a mutant keeps somebody waiting, which can be played", async () => {
-    const { code, out } = await said("verify", "--liveness", "--mutant", "strictly-below-vdl");
+  it("`verify --liveness` shows a replayable path on which a commit is never acknowledged", async () => {
+    const { code, out } = await runJoined("verify", "--liveness", "--mutant", "strictly-below-vdl");
     assertEquals(code, 1);
     assertMatch(out, /VIOLATED {2}durable-commit-is-acknowledged-at-last \(C4\)\n/);
-    assertMatch(out, /Goal +the acknowledgement of T1 is missed, and 1 more\n/);
-    assertMatch(out, /Stem +6 steps: volume.creates writer.allocates .* b1.acks.1\n/);
+    assertMatch(out, /Why +a goal is never reached: the acknowledgement of T1, and 1 more\n/);
+    assertMatch(out, /Path +6 steps: volume.creates writer.allocates .* b1.acks.1\n/);
     assertMatch(out, /Cycle +none: the state never changes again\n/);
-    assertMatch(out, /Fair +never enabled on the cycle: weak fairness of a1.acks.1, .* more\n/);
+    assertMatch(out, /Fair +never enabled on the cycle: weak fairness of a1.acks.1, .*more\n/);
     const [, replay] = /^ {2}Replay +deno task (.*)$/m.exec(out)!;
-    assertEquals((await said(...replay!.split(" "))).code, 0);
+    assertEquals((await runJoined(...replay!.split(" "))).code, 0);
   });
 
-  it("tells stem, cycle and reasons as plain data", async () => {
+  it("`verify --liveness --json` gives the cycle, fairness and replay command of a violation", async () => {
     const args = ["--mutant", "gossip-with-one-peer", "--only", "hole-is-closed-by-gossip"];
-    const { code, out } = await said("verify", "--liveness", ...args, "--json");
+    const { code, out } = await runJoined("verify", "--liveness", ...args, "--json");
     assertEquals(code, 1);
     const [{ scope, mutant, liveness: [{ code: requirement, verdict, goals }] }] = JSON.parse(out);
     assertEquals([scope, mutant, requirement, verdict], ["tiny", args[1], "L12", "violated"]);
@@ -60,18 +60,18 @@ describe("verify --liveness", () => {
     assertStringIncludes(lasso.replay, `deno task verify --replay tiny/${args[1]}/volume.creates,`);
   });
 
-  it("exits with 2 where it stopped before the end, or a mutant broke nothing", async () => {
-    const cut = await said("verify", "tiny", "--liveness", "--max-states", "20");
+  it("`verify --liveness` exits with 2 if it stops early or does not catch its mutant", async () => {
+    const cut = await runJoined("verify", "tiny", "--liveness", "--max-states", "20");
     assertEquals(cut.code, 2);
     assertStringIncludes(cut.out, "Stopped at the limit: not every state was reached.");
     const args = ["--liveness", "--only", "L12", "--mutant", "strictly-below-vdl"];
-    const harmless = await said("verify", ...args);
+    const harmless = await runJoined("verify", ...args);
     assertEquals(harmless.code, 2);
     assertStringIncludes(harmless.out, "Not caught: every liveness requirement holds.");
   });
 
-  it("is asked for where a requirement about steps does not catch its mutant", async () => {
-    const { code, out } = await said("verify", "--mutant", "gossip-with-one-peer");
+  it("`verify` suggests `--liveness` for a mutant that only a liveness requirement catches", async () => {
+    const { code, out } = await runJoined("verify", "--mutant", "gossip-with-one-peer");
     assertEquals(code, 2);
     assertStringIncludes(
       out.replaceAll("\n", " "),
@@ -79,8 +79,8 @@ describe("verify --liveness", () => {
     );
   });
 
-  it("proves nothing where no goal is ever pending", async () => {
-    const { code, out, err } = await said("verify", "long-mtr", "--liveness");
+  it("`verify --liveness` exits with 3 for a scope in which no goal is ever pending", async () => {
+    const { code, out, err } = await runJoined("verify", "long-mtr", "--liveness");
     assertEquals(code, 3);
     assertMatch(out, /unknown +\S+ \(C4\) +no goal is pending in this scope/);
     assertStringIncludes(
@@ -89,8 +89,8 @@ describe("verify --liveness", () => {
     );
   });
 
-  it("says so where no requirement of liveness is made for what a scope does", async () => {
-    const { code, out, err } = await said("verify", "failover-in-place", "--liveness");
+  it("`verify --liveness` exits with 3 for a scope to which no liveness requirement applies", async () => {
+    const { code, out, err } = await runJoined("verify", "failover-in-place", "--liveness");
     assertEquals(code, 3);
     assertStringIncludes(out, "No goal is pending within these bounds.");
     assertStringIncludes(err, "nothing in failover-in-place triggers a goal that");
@@ -103,13 +103,13 @@ describe("verify --liveness", () => {
       [["--reduction"], "there is no option --reduction"],
       [["--out", "x.trace"], "--liveness and --out cannot be given together"],
       [["--replay", "tiny/volume.creates"], "--liveness and --replay cannot be given together"],
-      [["clone"], "liveness is checked on the storage, and scope clone has none"],
-      [["--mutant", "clone-at-vcl"], "checked on the storage, and scope clone has none"],
+      [["clone"], "--liveness checks the storage, and scope clone has none"],
+      [["--mutant", "clone-at-vcl"], "checks the storage, and scope clone has none"],
       [["tin"], "there is no scope tin; did you mean tiny?"],
     ] as const
   ) {
-    it(`is refused with ${args.join(" ")}`, async () => {
-      const { code, out, err } = await said("verify", "--liveness", ...args);
+    it(`\`verify --liveness ${args.join(" ")}\` is rejected with exit code 3`, async () => {
+      const { code, out, err } = await runJoined("verify", "--liveness", ...args);
       assertEquals([code, out], [3, ""]);
       assert(err.includes(message), err);
     });

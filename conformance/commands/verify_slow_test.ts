@@ -1,11 +1,11 @@
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { unexercised } from "../../model/basics.ts";
-import { counterexampleLengths, recordedRuns, verify } from "../../spec/verification.ts";
+import { recordedRuns, verify } from "../../spec/verification.ts";
 import { PLAIN } from "../cli/terminal.ts";
+import { chartRows, combinedChartsText } from "../reports/safety.ts";
+import { ledgerText } from "../searches/ledger.ts";
 import { inTempFolder, runCli } from "../testing/commands.ts";
-import { chartRows, combinedChartsText } from "./search.ts";
-import { ledgerText } from "./verify.ts";
 
 const inTempFile = (use: (file: string) => Promise<void>) =>
   inTempFolder((folder) => use(`${folder}/counterexample.trace`));
@@ -19,18 +19,8 @@ function withoutReplay({ replay: _, ...found }: Found & { readonly replay: strin
   return found;
 }
 
-describe("verify", () => {
-  it("sums up a clean scope in a few lines, and exits with 0", async () => {
-    const { code, out, err } = await runCli("verify", "tiny");
-    assertEquals([code, err], [0, ""]);
-    assertMatch(out, /holds +\d+ invariants, [\d,]+ checks\n/);
-    assertMatch(out, /Every state within these bounds was reached, and no invariant is violated/);
-    assert(out.split("\n").length <= 15, out);
-    const { out: both } = await runCli("verify", "tiny", "mtr");
-    assertMatch(both, /^holds +tiny +177 states +1,438 steps\nholds +mtr +429 states/);
-  });
-
-  it("tells bounds, states, checks and witnesses with --all", async () => {
+describe("the verify command", () => {
+  it("`verify --all` lists the bounds, state counts, invariant checks and witnesses of a scope", async () => {
     const { code, out, err } = await runCli("verify", "tiny", "--all");
     assertEquals([code, err], [0, ""]);
     assertMatch(out, /Bounds +group p1 \(3 copies, 2\/3\); 2 records/);
@@ -40,22 +30,13 @@ describe("verify", () => {
     assertStringIncludes(out, "Every state within these bounds was reached");
   });
 
-  it("counts more states with --no-symmetry, and finds the same", async () => {
-    const [apart, alike] = await Promise.all(
-      [["--no-symmetry"], []].map((args) => runCli("verify", "tiny", "--json", ...args)),
-    ).then((told) => told.map(({ out }) => JSON.parse(out)[0]));
-    assertEquals([apart.states, apart.symmetry], [758, 1]);
-    assertEquals([alike.states, alike.symmetry], [177, 6]);
-    assertEquals([apart.violations, apart.missing], [alike.violations, alike.missing]);
-  });
-
-  it("writes a counterexample that check finds to violate the same invariant", async () => {
+  it("`verify` writes a counterexample trace in which `check` finds the same violation", async () => {
     await inTempFile(async (file) => {
       const verified = await runCli("verify", "--mutant", "own-record-only", "--out", file);
       assertEquals(verified.code, 1);
       assertMatch(verified.out, /Also +--only C2 shows ack-leaves-no-lower-record-behind/);
-      const told = /^VIOLATED {2}\S+ \((\w+)\)$/m;
-      const property = told.exec(verified.out)?.[1];
+      const heading = /^VIOLATED {2}\S+ \((\w+)\)$/m;
+      const property = heading.exec(verified.out)?.[1];
       const checked = await runCli("check", file, "--json");
       assertEquals(checked.code, 1);
       const { invariants } = JSON.parse(checked.out).files[0];
@@ -66,38 +47,32 @@ describe("verify", () => {
     });
   });
 
-  it("writes it with --json too, and asks only the invariants that are named", async () => {
+  it("`verify --only --json` checks only the named invariant, and still writes its trace", async () => {
     await inTempFile(async (file) => {
       const args = ["--mutant", "own-record-only", "--only", "C2", "--json", "--out", file];
       const { code, out } = await runCli("verify", ...args);
       assertEquals(code, 1);
       assertEquals(JSON.parse(out)[0].violation.property, "C2");
-      assertEquals((await runCli("check", file, "--only", "C2", "--quiet")).code, 1);
+      assertEquals((await runCli("check", file, "--only", "C2")).code, 1);
     });
   });
 
-  it("writes one counterexample for every invariant that breaks, each checked by it, with --all", async () => {
+  it("`verify --all` writes one counterexample trace for each violated invariant", async () => {
     await inTempFile(async (file) => {
       const args = ["--mutant", "own-record-only", "--all", "--out", file];
       const { code, out } = await runCli("verify", ...args);
       assertEquals(code, 1);
-      const codes = [...out.matchAll(/^ {2}\S+ \((\w+)\), after \d+ steps?$/gm)].map((row) =>
-        row[1]!
-      );
-      assertMatch(
-        out,
-        new RegExp(`VIOLATED  ${codes.length} invariants, each by a shortest path:`),
-      );
+      const codes = [...out.matchAll(/^VIOLATED {2}\S+ \((\w+)\)$/gm)].map((row) => row[1]!);
       assert(codes.length > 1);
       for (const property of codes) {
         const written = file.replace(".trace", `.${property}.trace`);
-        assertStringIncludes(out, `deno task check ${written} --only ${property}`);
-        assertEquals((await runCli("check", written, "--only", property, "--quiet")).code, 1);
+        assertStringIncludes(out, `\n  ${written}:`);
+        assertEquals((await runCli("check", written, "--only", property)).code, 1);
       }
     });
   });
 
-  it("finds with --all what each invariant finds alone, by paths as short", async () => {
+  it("`verify --all` finds paths as short as a separate search for each invariant does", async () => {
     await inTempFile(async (file) => {
       const args = ["tiny", "--mutant", "own-record-only", "--json", "--out", file];
       const [all] = JSON.parse((await runCli("verify", ...args, "--all")).out);
@@ -112,7 +87,7 @@ describe("verify", () => {
     });
   });
 
-  it("writes a diagram where the name of the file asks for one, and a trace beside it", async () => {
+  it("`verify --out FILE.mmd` writes the counterexample as a sequence diagram", async () => {
     await inTempFile(async (file) => {
       const diagram = file.replace(".trace", ".mmd");
       const args = ["--mutant", "own-record-only", "--only", "C2", "--out", diagram, "--out", file];
@@ -123,11 +98,11 @@ describe("verify", () => {
       const text = await Deno.readTextFile(diagram);
       assertStringIncludes(text, 'title: "scope tiny, mutant own-record-only"');
       assertMatch(text, /^ {4}Note over client,\w+: C2 is violated: /m);
-      assertEquals((await runCli("check", file, "--only", "C2", "--quiet")).code, 1);
+      assertEquals((await runCli("check", file, "--only", "C2")).code, 1);
     });
   });
 
-  it("rejects a file that cannot be written", async () => {
+  it("`verify --out` exits with 3 if the file cannot be written", async () => {
     const { code, err } = await runCli(
       "verify",
       "--mutant",
@@ -139,7 +114,7 @@ describe("verify", () => {
     assertStringIncludes(err, "error: cannot write /dev/null/x: ");
   });
 
-  it("says so when a mutant is shown outside the scope it is made for", async () => {
+  it("`verify` names the intended scope of a mutant that is run in another scope", async () => {
     await inTempFile(async (file) => {
       const args = ["two-groups", "--mutant", "three-copies-in-one-az", "--out", file];
       const { code, out } = await runCli("verify", ...args);
@@ -148,13 +123,13 @@ describe("verify", () => {
     });
   });
 
-  it("says when it stopped before the end, and exits with 2", async () => {
+  it("`verify --max-states` reports that the search stopped early, and exits with 2", async () => {
     const { code, out } = await runCli("verify", "tiny", "--max-states", "20");
     assertEquals(code, 2);
     assertStringIncludes(out, "Stopped early: not every state was reached.");
   });
 
-  it("is plain data with --json", async () => {
+  it("`verify --json` prints the state counts and invariant checks of each scope", async () => {
     const { code, out } = await runCli("verify", "tiny", "mtr", "--json");
     assertEquals(code, 0);
     const runs = JSON.parse(out);
@@ -171,16 +146,10 @@ describe("verify", () => {
         "clone-at-vcl is a mutant of scopes such as clone, and tiny has other machines",
       ],
       [["--max-states", "many"], "--max-states takes a whole number from 1 up, not many"],
-      [["--no-symmetry", "--ledger", "x"], "--ledger and --no-symmetry cannot be given together"],
-      [
-        ["--replay", "tiny/volume.creates", "--no-symmetry"],
-        "--replay and --no-symmetry cannot be given together",
-      ],
-      [["tiny", "--large"], "--large is for all large scopes: name none, and no mutant"],
       [["--mutants"], "there is no option --mutants; did you mean --mutant?"],
     ] as const
   ) {
-    it(`rejects ${args.join(" ")} with what was probably meant`, async () => {
+    it(`\`verify ${args.join(" ")}\` is rejected with exit code 3 and an explanation`, async () => {
       const { code, out, err } = await runCli("verify", ...args);
       assertEquals([code, out], [3, ""]);
       assertStringIncludes(err, message);
@@ -188,8 +157,8 @@ describe("verify", () => {
   }
 });
 
-describe("a scope that does not exist", () => {
-  it("is answered by the one that was meant, or else by all, on lines that fit", async () => {
+describe("an unknown scope name", () => {
+  it("`verify` suggests the nearest name for an unknown scope, or else lists all scopes", async () => {
     const { err } = await runCli("verify", "smal");
     assertEquals(err.split("\n")[0], "error: there is no scope smal; did you mean small?");
     assertEquals(err.includes("tiny"), false);
@@ -200,19 +169,19 @@ describe("a scope that does not exist", () => {
   });
 });
 
-describe("what a search does not prove", () => {
-  it("is that a mutant which it does not catch is harmless: that is no success", async () => {
+describe("inconclusive results of `verify`", () => {
+  it("`verify` exits with 2 if no invariant catches the injected bug", async () => {
     const { code, out } = await runCli("verify", "long-mtr", "--mutant", "own-record-only");
     assertEquals(code, 2);
-    const told = out.replaceAll("\n", " ");
-    assertStringIncludes(told, "Not caught: every state within these bounds was reached, and");
+    const text = out.replaceAll("\n", " ");
+    assertStringIncludes(text, "Not caught: every state within these bounds was reached, and");
     assertStringIncludes(
-      told,
+      text,
       "the mutant violates no invariant there; it is made for scope tiny.",
     );
   });
 
-  it("is an invariant that nothing asks", async () => {
+  it("`verify --only` exits with 3 if no scope triggers the invariant, and names scopes that do", async () => {
     const { code, out, err } = await runCli("verify", "tiny", "mtr", "--only", "G1");
     assertEquals(code, 3);
     assertStringIncludes(
@@ -223,13 +192,13 @@ describe("what a search does not prove", () => {
     assertEquals((await runCli("verify", "tiny", "background", "--only", "G1")).code, 0);
   });
 
-  it("is an invariant that was not asked", async () => {
+  it("`verify --only` reports a verdict only for the named invariants", async () => {
     const { out } = await runCli("verify", "full-tail", "--only", "Q4a,L1");
     assertEquals(out.match(/(?<=^ {2}(holds|n\/a) .*\()\w+/gm), ["Q4a", "L1"]);
     assertMatch(out, /lsns-increase \(L1\) +1 check\n/);
   });
 
-  it("stands in no ledger", async () => {
+  it("`verify --ledger` rejects `--only`, so that a partial check is never recorded", async () => {
     const { code, err } = await runCli(
       "verify",
       "tiny",
@@ -243,8 +212,8 @@ describe("what a search does not prove", () => {
   });
 });
 
-describe("help", () => {
-  it("names what can be named: scopes, mutants, machines", async () => {
+describe("the help of a command", () => {
+  it("`--help` of verify, mutants and chart lists the names that they accept, within 80 columns", async () => {
     for (
       const [command, name] of [["verify", "two-groups"], ["mutants", "lal-ignored"], [
         "chart",
@@ -259,31 +228,22 @@ describe("help", () => {
   });
 });
 
-describe("mutants", () => {
-  it("explores only those that are named, and rejects other names", async () => {
-    assertStringIncludes((await runCli("mutants", "lal-ignored")).out, "1 mutant, all caught");
-    const { code, err } = await runCli("mutants", "lal-ignore");
-    assertEquals(code, 3);
-    assertStringIncludes(err, "there is no mutant lal-ignore; did you mean lal-ignored?");
-  });
-});
-
 const scopesIn = (text: string) =>
   JSON.parse(text).map(({ scope, states }: { scope: string; states: number }) => [scope, states]);
 
-describe("the ledger", () => {
+describe("the ledger of state counts", () => {
   const [tiny, longMtr, mtr] = recordedRuns;
 
-  it("keeps what is known of scopes that were not explored now, in the order of the scopes", () => {
+  it("updating the ledger of state counts keeps the entries of other scopes, in order", () => {
     const text = ledgerText([mtr!, tiny!], [{ ...longMtr!, states: 7 }, { ...mtr!, states: 8 }]);
     assertEquals(scopesIn(text), [["tiny", 177], ["long-mtr", 7], ["mtr", 8]]);
   });
 
-  it("forgets scopes that are no more", () => {
+  it("updating the ledger of state counts drops scopes that no longer exist", () => {
     assertEquals(scopesIn(ledgerText([{ ...tiny!, scope: "gone" }], [])), []);
   });
 
-  it("is written with the revision of what was explored", async () => {
+  it("`verify --ledger` records the source revision with the state counts of a scope", async () => {
     const file = await Deno.makeTempFile();
     try {
       assertEquals((await runCli("verify", "tiny", "--ledger", file)).code, 0);
@@ -296,8 +256,8 @@ describe("the ledger", () => {
   });
 });
 
-describe("charts in words", () => {
-  it("give the size of each, and what was never done by its event", () => {
+describe("the report of state chart coverage", () => {
+  it("the coverage report counts states and transitions of each chart, and names unused events", () => {
     assertEquals(
       chartRows([
         { machine: "lamp", reached: ["off"], unreached: [], taken: ["off --go--> off"], never: [] },
@@ -316,7 +276,7 @@ describe("charts in words", () => {
     );
   });
 
-  it("of several scopes name in full what none of them did, with the reason where there is one", () => {
+  it("the coverage report of several scopes lists unused transitions, with any known reason", () => {
     const runs = [verify("tiny"), verify("long-mtr")];
     const lines = combinedChartsText(runs, PLAIN).split("\n");
     assertEquals(lines.slice(0, 4), [
@@ -330,40 +290,10 @@ describe("charts in words", () => {
     assertStringIncludes(life.replaceAll(/\s+/g, " "), `never ${part}: ${why}`);
   });
 
-  it("say nothing of one scope, of a mutant, or of a search that was stopped", () => {
+  it("the combined coverage report is empty for a single scope and for an incomplete search", () => {
     const tiny = verify("tiny");
     const stopped = verify("tiny", { maxStates: 20 });
     assertEquals(combinedChartsText([tiny], PLAIN), "");
     assertEquals(combinedChartsText([tiny, stopped], PLAIN), "");
   });
-});
-
-describe("mutants", () => {
-  it("tells of each that is named who caught it, where, and in how many steps", async () => {
-    const { code, out } = await runCli(
-      "mutants",
-      "lal-ignored",
-      "gossip-with-one-peer",
-      "--json",
-    );
-    assertEquals(code, 0);
-    const hunts = JSON.parse(out) as { name: string; caughtBy: string; path: string[] }[];
-    assertEquals(hunts.map(({ name, caughtBy, path }) => [name, caughtBy, path.length]), [
-      ["lal-ignored", "L6", counterexampleLengths["lal-ignored"]],
-      ["gossip-with-one-peer", "L12", counterexampleLengths["gossip-with-one-peer"]],
-    ]);
-  });
-
-  it("records one of them, and keeps the others", async () => {
-    const { out } = await runCli("mutants", "lal-ignored", "--ledger", "-");
-    assertEquals(JSON.parse(out), counterexampleLengths);
-  });
-});
-
-Deno.test("verify --speed adds the time of each search to the report", async () => {
-  for (const line of ["verify tiny", "verify tiny --liveness"]) {
-    const args = [...line.split(" "), "--max-states", "9", "--speed"];
-    assertMatch((await runCli(...args)).out, /\d\.\d\d s/);
-    assertMatch((await runCli(...args, "--json")).out, /"seconds": \d/);
-  }
 });

@@ -7,8 +7,17 @@ import { violatedIn } from "../check/report.ts";
 import { join } from "node:path";
 import { titleOf, violationInTrace, violationLines } from "../reports/violation.ts";
 import type { TestCase } from "../reports/test_cases.ts";
-import { countOf, type Page, PLAIN, printable, type Style } from "../cli/terminal.ts";
-import { type Mechanism, MECHANISMS } from "./scenarios/scenario.ts";
+import {
+  countOf,
+  indented,
+  labelled,
+  type Page,
+  PLAIN_PAGE,
+  printable,
+  type Style,
+  textOf,
+} from "../cli/terminal.ts";
+import { type Mechanism, MECHANISMS, type Scenario } from "./scenarios/scenario.ts";
 import type { Shrunk } from "./shrink.ts";
 import type { Failure, ScenarioResult } from "./suite.ts";
 
@@ -126,6 +135,52 @@ export function failureLines(
   }, page);
 }
 
+/**
+ * Formats the end of a report: one failure for each violated rule, the saved runs, and the table of
+ * mechanisms.
+ *
+ * @param expected The scenarios that the user expects to fail.
+ */
+export function driveReportText(
+  report: DriveReport,
+  expected: readonly string[],
+  replayOf: (folder: string) => string,
+  page: Page,
+): string {
+  const { scenarios } = report;
+  const failed = scenarios.filter(({ verdict }) => verdict === "failed");
+  const explained = [...Map.groupBy(failed, ({ failure }) => failure!.rules[0]).values()].map((
+    [first],
+  ) => first!);
+  const fixed = scenarios.filter(({ name, verdict }) =>
+    verdict === "passed" && expected.includes(name)
+  );
+  const kept = scenarios.filter((one) => !explained.includes(one)).flatMap(({ folder }) =>
+    folder ?? []
+  );
+  return [
+    ...explained.flatMap((one) => ["", ...failureLines(one, page, replayOf)]),
+    ...kept.length > 0
+      ? ["", `${explained.length > 0 ? "Other runs" : "Runs"} that are kept:`]
+      : [],
+    ...kept.map((folder) => `  ${folder}`),
+    ...fixed.length > 0
+      ? ["", `Expected to fail, but passed: ${fixed.map(({ name }) => name)}`]
+      : [],
+    "",
+    tableText(report, page),
+  ].join("\n");
+}
+
+/** Formats a scenario for `drive --list`. */
+export function scenarioText({ name, mechanisms, summary, steps }: Scenario, page: Page): string {
+  return textOf([
+    `${page.style.strong(name)}  ${page.style.faint(mechanisms.join(", "))}`,
+    ...indented(summary, page),
+    ...labelled("Schedule", steps?.join("; ") ?? [], page, "faint"),
+  ]);
+}
+
 /** The table of mechanism against verdict. */
 export function tableText({ store, mechanisms, scenarios }: DriveReport, { style }: Page): string {
   const rows = mechanisms.map(({ name, verdict }) => {
@@ -157,6 +212,6 @@ export function testCaseOf(
     message,
     outcome: isFailure ? "failed" : verdict === "passed" ? verdict : "skipped",
     type: failure ? "violated" : verdict === "passed" ? "holds" : "unknown",
-    text: failure ? failureLines(scenario, { style: PLAIN, width: 80 }, replayOf) : [message],
+    text: failure ? failureLines(scenario, PLAIN_PAGE, replayOf) : [message],
   };
 }

@@ -20,7 +20,7 @@ import {
 import { quorumObligation } from "../../spec/proof/real_quorums.ts";
 import { runSeed } from "../../spec/simulation/mod.ts";
 import { mutants, smallScopes } from "../../spec/verification.ts";
-import { sumOfChecks } from "../commands/proof_rules.ts";
+import { sumOfChecks } from "../reports/rules.ts";
 import { CATCHES } from "../drive/adapters/model/catches.ts";
 import { MAX_STEPS, runWithout } from "../proof/counterexample.ts";
 import { Solver } from "../proof/z3.ts";

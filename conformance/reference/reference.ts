@@ -37,8 +37,8 @@ import { chartOf } from "../chart/chart.ts";
 import { commands } from "../cli.ts";
 import { commandHelp, overviewHelp } from "../cli/command.ts";
 import { modelMachines } from "../commands/chart.ts";
-import { mutantNamed } from "../commands/scopes.ts";
-import { playPath } from "../commands/replay.ts";
+import { mutantNamed } from "../searches/names.ts";
+import { playPath } from "../searches/counterexamples.ts";
 import { comparisonSvg, tablesOf } from "../reports/comparison_chart.ts";
 import { exportText } from "../reports/export_formats.ts";
 import { formatCount, styleFor } from "../cli/terminal.ts";
@@ -169,7 +169,7 @@ function scopesPage(): string {
         ...[states, statesWithoutSymmetry, steps, depth].map(formatCount),
       ]),
     ),
-    "These scopes take minutes each, and are explored only if named, or with `--large`:",
+    "These scopes take minutes each, and are explored only if named:",
     table(
       [...head, "Minutes"],
       largeScopes.map((name) => {

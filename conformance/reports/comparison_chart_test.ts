@@ -1,7 +1,7 @@
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { comparisonSvg } from "./comparison_chart.ts";
 
-Deno.test("bars are in proportion and have their values; a design without a figure has none", () => {
+Deno.test("the chart that compares designs draws bars to scale, and none for a missing figure", () => {
   const design = (name: string, figures: object) => ({ name, summary: "", scope: "", ...figures });
   const designs = [design("Aurora", { late: 2 }), design("A&B", { late: 8 }), design("Mute", {})];
   const svg = comparisonSvg({ workload: "", designs, published: [] });

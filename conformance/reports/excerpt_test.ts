@@ -8,36 +8,36 @@ const marked = (text: string, field?: string) => {
   return text.slice(start, start + length);
 };
 
-describe("fieldRange", () => {
+describe("the underlined part of a trace line", () => {
   const line = 'commit-acked txn="t 1" scn=3  # scn=4';
 
-  it("marks a field with its value", () => {
+  it("a trace excerpt underlines the offending field together with its value", () => {
     assertEquals(marked(line, "scn"), "scn=3");
     assertEquals(marked(line, "txn"), 'txn="t 1"');
   });
 
-  it("marks a flag", () => {
+  it("a trace excerpt underlines an offending flag that has no value", () => {
     assertEquals(marked("write lsn=1 pg=p0 prev=0 cpl commit", "cpl"), "cpl");
   });
 
-  it("marks a field of a JSON line", () => {
+  it("a trace excerpt underlines the offending field of a JSON line", () => {
     const json = '{"kind":"recovery","responders":["a1","b1"],"vdl":"7","from":8}';
     assertEquals(marked(json, "vdl"), '"vdl":"7"');
     assertEquals(marked(json, "from"), '"from":8');
     assertEquals(marked(json, "responders"), '"responders":["a1","b1"]');
   });
 
-  it("marks the whole event where the field is absent or none is named", () => {
+  it("a trace excerpt underlines the whole event if the offending field is absent or unnamed", () => {
     assertEquals(marked(line), 'commit-acked txn="t 1" scn=3');
     assertEquals(marked("  heal  # all well", "node"), "heal");
     assertEquals(marked(""), "");
   });
 });
 
-describe("excerpt", () => {
+describe("the excerpt of a trace around a violation", () => {
   const page = { style: PLAIN, width: 60 };
 
-  it("shows the lines around, with the caret under the field and the reason beside it", () => {
+  it("a trace excerpt shows the adjacent lines, with a caret and the reason under the field", () => {
     const before = [{ line: 9, text: "vdl lsn=1" }];
     const after = [{ line: 12, text: "end" }];
     const line = { line: 10, text: "commit-acked txn=t1 scn=3" };
@@ -49,7 +49,7 @@ describe("excerpt", () => {
     ]);
   });
 
-  it("puts a long reason below the caret", () => {
+  it("a trace excerpt wraps a long reason below the caret", () => {
     const why = "the commit record is at LSN 3, and VDL has only reached LSN 1";
     const alone = { line: 1, text: "commit-acked txn=t1 scn=3", before: [], after: [] };
     assertEquals(excerpt({ ...alone, field: "scn", why }, page), [
@@ -60,7 +60,7 @@ describe("excerpt", () => {
     ]);
   });
 
-  it("cuts a long line so that the caret stays in sight", () => {
+  it("a trace excerpt truncates a long line so that the underlined field stays visible", () => {
     const text = `x-note x-text="${"a".repeat(100)}" scn=3`;
     const alone = { line: 1, text, before: [], after: [], field: "scn", why: "no" };
     const [shown, caret] = excerpt(alone, page);

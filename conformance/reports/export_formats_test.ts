@@ -25,8 +25,8 @@ function whole(...lines: string[]): string[] {
 
 const GROUP = "group pg=p1 members=a1@A,a2@A,b1@B,b2@B,c1@C,c2@C write=4/all read=3/all";
 
-describe("the diagram of a storage", () => {
-  it("has the client, the writer, and the copies that take part in boxes by AZ", () => {
+describe("the sequence diagram of storage events", () => {
+  it("a sequence diagram has lanes for the client, the writer and the active segments, by AZ", () => {
     const shown = whole(
       GROUP,
       "",
@@ -48,7 +48,7 @@ describe("the diagram of a storage", () => {
     ]);
   });
 
-  it("tells the way of a commit: one row for what happens at once", () => {
+  it("a sequence diagram of a commit folds the effects of one step into one row", () => {
     assertEquals(
       rows(
         GROUP,
@@ -85,7 +85,7 @@ describe("the diagram of a storage", () => {
     );
   });
 
-  it("tells a record that lay in a queue as one that has come before", () => {
+  it("a sequence diagram draws an arrow when a record arrives, and a note when it is stored later", () => {
     assertEquals(
       rows(GROUP, "", "receive seg=a1 lsn=1", "", "store seg=a1 lsn=1", "", "scl seg=a1 lsn=1")
         .slice(1),
@@ -97,14 +97,14 @@ describe("the diagram of a storage", () => {
     );
   });
 
-  it("adds an SCL to what brought it about on the same copy only", () => {
+  it("a sequence diagram appends an SCL only to an event of the same segment", () => {
     assertEquals(rows(GROUP, "", "store seg=a1 lsn=1", "scl seg=b1 lsn=1").slice(1), [
       "writer->>a1: 2 store LSN 1",
       "Note over b1: SCL 1",
     ]);
   });
 
-  it("tells faults as notes over what fails, an AZ over all its copies", () => {
+  it("a sequence diagram shows a crash over its node, and an AZ outage over all its segments", () => {
     assertEquals(
       rows(GROUP, "", "crash node=a1", "", "az-down az=B", "", "az-up az=B", "", "restart node=a1")
         .slice(1),
@@ -117,7 +117,7 @@ describe("the diagram of a storage", () => {
     );
   });
 
-  it("names the group where there are two", () => {
+  it("a sequence diagram names the protection group when there are several groups", () => {
     const other = "group pg=p2 members=a3@A,b3@B,c3@C write=2/all read=2/all";
     assertEquals(
       rows(GROUP, other, "", "write lsn=2 pg=p2 prev=0", "", "pgcl pg=p1 lsn=1", "vdl lsn=1")
@@ -126,7 +126,7 @@ describe("the diagram of a storage", () => {
     );
   });
 
-  it("tells volumes apart where they have names", () => {
+  it("a sequence diagram gives each named volume its own lane", () => {
     const shown = whole(
       "write lsn=1 pg=p0 prev=0 page=7 cpl volume=v1",
       "vdl lsn=1 volume=v1",
@@ -151,7 +151,7 @@ describe("the diagram of a storage", () => {
     ]);
   });
 
-  it("tells what it has no form for as it is printed, over the place that it names", () => {
+  it("a sequence diagram shows other events as trace text over the node that they name", () => {
     assertEquals(
       rows(GROUP, "", "coalesce seg=a1 lsn=1", "", "stage seg=a1 upto=1", "", "heal").slice(1),
       [
@@ -162,7 +162,7 @@ describe("the diagram of a storage", () => {
     );
   });
 
-  it("leaves out what only describes the trace, and ends with what is broken", () => {
+  it("a sequence diagram omits the trace header, and ends with the violation", () => {
     const events = parse("trace version=1 clock=order\nsees kinds=vdl\nvdl lsn=2\n");
     const moments = [{ at: 3, events }];
     const ending = { property: "L5", why: "VDL 2 is no CPL" };

@@ -1,11 +1,11 @@
 /**
- * Converts a report to test cases, one for each invariant in each trace, and formats them as TAP. A
- * case fails exactly if it makes the exit code nonzero.
+ * Converts a report to test cases, one for each invariant in each trace. A case fails exactly if it
+ * makes the exit code nonzero.
  *
  * @module
  */
 import type { FileReport, InvariantReport, Outcome, Report } from "../check/report.ts";
-import { PLAIN, printable } from "../cli/terminal.ts";
+import { PLAIN_PAGE } from "../cli/terminal.ts";
 import { NOTHING_TRIGGERED } from "./text.ts";
 import { placeOf, titleOf, violationInTrace, violationLines } from "./violation.ts";
 
@@ -25,10 +25,6 @@ export interface TestCase {
   readonly message: string;
   /** The full explanation. */
   readonly text: readonly string[];
-  /** The line that violates the invariant, or that cannot be decided. */
-  readonly line?: number;
-  /** Replaces `line` in merged logs: `logs/a.trace:3`. */
-  readonly origin?: string;
 }
 
 /**
@@ -58,12 +54,10 @@ function invariantCase(
   allowUnknown: boolean,
 ): TestCase {
   const { verdict: type, checks, violation, undecided } = invariant;
-  const { line, origin } = violation ?? undecided ?? {};
-  const place = origin === undefined ? line !== undefined && { line } : { origin };
-  const base = { file: file.file, name: titleOf(invariant), checks, type, ...place };
+  const base = { file: file.file, name: titleOf(invariant), checks, type };
   if (type === "holds") return { ...base, outcome: "passed", message: "", text: [] };
   if (violation !== undefined) {
-    const text = violationLines(violationInTrace(file, invariant), { style: PLAIN, width: 80 });
+    const text = violationLines(violationInTrace(file, invariant), PLAIN_PAGE);
     return { ...base, outcome: "failed", message: violation.why, text };
   }
   if (type === "not-applicable") {
@@ -73,47 +67,4 @@ function invariantCase(
   const message = `unknown at ${placeOf(undecided!)}: ${undecided!.reason}`;
   const text = [`${base.name} is ${message}`];
   return { ...base, outcome: allowUnknown ? "skipped" : "failed", message, text };
-}
-
-// A report in the Test Anything Protocol, version 13.
-
-/** Formats test cases as TAP. Each failing case is followed by its message and explanation. */
-export function toTap(files: readonly (readonly TestCase[])[]): string {
-  const cases = files.flat();
-  return [
-    "TAP version 13",
-    `1..${cases.length}`,
-    ...cases.flatMap((each, i) => tapLines(each, i + 1)),
-    "",
-  ].join("\n");
-}
-
-function tapLines(
-  { file, name, outcome, message, text, line, origin }: TestCase,
-  number: number,
-): string[] {
-  const isOk = outcome === "passed" || outcome === "skipped";
-  const result = `${isOk ? "ok" : "not ok"} ${number} - ${tapDescription(`${file}: ${name}`)}`;
-  if (outcome === "passed") return [result];
-  if (outcome === "skipped") return [`${result} # SKIP ${tapDescription(message)}`];
-  return [
-    result,
-    "  ---",
-    `  message: ${yamlQuoted(message)}`,
-    `  file: ${yamlQuoted(file)}`,
-    ...line === undefined ? [] : [`  line: ${line}`],
-    ...origin === undefined ? [] : [`  at: ${yamlQuoted(origin)}`],
-    "  ...",
-    ...text.map((line) => `# ${printable(line)}`.trimEnd()),
-  ];
-}
-
-/** A quoted YAML string, with control characters made visible. */
-function yamlQuoted(text: string): string {
-  return JSON.stringify(printable(text.toWellFormed()));
-}
-
-/** Escapes a TAP description, which would otherwise end at a `#` or a newline. */
-function tapDescription(text: string): string {
-  return printable(text.toWellFormed()).replaceAll("\\", "\\\\").replaceAll("#", "\\#");
 }

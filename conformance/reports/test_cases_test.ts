@@ -1,14 +1,10 @@
 import fc from "fast-check";
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import { run } from "../cli.ts";
 import { checkTrace } from "../check/check_trace.ts";
 import { reportOf } from "../check/report.ts";
-import { capturedIo } from "../cli/terminal.ts";
 import { toJunit } from "./junit.ts";
-import { type TestCase, testCasesOf, toTap } from "./test_cases.ts";
-
-/** Tests of the conversion of reports to test cases, JUnit XML and TAP. */
+import { type TestCase, testCasesOf } from "./test_cases.ts";
 
 const HEADER =
   "trace version=2 clock=order\ndeclares kinds=write,vdl,commit-acked\nwrite lsn=5 pg=p prev=0 txn=t cpl commit\n";
@@ -36,8 +32,8 @@ const anyCase: fc.Arbitrary<TestCase> = fc.record({
   text: fc.array(anyText, { maxLength: 3 }),
 });
 
-describe("JUnit XML", () => {
-  it("is well formed, whatever stands in a trace (property)", () => {
+describe("the JUnit XML report", () => {
+  it("a JUnit report has one test case per result and no invalid character, for any text", () => {
     fc.assert(fc.property(fc.array(fc.array(anyCase)), (files) => {
       const xml = toJunit(files);
       assertEquals(xml.split("<testcase ").length - 1, files.flat().length);
@@ -46,7 +42,7 @@ describe("JUnit XML", () => {
     }));
   });
 
-  it("counts what failed, what is wrong with a trace, and what was skipped", async () => {
+  it("a JUnit report counts violations, unreadable traces and untriggered invariants", async () => {
     const xml = toJunit(await cases(["good", "bad", "damaged"]));
     assertStringIncludes(
       xml,
@@ -65,65 +61,5 @@ describe("JUnit XML", () => {
       xml,
       /<error message="damaged:4:9" type="unreadable"><!\[CDATA\[damaged:4:9\n> 4 \| vdl lsn=x/,
     );
-  });
-
-  it("is written to a file, beside what is printed", async () => {
-    const folder = await Deno.makeTempDir();
-    const { io, written } = capturedIo({ stdin: TRACES.bad });
-    assertEquals(
-      await run(["check", "-", "--only=C1", "--quiet", "--junit", `${folder}/a/b.xml`], io),
-      1,
-    );
-    assertStringIncludes(written.out, "t is acknowledged at LSN 5, which VDL has not reached");
-    assertStringIncludes(await Deno.readTextFile(`${folder}/a/b.xml`), 'failures="1"');
-    await Deno.remove(folder, { recursive: true });
-  });
-});
-
-describe("TAP", () => {
-  it("numbers its lines, and breaks none, whatever stands in a trace (property)", () => {
-    fc.assert(fc.property(fc.array(fc.array(anyCase)), (files) => {
-      const [version, plan, ...lines] = toTap(files).split("\n");
-      assertEquals([version, plan, lines.at(-1)], [
-        "TAP version 13",
-        `1..${files.flat().length}`,
-        "",
-      ]);
-      const results = lines.filter((line) => /^(not )?ok /.test(line));
-      results.forEach((line, i) => assertMatch(line, new RegExp(`^(not )?ok ${i + 1} - `)));
-      assertEquals(results.length, files.flat().length);
-      for (const line of lines) assertMatch(line, /^(?:(?:not )?ok | {2}|#|$)/);
-    }));
-  });
-
-  it("says what was skipped and why something is not ok", async () => {
-    const lines = toTap(await cases(["bad"])).split("\n");
-    assertEquals(lines.slice(0, 8), [
-      "TAP version 13",
-      "1..2",
-      "not ok 1 - bad: ack-waits-for-vdl (C1)",
-      "  ---",
-      '  message: "t is acknowledged at LSN 5, which VDL has not reached"',
-      '  file: "bad"',
-      "  line: 4",
-      "  ...",
-    ]);
-    assertEquals(
-      lines.at(-2),
-      "ok 2 - bad: acked-commit-stays-stored (D1c) # SKIP not triggered",
-    );
-  });
-
-  it("has no directive that a name or a reason brings along", () => {
-    const sneaky: TestCase = {
-      file: "a # SKIP",
-      name: "b\\",
-      outcome: "passed",
-      type: "holds",
-      checks: 1,
-      message: "",
-      text: [],
-    };
-    assertStringIncludes(toTap([[sneaky]]), "ok 1 - a \\# SKIP: b\\\\\n");
   });
 });

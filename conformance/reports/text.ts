@@ -3,7 +3,6 @@
  *
  * @module
  */
-import type { InvariantStatement } from "../../spec/mod.ts";
 import { KINDS } from "../../traces/mod.ts";
 import {
   type FileReport,
@@ -24,7 +23,7 @@ import {
   textOf,
   wrap,
 } from "../cli/terminal.ts";
-import { placeOf, statementLines, titleOf, violationInTrace, violationLines } from "./violation.ts";
+import { placeOf, titleOf, violationInTrace, violationLines } from "./violation.ts";
 
 /** How much is printed. */
 export interface TextOptions {
@@ -69,6 +68,35 @@ export function fileRow(file: FileReport, page: Page): string {
   const unknown = unknownLines(file, page);
   if (unknown.length > 0) return textOf([heading, ...unknown]);
   return textOf([`${heading}  ${verdictWord(file.verdict, page.style)}`]);
+}
+
+/**
+ * Formats the end of a report: the summary of several traces, and the conclusion.
+ *
+ * @param next The command to suggest after a violation.
+ */
+export function summaryText(
+  report: Report,
+  next: string | undefined,
+  page: Page,
+  options: TextOptions,
+): string {
+  const { files, verdict, totals } = report;
+  if (totals.unreadable === totals.files) return "";
+  const { good, unsure, strong } = page.style;
+  const isSpaced = options.all || files.some((file) => file.verdict === "unknown");
+  const summary = files.length > 1
+    ? `${isSpaced ? "\n" : ""}${runText(report, page, options)}`
+    : "";
+  if (verdict === "holds") {
+    const passed = totals.unknown > 0 ? "No violation was found." : "No invariant is violated.";
+    return `${summary}\n${good(passed)}\n`;
+  }
+  if (verdict === "unknown" && files.every(({ triggered }) => triggered)) {
+    const advice = "Record what is asked for above, or pass --allow-unknown.";
+    return `${summary}\n${unsure("Unknown.")} ${advice}\n`;
+  }
+  return verdict === "violated" && next ? `${summary}\n${strong("Next")}  ${next}\n` : summary;
 }
 
 /** The summary of several traces. Each invariant has its worst verdict. */
@@ -202,11 +230,4 @@ const VERDICT_WORDS: Readonly<Record<Verdict | Outcome, readonly [string, keyof 
 export function verdictWord(verdict: Verdict | Outcome, style: Style): string {
   const [word, look] = VERDICT_WORDS[verdict];
   return style[look](word.padEnd(8));
-}
-
-/** Lists invariants with their statements and sources. */
-export function invariantListText(invariants: readonly InvariantStatement[], page: Page): string {
-  return invariants.map((one) =>
-    textOf([page.style.strong(titleOf(one)), ...statementLines(one, page)])
-  ).join("\n");
 }

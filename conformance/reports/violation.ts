@@ -83,7 +83,7 @@ export function titleOf({ id, code }: Pick<InvariantStatement, "id" | "code">): 
 }
 
 /** The statement of an invariant and its source, indented. */
-export function statementLines({ statement, source }: InvariantStatement, page: Page): string[] {
+function statementLines({ statement, source }: InvariantStatement, page: Page): string[] {
   return [
     ...indented(statement, page),
     ...source === "" ? [] : indented(`Source: ${source}`, page).map(page.style.faint),

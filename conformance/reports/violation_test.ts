@@ -39,8 +39,8 @@ const file: FileReport = {
 const linesOf = (more: Partial<FileReport>, style = PLAIN) =>
   violationLines(violationInTrace({ ...file, ...more }, invariant), { style, width: 80 });
 
-describe("explain", () => {
-  it("shows the invariant, the line, the premises and the contradiction", () => {
+describe("the text of a violation", () => {
+  it("a printed violation shows the invariant, the trace line, the facts and the conclusion", () => {
     assertEquals(linesOf({}), [
       "VIOLATED  ack-waits-for-vdl (C1)",
       "  A commit is acknowledged only once VDL has reached its SCN.",
@@ -58,11 +58,11 @@ describe("explain", () => {
     ]);
   });
 
-  it("says that a violation does not depend on wall clocks", () => {
+  it("a violation in a trace with wall clocks is said to hold for every possible event order", () => {
     assertStringIncludes(linesOf({ clock: "wall" }).at(-1)!, "in every order of events");
   });
 
-  it("colours words and never what is measured in columns", () => {
+  it("colour changes neither the text nor the alignment of a printed violation", () => {
     const plain = linesOf({}).join("\n");
     const colored = linesOf({}, COLORED).join("\n");
     // deno-lint-ignore no-control-regex

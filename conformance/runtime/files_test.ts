@@ -16,14 +16,14 @@ async function namesIn(folder: string): Promise<string[]> {
   return await Array.fromAsync(Deno.readDir(folder), ({ name }) => name);
 }
 
-Deno.test("a file is written whole, into a folder that is made if need be", () =>
+Deno.test("writing an output file creates its folder and leaves no temporary file", () =>
   inTempFolder(async (folder) => {
     await write(`${folder}/new/x.trace`);
     assertEquals(await Deno.readTextFile(`${folder}/new/x.trace`), TRACE);
     assertEquals(await namesIn(`${folder}/new`), ["x.trace"]);
   }));
 
-Deno.test("a name that ends in .gz is compressed", () =>
+Deno.test("an output file whose name ends in .gz is compressed", () =>
   inTempFolder(async (folder) => {
     await write(`${folder}/x.trace.gz`);
     await write(`${folder}/x.trace.gz`);
@@ -32,7 +32,7 @@ Deno.test("a name that ends in .gz is compressed", () =>
     assertEquals(await text, TRACE);
   }));
 
-Deno.test("a command that fails leaves the file that was there, and no other one", () =>
+Deno.test("a failed write keeps the old output file and leaves no temporary file", () =>
   inTempFolder(async (folder) => {
     const path = `${folder}/x.trace`;
     await write(path);
@@ -50,7 +50,7 @@ Deno.test("a command that fails leaves the file that was there, and no other one
     assertEquals(await namesIn(folder), ["x.trace"]);
   }));
 
-Deno.test("a file of another kind is never written over", () =>
+Deno.test("an output file never replaces an existing file of another kind", () =>
   inTempFolder(async (folder) => {
     const others: [OutputKind, string][] = [
       ["ledger of mutants", '{\n  "port": 80,\n  "workers": 2\n}'],
@@ -79,7 +79,7 @@ Deno.test("a file of another kind is never written over", () =>
     assertEquals(await Deno.readTextFile(path), TRACE);
   }));
 
-Deno.test("a link stays a link, and leads to the new file", () =>
+Deno.test("writing an output file through a symbolic link keeps the link and replaces its target", () =>
   inTempFolder(async (folder) => {
     await Deno.symlink("real.trace", `${folder}/link.trace`);
     await write(`${folder}/link.trace`, "# old\ntrace version=1 clock=order\n");
@@ -88,13 +88,25 @@ Deno.test("a link stays a link, and leads to the new file", () =>
     assertEquals((await Deno.lstat(`${folder}/link.trace`)).isSymlink, true);
   }));
 
-Deno.test("standard output is a file, too, and a device is written to as it is", async () => {
+Deno.test("an output file that is named without a folder is written in the current folder", () =>
+  inTempFolder(async (folder) => {
+    await Deno.mkdir(`${folder}/here`);
+    await Deno.symlink("real.trace", `${folder}/here/link.trace`);
+    const script = `import { writeOutput } from "${import.meta.resolve("./files.ts")}";
+      await writeOutput("link.trace", "trace", "new");`;
+    const args = ["eval", "--config", `${Deno.cwd()}/deno.json`, script];
+    await new Deno.Command(Deno.execPath(), { args, cwd: `${folder}/here` }).output();
+    assertEquals(await namesIn(folder), ["here"]);
+    assertEquals(await Deno.readTextFile(`${folder}/here/real.trace`), "new");
+  }));
+
+Deno.test("the output names - and /dev/stdout mean standard output, and /dev/null is accepted", async () => {
   assertEquals(await write("-"), TRACE);
   assertEquals(await write("/dev/stdout"), TRACE);
   assertEquals(await write("/dev/null"), "");
 });
 
-Deno.test("a path that cannot be written is refused before the work begins", () =>
+Deno.test("an output path that cannot be written is rejected before the work begins", () =>
   inTempFolder(async (folder) => {
     await Deno.writeTextFile(`${folder}/file`, "");
     await Deno.writeTextFile(`${folder}/kept`, TRACE, { mode: 0o444 });
@@ -121,14 +133,13 @@ const WRITERS: readonly (readonly [args: readonly string[], name: string])[] = [
   [["check", BROKEN, "--junit"], "x.xml"],
   [["verify", "--replay", "tiny/volume.creates", "--out"], "x.trace"],
   [["chart", "segment", "--out"], "x.mmd"],
-  [["chart", "segment", "--format", "json", "--out"], "x.json"],
 ];
 
-Deno.test("every command tries its file first, replaces its own, makes its folder, and gives standard output nothing else", () =>
+Deno.test("commands test an output file first, replace their own files, and keep stdout for `-` clean", () =>
   inTempFolder(async (folder) => {
     for (const [args, name] of WRITERS) {
-      const refused = await runCli(...args, `deno.json/${name}`);
-      assertEquals([refused.code, refused.out], [3, ""]);
+      const rejected = await runCli(...args, `deno.json/${name}`);
+      assertEquals([rejected.code, rejected.out], [3, ""]);
       const { code, out } = await runCli(...args, "-");
       const path = `${folder}/${name}`;
       await Deno.writeTextFile(path, out);
@@ -137,23 +148,15 @@ Deno.test("every command tries its file first, replaces its own, makes its folde
       await runCli(...args, `${folder}/new/${args[0]}/${name}`);
       assertEquals(await Deno.readTextFile(`${folder}/new/${args[0]}/${name}`), out);
     }
-    for (
-      const [name, kind] of [["ledger", "ledger of scopes"], [
-        "caught",
-        "ledger of mutants",
-      ]] as const
-    ) {
-      await write(
-        `${folder}/${name}`,
-        await Deno.readTextFile(`spec/${name === "caught" ? "catalogue" : "search"}/${name}.json`),
-      );
-      await tryOutput(`${folder}/${name}`, kind);
-    }
+    await write(`${folder}/ledger`, await Deno.readTextFile("spec/search/ledger.json"));
+    await tryOutput(`${folder}/ledger`, "ledger of scopes");
+    await write(`${folder}/caught`, await Deno.readTextFile("spec/mutants/caught.json"));
+    await tryOutput(`${folder}/caught`, "ledger of mutants");
     assertEquals((await runCli("verify", "tiny", "--out", "deno.json")).code, 3);
     assertMatch((await runCli("verify", ...MUTANT, "--all", "--out", "-")).out, /^trace /);
   }));
 
-Deno.test("no name of a file is taken for a bug, or drives the terminal", () =>
+Deno.test("`check` reports an invalid file name as bad input, and escapes control characters in names", () =>
   inTempFolder(async (folder) => {
     await Deno.symlink(".", `${folder}/folder.trace`);
     for (const name of ["deno.json/x", "x".repeat(300), folder]) {
@@ -164,7 +167,7 @@ Deno.test("no name of a file is taken for a bug, or drives the terminal", () =>
     assertEquals([out.includes("\x1b"), out.includes("/\\x1b\\x5b2J' --shrink")], [false, true]);
   }));
 
-Deno.test("a trace that a folder has under another name is not left out without a word", () =>
+Deno.test("`check` of a folder prints a note for a trace that it skips because of its extension", () =>
   inTempFolder(async (folder) => {
     for (const name of ["a.trace", "b.trace.1", ".hidden"]) await write(`${folder}/${name}`);
     await Deno.writeTextFile(`${folder}/notes.txt`, "trace the bug");
@@ -174,7 +177,7 @@ Deno.test("a trace that a folder has under another name is not left out without 
     ]);
   }));
 
-Deno.test("the model writes over its own traces, in each format, and over no recording", () =>
+Deno.test("`verify --out` overwrites an earlier counterexample, but never a recorded trace", () =>
   inTempFolder(async (folder) => {
     const verify = (name: string) =>
       runCli("verify", "--mutant", "ack-at-three", "--only", "D1", "--out", `${folder}/${name}`);

@@ -13,21 +13,21 @@ import {
 const shell = (script: string, timeouts = new Timeouts()) =>
   new ChildProcess("sh", { args: ["-c", script], name: "the shell", timeouts });
 
-Deno.test("a child that ignores the signal at first is sent it again", async () => {
+Deno.test("a child process that ignores the first stop signal is sent the signal again", async () => {
   const child = shell("trap '' QUIT; sleep 0.3; trap 'exit 0' QUIT; while :; do sleep 0.1; done");
   const began = performance.now();
   await child.end("SIGQUIT");
   assert(performance.now() - began < 5000, "it had to be killed");
 });
 
-Deno.test("a frozen child is ended by force", async () => {
+Deno.test("a child process that is frozen with SIGSTOP is killed when it must end", async () => {
   const child = shell("exec sleep 60");
   child.signal("SIGSTOP");
   await child.end();
   assertThrows(() => Deno.kill(child.pid, "SIGCONT"), Deno.errors.NotFound);
 });
 
-Deno.test("a child that ends by itself is a failure, with its standard error", async () => {
+Deno.test("an unexpected exit of a child process is an error that quotes its standard error", async () => {
   const timeouts = new Timeouts();
   const child = shell("echo 'disk full' >&2; exit 3", timeouts);
   await child.ended;
@@ -38,7 +38,7 @@ Deno.test("a child that ends by itself is a failure, with its standard error", a
   );
 });
 
-Deno.test("a child that was interrupted counts as an interrupt by the user", async () => {
+Deno.test("a child process that dies of SIGTERM counts as an interrupt by the user", async () => {
   const timeouts = new Timeouts();
   const child = shell("exec sleep 60", timeouts);
   child.signal("SIGTERM");
@@ -46,19 +46,19 @@ Deno.test("a child that was interrupted counts as an interrupt by the user", asy
   await assertRejects(() => timeouts.until("nothing", () => false), Interrupted);
 });
 
-Deno.test("a child that was asked to end is no failure", async () => {
+Deno.test("a child process that was asked to end is not reported as a failure", async () => {
   const timeouts = new Timeouts();
   await shell("exec sleep 60", timeouts).end();
   timeouts.check();
 });
 
-Deno.test("a program that cannot be started has no success", async () => {
+Deno.test("running a program that cannot be started returns a failure, and does not throw", async () => {
   for (const program of ["", "no-such-program", "deno.json/x"]) {
     assertEquals((await runToEnd(program, [])).success, false);
   }
 });
 
-Deno.test("a wait ends when what it waits for has come true", async () => {
+Deno.test("a wait for a condition polls until the condition is true", async () => {
   let asked = 0;
   await new Timeouts().until("the third question", () => {
     asked++;
@@ -67,12 +67,12 @@ Deno.test("a wait ends when what it waits for has come true", async () => {
   assertEquals(asked, 3);
 });
 
-Deno.test("a wait that takes too long says for what", async () => {
+Deno.test("a wait that times out names the condition in its error", async () => {
   const wait = new Timeouts().until("nothing", () => false, 0.01);
   await assertRejects(() => wait, ProcessError, "waited 0.01 s for nothing");
 });
 
-Deno.test("a failure elsewhere ends a wait, and the first failure is the one told", async () => {
+Deno.test("a pending wait fails with the first process failure that is reported", async () => {
   const timeouts = new Timeouts();
   const wait = timeouts.until("nothing", () => false);
   timeouts.fail(new ProcessError("node a1 ended"));
@@ -80,38 +80,38 @@ Deno.test("a failure elsewhere ends a wait, and the first failure is the one tol
   await assertRejects(() => wait, ProcessError, "node a1 ended");
 });
 
-Deno.test("a wait ends when the user interrupts it", async () => {
+Deno.test("a pending wait fails when the user interrupts the command", async () => {
   const stop = new AbortController();
   const wait = new Timeouts(stop.signal).until("nothing", () => false);
   stop.abort();
   await assertRejects(() => wait, Interrupted);
 });
 
-Deno.test("an error is explained by what went wrong elsewhere, even if that is told a moment later", async () => {
+Deno.test("a lost connection is reported as the server exit that is noticed a moment later", async () => {
   const timeouts = new Timeouts();
   const explained = timeouts.explain(new Error("connection lost"));
   timeouts.fail(new ProcessError("PostgreSQL ended"));
   await assertRejects(() => explained, ProcessError, "PostgreSQL ended");
 });
 
-Deno.test("an error that nothing else explains stays what it is", async () => {
+Deno.test("an error is rethrown unchanged if no child process has failed", async () => {
   await assertRejects(() => new Timeouts().explain(new Error("a mistake")), Error, "a mistake");
 });
 
-Deno.test("a process is stopped when every thread of it is", () => {
+Deno.test("a process counts as stopped only when all its threads are stopped", () => {
   assertEquals(allStopped("7 (deno) T 1 7\n8 (V8 Worker) T 1 7\n"), true);
   assertEquals(allStopped("7 (deno) T 1 7\n8 (V8 Worker) S 1 7\n"), false);
 });
 
-Deno.test("a process that is gone is not stopped", () => {
+Deno.test("a process that has exited does not count as stopped", () => {
   assertEquals(allStopped(""), false);
 });
 
-Deno.test("the name of a program cannot pass for its state", () => {
+Deno.test("a program name with parentheses is not mistaken for the state in /proc/PID/stat", () => {
   assertEquals(allStopped("7 (a) T b) S 1 7\n"), false);
 });
 
-Deno.test("a live process is seen to stop", async () => {
+Deno.test("a real process is detected as stopped after SIGSTOP", async () => {
   const child = new Deno.Command("sleep", { args: ["60"] }).spawn();
   try {
     assertEquals(await isStopped(child.pid), false);

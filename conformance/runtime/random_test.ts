@@ -6,12 +6,12 @@ const some = (seed: number, below: number, count: number) => {
   return Array.from({ length: count }, () => choose(below));
 };
 
-Deno.test("a seed makes the same choices again, another seed makes others", () => {
+Deno.test("the seeded random generator repeats its numbers for one seed, and differs for another", () => {
   assertEquals(some(7, 1000, 20), some(7, 1000, 20));
   assertNotEquals(some(7, 1000, 20), some(8, 1000, 20));
 });
 
-Deno.test("every choice below the bound comes up, and none at it", () => {
+Deno.test("the seeded random generator returns every number below its bound about equally often", () => {
   const counts = new Map<number, number>();
   for (const choice of some(1, 10, 10_000)) counts.set(choice, (counts.get(choice) ?? 0) + 1);
   assertEquals([...counts.keys()].sort((a, b) => a - b), [0, 1, 2, 3, 4, 5, 6, 7, 8, 9]);

@@ -13,11 +13,13 @@ import { countOf, type Io, printable } from "../cli/terminal.ts";
 /** The folder of the shards' reports, unless `--results` names another. */
 export const SHARD_FOLDER = "shards";
 
+/** The exit code that a job stands for, by name; `skipped` if the job checked nothing. */
+export type JobVerdict = Exclude<keyof typeof EXIT, "fault"> | "skipped";
+
 /** The result of one job: a trace, a scenario, a scope, a seed or a mutant. */
 export interface JobResult {
   readonly job: string;
-  /** The exit code that the job stands for, by name; `skipped` if the job checked nothing. */
-  readonly verdict: Exclude<keyof typeof EXIT, "fault"> | "skipped";
+  readonly verdict: JobVerdict;
   /** The explanation that `merge` prints if the job did not pass, without colour. */
   readonly text: string;
   /** The job's entry in the output of the command with `--json`. */
@@ -86,6 +88,12 @@ export async function openShard<Job>(
       io.err(`Wrote ${printable(path)}, the report of shard ${shard} of ${of}\n`);
     },
   };
+}
+
+/** The worst verdict of the jobs. A run whose jobs are all skipped has checked nothing. */
+export function verdictOfJobs(jobs: readonly JobResult[]): Exclude<JobVerdict, "skipped"> {
+  const order = ["unreadable", "violated", "unknown", "holds"] as const;
+  return order.find((worst) => jobs.some(({ verdict }) => verdict === worst)) ?? "unknown";
 }
 
 function parseShard(text: string, jobs: number): { shard: number; of: number } {

@@ -3,14 +3,14 @@ import { describe, it } from "@std/testing/bdd";
 import { assign } from "xstate";
 import { verify } from "../../spec/verification.ts";
 import { capturedIo } from "../cli/terminal.ts";
+import { writeCounterexample } from "../searches/counterexamples.ts";
+import { mutantNamed } from "../searches/names.ts";
 import { inTempFolder, runCli } from "../testing/commands.ts";
-import { writeCounterexamples } from "./replay.ts";
-import { mutantNamed } from "./scopes.ts";
 
 const COMMIT = "volume.creates,writer.allocates,a1.stores.1,b1.stores.1,a1.acks.1,b1.acks.1";
 
 describe("verify --replay", () => {
-  it("tells each step with what it shows, and exits with 0 where no invariant breaks", async () => {
+  it("`verify --replay` prints each step with its events, and exits with 0 without a violation", async () => {
     const { code, out, err } = await runCli("verify", "--replay", `tiny/${COMMIT}`);
     assertEquals([code, err], [0, ""]);
     assertMatch(out, /^tiny {2}Small enough to count by hand/);
@@ -22,7 +22,7 @@ describe("verify --replay", () => {
     );
   });
 
-  it("reads the scope from the path, from the command line, or from both", async () => {
+  it("`verify --replay` takes the scope from the path, from an argument, or from a URL", async () => {
     const whole = await runCli("verify", "--replay", `tiny/${COMMIT}`);
     assertEquals(await runCli("verify", "tiny", "--replay", COMMIT), whole);
     assertEquals(await runCli("verify", "tiny", "--replay", `tiny/${COMMIT}`), whole);
@@ -30,15 +30,15 @@ describe("verify --replay", () => {
     assertEquals(await runCli("verify", "--replay", address), whole);
   });
 
-  it("tells every invariant that breaks, where it breaks, and exits with 1", async () => {
+  it("`verify --replay` marks the step that violates an invariant, and exits with 1", async () => {
     const path = "volume.creates,writer.allocates,writer.allocates,a1.stores.2";
     const { code, out } = await runCli("verify", "--replay", `tiny/scl-is-the-highest-lsn/${path}`);
     assertEquals(code, 1);
     assertMatch(
       out,
-      /^ {3}4 {2}a1\.stores\.2 +store seg=a1 lsn=2\n.*scl.*\n +VIOLATED {2}\S+ \(L2a\): a1/m,
+      /^ {3}4 {2}a1\.stores\.2 +store seg=a1 lsn=2\n.*scl.*\n +\^ violates \S+ \(L2a\)$/m,
     );
-    assertMatch(out, /^VIOLATED {2}\S+ \(L2a\) on this path of 4 steps; \d+ invariants/m);
+    assertMatch(out, /^VIOLATED {2}\S+ \(L2a\)\n[^]+Why +a1 /m);
     const alone = await runCli(
       "verify",
       "--replay",
@@ -49,7 +49,7 @@ describe("verify --replay", () => {
     assertEquals(alone.code, 0);
   });
 
-  it("is plain data with --json", async () => {
+  it("`verify --replay --json` prints each step with its events and violations", async () => {
     const { code, out } = await runCli("verify", "--replay", `tiny/${COMMIT}`, "--json");
     assertEquals(code, 0);
     const { scope, path, steps } = JSON.parse(out);
@@ -61,13 +61,13 @@ describe("verify --replay", () => {
     });
   });
 
-  it("of no steps shows that nothing happened", async () => {
+  it("`verify --replay` accepts an empty path", async () => {
     const { code, out } = await runCli("verify", "tiny", "--replay", "");
     assertEquals(code, 0);
     assertStringIncludes(out, "No invariant is violated on this path of 0 steps");
   });
 
-  it("writes the path as a trace that check reads, and as a diagram", async () => {
+  it("`verify --replay --out` writes the path as a trace that `check` reads, and as a diagram", async () => {
     await inTempFolder(async (folder) => {
       const files = ["trace", "jsonl", "mmd"].map((form) => `${folder}/path.${form}`);
       const outs = files.flatMap((file) => ["--out", file]);
@@ -118,7 +118,7 @@ describe("verify --replay", () => {
       ],
     ] as const
   ) {
-    it(`rejects ${args.join(" ")}`, async () => {
+    it(`\`verify ${args.join(" ")}\` is rejected with exit code 3`, async () => {
       const { code, out, err } = await runCli("verify", ...args);
       assertEquals([code, out], [3, ""]);
       assertStringIncludes(err, message);
@@ -127,7 +127,7 @@ describe("verify --replay", () => {
   }
 });
 
-Deno.test("a violation that no event shows is reported with a warning", () =>
+Deno.test("`verify` warns if a violation is visible in the model's states but not in its trace", () =>
   inTempFolder(async (folder) => {
     const mutant = {
       ...mutantNamed("volume-epoch-in-memory-only"),
@@ -135,7 +135,11 @@ Deno.test("a violation that no event shows is reported with a warning", () =>
     };
     const { io, written } = capturedIo();
     const out = [`${folder}/lost.trace`];
-    const [found] = await writeCounterexamples(verify("outage", { mutant }), { out }, io);
-    assertEquals([found!.files, found!.report], [out, undefined]);
-    assertMatch(written.err, /^warning: the states of the model violate L\w+: .*\n.*does not show/);
+    const run = verify("outage", { mutant });
+    const found = await writeCounterexample(run, run.exploration.violation!, { out }, io);
+    assertEquals(found.report, undefined);
+    assertMatch(
+      written.err,
+      /^Wrote .*lost.trace\nwarning: the states of the model violate L\w+: .*\n.*does not show/,
+    );
   }));

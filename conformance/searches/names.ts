@@ -3,14 +3,11 @@
  *
  * @module
  */
-import { encodeTrail } from "../../checker/mod.ts";
-import { allInvariants, type Invariant, type Mutant } from "../../spec/mod.ts";
+import type { Invariant, Mutant } from "../../spec/mod.ts";
 import { livenessMutants, mutants, scopes, smallScopes } from "../../spec/verification.ts";
 import { selectInvariants } from "../check/selection.ts";
 import { type NamedArguments, suggestion, unknownName, UsageError } from "../cli/command.ts";
 import { redoubt, shipped } from "../cli/installation.ts";
-import { type Page, wrap } from "../cli/terminal.ts";
-import { titleOf } from "../reports/violation.ts";
 
 /** All mutants: first the safety mutants, then the liveness mutants. */
 export const allMutants: readonly Mutant[] = [...mutants, ...livenessMutants];
@@ -49,11 +46,6 @@ export function invariantsAsked(
   return only && selectInvariants({ only });
 }
 
-/** The name and code of the invariant with this code. */
-export function titleOfCode(code: string): string {
-  return titleOf(allInvariants.find((one) => one.code === code) ?? { id: code, code });
-}
-
 /** Returns the named scopes. Default: the mutant's scope, or all scopes except the large ones. */
 export function scopesNamed(
   names: readonly string[],
@@ -61,41 +53,23 @@ export function scopesNamed(
 ): readonly string[] {
   const all = Object.keys(scopes);
   for (const name of names) if (!all.includes(name)) throw unknownName("scope", name, all);
-  const other = mutant && names.find((name) => scopes[name]!.kind !== scopes[mutant.scope]!.kind);
+  if (mutant === undefined) return names.length > 0 ? names : smallScopes;
+  const other = names.find((name) => scopes[name]!.kind !== scopes[mutant.scope]!.kind);
   if (other !== undefined) {
-    throw new UsageError(
-      `${mutant!.name} is a mutant of scopes such as ${
-        mutant!.scope
-      }, and ${other} has other machines`,
-    );
+    const made = `${mutant.name} is a mutant of scopes such as ${mutant.scope}`;
+    throw new UsageError(`${made}, and ${other} has other machines`);
   }
-  if (names.length > 0) return names;
-  return mutant ? [mutant.scope] : smallScopes;
+  return names.length > 0 ? names : [mutant.scope];
 }
 
-/** A scope, optionally with a mutant applied. */
-export interface ScopeVariant {
-  readonly scope: string;
-  readonly mutant?: Mutant | undefined;
-}
-
-/** Formats the name and summary of a scope or mutant. */
-export function scopeTitle({ scope, mutant }: ScopeVariant, { style, width }: Page): string[] {
-  const name = variantName({ scope, mutant });
-  const [first = "", ...more] = wrap(
-    `${name}  ${mutant?.summary ?? scopes[scope]!.summary}`,
-    width,
-  );
-  return [style.strong(name) + first.slice(name.length), ...more.map((line) => `  ${line}`)];
-}
-
-/** Returns a name such as `tiny` or `tiny, mutant vdl-is-vcl`. */
-export function variantName({ scope, mutant }: ScopeVariant): string {
-  return mutant ? `${scope}, mutant ${mutant.name}` : scope;
-}
-
-/** Returns the command line that replays a path. */
-export function replayCommand({ scope, mutant }: ScopeVariant, path: readonly string[]): string {
-  const variant = mutant ? { variant: mutant.name } : {};
-  return `${redoubt("verify")} --replay ${encodeTrail({ system: scope, ...variant, path })}`;
+/** Like {@link scopesNamed}, for a check that only applies to the storage. */
+export function storageScopesNamed(
+  names: readonly string[],
+  mutant: Mutant | undefined,
+  option: string,
+): readonly string[] {
+  const named = scopesNamed(names, mutant);
+  const other = named.find((name) => scopes[name]!.kind !== "storage");
+  if (other === undefined) return named;
+  throw new UsageError(`${option} checks the storage, and scope ${other} has none`);
 }

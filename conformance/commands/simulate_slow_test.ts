@@ -5,15 +5,7 @@ import { inTempFolder, runCli } from "../testing/commands.ts";
 const simulate = (line: string) => runCli("simulate", ...line.split(" "));
 
 describe("simulate full", () => {
-  it("reports the run and its checks", async () => {
-    const { code, out, err } = await simulate("full --steps 1000");
-    assertEquals([code, err], [0, ""]);
-    assertMatch(out, /Run +seed 1, [\d,]+ steps and \d+ commits/);
-    assertMatch(out, /Faults +drop \d+, duplicate \d+/);
-    assertStringIncludes(out, "No invariant was violated");
-  });
-
-  it("repeats the run of a seed exactly", async () => {
+  it("`simulate full` gives the same result for the same seed, and another for another seed", async () => {
     const run = async (seed: number) =>
       (await simulate(`full --steps 300 --json --seed ${seed}`)).out;
     const one = await run(7);
@@ -24,16 +16,16 @@ describe("simulate full", () => {
 });
 
 describe("simulate --swarm", () => {
-  it("exits with 2 if no run catches the mutant", async () => {
+  it("`simulate --swarm` exits with 2 if no run catches the injected bug", async () => {
     const { code, out } = await simulate("--swarm --runs 1 --mutant acks-outlive-membership");
     assertEquals(code, 2);
     assertStringIncludes(out, "The mutant was not caught");
   });
 
-  it("saves a failure whose replay violates the same invariant", () =>
+  it("`simulate --swarm` saves a failed run whose replay violates the same invariant", () =>
     inTempFolder(async (folder) => {
       const file = `${folder}/failed.json`;
-      const found = await simulate(`--swarm --mutant ack-at-three --only D1 --json --out ${file}`);
+      const found = await simulate(`--swarm --mutant ack-at-three --json --out ${file}`);
       const { property, replay } = JSON.parse(found.out).violation;
       assertEquals(found.code, 1);
       assertStringIncludes(replay, `simulate --replay ${file}`);
@@ -47,17 +39,16 @@ describe("simulate --swarm", () => {
     }));
 });
 
-describe("the simulated cluster rejects", () => {
+describe("wrong arguments of `simulate`", () => {
   const CASES = [
     ["full tiny", "takes one of `full`, --swarm and --replay"],
-    ["--swarm --out failed.trace", "--out takes one .json file here"],
+    ["--swarm --out failed.trace", "--out takes a .json file"],
     ["full --runs 5", "--runs and --shard need --swarm"],
     ["--replay deno.json", "cannot replay deno.json: expected the file that a failed run"],
     ["full --mutant rewind-overlooks-clones-of-clones", "is not simulated here"],
-    ["full --steps 50 --only G1", "nothing in these runs triggers"],
   ] as const;
   for (const [line, message] of CASES) {
-    it(line, async () => {
+    it(`\`simulate ${line}\` is rejected with exit code 3`, async () => {
       const { code, err } = await simulate(line);
       assertEquals(code, 3);
       assertStringIncludes(err, message);

@@ -1,0 +1,18 @@
+import { assertEquals, assertMatch } from "@std/assert";
+import { runCli } from "../testing/commands.ts";
+
+Deno.test("`compare --out` prints the tables, and replaces an old chart with the one in the reference", async () => {
+  const chart = await Deno.readTextFile(
+    new URL("../../docs/reference/comparison.svg", import.meta.url),
+  );
+  const file = await Deno.makeTempFile({ suffix: ".svg" });
+  try {
+    await Deno.writeTextFile(file, chart.slice(0, 200));
+    const { code, out } = await runCli("compare", "--out", file);
+    assertEquals(code, 0);
+    assertMatch(out, /^ {2}Aurora +\d/m);
+    assertEquals(await Deno.readTextFile(file), chart);
+  } finally {
+    await Deno.remove(file);
+  }
+});

@@ -1,0 +1,12 @@
+import { assertEquals, assertMatch } from "@std/assert";
+import { runCli } from "../testing/commands.ts";
+
+Deno.test("`import` turns the logs of a Raft cluster into a trace with a SQL mapping", async () => {
+  const { code, out, err } = await runCli(
+    "import",
+    "docs/examples/raft/mapping.sql",
+    "docs/examples/raft",
+  );
+  assertEquals([code, err], [0, ""]);
+  assertMatch(out, /^trace version=2 [^]*\nstore [^]*\ncommit-acked /);
+});

@@ -1,0 +1,206 @@
+/**
+ * Formats the results of runs of the simulated cluster.
+ *
+ * @module
+ */
+import type { InvariantStatement, Mutant } from "../../spec/mod.ts";
+import {
+  describeDraw,
+  type Draw,
+  type Failure,
+  type Outcome,
+  type RunOptions,
+  STALLED,
+} from "../../spec/simulation/mod.ts";
+import { type FileReport, violatedIn } from "../check/report.ts";
+import {
+  countOf,
+  formatCount,
+  labelled,
+  labelledRows,
+  type Page,
+  type Row,
+  textOf,
+  wrap,
+} from "../cli/terminal.ts";
+import { obeyedLines, ruleNamed, sumOfChecks } from "./rules.ts";
+import { checkRows } from "./safety.ts";
+import { invariantWithCode, titleLines } from "./scopes.ts";
+import { verdictLines } from "./text.ts";
+import { type Violation, violationInTrace, violationLines } from "./violation.ts";
+
+/** One seed of a simulation. It has no outcome if its system lacks the machines to check. */
+export interface TriedSeed {
+  readonly seed: number;
+  readonly outcome: Outcome | undefined;
+}
+
+/** The results of one or more simulated runs. */
+export interface Simulation extends Pick<RunOptions, "mutant" | "rules"> {
+  /** The seeds in the order in which they ran. Only the last one can have failed. */
+  readonly tried: readonly TriedSeed[];
+  /** The run that failed, after shrinking. */
+  readonly shrunk: Outcome | undefined;
+  /** The details of a run of the full system. Absent for a swarm. */
+  readonly full?: {
+    readonly commits: number;
+    readonly path: readonly string[];
+    readonly seconds: number;
+  };
+}
+
+/** The contents of the JSON file from which `--replay` repeats a failed run. */
+export interface SavedRun {
+  readonly simulation: Draw;
+  readonly mutant?: string;
+  readonly rules?: true;
+  readonly path: readonly string[];
+}
+
+/** The maximum number of steps to print for a failing run. */
+const MAX_STEPS_SHOWN = 40;
+
+const PROGRESS: InvariantStatement = {
+  id: STALLED,
+  code: STALLED,
+  statement: "Once all faults have ended, every volume commits again.",
+  source: "",
+};
+
+const TITLES = {
+  full: "Two groups of six, on which every mechanism and every fault may occur.",
+  swarm: "Each seed draws a system, its features and its faults.",
+};
+
+const NOT_CAUGHT = "The mutant was not caught: no run reached its fault. Try other seeds, or more.";
+
+/** The kind of a simulation. */
+export function simulationName({ full }: Simulation): keyof typeof TITLES {
+  return full ? "full" : "swarm";
+}
+
+function outcomesOf({ tried }: Simulation): Outcome[] {
+  return tried.flatMap(({ outcome }) => outcome ?? []);
+}
+
+function stepsOf(simulation: Simulation): number {
+  return outcomesOf(simulation).reduce((sum, { steps }) => sum + steps, 0);
+}
+
+/** Formats a simulation. `replay` is the command that replays its failed run, if there is one. */
+export function simulationText(
+  simulation: Simulation,
+  replay: string | undefined,
+  page: Page,
+): string {
+  const { mutant, tried, shrunk } = simulation;
+  const name = simulationName(simulation);
+  const lines = [
+    ...titleLines(name, mutant?.summary ?? TITLES[name], page),
+    ...labelledRows(simulation.full ? fullRows(simulation) : swarmRows(simulation), page),
+  ];
+  if (shrunk?.failure === undefined) return textOf([...lines, ...passedLines(simulation, page)]);
+  const seed = `${tried.at(-1)!.seed}, shrunk to ${describeDraw(shrunk.draw)}`;
+  const steps: Row[] = [["Seed", seed], pathRow(shrunk.failure.path)];
+  const violation = { ...violationOf(shrunk.failure), steps, replay };
+  return textOf([...lines, "", ...violationLines(violation, page)]);
+}
+
+function fullRows({ tried, full }: Simulation): Row[] {
+  const { seed, outcome } = tried[0]!;
+  const { steps, draw } = outcome!;
+  const { commits, path, seconds } = full!;
+  const done = `${countOf(steps, "step")} and ${countOf(commits, "commit")}`;
+  const rate = formatCount(Math.round(steps / Math.max(seconds, 1e-3)));
+  return [
+    ["Bounds", describeDraw(draw)],
+    ["Run", `seed ${seed}, ${done}; ${seconds.toFixed(2)} s, ${rate} steps/s`],
+    ["Faults", faultsText(path)],
+  ];
+}
+
+/** How often each kind of fault or operator's request happened on a path. */
+function faultsText(path: readonly string[]): string {
+  const steps = Map.groupBy(path, (step) => step.split(" ")[0]);
+  return "drop duplicate cut crash destroy kill fail-over replace backtrack clone delete".split(" ")
+    .map((verb) => `${verb} ${formatCount(steps.get(verb)?.length ?? 0)}`).join(", ");
+}
+
+function swarmRows(simulation: Simulation): Row[] {
+  const { tried } = simulation;
+  const skipped = tried.length - outcomesOf(simulation).length;
+  const seeds = `${countOf(tried.length, "seed")} from ${tried[0]!.seed} to ${tried.at(-1)!.seed}`;
+  const text = `${seeds}, ${countOf(stepsOf(simulation), "step")}` +
+    (skipped > 0 ? `; ${formatCount(skipped)} skipped, which lack the machines to check` : "");
+  return [["Runs", text]];
+}
+
+function passedLines(simulation: Simulation, page: Page): string[] {
+  const { rules, mutant } = simulation;
+  const checks = sumOfChecks(outcomesOf(simulation));
+  const held = `No ${rules ? "rule of the proof" : "invariant"} was violated`;
+  const passed = `${held}, and every volume committed again once the faults had ended.`;
+  return [
+    ...rules
+      ? obeyedLines(checks, "events, each taken by one actor", false, page)
+      : verdictLines(checkRows(checks), page, { held: "unbroken" }),
+    "",
+    ...wrap(mutant ? NOT_CAUGHT : passed, page.width),
+  ];
+}
+
+function violationOf({ property, why }: Failure): Violation {
+  const invariant = property === STALLED
+    ? PROGRESS
+    : ruleNamed(property) ?? invariantWithCode(property);
+  return { invariant, argument: [["Why", why]] };
+}
+
+function pathRow(path: readonly string[]): Row {
+  const last = path.length > MAX_STEPS_SHOWN ? `, the last ${MAX_STEPS_SHOWN} of them` : "";
+  return ["Path", [`${countOf(path.length, "step")}${last}:`, ...path.slice(-MAX_STEPS_SHOWN)]];
+}
+
+/** Converts a simulation to the `--json` format. */
+export function simulationToJson(simulation: Simulation, replay: string | undefined): unknown {
+  const { mutant, tried, shrunk } = simulation;
+  const outcomes = outcomesOf(simulation);
+  return {
+    scope: simulationName(simulation),
+    mutant: mutant?.name,
+    runs: outcomes.length,
+    steps: stepsOf(simulation),
+    checks: sumOfChecks(outcomes),
+    violation: shrunk &&
+      { seed: tried.at(-1)!.seed, bounds: shrunk.draw, ...shrunk.failure, replay },
+  };
+}
+
+/**
+ * Formats the replay of a saved run.
+ *
+ * @param checked The result of checking the run's trace.
+ * @param failure A failure that no trace shows: a violated rule of the proof, or a stall.
+ */
+export function savedRunText(
+  saved: SavedRun,
+  checked: FileReport,
+  failure: Failure | undefined,
+  page: Page,
+): string {
+  const [first, ...others] = violatedIn(checked);
+  const isRule = failure !== undefined && ruleNamed(failure.property) !== undefined;
+  const violation = first && !isRule
+    ? violationInTrace(checked, first, others)
+    : failure && violationOf(failure);
+  const passed =
+    `No invariant is violated on this path, nor once the faults end: ${checked.verdict}.`;
+  return textOf([
+    ...labelled("Bounds", describeDraw(saved.simulation), page),
+    ...labelled("Mutant", saved.mutant ?? [], page),
+    "",
+    ...violation
+      ? violationLines({ ...violation, steps: [pathRow(saved.path)] }, page)
+      : wrap(passed, page.width),
+  ]);
+}

@@ -1,0 +1,128 @@
+/**
+ * Runs the simulated cluster: one long run, a swarm of short runs, or the replay of a saved run.
+ *
+ * @module
+ */
+import { readFile } from "node:fs/promises";
+import { FULL } from "../../model/simulation/mod.ts";
+import {
+  type Draw,
+  hasMachineOf,
+  replayDraw,
+  type RunOptions,
+  runPlan,
+  runSeed,
+  shrinkPath,
+  shrinkSeed,
+} from "../../spec/simulation/mod.ts";
+import { reasonOf, resultsAsJson, UsageError } from "../cli/command.ts";
+import { redoubt } from "../cli/installation.ts";
+import { countOf, formatCount, type Io, shellQuoted, statusLine } from "../cli/terminal.ts";
+import {
+  type SavedRun,
+  type Simulation,
+  simulationName,
+  type TriedSeed,
+} from "../reports/simulation.ts";
+import { readable, reportWritten, writeOutput } from "../runtime/files.ts";
+import { mutantNamed } from "./names.ts";
+
+/** Throws a {@link UsageError} if the mutant changes a machine that the simulation does not run. */
+export function assertIsSimulated({ mutant, rules }: RunOptions, isSwarm: boolean): void {
+  const draws: Draw[] = [{ plan: FULL }];
+  if (isSwarm && !rules) draws.push({ family: { volumes: {}, sharing: 1 } });
+  if (mutant === undefined || draws.some((draw) => hasMachineOf(draw, mutant))) return;
+  const instead = redoubt(`verify --mutant ${mutant.name}`);
+  throw new UsageError(
+    `${mutant.name} changes a machine that is not simulated here; try ${instead}`,
+  );
+}
+
+function stopwatch(): () => number {
+  const start = performance.now();
+  return () => (performance.now() - start) / 1000;
+}
+
+/** Simulates one long run of the cluster with every mechanism, up to either limit. */
+export function simulateFull(
+  seed: number,
+  { steps, seconds }: { readonly steps: number; readonly seconds: number },
+  options: RunOptions,
+  io: Io,
+): Simulation {
+  const progress = statusLine(io);
+  const passed = stopwatch();
+  let commits = 0;
+  let path: readonly string[] = [];
+  const outcome = runPlan(FULL, seed, (run) => {
+    commits = run.cluster.commits;
+    path = run.path;
+    progress.show(() => `full  ${formatCount(path.length)} steps  ${countOf(commits, "commit")}`);
+    return path.length < steps && passed() < seconds;
+  }, options);
+  progress.done();
+  const full = { commits, path, seconds: passed() };
+  const shrunk = outcome.failure && shrinkPath(outcome, options);
+  return { ...options, tried: [{ seed, outcome }], shrunk, full };
+}
+
+/** Simulates one short run for each seed, up to the first failure or the time limit. */
+export function simulateSwarm(
+  seeds: Iterable<number>,
+  seconds: number,
+  options: RunOptions,
+  io: Io,
+): Simulation {
+  const progress = statusLine(io);
+  const passed = stopwatch();
+  const tried: TriedSeed[] = [];
+  for (const seed of seeds) {
+    progress.show(() => `swarm  seed ${formatCount(seed)}  ${passed().toFixed(0)} s`);
+    const outcome = runSeed(seed, options);
+    tried.push({ seed, outcome });
+    if (outcome?.failure || passed() >= seconds) break;
+  }
+  const { seed, outcome } = tried.at(-1)!;
+  progress.show(() => `swarm  shrinking seed ${seed}`);
+  const shrunk = outcome?.failure && shrinkSeed(seed, outcome, options);
+  progress.done();
+  return { ...options, tried, shrunk };
+}
+
+/** Saves the failed run of a simulation, and returns the command that replays it. */
+export async function saveFailedRun(
+  simulation: Simulation,
+  out: string | undefined,
+  io: Io,
+): Promise<string> {
+  const { mutant, rules, tried, shrunk } = simulation;
+  const file = out ?? `counterexamples/${simulationName(simulation)}-${tried.at(-1)!.seed}.json`;
+  const saved: SavedRun = {
+    simulation: shrunk!.draw,
+    ...mutant && { mutant: mutant.name },
+    ...rules && { rules },
+    path: shrunk!.failure!.path,
+  };
+  await writeOutput(file, "simulated run", resultsAsJson(saved), io);
+  reportWritten([file], io);
+  return redoubt(`simulate --replay ${shellQuoted(file)}`);
+}
+
+/** Reads a saved run and replays it. Throws a {@link UsageError} if that is impossible. */
+export async function replaySavedRun(
+  file: string,
+): Promise<ReturnType<typeof replayDraw> & { saved: SavedRun }> {
+  const text = await readable(file, readFile(file, "utf8"));
+  try {
+    const saved: SavedRun = JSON.parse(text);
+    const { simulation, mutant, rules, path } = saved;
+    if (!(simulation instanceof Object) || !Array.isArray(path)) {
+      throw new TypeError("expected the file that a failed run has written");
+    }
+    const options = { mutant: mutant === undefined ? mutant : mutantNamed(mutant), rules };
+    const replay = replayDraw(simulation, path, options);
+    return { saved, ...replay };
+  } catch (cause) {
+    throw new UsageError(`cannot replay ${file}: ${reasonOf(cause)}`, { cause });
+  }
+}
