@@ -155,7 +155,7 @@ const WALKS: Tests = {
     await sees(page, ".charts h2", "c2");
     await sees(page, ".sheet .refuses", "isNew");
     assertEquals(await page.locator("tspan.taken").allTextContents(), ["store"]);
-    await sees(page, ".refusing", /isNew.*taken once/);
+    await sees(page, ".refusing", /isNew.*stored once/);
   },
   async "arrow keys step through a tutorial in the web explorer while its menu has the focus"(
     page,
