@@ -38,8 +38,8 @@ commit-acked txn=t1 scn=2 t=60
 store seg=b lsn=2 t=70
 `);
 
-describe("shrink", () => {
-  it("keeps the first violation, and no line that it does not need", async () => {
+describe("shrinking a violating trace", () => {
+  it("a shrunk trace has the same first violation, and no line that could be removed", async () => {
     const lines = brokenLog(7);
     const { lines: small, isMinimal } = shrink(lines, invariants)!;
     const expected = await firstViolation(lines);
@@ -54,14 +54,14 @@ describe("shrink", () => {
     }
   });
 
-  it("does not blame another record by removing its stores", () => {
+  it("shrinking a trace does not move the violation to another record by removing its stores", () => {
     for (const clock of ["clock=order", "clock=wall error=1"]) {
       const { lines } = shrink(twoRecords(clock), selectInvariants({ only: ["C2"] }))!;
       assertEquals(lines.slice(3).map(({ line }) => line), [6, 9, 10]);
     }
   });
 
-  it("has no result without a violation", () => {
+  it("shrinking a trace that has no violation returns no result", () => {
     assertEquals(shrink(twoRecords("clock=order").slice(0, 9), invariants), undefined);
   });
 });

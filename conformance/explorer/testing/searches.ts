@@ -16,7 +16,7 @@ async function searchIn(page: Page, address: string): Promise<void> {
   await click(page, "Search");
 }
 
-export async function find(page: Page, condition: string): Promise<void> {
+async function find(page: Page, condition: string): Promise<void> {
   await page.getByLabel("The shortest way to").fill(condition);
   await click(page, "Find");
 }
