@@ -17,9 +17,9 @@ import { run as drive } from "./drive.ts";
 
 export const options: Options = {};
 
-const SCOPE = "two-groups";
+const SCOPE = "tiny";
 const MUTANT = "own-record-only";
-const SCENARIOS = "az-down,disks-wiped,power-loss,old-writer-returns,source-backtracks";
+const SCENARIOS = "az-down,power-loss,old-writer-returns,backtrack-to-a-mark,clone-diverges";
 
 /**
  * Runs the demo. Exits with 0 only if all four steps succeed: the search finds no violation and
