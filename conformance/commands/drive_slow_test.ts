@@ -1,6 +1,5 @@
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import { run } from "../cli.ts";
 import { temporaryFolder } from "../runtime/file_system.ts";
 import { runToEnd } from "../runtime/processes.ts";
 import { runCli } from "../testing/commands.ts";

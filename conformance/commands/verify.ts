@@ -5,7 +5,7 @@
  */
 import { encodeTrail } from "../../checker/mod.ts";
 import { invariantsFor } from "../../spec/mod.ts";
-import { scopes, systemOfScope, type Verification } from "../../spec/verification.ts";
+import { systemOfScope, type Verification } from "../../spec/verification.ts";
 import {
   EXIT,
   type ExitCode,

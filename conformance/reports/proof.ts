@@ -7,7 +7,6 @@ import {
   ASSUMPTIONS,
   NOT_PROVED,
   type Obligation,
-  obligations,
   PRESUPPOSITIONS,
   RULES,
   type Statement,

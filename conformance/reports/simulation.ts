@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { InvariantStatement, Mutant } from "../../spec/mod.ts";
+import type { InvariantStatement } from "../../spec/mod.ts";
 import {
   describeDraw,
   type Draw,

@@ -5,7 +5,6 @@
  */
 import { mkdir, mkdtemp, open, readdir, readlink, rename, rm, stat } from "node:fs/promises";
 import { reasonOf, UsageError } from "../cli/command.ts";
-import { redoubt } from "../cli/installation.ts";
 import { type Io, printable } from "../cli/terminal.ts";
 
 /** The name of standard input in reports. */

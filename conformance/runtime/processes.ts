@@ -25,11 +25,9 @@ export interface ChildProcessOptions extends Pick<ExecFileOptions, "uid" | "gid"
   readonly onStderr?: ((text: string) => void) | undefined;
 }
 
-/**
- * How many characters of standard error to keep and to show. A long stack trace may follow the
- * cause.
- */
+/** How many characters of standard error to keep. A long stack trace may follow the cause. */
 const STDERR_KEPT = 200_000;
+/** How many characters of standard error an error message quotes. */
 const STDERR_SHOWN = 2000;
 const RESIGNAL_MS = 500;
 const GENTLE_ATTEMPTS = 20;

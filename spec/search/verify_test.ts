@@ -1,5 +1,6 @@
 import { assertEquals, AssertionError, assertMatch, assertThrows } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
+import { verify } from "./verify.ts";
 import { randomWalk, walkPath } from "../../checker/mod.ts";
 import { parseLine, print } from "../../traces/mod.ts";
 import { allInvariants } from "../invariants/catalogue.ts";
@@ -171,4 +172,12 @@ describe("the trace events of other database designs", () => {
       assertEquals(events.map((event) => parseLine(print(event))), events);
     });
   }
+});
+
+Deno.test("the model checker reaches the same verdict with and without symmetry reduction", () => {
+  const reduced = verify("tiny");
+  const whole = verify("tiny", { symmetry: false });
+  assertEquals(whole.exploration.states, reduced.exploration.statesWithoutSymmetry);
+  assertEquals([whole.exploration.violations, whole.missing], [[], []]);
+  assertEquals([reduced.exploration.violations, reduced.missing], [[], []]);
 });
