@@ -87,8 +87,7 @@ describe("the model checker compared with other published state counts", () => {
     ["Stateright", lossyPingPong(5), 4094],
     ["Stateright", threads, 13], // cbe747b, examples/increment.rs
     ["Stateright, up to symmetry,", increment(2), 8],
-    // prismmodelchecker.org, case study "mutual"; bench/checker_bench.ts counts it with 5
-    // processes.
+    // prismmodelchecker.org, case study "mutual".
     ["PRISM", withoutSymmetry(pnueliZuck(3)), 2368],
     ["PRISM", withoutSymmetry(pnueliZuck(4)), 27_600],
     // OEIS A126285: partial functions of a set to itself, up to the names of its members.

@@ -1,6 +1,7 @@
 import { assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { explore } from "../search/breadth_first_search.ts";
+import { lamportMutex } from "../examples/lamport_mutex.ts";
 import { ewd998 } from "../examples/termination_detection.ts";
 import { twoPhaseCommit } from "../examples/two_phase_commit.ts";
 
@@ -16,4 +17,10 @@ it("the model checker's counts match TLC's for termination detection (EWD998) wi
   const { states, transitions, depth } = explore(ewd998(3));
   // TLC has many initial states. Here a move leads to each, adding one state and one level.
   assertEquals([states - 1, transitions, depth], [321_370, 2_808_396, 47]);
+});
+
+it("the model checker's counts match TLC's for Lamport's mutual exclusion with 3 processes", () => {
+  // TLA+ Examples, lamport_mutex/MCLamportMutex.cfg.
+  const { states, transitions, depth } = explore(lamportMutex(3, 6));
+  assertEquals([states, transitions + 1, depth + 1], [724_274, 2_729_079, 61]);
 });
