@@ -103,10 +103,11 @@ export async function run(args: string[], terminal: Io): Promise<ExitCode> {
   if (values.shrink) return await printShrunk(traces, how, values, io);
   const shard = await openShard(["check", ...args], values, traces, ({ name }) => name);
   const files: FileReport[] = [];
-  for (const trace of shard?.jobs ?? traces) {
+  const chosen = shard?.jobs ?? traces;
+  for (const trace of chosen) {
     const file = await checkFile(trace, how, io);
     files.push(file);
-    if (!values.json) printFile(file, traces.length === 1, values, io);
+    if (!values.json) printFile(file, chosen.length === 1, values, io);
   }
   const report = reportOf(files, values["allow-unknown"]);
   if (values.json) io.out(resultsAsJson(report));

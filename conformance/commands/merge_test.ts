@@ -31,6 +31,12 @@ describe("a shard of a command", () => {
       assertMatch(out, /3 of 3 shards, 3 jobs\n +violated +1 job: \S+acked_at_three.trace\n/);
     }));
 
+  it("a shard of one trace says which trace it checked, and how much", () =>
+    inTempFolder(async (folder) => {
+      const { out } = await cli(`${MIXED} --shard 1/3 --results ${folder}`);
+      assertEquals(out, (await cli(`check ${GOOD}`)).out);
+    }));
+
   for (
     const [line, code] of [
       [`check ${GOOD}`, 0],
