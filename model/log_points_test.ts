@@ -29,7 +29,7 @@ const chainAndHeld = fc.uniqueArray(fc.integer({ min: 1, max: 60 }), { maxLength
 
 const has = (held: readonly Link[], lsn: Lsn) => held.some((record) => record.lsn === lsn);
 
-describe("the computation of a segment's SCL", () => {
+describe("a segment's complete LSN (SCL) is the end of its unbroken chain of back-links", () => {
   it("the SCL computation follows back-links through LSNs that are not consecutive", () => {
     assertEquals(completeUpto(NO_LSN, odd), 107n);
   });
@@ -123,7 +123,7 @@ function holdsFor(check: (log: Stored[]) => void): void {
   fc.assert(fc.property(anyLog, check), { seed: 2018, numRuns: runs(1000) });
 }
 
-describe("the log points of random logs", () => {
+describe("on random logs, the computed PGCL, VCL and VDL match their definitions", () => {
   it("a group's complete LSN (PGCL) is the last record up to which all are on a write quorum", () => {
     holdsFor((log) => {
       const records = of(log, "pg1");
@@ -192,7 +192,7 @@ describe("the log points of random logs", () => {
   });
 });
 
-describe("log points computed from a starting LSN", () => {
+describe("VCL and VDL that are computed from a known durable LSN never fall below it", () => {
   it("VCL treats records at or below its starting LSN as durable", () => {
     const log = [{ lsn: 4n, pg: "pg1" }, { lsn: 5n, pg: "pg2" }];
     assertEquals(vclOf(log, (pg) => pg === "pg2" ? 5n : NO_LSN, 4n), 5n);
@@ -203,12 +203,10 @@ describe("log points computed from a starting LSN", () => {
   });
 });
 
-describe("the log points of an empty log", () => {
-  it("PGCL, VCL and VDL of an empty log are zero, or the starting LSN if one is given", () => {
-    assertEquals(pgclByRecord([], () => true), NO_LSN);
-    assertEquals([vclOf([], () => 9n), vdlOf([], 9n)], [NO_LSN, NO_LSN]);
-    assertEquals([vclOf([], () => 9n, 7n), vdlOf([], 9n, 7n)], [7n, 7n]);
-  });
+it("PGCL, VCL and VDL of an empty log are zero, or the starting LSN if one is given", () => {
+  assertEquals(pgclByRecord([], () => true), NO_LSN);
+  assertEquals([vclOf([], () => 9n), vdlOf([], 9n)], [NO_LSN, NO_LSN]);
+  assertEquals([vclOf([], () => 9n, 7n), vdlOf([], 9n, 7n)], [7n, 7n]);
 });
 
 /** Figure 3 of S18: what each segment holds. Odd LSNs belong to PG1, even ones to PG2. */
@@ -254,19 +252,19 @@ const pgclInFigure = (pg: PgId) =>
 const byScl = (pg: PgId) =>
   pgclByScl(Object.fromEntries([..."ABCDEF"].map((copy) => [copy, scl(pg, copy)])));
 
-describe("the log points in Figure 3 of the 2018 Aurora paper", () => {
-  it("the computed SCLs match Figure 3 of the 2018 Aurora paper", () => {
+describe("counting quorums per record reproduces the complete LSNs published in the 2018 Aurora paper", () => {
+  it("the SCL computation gives the values published for the example log of the 2018 Aurora paper", () => {
     const scls = (pg: PgId) => [..."ABCDEF"].map((copy) => scl(pg, copy));
     assertEquals(scls("pg1"), [101n, 105n, 107n, 103n, 103n, 101n]);
     assertEquals(scls("pg2"), [106n, 100n, 102n, 100n, 102n, 106n]);
   });
 
-  it("counting quorums per record gives the PGCLs and VCL of Figure 3 (Aurora 2018)", () => {
+  it("counting quorums per record gives the PGCLs and VCL published in the 2018 Aurora paper", () => {
     assertEquals([pgclInFigure("pg1"), pgclInFigure("pg2")], [103n, 104n]);
     assertEquals(vclOf(log, pgclInFigure), 104n);
   });
 
-  it("taking the fourth-highest SCL as PGCL gives VCL 103, not the 104 of Figure 3 (Aurora 2018)", () => {
+  it("deriving VCL from segments' SCLs alone gives a lower value than the 2018 Aurora paper publishes", () => {
     assertEquals([byScl("pg1"), byScl("pg2")], [103n, 102n]);
     assertEquals(vclOf(log, byScl), 103n);
   });
@@ -281,30 +279,30 @@ describe("the log points in Figure 3 of the 2018 Aurora paper", () => {
   });
 });
 
-describe("recovery of group 2 in Figure 3 (Aurora 2018) from each read quorum", () => {
+describe("recovery from a read quorum keeps a durable record only if it counts records as the writer did", () => {
   const quorums = subsetsOf("ABCDEF").filter((set) => set.length === 3);
   const highestScl = (copies: string) =>
     [...copies].map((copy) => scl("pg2", copy)).reduce((one, other) => one > other ? one : other);
   const union = (copies: string) =>
     completeUpto(0n, [...copies].flatMap((copy) => held("pg2", copy)));
 
-  it("recovering from the highest SCL loses a durable record of Figure 3 in 4 of 20 read quorums", () => {
+  it("a recovery that trusts the highest SCL in a read quorum can lose a record that 4 of 6 segments hold", () => {
     const found = quorums.filter((copies) => highestScl(copies) < pgclInFigure("pg2"));
     assertEquals(found.sort(), ["BCD", "BCE", "BDE", "CDE"]);
     assertEquals(found.map(highestScl), [102n, 102n, 102n, 102n]);
   });
 
-  it("recovering from the highest SCL is safe in Figure 3 if PGCL is also computed from SCLs", () => {
+  it("recovering to a read quorum's highest SCL loses nothing if durability was also judged by SCLs", () => {
     assertEquals(quorums.filter((copies) => highestScl(copies) < byScl("pg2")), []);
   });
 
-  it("recovering from the union of records keeps all durable records of Figure 3 in every read quorum", () => {
+  it("recovering from the union of a read quorum's records keeps every record that 4 of 6 segments hold", () => {
     assertEquals(quorums.length, 20);
     assertEquals(quorums.filter((copies) => union(copies) < pgclInFigure("pg2")), []);
   });
 });
 
-describe("worked examples of VCL and VDL", () => {
+describe("VDL advances only to the end of a mini-transaction whose earlier records are all durable", () => {
   it("a log complete to LSN 1007 with consistency points 900, 1000 and 1100 has VDL 1000", () => {
     const records = Array.from({ length: 1100 }, (_, i): RedoRecord => ({
       lsn: BigInt(i + 1),

@@ -32,7 +32,7 @@ const lists = records.map((record) => [record]);
 const lsns = [1n, 2n];
 const workload = [[{ pg: "1", commits: "T1" }], [{ pg: "1" }, { pg: "2", commits: "T2" }]];
 
-describe("the machines of a volume", () => {
+describe("the state machines of a volume are deterministic and cover all of their events", () => {
   const members = {
     pg: ["1"],
     membership: [2],
@@ -162,7 +162,7 @@ describe("the machines of a volume", () => {
   });
 });
 
-describe("the machines of database instances and clusters", () => {
+describe("the state machines of instances and clusters are deterministic and cover all of their events", () => {
   machineLaws(
     "reader",
     reader,
@@ -235,7 +235,7 @@ describe("the machines of database instances and clusters", () => {
   );
 });
 
-describe("the machines of backups", () => {
+describe("the state machines of backups are deterministic and cover all of their events", () => {
   const log = [{ ...records[0]!, time: 0 }];
   const image = { at: 0n, blocks: {} };
   const contents = [{ base: image, log, snapshots: { s1: image } }];
@@ -263,7 +263,7 @@ describe("the machines of backups", () => {
   machineLaws("clock", clock(2), eventsOf("tick mark"));
 });
 
-describe("the machines of clones and of growth", () => {
+describe("the state machines of cloning and growth are deterministic and cover all of their events", () => {
   const source = { log: [{ lsn: 1n, prev: 0n, page: "x", cpl: true }], vcl: 1n, vdl: 1n };
 
   machineLaws(

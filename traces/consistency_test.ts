@@ -208,25 +208,23 @@ Deno.test("the trace validator accepts a write to an undeclared group only if th
   assertThrows(() => follow(grows("geometry-epoch gepoch=1 volume=v", write)), TraceError);
 });
 
-describe("the node that recorded a trace line", () => {
-  for (
-    const [line, node] of [
-      ["store seg=a1 lsn=1 by=r", "r"],
-      ["store seg=a1 lsn=1", "a1"],
-      ["ack seg=a1 lsn=1 scl=1", "writer"],
-      ["write lsn=1 pg=p0 prev=0 txn=t1", "writer"],
-      ["commit-acked txn=t1", "client of t1"],
-      ["open instance=w2 role=writer", "w2"],
-      ["disk-loss node=a1", "a1"],
-      ["az-down az=A", "network"],
-    ] as const
-  ) {
-    it(`the trace line \`${line}\` counts as recorded by ${node}`, () =>
-      assertEquals(recorderOf(parseLine(line)!), node));
-  }
-});
+for (
+  const [line, node] of [
+    ["store seg=a1 lsn=1 by=r", "r"],
+    ["store seg=a1 lsn=1", "a1"],
+    ["ack seg=a1 lsn=1 scl=1", "writer"],
+    ["write lsn=1 pg=p0 prev=0 txn=t1", "writer"],
+    ["commit-acked txn=t1", "client of t1"],
+    ["open instance=w2 role=writer", "w2"],
+    ["disk-loss node=a1", "a1"],
+    ["az-down az=A", "network"],
+  ] as const
+) {
+  it(`the trace line \`${line}\` counts as recorded by ${node}`, () =>
+    assertEquals(recorderOf(parseLine(line)!), node));
+}
 
-describe("timestamps in a wall-clock trace", () => {
+describe("a wall-clock trace needs plausible timestamps that stay within its declared clock error", () => {
   const check = (error: string, ...lines: readonly string[]) => {
     const clocks = new TraceValidator("a.trace");
     const trace = ["trace version=1 clock=wall" + error, "declares kinds=vdl", ...lines, ""];

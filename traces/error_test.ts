@@ -186,7 +186,7 @@ Deno.test("the trace parser accepts a header, declarations, events and `end`, in
   ]);
 });
 
-Deno.test("the trace parser accepts polled event kinds, and other designs' kinds under their profile", () => {
+Deno.test("the trace parser accepts events declared as polled, and non-Aurora events if the header allows them", () => {
   const header = "trace version=2 clock=order profile=neighbours";
   const lines = [header, "declares kinds=decrypt polled=vdl", "vdl lsn=1", "decrypt key=k"];
   assertEquals(parse(lines.join("\n")).length, 4);

@@ -89,7 +89,7 @@ function matchesAndAgrees(first: string, other: string): boolean {
   return true;
 }
 
-Deno.test("the trace parser's fast path handles lines that differ only in numbers and names", () => {
+Deno.test("the trace parser's fast path agrees with the full grammar when a line's numbers and names change", () => {
   const pairs = anyEvent.chain((event) => fc.tuple(fc.constant(event), eventOfKind(event.kind)));
   const law = fc.property(pairs, fc.boolean(), ([event, donor], isHex) => {
     const other: Record<string, unknown> = { ...event };

@@ -64,7 +64,7 @@ const FROM_MANY_STATES: readonly (readonly [System, TlcCounts])[] = [
   [changRoberts(3), [137, 227, 10]],
 ];
 
-describe("the model checker compared with the published counts of TLC", () => {
+describe("the model checker reproduces the state counts that TLC publishes for example protocols", () => {
   const all = [
     ...FROM_ONE_STATE.map((row) => [...row, 0] as const),
     ...FROM_MANY_STATES.map((row) => [...row, 1] as const),
@@ -79,7 +79,7 @@ describe("the model checker compared with the published counts of TLC", () => {
   }
 });
 
-describe("the model checker compared with other published state counts", () => {
+describe("the model checker reproduces the state counts that other tools and authors publish", () => {
   const { symmetry: _, ...threads } = increment(2);
   const published: readonly (readonly [by: string, System, number])[] = [
     ["Stateright", pingPong(5), 11],
@@ -101,7 +101,7 @@ describe("the model checker compared with other published state counts", () => {
   }
 });
 
-describe("the model checker compared with Stateright's register examples", () => {
+describe("the model checker reproduces Stateright's results for replicated registers", () => {
   const registers = [
     [singleCopyRegister(1, 2), 1, 93, 3], // 4c38512, examples/single-copy-register.rs
     [abdRegister(2, 2), 2, 544, 11], // 70c7375, examples/linearizable-register.rs
@@ -118,7 +118,7 @@ describe("the model checker compared with Stateright's register examples", () =>
   }
 });
 
-describe("published counterexamples", () => {
+describe("the model checker finds the published counterexamples of faulty protocols", () => {
   const violations: readonly (readonly [System, StatePredicate, readonly string[]])[] = [
     [increment(2), (state) => isExact(state, 2), [
       "thread1.reads",
@@ -141,7 +141,7 @@ describe("published counterexamples", () => {
   }
 });
 
-describe("the safety properties of the example protocols", () => {
+describe("the model checker finds no safety violation in correct example protocols", () => {
   const sound = (isDetected: StatePredicate, count: number): StatePredicate => (state) =>
     !isDetected(state) || isTerminated(state, count);
   const hasOne = (name: string, is: (state: LocalState) => boolean): StatePredicate => (state) =>

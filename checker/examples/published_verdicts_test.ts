@@ -36,7 +36,7 @@ function verdictsOf(
   properties: readonly LivenessProperty[],
   cases: readonly Case[],
 ): void {
-  describe(`the liveness property "${title}"`, () => {
+  describe(`the liveness checker gives the known verdict on "${title}" under each fairness assumption`, () => {
     for (const [what, fairness, expected, lasso] of cases) {
       it(`the liveness property "${title}" ${expected === "holds" ? "holds" : "is violated"} ${what}`, () => {
         const { verdicts } = checkLiveness(system, { properties, fairness });

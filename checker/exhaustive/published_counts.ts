@@ -1,16 +1,14 @@
 import { assertEquals } from "@std/assert";
-import { describe, it } from "@std/testing/bdd";
+import { it } from "@std/testing/bdd";
 import { explore } from "../search/breadth_first_search.ts";
 import { lamportMutex } from "../examples/lamport_mutex.ts";
 import { ewd998 } from "../examples/termination_detection.ts";
 import { twoPhaseCommit } from "../examples/two_phase_commit.ts";
 
-describe("the model checker on two-phase commit", () => {
-  it("the model checker's counts match TLC's for two-phase commit with 7 resource managers", () => {
-    const { states, transitions, depth } = explore(twoPhaseCommit(7));
-    // TLC counts the first state as generated, and depth in states.
-    assertEquals([states, transitions + 1, depth + 1], [296_448, 2_744_706, 23]);
-  });
+it("the model checker's counts match TLC's for two-phase commit with 7 resource managers", () => {
+  const { states, transitions, depth } = explore(twoPhaseCommit(7));
+  // TLC counts the first state as generated, and depth in states.
+  assertEquals([states, transitions + 1, depth + 1], [296_448, 2_744_706, 23]);
 });
 
 it("the model checker's counts match TLC's for termination detection (EWD998) with 3 nodes", () => {

@@ -29,7 +29,7 @@ const count = (counter: string): StatePredicate => (state) =>
 const full = count("counter1");
 const neverTrue: StatePredicate = () => false;
 
-describe("the states in which a liveness goal is pending", () => {
+describe("the liveness checker searches for cycles only among states whose goal is still unmet", () => {
   const one = counters(1, 3);
   const is = (n: number): StatePredicate => (state) => state.local("counter1").context.count === n;
   // One counter to 3 has four states, the last of which is the goal.
@@ -45,7 +45,7 @@ describe("the states in which a liveness goal is pending", () => {
     [one, eventually("eventually true", () => true), "unknown", 0, 0],
   ];
   for (const [system, property, expected, states, parts] of cases) {
-    it(`the liveness check of "${property.name}" reports ${expected}, with ${states} pending states`, () => {
+    it(`the liveness checker answers "${expected}" for "${property.name}" after searching ${states} states for cycles`, () => {
       const options = { properties: [property], fairness: [weakEach("*")] };
       const { verdict, pendingStates, components } = checkLiveness(system, options).verdicts[0]!;
       assertEquals([verdict, pendingStates, components], [expected, states, parts]);
@@ -53,21 +53,19 @@ describe("the states in which a liveness goal is pending", () => {
   }
 });
 
-describe("the reuse of a state graph for liveness checks", () => {
-  it("one explored state graph answers liveness questions under different fairness assumptions", () => {
-    const ask = livenessChecker(counters(1, 3));
-    const stays = { properties: [eventuallyAlways("full", full)], fairness: [weakEach("*")] };
-    const assumed = stays;
-    const bare = { properties: stays.properties };
-    for (const question of [assumed, bare, assumed]) {
-      assertEquals(ask(question), checkLiveness(counters(1, 3), question));
-    }
-    assertEquals(ask(assumed).verdicts[0]?.verdict, "holds");
-    assertEquals(ask(bare).verdicts[0]?.verdict, "violated");
-  });
+it("one explored state graph answers liveness questions under different fairness assumptions", () => {
+  const ask = livenessChecker(counters(1, 3));
+  const stays = { properties: [eventuallyAlways("full", full)], fairness: [weakEach("*")] };
+  const assumed = stays;
+  const bare = { properties: stays.properties };
+  for (const question of [assumed, bare, assumed]) {
+    assertEquals(ask(question), checkLiveness(counters(1, 3), question));
+  }
+  assertEquals(ask(assumed).verdicts[0]?.verdict, "holds");
+  assertEquals(ask(bare).verdicts[0]?.verdict, "violated");
 });
 
-describe("liveness counterexamples", () => {
+describe("a liveness counterexample satisfies every fairness assumption that applies to it", () => {
   it("a liveness counterexample explains why it satisfies each fairness assumption", () => {
     const ring = tokenRing(2);
     const property = leadsTo(
@@ -115,7 +113,7 @@ describe("liveness counterexamples", () => {
   });
 });
 
-describe("the liveness checker", () => {
+describe("the liveness checker explores every state, and reports limits and faulty input clearly", () => {
   const properties = [eventually("full", full)];
 
   it("the liveness checker visits the same states and steps as a safety search without symmetry", () => {
@@ -190,7 +188,7 @@ function assumed(system: System, ...fairness: Fairness[]): readonly string[] {
 
 const three = counters(3, 1);
 
-describe("the selection of moves for fairness assumptions", () => {
+describe("a fairness assumption applies to exactly the moves that its pattern or rule selects", () => {
   const isNoFault = ({ fault }: Move) => !fault;
   const some = ["counter1.*", "counter3.increments"];
   const cases: readonly (readonly [System, Fairness, readonly string[]])[] = [
@@ -214,7 +212,7 @@ describe("the selection of moves for fairness assumptions", () => {
     ],
   ];
   for (const [system, fairness, assumptions] of cases) {
-    it(`the liveness checker lists its fairness assumptions as: ${assumptions.join(", ")}`, () =>
+    it(`the liveness checker expands a selection of moves into the assumptions: ${assumptions.join(", ")}`, () =>
       assertEquals(assumed(system, fairness), assumptions));
   }
 
@@ -234,7 +232,7 @@ describe("the selection of moves for fairness assumptions", () => {
     );
   });
 
-  it("fairness of a message that is not sent within the state limit is dropped, not an error", () => {
+  it("the liveness checker ignores fairness for a message that is not sent within the state limit", () => {
     const within = (maxStates: number) =>
       checkLiveness(twoPhaseCommit(1), {
         properties: [never],

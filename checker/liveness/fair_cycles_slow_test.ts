@@ -278,7 +278,7 @@ const kinds: readonly [what: string, cases: fc.Arbitrary<Case>, numRuns: number]
   ["a 4-cycle that has exits", roundAndOut(4), 100],
 ];
 
-describe("the liveness checker compared with a brute-force search", () => {
+describe("the liveness checker gives the same verdicts as a brute-force search on random graphs", () => {
   for (const [what, cases, numRuns] of kinds) {
     it(`the liveness checker agrees with a brute-force search on random graphs with ${what}`, () => {
       fc.assert(fc.property(cases, compare), { seed: 19720, numRuns });
@@ -314,7 +314,7 @@ const round = (thread: string) =>
   ["gets", "releases", "resets"].map((action) => `${thread}.${action}`);
 const starved = { stem: [], cycle: round("thread2") };
 
-describe("the validation of liveness counterexamples", () => {
+describe("a liveness counterexample is accepted only if it is possible, fair and violates its property", () => {
   it("a valid liveness counterexample is confirmed, with the reason why it is fair", () => {
     assertEquals(
       checkLasso(system, property, [weakEach("thread1.*"), weak("thread2.*")], starved),
@@ -331,14 +331,14 @@ describe("the validation of liveness counterexamples", () => {
     assertEquals(checkLasso(system, property, [], { stem: ["thread2.gets"], cycle: [] }), []);
   });
 
-  it("a liveness counterexample may meet its goal before the goal becomes pending again", () => {
+  it("a liveness counterexample is valid if it meets its goal once, but not when it is next required", () => {
     const again = leadsTo("again", is("thread1", "done"), is("thread1", "holding"));
     const path = { stem: ["thread1.gets", "thread1.releases"], cycle: [] };
     assertEquals(checkLasso(system, again, [], path), []);
     assertEquals(checkLasso(system, property, [], path), []);
   });
 
-  it("a cycle that meets a goal repeatedly but does not keep it refutes `eventuallyAlways`", () => {
+  it('a cycle that reaches a goal and leaves it again is a valid counterexample to "eventually always"', () => {
     const path = { stem: [], cycle: round("thread1") };
     assertEquals(checkLasso(system, free, [weak("thread1.*")], path), [
       { assumption: "weak fairness of thread1.*", because: "taken" },

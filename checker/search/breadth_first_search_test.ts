@@ -34,43 +34,41 @@ function predicatesOf({ actors }: System): Record<string, StatePredicate> {
   );
 }
 
-describe("the model checker compared with a naive search", () => {
-  for (const example of smallExamples.filter((_, at) => at % sample(3, 1) === 0)) {
-    const system = withoutSymmetry(example);
-    it(`the model checker finds the same counts and path lengths as a naive search: ${system.name}`, () => {
-      const plain = plainExplore(system);
-      const always = predicatesOf(system);
-      const sometimes = Object.fromEntries(
-        Object.entries(always).map(([name, holds]) => [name, (at: GlobalState) => !holds(at)]),
-      );
-      const nearest = Object.entries(always).map(([name, holds]) => {
-        const found = [...plain.states.values()].find(({ state }) => !holds(globalStateIn(state)));
-        return [name, found?.path.length];
-      });
-      const options = { properties: stateProperties(always, sometimes), allViolations: true };
-      for (const each of [system, example]) {
-        const found = explore(each, options);
-        assertEquals(explore(each, options), found);
-        const paths = new Map(found.violations.map(({ property, path }) => [property, path]));
-        assertEquals(Object.keys(always).map((name) => [name, paths.get(name)?.length]), nearest);
-        assertEquals(
-          Object.entries(found.witnesses).map(([n, path]) => [n, path?.length]),
-          nearest,
-        );
-        for (const [name, path] of paths) {
-          assert(!always[name]!(globalStateIn(plainWalk(system, path).at(-1)!)));
-        }
-        assertEquals(found.checks["size is no multiple of 1000000000"], found.transitions + 1);
-      }
-      const { states, transitions, depth, terminalStates, complete } = explore(system);
-      assertEquals({ states, transitions, depth, terminalStates, complete }, {
-        ...plain,
-        states: plain.states.size,
-        complete: true,
-      });
+for (const example of smallExamples.filter((_, at) => at % sample(3, 1) === 0)) {
+  const system = withoutSymmetry(example);
+  it(`the model checker finds the same counts and path lengths as a naive search: ${system.name}`, () => {
+    const plain = plainExplore(system);
+    const always = predicatesOf(system);
+    const sometimes = Object.fromEntries(
+      Object.entries(always).map(([name, holds]) => [name, (at: GlobalState) => !holds(at)]),
+    );
+    const nearest = Object.entries(always).map(([name, holds]) => {
+      const found = [...plain.states.values()].find(({ state }) => !holds(globalStateIn(state)));
+      return [name, found?.path.length];
     });
-  }
-});
+    const options = { properties: stateProperties(always, sometimes), allViolations: true };
+    for (const each of [system, example]) {
+      const found = explore(each, options);
+      assertEquals(explore(each, options), found);
+      const paths = new Map(found.violations.map(({ property, path }) => [property, path]));
+      assertEquals(Object.keys(always).map((name) => [name, paths.get(name)?.length]), nearest);
+      assertEquals(
+        Object.entries(found.witnesses).map(([n, path]) => [n, path?.length]),
+        nearest,
+      );
+      for (const [name, path] of paths) {
+        assert(!always[name]!(globalStateIn(plainWalk(system, path).at(-1)!)));
+      }
+      assertEquals(found.checks["size is no multiple of 1000000000"], found.transitions + 1);
+    }
+    const { states, transitions, depth, terminalStates, complete } = explore(system);
+    assertEquals({ states, transitions, depth, terminalStates, complete }, {
+      ...plain,
+      states: plain.states.size,
+      complete: true,
+    });
+  });
+}
 
 const isNotFull = (state: GlobalState) => litresIn(state, "big") !== 5;
 
@@ -83,7 +81,7 @@ function firstOf(broken: readonly number[], isChecked: (property: number) => boo
     : { ...results, violation: { property, why: "so it is" } };
 }
 
-describe("violations that the model checker reports", () => {
+describe("the model checker reports the first violation of a property, wherever it occurs", () => {
   it("the model checker finds violations in the initial state and in terminal states", () => {
     const properties: Properties = {
       always: ["started", "hungry", "rested", "fed"],
@@ -122,7 +120,7 @@ describe("violations that the model checker reports", () => {
     assertEquals(checks, { one: 6, fine: 97, two: 6 });
   });
 
-  it("the model checker reports a repeated violation once, and a witness in the same step too", () => {
+  it("the model checker reports a violation only once, and still notes a goal reached in that step", () => {
     const properties: Properties = {
       always: ["no end"],
       sometimes: ["end"],
@@ -136,8 +134,8 @@ describe("violations that the model checker reports", () => {
   });
 });
 
-describe("the breadth-first search of the model checker", () => {
-  it("the model checker sums the check counts that a property reports for each step", () => {
+describe("the model checker's search keeps accurate counts, and stops at its limit or on a model error", () => {
+  it("the model checker's result totals how often each property was checked over all steps", () => {
     const properties: Properties = {
       always: ["nothing is spilt", "never asked"],
       sometimes: [],
@@ -212,7 +210,7 @@ describe("the breadth-first search of the model checker", () => {
   });
 });
 
-describe("the incremental search of the model checker", () => {
+describe("a state search that is advanced step by step builds the same graph as a full search", () => {
   it("a search that is advanced and inspected state by state ends like an uninterrupted search", () => {
     const properties = stateProperties({
       low: (state) => !JSON.stringify(state.local("counter1").context).includes("3"),
@@ -230,7 +228,7 @@ describe("the incremental search of the model checker", () => {
     }
   });
 
-  it("an incremental search numbers a successor -1 until that state is stored", () => {
+  it("a paused state search reports -1 as the id of a successor that it has not stored yet", () => {
     const search = startSearch(counters(2, 3));
     const next = () => search.neighbours(0).next.map(({ to }) => to);
     assertEquals([search.neighbours(0).parent, next()], [-1, [-1, -1]]);

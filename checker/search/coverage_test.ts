@@ -12,7 +12,7 @@ function coverageOf(subject: AnyStateMachine, ...types: string[]) {
   return { done: [...reached, ...taken], undone: [...unreached, ...never] };
 }
 
-describe("the coverage of one state chart", () => {
+describe("state chart coverage reports exactly the states and transitions that a search never exercised", () => {
   it("chart coverage lists the transitions never taken and the states never reached", () => {
     const lamp = machine({
       initial: "off",
@@ -105,7 +105,7 @@ describe("the coverage of one state chart", () => {
   });
 });
 
-describe("the chart coverage of a system of actors", () => {
+describe("state chart coverage of several actors counts only steps that happen, once for each machine", () => {
   const door = (id: string) =>
     machine({
       id,
@@ -152,7 +152,7 @@ describe("the chart coverage of a system of actors", () => {
   });
 });
 
-describe("the merged chart coverage of several searches", () => {
+it("merged coverage counts what any search exercised, and keeps the order of the chart", () => {
   const chart = (machine: string, taken: string[], never: string[]): ChartCoverage => ({
     machine,
     reached: taken,
@@ -161,17 +161,15 @@ describe("the merged chart coverage of several searches", () => {
     never,
   });
 
-  it("merged coverage counts what any search exercised, and keeps the order of the chart", () => {
-    assertEquals(
-      mergeCoverage([
-        [chart("a", ["x"], ["y", "z"]), chart("b", [], ["x"])],
-        [chart("a", ["z"], ["x", "y"])],
-      ]),
-      [
-        { machine: "a", reached: ["x", "z"], unreached: ["y"], taken: ["x", "z"], never: ["y"] },
-        chart("b", [], ["x"]),
-      ],
-    );
-    assertEquals(mergeCoverage([]), []);
-  });
+  assertEquals(
+    mergeCoverage([
+      [chart("a", ["x"], ["y", "z"]), chart("b", [], ["x"])],
+      [chart("a", ["z"], ["x", "y"])],
+    ]),
+    [
+      { machine: "a", reached: ["x", "z"], unreached: ["y"], taken: ["x", "z"], never: ["y"] },
+      chart("b", [], ["x"]),
+    ],
+  );
+  assertEquals(mergeCoverage([]), []);
 });

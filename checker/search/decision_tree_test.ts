@@ -78,8 +78,8 @@ function plainCounts(system: System, properties: Properties) {
   return { states: states.size, timesTaken, checks };
 }
 
-describe("the decision tree that finds enabled moves, compared with trying every move", () => {
-  it("the decision tree gives the same state, move and check counts as trying every move", () => {
+describe("caching enabled moves in a decision tree does not change the model checker's results", () => {
+  it("the model checker gives the same counts with its cache of enabled moves as without it", () => {
     let most = 0;
     fc.assert(
       fc.property(cases, (moves) => {
@@ -112,7 +112,7 @@ describe("the decision tree that finds enabled moves, compared with trying every
     assertEquals(most, TOP ** 2);
   });
 
-  it("the decision tree tolerates a projection that throws in states where no move reads it", () => {
+  it("the model checker's move cache tolerates a state accessor that throws where no move uses it", () => {
     const isLow = (state: LocalState) => number(state) < LOW;
     const half = (state: LocalState) => {
       if (!isLow(state)) throw new Error("only low numbers have a half");
@@ -160,8 +160,8 @@ function treeOfThree(most?: number) {
   return { tree, follow, learned: () => learned };
 }
 
-describe("the model checker's decision tree of cached moves", () => {
-  it("the decision tree caches a value on its second occurrence, for dense and sparse values", () => {
+describe("the model checker's move cache reuses repeated results and stays within its size limit", () => {
+  it("the model checker's move cache stops recomputing a result once it has seen its inputs twice", () => {
     const random = new Random(20261122);
     const { follow, learned } = treeOfThree();
     const values = Array.from({ length: 40 }, (_, n) => n < 20 ? n : random.next() >>> 12);
@@ -181,7 +181,7 @@ describe("the model checker's decision tree of cached moves", () => {
     assertEquals(learned(), before);
   });
 
-  it("the decision tree stays within its node limit, and recomputes what it cannot cache", () => {
+  it("the model checker's move cache stays within its size limit, and recomputes what does not fit", () => {
     const { tree, follow, learned } = treeOfThree(2);
     for (let round = 0; round < 3; round++) follow([5, 6, 7]);
     const before = learned();

@@ -2,7 +2,7 @@ import { assertEquals, assertThrows } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { Random } from "./random.ts";
 
-describe("the seeded random number generator", () => {
+describe("the random number generator gives a reproducible sequence for each valid seed", () => {
   const take = (seed: number, count: number) => {
     const random = new Random(seed);
     return Array.from({ length: count }, () => random.next());

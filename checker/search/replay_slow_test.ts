@@ -23,7 +23,7 @@ import type { GlobalState, System } from "../system/system.ts";
 import { plainSteps, plainWalk, printState } from "../testing/plain_search.ts";
 import { machine, smallExamples, withoutSymmetry } from "../testing/systems.ts";
 
-describe("the replay of a path through XState", () => {
+describe("replaying a path through XState reproduces its states and reports each step accurately", () => {
   it("replaying a path gives the same states, enabled moves and terminal flag as a naive walk", () => {
     const systems = fc.constantFrom(...smallExamples.map(withoutSymmetry));
     fc.assert(
@@ -125,7 +125,7 @@ describe("the replay of a path through XState", () => {
   });
 });
 
-describe("the replay of a step that is not enabled", () => {
+describe("replaying an impossible path stops with the reason why it cannot continue", () => {
   const door = machine({
     id: "door",
     initial: "shut",
@@ -179,7 +179,7 @@ describe("the replay of a step that is not enabled", () => {
   });
 });
 
-describe("the confirmation of counterexamples by replay", () => {
+describe("the model checker reports a counterexample only if a replay reproduces it", () => {
   const properties = stateProperties({
     fine: () => true,
     "never full": (state) => litresIn(state, "big") !== 5,
@@ -214,7 +214,7 @@ describe("the confirmation of counterexamples by replay", () => {
       [{ inTerminalState: true }, "its last state is not terminal"],
     ] as const
   ) {
-    it(`replay rejects a counterexample that is falsified with ${JSON.stringify(wrong)}`, () => {
+    it(`replay rejects a counterexample that was altered to claim ${JSON.stringify(wrong)}`, () => {
       const said = message({ ...found, ...wrong });
       assertEquals(
         said.split("does not: ")[1],
@@ -283,7 +283,7 @@ describe("the confirmation of counterexamples by replay", () => {
   });
 });
 
-describe("the text encoding of a path of moves", () => {
+describe("a path of moves is encoded as URL-safe text that decodes to the same path", () => {
   /** Well-formed Unicode strings, including characters that are special in shells and URLs. */
   const word = fc.string({ unit: "binary", maxLength: 12 });
   const special = [",", "/", "%", "#", "%2C", " ", 'ear.{"a":1}', "~", "'", "\n", "+"];

@@ -30,7 +30,7 @@ it("a sequence diagram highlights a violation in a note across the participants 
   assertEquals(ended()[1], "Note over a: safe is violated: lost");
 });
 
-describe("sequence diagrams as Mermaid text", () => {
+describe("a sequence diagram is rendered as valid, readable Mermaid text", () => {
   it("a Mermaid sequence diagram quotes its title and ends with a newline", () => {
     const text = toMermaid({ ...says(), title: 'say "hi": #1' });
     assertEquals(text, '---\ntitle: "say \\"hi\\": #1"\n---\nsequenceDiagram\n');

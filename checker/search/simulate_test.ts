@@ -14,7 +14,7 @@ import { assigns, machine } from "../testing/systems.ts";
 const never = (is: StatePredicate): Properties =>
   stateProperties({ "it never happens": (state) => !is(state) });
 
-describe("violations that random walks find", () => {
+describe("a random walk stops at a violation, shrinks it and checks that it can be reproduced", () => {
   const situations: readonly (readonly [System, StatePredicate])[] = [
     [dieHard, (state) => litresIn(state, "big") === 4],
     [peterson(false), (state) => isInside(state, "p1") && isInside(state, "p2")],
@@ -96,7 +96,7 @@ function timesTaken(system: System, options: SimulateOptions): number[] {
   return Object.values(simulate(system, { ...options, properties }).checks);
 }
 
-describe("random simulation of a system", () => {
+describe("a random simulation follows its seed, its move weights and its limits", () => {
   it("a simulation takes the same moves for the same seed, and other moves for another", () => {
     const run = (seed: number) => timesTaken(peterson(false), { seed, steps: 300, depth: 20 });
     assertEquals(run(5), run(5));

@@ -125,7 +125,7 @@ function search(system: System, sleeps: boolean, most?: number) {
   };
 }
 
-describe("the sleep sets of the model checker", () => {
+describe("partial-order reduction with sleep sets saves lookups without changing the states found", () => {
   let fewer = 0;
   const compare = (system: System) => {
     const whole = search(system, false);
@@ -161,7 +161,7 @@ describe("the sleep sets of the model checker", () => {
   });
 });
 
-describe("the independence relation of sleep sets", () => {
+it("two transitions that the model checker treats as independent never disable each other", () => {
   const times = { undisturbed: 0, disturbed: 0 };
 
   /** In up to 200 states, asserts that a transition survives any step that does not disturb it. */
@@ -191,10 +191,8 @@ describe("the independence relation of sleep sets", () => {
     }
   }
 
-  it("independent transitions change different actors, and one leaves the other enabled", () => {
-    smallExamples.forEach(tryPairs);
-    const options = { seed: 20261122, numRuns: sample(15, 100) };
-    fc.assert(fc.property(randomSystems(3, 3, 6), tryPairs), options);
-    assert(times.undisturbed > 1000 && times.disturbed > 1000, JSON.stringify(times));
-  });
+  smallExamples.forEach(tryPairs);
+  const options = { seed: 20261122, numRuns: sample(15, 100) };
+  fc.assert(fc.property(randomSystems(3, 3, 6), tryPairs), options);
+  assert(times.undisturbed > 1000 && times.disturbed > 1000, JSON.stringify(times));
 });

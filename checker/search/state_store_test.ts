@@ -7,8 +7,8 @@ import { sample } from "../testing/sample_size.ts";
 
 const number = fc.oneof(fc.nat(30), fc.nat(2 ** 30));
 
-describe("the table that interns pairs of numbers", () => {
-  it("the pair table gives pairs the same numbers as a reference `Map` does", () => {
+describe("the table that interns pairs of numbers gives each pair one stable id", () => {
+  it("the table that interns pairs of numbers assigns the same ids as a plain `Map`", () => {
     fc.assert(
       fc.property(fc.array(fc.tuple(number, number), { maxLength: 3000, size: "max" }), (given) => {
         const pairs = new PairTable();
@@ -24,7 +24,7 @@ describe("the table that interns pairs of numbers", () => {
     );
   });
 
-  it("the pair table keeps every pair as it grows, and millions take at most 17 bytes each", () => {
+  it("the table that interns pairs of numbers holds millions of them in at most 17 bytes each", () => {
     const pairs = new PairTable();
     const right = (left: number) => (left * 7919) % 65537;
     let most = 0;
@@ -62,7 +62,7 @@ it("a compressed state has one id and decodes exactly, whichever updates produce
   );
 });
 
-it("the compact parent links return each state's parent, for any number of children", () => {
+it("the model checker's compact state store returns each state's parent, however many children it has", () => {
   const families = fc.array(fc.tuple(fc.nat(3), fc.oneof(fc.nat(4), fc.nat(900))), {
     maxLength: 100,
     size: "max",

@@ -10,7 +10,7 @@ import { smallExamples, withoutSymmetry } from "../testing/systems.ts";
 import { randomWalk, walkPath } from "./walks.ts";
 import { sample } from "../testing/sample_size.ts";
 
-describe("walks along given moves or choices", () => {
+describe("a walk through a model follows XState's semantics and takes only enabled steps", () => {
   it("`randomWalk` and `walkPath` are deterministic, and visit the same states as XState itself", () => {
     const cases = fc.tuple(
       fc.constantFrom(...smallExamples.map(withoutSymmetry)),

@@ -182,7 +182,7 @@ function talks(symmetric: readonly string[], all: readonly string[]): fc.Arbitra
   });
 }
 
-describe("canonical states under symmetry reduction", () => {
+describe("symmetry reduction maps equivalent states to one canonical state, for groups of limited size", () => {
   for (const [title, [symmetric, symmetry]] of Object.entries(groups)) {
     const all = [...new Set([...symmetric, ...symmetry.flatMap(Object.keys)])];
     const renamings = allRenamings(all, symmetry);

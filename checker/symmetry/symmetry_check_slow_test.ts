@@ -44,7 +44,7 @@ function plainOrbits(system: System): number {
   return orbits;
 }
 
-describe("state counts under symmetry reduction", () => {
+describe("symmetry reduction visits one state of each equivalence class, and renames all of its data", () => {
   for (const system of symmetricExamples) {
     it(`symmetry reduction visits exactly one state of each equivalence class: ${system.name}`, () => {
       const reduced = explore(system);
@@ -110,7 +110,7 @@ const three = symmetricCounters(3, 2);
 const all = numberedNames("counter", 3);
 const countOf = (state: GlobalState, name: string): number => state.local(name).context.count;
 
-describe("declared symmetries", () => {
+describe("a declared symmetry is expanded to its full group, and an invalid one is detected", () => {
   const declare = (...symmetry: Renaming[]) => explore({ ...three, symmetry });
 
   it("declared renamings generate the right symmetry group, despite duplicates and identities", () => {
@@ -131,7 +131,7 @@ describe("declared symmetries", () => {
     assertThrows(() => explore({ ...three, actors }), ModelError, "are not interchangeable");
   });
 
-  it("the reference symmetry check detects that a ring's stations cannot be permuted freely", () => {
+  it("a brute-force symmetry check detects actors that are wrongly declared interchangeable", () => {
     const wrong = { ...tokenRing(4), symmetry: neighbourSwaps(numberedNames("station", 4)) };
     assertEquals(countOrbits(wrong).areAlike, false);
   });
@@ -166,7 +166,7 @@ function visits(unwelcome: string): System {
   };
 }
 
-describe("the detection of wrongly declared symmetries", () => {
+describe("the model checker rejects a declared symmetry only if the model treats the actors differently", () => {
   const refusal = (system: System, properties: Properties = stateProperties({})): string => {
     const { message, path } = assertThrows(() => explore(system, { properties }), ModelError);
     assertStringIncludes(message, "distinguishes actors that are declared interchangeable");
@@ -244,7 +244,7 @@ describe("the detection of wrongly declared symmetries", () => {
     assertEquals(explore(visits("nobody")).symmetry, 6));
 });
 
-describe("verdicts under symmetry reduction in random systems", () => {
+describe("symmetry reduction never silently changes a verdict on random systems", () => {
   /** Counts of each outcome, to confirm that the random cases cover all of them. */
   const times = { broken: 0, seen: 0, refused: 0, harmless: 0 };
 
@@ -282,7 +282,7 @@ describe("verdicts under symmetry reduction in random systems", () => {
     });
   }
 
-  it("the random symmetry tests include violations, witnesses, and accepted and rejected systems", () => {
+  it("the random systems that test symmetry reduction produce every kind of verdict and rejection", () => {
     for (const [what, count] of Object.entries(times)) assert(count > 25, `${what}: ${count}`);
   });
 });

@@ -24,7 +24,7 @@ const door = machine({
   },
 });
 
-describe("the model checker's cache of a machine's transitions", () => {
+describe("the model checker computes each transition once, and gives equal states and events one id", () => {
   const along = (...types: string[]) => statesAlong(new MachineTransitions(door), ...types);
 
   it("the model checker gives equal actor states one id, and different states different ids", () => {
@@ -72,7 +72,7 @@ const side = (name: string) => ({
   },
 });
 
-describe("XState history states in the model checker", () => {
+describe("the model checker treats XState history as part of a state, whatever order it was recorded in", () => {
   it("the model checker distinguishes states that differ only in their XState history", () => {
     const patient = machine({ ...side("a"), on: { "*": { guard: () => false } } });
     assertEquals(exploreAlone(patient, "a.off", "a.on", "a.turn").states, 2 + 2 + 4);
@@ -119,7 +119,7 @@ describe("XState history states in the model checker", () => {
   });
 });
 
-describe("XState final states in the model checker", () => {
+describe("the model checker follows XState's semantics for final states and built-in events", () => {
   const mortal = machine({
     initial: "alive",
     on: { tick: { actions: "tock" }, die: ".dead" },
@@ -183,26 +183,24 @@ it("the order of the fields in a machine's context does not create a new state",
 
 // XState pitfalls for a model checker: which state handles an event.
 
-describe("eventless XState transitions in the model checker", () => {
-  it("`always` transitions and raised events run within one step, with outputs in order", () => {
-    const chain = machine({
-      initial: "start",
-      states: {
-        start: { always: "a" },
-        a: { on: { go: { target: "b", actions: [raise({ type: "next" }), "said"] } } },
-        b: { always: { target: "c", actions: "passed" } },
-        c: { on: { next: { target: "d", actions: "moved" } } },
-        d: {},
-      },
-    });
-    assertEquals(valuesAlong(chain, "go"), ["a", "d"]);
-    const transitions = new MachineTransitions(chain);
-    const go = transitions.eventId({ type: "go" });
-    assertEquals(transitions.outputs(0, go).map(({ type }) => type), ["said", "passed", "moved"]);
+it("`always` transitions and raised events run within one step, with outputs in order", () => {
+  const chain = machine({
+    initial: "start",
+    states: {
+      start: { always: "a" },
+      a: { on: { go: { target: "b", actions: [raise({ type: "next" }), "said"] } } },
+      b: { always: { target: "c", actions: "passed" } },
+      c: { on: { next: { target: "d", actions: "moved" } } },
+      d: {},
+    },
   });
+  assertEquals(valuesAlong(chain, "go"), ["a", "d"]);
+  const transitions = new MachineTransitions(chain);
+  const go = transitions.eventId({ type: "go" });
+  assertEquals(transitions.outputs(0, go).map(({ type }) => type), ["said", "passed", "moved"]);
 });
 
-describe("XState's choice of the transition for an event", () => {
+describe("the model checker chooses the same transition for an event as XState does", () => {
   it("an event that a state explicitly ignores is rejected, and does not reach the parent state", () => {
     const inner = (on: object) =>
       machine({ initial: "a", on: { go: ".b" }, states: { a: { on }, b: {} } });
@@ -264,7 +262,7 @@ describe("XState's choice of the transition for an event", () => {
       }],
     ] as const
   ) {
-    it(`an event for two parallel regions ${expected}`, () => {
+    it(`in the model checker, an event sent to two parallel state chart regions ${expected}`, () => {
       const states = { one: region(one), other: region(other) };
       const both = { type: "parallel", on: around, states };
       const regions = machine({ initial: "both", states: { both, out: {} } });
@@ -275,7 +273,7 @@ describe("XState's choice of the transition for an event", () => {
 
 // XState pitfalls for a model checker: the outputs of a step.
 
-describe("the outputs of a machine's step", () => {
+describe("the model checker records the actions and emitted events of each step as its outputs", () => {
   const outputs = (actions: unknown): unknown[] => {
     const transitions = new MachineTransitions(
       machine({ context: { n: 0 }, on: { go: { actions }, echo: { actions: "echoed" } } }),

@@ -22,7 +22,7 @@ function decide(tree: Tree, read: ReadVariable): number {
   return "answer" in tree ? tree.answer : decide(tree.branches[read(tree.variable)]!, read);
 }
 
-describe("memoized functions of the state", () => {
+describe("memoizing a function of the model's state saves calls without changing its results", () => {
   it("a memoized function of the state returns the same results as the original function", () => {
     const vectors = fc.array(fc.array(fc.nat(2), { minLength: 4, maxLength: 4 }), {
       maxLength: 60,
@@ -67,7 +67,7 @@ describe("memoized functions of the state", () => {
   });
 });
 
-describe("the read sets of memoized functions", () => {
+it("a memoized function's input counts as changed only if the part that it read differs or throws", () => {
   const parity = { of: (value: number) => value % 2 };
   const third = { of: (value: number) => value % 3 };
   const fails = {
@@ -76,14 +76,12 @@ describe("the read sets of memoized functions", () => {
     },
   };
 
-  it("a read of a state projection counts as changed only if the projection differs or throws", () => {
-    const sets = new ReadSets();
-    const numbers = () => [undefined, parity, third].map((part) => sets.number(3, part));
-    assertEquals([numbers(), numbers(), sets.number(2, parity)], [[0, 1, 2], [0, 1, 2], 3]);
-    assertEquals(sets.changed(3, 1, 3), [0, 2]);
-    assertEquals(sets.changed(3, 1, 7), [0]);
-    assertEquals(sets.changed(1, 1, 7), []);
-    assertEquals(sets.number(3, fails), 4);
-    assertEquals(sets.changed(3, 1, 7), [0, 4]);
-  });
+  const sets = new ReadSets();
+  const numbers = () => [undefined, parity, third].map((part) => sets.number(3, part));
+  assertEquals([numbers(), numbers(), sets.number(2, parity)], [[0, 1, 2], [0, 1, 2], 3]);
+  assertEquals(sets.changed(3, 1, 3), [0, 2]);
+  assertEquals(sets.changed(3, 1, 7), [0]);
+  assertEquals(sets.changed(1, 1, 7), []);
+  assertEquals(sets.number(3, fails), 4);
+  assertEquals(sets.changed(3, 1, 7), [0, 4]);
 });

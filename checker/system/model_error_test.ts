@@ -39,7 +39,7 @@ const move = (to: string, type: string): Move => ({
     state.local("it").matches("b") || type === "go" ? [{ to, event: { type } }] : undefined,
 });
 
-describe("the model checker's errors for a faulty model", () => {
+describe("an error in a model is reported with the actor or move that caused it", () => {
   const events: Readonly<Record<string, string>> = {
     go: 'Machine "walker" in state "b" fails on event "go": out of cheese',
     shout: 'System "two" has no actor "nobody", it has other, it',
@@ -104,7 +104,7 @@ function going(transition: unknown, context: object = {}, b: object = {}): AnySt
 const ON_GO = 'Machine "m" in state "a" fails on event "go": ';
 const AT_FIRST = 'Machine "m" fails on entering its first state: ';
 
-describe("machines that the model checker rejects", () => {
+describe("the model checker rejects machines that it cannot explore faithfully", () => {
   const push = assigns(({ context }) => {
     context.log.push(1);
     return {};

@@ -49,7 +49,7 @@ const REFUSED: readonly (readonly [word: string, value: unknown])[] = [
   ["beside an array", Object.assign([1], { a: 1 })],
 ];
 
-describe("the keys and interned ids of plain values", () => {
+describe("plain values share a state key exactly if they are equal, and other data is rejected", () => {
   it("two values have the same state key and interned id if and only if they are deeply equal", () => {
     const values = new ValueTable();
     const compare = (one: unknown, other: unknown) => {
@@ -90,7 +90,7 @@ describe("the keys and interned ids of plain values", () => {
   }
 });
 
-describe("the table that interns plain values", () => {
+describe("interning a plain value yields one shared, deeply frozen instance", () => {
   it("interning replaces equal nested values with one instance, so that states share memory", () => {
     const values = new ValueTable();
     const [first, second] = [0, 1].map((n) => ({ log: [{ lsn: 1 }], n }));

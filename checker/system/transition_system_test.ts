@@ -43,7 +43,7 @@ function namesAfter(system: System, ...path: string[]): string[] {
   return enabled(end).map(({ name }) => name);
 }
 
-describe("the moves of a system of machines", () => {
+describe("a move delivers its events to all of its actors or to none, and a malformed move is an error", () => {
   it("a move of several actors is enabled only if every actor accepts its event", () => {
     const system = lights(move("both", ["one", "on"], ["other", "on"]), move("one", ["one", "on"]));
     assertEquals(namesAfter(system), ["both", "one"]);
@@ -69,7 +69,7 @@ describe("the moves of a system of machines", () => {
   });
 });
 
-describe("messages between actors in the model checker", () => {
+describe("the model checker can deliver a sent message repeatedly, through a uniquely named move", () => {
   const ear = machine({ id: "ear", on: { hear: { actions: "listen" } } });
   const speaking = (...params: unknown[]): System => ({
     name: "speech",
@@ -150,7 +150,7 @@ describe("messages between actors in the model checker", () => {
   });
 });
 
-describe("the order in which the model checker tries moves", () => {
+describe("the model checker tries moves in a fixed order, whatever order messages were sent in", () => {
   it("the model checker tries declared moves first, then deliveries sorted by message", () => {
     const order = new MoveOrder();
     for (const move of [0, 1]) order.declare(move);
@@ -217,7 +217,7 @@ const office = (routing: object): System => ({
 });
 const heard = (state: GlobalState) => state.local("client").context.heard;
 
-describe("events that an actor emits along routes", () => {
+describe("an event that an actor emits is delivered to its configured receiver within the same step", () => {
   const asked = office({ routes: { answer: "client" }, lossy: true });
 
   it("an emitted event reaches its routed receiver in the same step, with the sender's name", () => {
@@ -229,13 +229,13 @@ describe("events that an actor emits along routes", () => {
     assertEquals(transitions[0]?.deliveries.map(({ to }) => to), ["clerk", "client"]);
   });
 
-  it("on a lossy route, a rejected event is dropped and the step still happens", () => {
+  it("if the receiver on a lossy link rejects an event, the event is dropped and the sender still moves", () => {
     const { transitions } = replay(asked, ["asks", "asks", "asks"]);
     assertEquals(transitions.map(({ after }) => heard(after).length), [1, 2, 2]);
     assertEquals(explore(asked).states, 4);
   });
 
-  it("on a reliable route, a rejected event disables the whole move", () => {
+  it("if the receiver on a reliable link rejects an event, the sender's step cannot happen", () => {
     const strict = office({ routes: { answer: ["client", "client"] } });
     assertEquals([replay(strict, ["asks", "asks"]).impossible?.step, explore(strict).states], [
       2,
@@ -243,7 +243,7 @@ describe("events that an actor emits along routes", () => {
     ]);
   });
 
-  it("an emitted event without a route reaches no actor, and the step still happens", () => {
+  it("an emitted event with no configured receiver is dropped, and the sender still moves", () => {
     const { transitions } = replay(office({}), ["asks"]);
     assertEquals(transitions.map(({ after }) => heard(after)), [[]]);
     assertEquals(explore(office({})).states, 4);
@@ -254,7 +254,7 @@ describe("events that an actor emits along routes", () => {
     assertEquals(explore(asked, { properties }).violation?.path, ["asks", "asks"]);
   });
 
-  it("states that give the same reply to a read-only request share one cached transition", () => {
+  it("the model checker caches one transition for all states that answer a read-only request alike", () => {
     const door = setup({
       types: {
         context: {} as { readonly passed: number },

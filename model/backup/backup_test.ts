@@ -40,7 +40,7 @@ const windowAfter = (...events: readonly ArchiveEvent[]) => {
   return [earliest, latest];
 };
 
-describe("the contents of a restore", () => {
+describe("a restore contains exactly the records up to the last consistency point at its target time", () => {
   it("a restore to a time ends at the last consistency point written by that time", () => {
     assertEquals([0, 1, 9].map((time) => consistentPointAt(contents, time)), [1n, 3n, 3n]);
     assertEquals(consistentPointAt({ ...contents, log: log.slice(0, 2) }, 9), 1n);
@@ -58,15 +58,15 @@ describe("the contents of a restore", () => {
   });
 });
 
-describe("the backup store", () => {
-  it("the backup store has no restorable time until the whole log of a past tick is staged", () => {
+describe("the backup store restores only to times and snapshots whose log it holds completely", () => {
+  it("the backup store offers no restore until it holds all log records up to some past time", () => {
     assertEquals(windowAfter(), [undefined, undefined]);
     assertEquals(windowAfter(refresh(1)), [undefined, undefined]);
     assertEquals(windowAfter(staged("p2"), refresh(2)), [undefined, undefined]);
     assertEquals(windowAfter(staged("p1"), refresh(1)), [0, 0]);
   });
 
-  it("the latest restorable time waits for every group's log and for the end of the tick", () => {
+  it("the latest restorable time advances only past times for which every group's log is backed up", () => {
     assertEquals(windowAfter(staged("p1"), refresh(2)), [0, 0]);
     assertEquals(windowAfter(staged("p1"), staged("p2"), refresh(2)), [1, 1]);
     assertEquals(windowAfter(staged("p1"), staged("p2"), refresh(1)), [0, 0]);
@@ -103,7 +103,7 @@ describe("the backup store", () => {
   });
 });
 
-describe("the database in the backup model", () => {
+describe("the backup model's database writes a well-formed log, and a restore never overwrites it", () => {
   const restore: DatabaseEvent = { type: "restore", wanted: { time: 1 }, contents, since: 3n };
 
   it("the backup model's database links records within each group and marks mini-transaction ends", () => {
@@ -131,22 +131,20 @@ describe("the database in the backup model", () => {
   });
 });
 
-describe("a storage node in the backup model", () => {
-  it("a storage node stages each record for backup once, and garbage-collects only staged records", () => {
-    const collect = { type: "collect" };
-    const store = { type: "store", records: [{ lsn: 2n }] };
-    const stage = { type: "stage" };
-    assertFalse(play(node, store).can(collect));
-    assertFalse(play(node, store, stage).can(stage));
-    assertEquals(play(node, store, stage, collect).context, {
-      log: store.records,
-      staged: 2n,
-      collected: 2n,
-    });
+it("a storage node stages each record for backup once, and garbage-collects only staged records", () => {
+  const collect = { type: "collect" };
+  const store = { type: "store", records: [{ lsn: 2n }] };
+  const stage = { type: "stage" };
+  assertFalse(play(node, store).can(collect));
+  assertFalse(play(node, store, stage).can(stage));
+  assertEquals(play(node, store, stage, collect).context, {
+    log: store.records,
+    staged: 2n,
+    collected: 2n,
   });
 });
 
-describe("the reachable states of the backup model", () => {
+describe("every reachable state of the backup model has a valid restorable window and base image", () => {
   const isConsistent = (state: GlobalState) => {
     const { base, log, earliest, latest } = archiveIn(state);
     const { now } = state.local("clock").context;
@@ -159,7 +157,7 @@ describe("the reachable states of the backup model", () => {
   };
 
   for (const [name, { bounds }] of sampleOf(backupScopes, "backup")) {
-    it(`in scope ${name}, the restorable window is in the past and the base image is consistent`, () => {
+    it(`the backup model (${name}) always has a past restorable window and a consistent base image`, () => {
       const properties = stateProperties({ isConsistent });
       const { complete, violation } = explore(
         backupSystem(name, bounds),

@@ -27,7 +27,7 @@ function after(...path: readonly string[]) {
   return pageTableIn(walkPath(cloneSystem("two pages", TWO_PAGES), path).at(-1)!.after);
 }
 
-describe("the pages of a cloned volume", () => {
+describe("a clone shares its source's pages until either writes, unless the sharing limit is reached", () => {
   it("a new clone shares all pages of its source and uses no extra storage", () => {
     const { pointers, contents, charged } = after(...FIRST_MTR, "v2.clones.v1");
     assertEquals(pointers["v2"], { p1: "v1.p1.1", p2: "v1.p2.2" });
@@ -74,36 +74,32 @@ describe("the pages of a cloned volume", () => {
   });
 });
 
-describe("the reachable states of a volume and its clones", () => {
-  for (const [name, { bounds }] of sampleOf(cloneScopes, "clone-rewound")) {
-    it(`in scope ${name}, each volume sees its own page versions, and only related clones share pages`, () => {
-      const found = explore(cloneSystem(name, bounds), {
-        properties: {
-          always: ["pages"],
-          sometimes: [],
-          onTransition({ after }) {
-            const table = pageTableIn(after);
-            for (const [volume, pointers] of Object.entries(table.pointers)) {
-              const branch = branchIn(after, volume);
-              const expected = Object.entries(pagesAt(branch, branch.applied)).sort();
-              const versions = Object.entries(pointers).sort()
-                .map(([page, physical]) => [page, table.contents[physical]!.at(-1)])
-                // A volume rewound to before a page's first record has an empty page.
-                .filter(([, lsn]) => lsn !== undefined);
-              assertEquals(versions, expected);
-            }
-            for (const physical of Object.keys(table.contents)) {
-              const roots = volumesPointingAt(table, physical).map((volume) =>
-                rootOf(table, volume)
-              );
-              assertEquals(new Set(roots).size <= 1, true, physical);
-            }
-            return { checks: [1], witnessed: [] };
-          },
+for (const [name, { bounds }] of sampleOf(cloneScopes, "clone-rewound")) {
+  it(`in the clone model (${name}), each volume reads its own pages, and only related clones share any`, () => {
+    const found = explore(cloneSystem(name, bounds), {
+      properties: {
+        always: ["pages"],
+        sometimes: [],
+        onTransition({ after }) {
+          const table = pageTableIn(after);
+          for (const [volume, pointers] of Object.entries(table.pointers)) {
+            const branch = branchIn(after, volume);
+            const expected = Object.entries(pagesAt(branch, branch.applied)).sort();
+            const versions = Object.entries(pointers).sort()
+              .map(([page, physical]) => [page, table.contents[physical]!.at(-1)])
+              // A volume rewound to before a page's first record has an empty page.
+              .filter(([, lsn]) => lsn !== undefined);
+            assertEquals(versions, expected);
+          }
+          for (const physical of Object.keys(table.contents)) {
+            const roots = volumesPointingAt(table, physical).map((volume) => rootOf(table, volume));
+            assertEquals(new Set(roots).size <= 1, true, physical);
+          }
+          return { checks: [1], witnessed: [] };
         },
-      });
-      assertEquals(found.complete, true);
-      assertEquals(found.checks["pages"], found.transitions);
+      },
     });
-  }
-});
+    assertEquals(found.complete, true);
+    assertEquals(found.checks["pages"], found.transitions);
+  });
+}

@@ -18,7 +18,7 @@ function inLine(readers: ClusterConfig["instances"], ...before: readonly Cluster
   return Object.keys(readers).filter((instance) => gone.can({ type: "choose", instance }));
 }
 
-describe("the choice of a failover target", () => {
+describe("failover promotes a reachable reader by tier and then size, or else recreates the writer", () => {
   it("failover promotes the reader with the lowest tier number, whatever its size", () => {
     assertEquals(inLine({ r1: shape(2, 64), r2: shape(1, 2), r3: shape(15, 2) }), ["r2"]);
   });
@@ -60,7 +60,7 @@ describe("the choice of a failover target", () => {
   });
 });
 
-describe("cluster cache management", () => {
+describe("a cluster mirrors the writer's cache only to the one reader that currently qualifies", () => {
   const follows = (instances: ClusterConfig["instances"], ...events: readonly ClusterEvent[]) => {
     const config = { instances, writer: "w" };
     return readerWithManagedCache(
@@ -89,7 +89,7 @@ describe("cluster cache management", () => {
   });
 });
 
-describe("the status and endpoints of a cluster", () => {
+describe("a cluster's writer and endpoints change only through a completed failover", () => {
   const machine = clusterOf({ r1: shape(0, 2), r2: shape(1, 2) });
   const failedOver = [
     { type: "create" },
@@ -126,7 +126,7 @@ describe("the status and endpoints of a cluster", () => {
   });
 });
 
-describe("custom endpoints of a cluster", () => {
+describe("custom and instance endpoints keep pointing to the right instances across failovers", () => {
   const custom = {
     one: { type: "reader", members: ["r1"] },
     rest: { type: "reader", excluded: ["r1"] },

@@ -24,25 +24,23 @@ const merged: LocalView = (snapshot, actor) => {
   return [snapshot.value, durableRecords(snapshot.context).map(({ lsn }) => lsn)];
 };
 
-describe("the merging of a segment's receive, persist and sort steps", () => {
-  it("merging a segment's receive, persist and sort steps preserves the reachable durable states", () => {
-    const bounds = { ...three, faults: { azs: 0, copies: 1 } };
-    const names = new Names();
-    const one = reachableSets(withoutSymmetry("merged", bounds), merged, names);
-    const many = reachableSets(
-      withoutSymmetry("apart", { ...bounds, steps: "apart" }),
-      merged,
-      names,
-    );
-    assert(many.size > one.size, "nothing is told apart");
-    assertEquals([...one.states.symmetricDifference(many.states)], []);
-    // Every merged step is also a step of the unmerged system. The converse is false, because an
-    // unmerged segment may persist two records at once.
-    assertEquals([...one.steps.difference(many.steps)], []);
-  });
+it("merging a segment's receive, persist and sort steps preserves the reachable durable states", () => {
+  const bounds = { ...three, faults: { azs: 0, copies: 1 } };
+  const names = new Names();
+  const one = reachableSets(withoutSymmetry("merged", bounds), merged, names);
+  const many = reachableSets(
+    withoutSymmetry("apart", { ...bounds, steps: "apart" }),
+    merged,
+    names,
+  );
+  assert(many.size > one.size, "nothing is told apart");
+  assertEquals([...one.states.symmetricDifference(many.states)], []);
+  // Every merged step is also a step of the unmerged system. The converse is false, because an
+  // unmerged segment may persist two records at once.
+  assertEquals([...one.steps.difference(many.steps)], []);
 });
 
-describe("symmetry reduction over segments and AZs", () => {
+describe("symmetry reduction over segments and AZs keeps one state of each equivalence class", () => {
   const { volume, ...rest } = { ...six, workload: commits(1) };
   const cases: Record<string, Bounds> = {
     "a mini-transaction of two records": storageScopes["mtr"]!.bounds,
@@ -157,17 +155,15 @@ const look: LocalView = (
   { value, context: { sentAcks: _, sentRecords: __, ...context } },
 ) => [value, context];
 
-describe("a network in which a later acknowledgement replaces an earlier one", () => {
-  for (const { summary, bounds, heard } of cases) {
-    it(`the model's network reaches the same states as one that keeps every message (${summary})`, () => {
-      const system = storageSystem(summary, bounds);
-      const names = new Names();
-      const merged = reachableSets(onlyHearing(system, heard), look, names);
-      const kept = reachableSets(withExplicitMessages(system, heard), look, names);
-      assertGreater(kept.size, merged.size, "messages tell nothing apart");
-      assertEquals(beyond(merged.states, kept.states), 0, "states that messages do not reach");
-      assertEquals(beyond(kept.states, merged.states), 0, "states that only messages reach");
-      assertEquals(beyond(merged.steps, kept.steps), 0, "steps that messages do not make");
-    });
-  }
-});
+for (const { summary, bounds, heard } of cases) {
+  it(`dropping superseded acknowledgements from the model's network loses no state (${summary})`, () => {
+    const system = storageSystem(summary, bounds);
+    const names = new Names();
+    const merged = reachableSets(onlyHearing(system, heard), look, names);
+    const kept = reachableSets(withExplicitMessages(system, heard), look, names);
+    assertGreater(kept.size, merged.size, "messages tell nothing apart");
+    assertEquals(beyond(merged.states, kept.states), 0, "states that messages do not reach");
+    assertEquals(beyond(kept.states, merged.states), 0, "states that only messages reach");
+    assertEquals(beyond(merged.steps, kept.steps), 0, "steps that messages do not make");
+  });
+}

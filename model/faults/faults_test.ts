@@ -42,7 +42,7 @@ function outages(budget: FaultBudget): Set<string> {
   return outages;
 }
 
-describe("the fault budget", () => {
+describe("the fault model injects every combination of faults within its budget, and no other", () => {
   it("a fault budget of one AZ and one segment reaches all 12 AZ+1 outages", () => {
     const reached = outages({ azs: 1, copies: 1 });
     for (const loss of azPlusOne(sixMembers)) {

@@ -18,7 +18,7 @@ const can = (...path: readonly string[]) => {
   }
 };
 
-describe("a volume that grows", () => {
+describe("a volume grows one protection group at a time up to its limit, and keeps its data in a crash", () => {
   it("a growing volume adds one protection group per epoch, whose pages then become writable", () => {
     assertEquals([can(...OPEN, "writer.writes.b"), can(...OPEN, "writer.writes.c")], [true, false]);
     const state = after(growthSystem("growth", bounds), ...GROWN, "writer.writes.c");
@@ -47,7 +47,7 @@ describe("a volume that grows", () => {
     assertEquals([log.length, groups], [2, 2]);
   });
 
-  it("without the placement check, a write to a group that does not exist yet is lost in a crash", () => {
+  it("if a writer may write to a protection group that does not exist yet, a crash loses that write", () => {
     const machines = growthMachines(bounds);
     const early = engine(bounds.pagesPerGroup).provide({ guards: { isPlaced: () => true } });
     const system = growthSystem("early", bounds, { ...machines, engine: early });

@@ -18,7 +18,7 @@ function clusterAfter(
   return play(lifecycle({ relations, protection: false }), ...events);
 }
 
-describe("the lifecycle of a cluster", () => {
+describe("a cluster keeps at most one writer, and starts and stops only in the permitted ways", () => {
   it("the first instance to join a cluster becomes its only writer", () => {
     const { context } = clusterAfter(two);
     assertEquals(context.writer, ["i1"]);
@@ -65,7 +65,7 @@ describe("the lifecycle of a cluster", () => {
   });
 });
 
-describe("the stored data of a cluster", () => {
+describe("a cluster's data outlives its instances, and survives deletion in a final snapshot", () => {
   const present = [{ type: "make" }, { type: "write" }] as const;
 
   it("adding or removing an instance does not change a cluster's stored data", () => {

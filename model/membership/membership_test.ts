@@ -67,7 +67,7 @@ const after = (...events: readonly MembershipEvent[]) => {
 const begins = asks("suspect", 1, ABCDEF, ABCDEG);
 const joint = [...begins, ...enter(2, "c1 c2", "a1 a2")];
 
-describe("a membership change in a protection group", () => {
+describe("a membership change takes effect only when enough segments hold its epoch and the group's data", () => {
   it("a membership change takes effect only once a write quorum has entered its epoch", () => {
     const waiting = after(...begins, ...enter(2, "c1 c2", "a1"));
     assertEquals([waiting.state, waiting.epoch], ["stable", 1]);
@@ -80,7 +80,7 @@ describe("a membership change in a protection group", () => {
     assertEquals(play(machine, ...begins, ...enter(2, "a1")).can(enter(2, "a1")[0]!), false);
   });
 
-  it("a membership change also waits for the segments that its request names as awaited", () => {
+  it("a membership change waits for specific segments that its request names, even after a write quorum", () => {
     const asked = { ...begins[0]!, awaited: of("a1 b2") } as MembershipEvent;
     assertEquals(after(asked, ...enter(2, "a1 a2 b1 c1 c2")).state, "stable");
     assertEquals(after(asked, ...enter(2, "a1 a2 b1 c1 c2 b2")).state, "joint");
@@ -107,7 +107,7 @@ describe("a membership change in a protection group", () => {
     assertEquals([done.state, done.epoch, done.stands], ["stable", 3, 1]);
   });
 
-  it("a replacement needs a baseline on the new segment if the old members have garbage-collected", () => {
+  it("a replacement segment needs a copy of the data blocks if the old members have garbage-collected", () => {
     const report = { ...NOTHING, records: [{ lsn: 2n, prev: 1n }] };
     const begun = [
       ...begins,
@@ -182,7 +182,7 @@ describe("a membership change in a protection group", () => {
   });
 });
 
-describe("the removal of an AZ after a long outage", () => {
+describe("a group removes or readmits an AZ only when its new quorum holds the data, and can back out", () => {
   const leaving = [...asks("giveUp", 1, ABCDEF, ABCD), ...enter(2, "a1 b1", "a2 b2")];
   const spread = { a1: FIRST, b1: FIRST, a2: FIRST, b2: NOTHING };
   const given = [...leaving, ...completes(2, ABCD, spread)];
@@ -219,7 +219,7 @@ describe("the removal of an AZ after a long outage", () => {
   });
 });
 
-describe("a repair after the loss of an AZ and one more segment", () => {
+describe("a group that lost an AZ and one more segment is repaired once, from a surviving read quorum", () => {
   const REPAIRED = of("a1 a2 b1 b3 c3 c4");
   const placement = { ...EIGHT_SEGMENTS, c4: { segment: "c4", az: "C", kind: "full" } } as const;
   const group = membership({ pg: "p1", members: SIX, placement });
@@ -273,7 +273,7 @@ const answer = (
   inBlocks: [],
 });
 
-describe("the read quorum of a recovery during a membership change", () => {
+describe("during a membership change, a recovery counts only up-to-date segments of one membership", () => {
   const isRead = (names: string, last: RecoveryAnswer, truncationEpoch = 1) => {
     const copies = names.split(" ");
     const answers = Object.fromEntries(copies.map((copy) => [copy, answer([])]));
@@ -308,7 +308,7 @@ describe("the read quorum of a recovery during a membership change", () => {
   });
 });
 
-describe("a recovery that learns of a membership change", () => {
+describe("a recovery that learns of a membership change continues safely with the new members", () => {
   const groups = {
     p1: groupOf(layoutOf("threeCopies", 0)),
   };

@@ -23,7 +23,7 @@ function crowd(size: number): Member[] {
   }));
 }
 
-describe("the search for disjoint quorums", () => {
+describe("the search for disjoint quorums gives the right answer, or gives up on rules that are too complex", () => {
   it("the search for disjoint quorums agrees with brute-force enumeration on random rules", () => {
     fc.assert(
       fc.property(anyRule(six), anyRule(six), anyMembers, anyMembers, (write, read, old, next) => {
@@ -39,7 +39,7 @@ describe("the search for disjoint quorums", () => {
     );
   });
 
-  it("the search for disjoint quorums handles nested rules over 400 segments", () => {
+  it("the search for disjoint quorums decides correctly whether quorums over 400 segments overlap", () => {
     const members = crowd(400);
     const names = (from: number, to: number) => members.slice(from, to).map(segmentOf);
     const thirds = [names(0, 130), names(130, 260), names(260, 400)];

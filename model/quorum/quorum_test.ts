@@ -86,18 +86,16 @@ const table: [
   ],
 ];
 
-describe("quorum rules on every subset of their members", () => {
-  for (const [name, members, rule, plain, met] of table) {
-    const subsets = subsetsOf(members.map(({ segment }) => segment).join(""));
-    it(`the quorum rule "${name}" is met by the expected ${met} of ${subsets.length} sets of segments`, () => {
-      const found = subsets.filter((set) => meets(rule, set, members));
-      assertEquals(found, subsets.filter(plain));
-      assertEquals(found.length, met);
-    });
-  }
-});
+for (const [name, members, rule, plain, met] of table) {
+  const subsets = subsetsOf(members.map(({ segment }) => segment).join(""));
+  it(`the quorum rule "${name}" is met by the expected ${met} of ${subsets.length} sets of segments`, () => {
+    const found = subsets.filter((set) => meets(rule, set, members));
+    assertEquals(found, subsets.filter(plain));
+    assertEquals(found.length, met);
+  });
+}
 
-describe("the segments that count towards a quorum", () => {
+describe("a quorum counts each current member once, and no other segment", () => {
   it("a segment that responds twice counts once towards a quorum", () => {
     assertEquals(meets(fourOfSix.write, "AAAA", six), false);
     assertEquals(meets(fourOfSix.write, "ABCC", six), false);
@@ -125,7 +123,7 @@ describe("the segments that count towards a quorum", () => {
   });
 });
 
-describe("general properties of quorum rules", () => {
+describe("quorum rules behave as monotone Boolean formulas", () => {
   it("a quorum stays a quorum when a segment is added", () => {
     fc.assert(
       fc.property(
@@ -155,7 +153,7 @@ function apart(write: string[][], read: string[][]): string[] {
   return disjointPairs(write, read).map((pair) => pair.map((set) => set.join("")).join("/")).sort();
 }
 
-describe("a write quorum of 4 of 6 with a read quorum of 3 of 6", () => {
+describe("write and read quorums always overlap only if their sizes add up to more than the group", () => {
   it("every 4-of-6 write quorum overlaps every 3-of-6 read quorum", () => {
     assertEquals([writes.length, reads.length], [15, 20]);
     assertEquals(apart(writes, reads), []);
@@ -183,33 +181,33 @@ describe("a write quorum of 4 of 6 with a read quorum of 3 of 6", () => {
   });
 });
 
-describe("quorums of three full and three tail segments", () => {
+describe("with three full and three log-only segments, every read quorum overlaps every write quorum", () => {
   const mixed = membersDrawn("AB CD EF", "ACE");
   const write = minimalSets(fullAndTail.write, mixed);
   const read = minimalSets(fullAndTail.read, mixed);
 
-  it("full and tail segments have 13 minimal write quorums: 12 sets of four, and the three fulls", () => {
+  it("with three full and three log-only segments, a write needs any four or all three full ones", () => {
     assertEquals(write.length, 13);
     assertEquals(write.filter((set) => set.length === 4).length, 12);
     assertEquals(setsAsWords(write.filter((set) => set.length === 3)), ["ACE"]);
   });
 
-  it("any three of the full and tail segments are a read quorum, except the three tails", () => {
+  it("with three full and three log-only segments, any three that include a full one can serve a read", () => {
     assertEquals(setsAsWords(read), setsAsWords(reads).filter((set) => set !== "BDF"));
     assertEquals(read.length, 19);
   });
 
-  it("with full and tail segments, each write quorum has a full segment and overlaps all read quorums", () => {
+  it("in a group with log-only segments, each write quorum has a full segment and meets all read quorums", () => {
     assertEquals(apart(write, read), []);
     assertEquals(write.every((set) => set.some((copy) => "ACE".includes(copy))), true);
   });
 
-  it("a read quorum of only tail segments would miss a write to the three full segments", () => {
+  it("a read quorum of only log-only (tail) segments would miss a write to the three full segments", () => {
     assertEquals(apart(write, reads), ["ACE/BDF"]);
   });
 });
 
-describe("joint quorums while one segment is replaced", () => {
+describe("while one segment is replaced, quorums overlap only if they cover the old and new membership", () => {
   const sets = fReplaced.map(Object.keys);
   const { write, read } = oneFault;
   const jointWrites = minimalSets(write, seven);
@@ -226,7 +224,7 @@ describe("joint quorums while one segment is replaced", () => {
     for (const rule of parts(3)) assertEquals(apart(jointWrites, sevenOf(rule)), []);
   });
 
-  it("10 of the 15 write quorums from before a replacement miss a read quorum with the new segment", () => {
+  it("a write quorum from before a segment's replacement can miss a read quorum of the new membership", () => {
     const missed = [
       "ABCF/DEG",
       "ABDF/CEG",
@@ -252,7 +250,7 @@ describe("joint quorums while one segment is replaced", () => {
   });
 });
 
-describe("joint quorums while two segments are replaced", () => {
+describe("while two segments are replaced, joint quorums still overlap and writes remain possible", () => {
   const { write, read } = twoFaults;
   const jointWrites = minimalSets(write, eight);
 
@@ -267,7 +265,7 @@ describe("joint quorums while two segments are replaced", () => {
   });
 });
 
-describe("quorums after an AZ is removed from a group", () => {
+describe("after an AZ is removed, the smaller quorums overlap each other but not all six-segment quorums", () => {
   const four = membersDrawn("AB CD");
   const degradedWrites = minimalSets(threeOfFour.write, four);
   const degradedReads = minimalSets(threeOfFour.read, four);
@@ -277,7 +275,7 @@ describe("quorums after an AZ is removed from a group", () => {
     assertEquals(apart(degradedWrites, degradedReads), []);
   });
 
-  it("when an AZ is removed, 6 of the 15 old write quorums miss a 2-of-4 read quorum", () => {
+  it("after an AZ is removed, a 2-of-4 read quorum can miss an earlier 4-of-6 write quorum", () => {
     assertEquals(
       apart(writes, degradedReads),
       ["ABEF/CD", "ACEF/BD", "ADEF/BC", "BCEF/AD", "BDEF/AC", "CDEF/AB"],
@@ -289,7 +287,7 @@ describe("quorums after an AZ is removed from a group", () => {
   });
 });
 
-describe("the enumeration of minimal quorums", () => {
+describe("enumerating a rule's minimal quorums yields exactly the sets with no segment to spare", () => {
   it("minimal quorums are the sets that meet a rule and contain no smaller set that does", () => {
     const mixed = membersDrawn("AB CD EF", "ACE");
     const isWritten = (set: string) =>

@@ -36,7 +36,7 @@ function perAz(shape: GroupShape, which: (kind: string) => boolean): number[] {
   );
 }
 
-describe("the layout of a new volume", () => {
+describe("a new volume spreads each group's segments evenly over AZs, with the quorums of its layout", () => {
   it("a volume has no groups before it is created, and can be created only once", () => {
     assertEquals(play(volume).context, { groups: {}, epoch: 1 });
     assertFalse(play(volume, create({ groups: {} })).can(create({ groups: { "1": "sixCopies" } })));
@@ -99,7 +99,7 @@ const azPlusTwo = (members: Member[]) =>
   );
 const nodes = (count: number) => subsetsOf("ABCDEF").filter((set) => set.length === count);
 
-describe("fault tolerance of six segments in three AZs", () => {
+describe("six segments in three AZs stay writable after losing an AZ, and readable after one more loss", () => {
   const six = membersDrawn("AB CD EF");
 
   it("a group of six segments keeps its write and read quorums after losing any two segments", () => {
@@ -122,23 +122,23 @@ describe("fault tolerance of six segments in three AZs", () => {
   });
 });
 
-describe("fault tolerance of one full and one tail segment in each AZ", () => {
+describe("one full and one log-only segment per AZ stay writable after an AZ loss, and readable after AZ+1", () => {
   const mixed = membersDrawn("AB CD EF", "ACE");
 
-  it("full and tail segments stay writable after losing an AZ, readable after AZ+1, neither after AZ+2", () => {
+  it("a group with log-only segments can write after losing an AZ, read after AZ+1, neither after AZ+2", () => {
     assertEquals(left(mixed, fullAndTail, oneAz(mixed)), { losses: 3, write: 3, read: 3 });
     assertEquals(left(mixed, fullAndTail, azPlusOne(mixed)), { losses: 12, write: 0, read: 12 });
     assertEquals(left(mixed, fullAndTail, azPlusTwo(mixed)), { losses: 18, write: 0, read: 0 });
   });
 
-  it("after losing three segments, full and tail groups need one full to read and all three to write", () => {
+  it("a group of full and log-only segments that loses three needs one full one to read, three to write", () => {
     assertEquals(left(mixed, fullAndTail, nodes(3)), { losses: 20, write: 1, read: 19 });
     assertEquals(left(mixed, fullAndTail, ["BDF"]), { losses: 1, write: 1, read: 1 });
     assertEquals(left(mixed, fullAndTail, ["ACE"]), { losses: 1, write: 0, read: 0 });
   });
 });
 
-describe("fault tolerance with two full segments in one AZ", () => {
+describe("a group with two full segments in one AZ survives an AZ loss, but not every further loss", () => {
   const uneven = membersDrawn("AB CD EF", "ABC");
 
   it("a group with two full segments in one AZ keeps both quorums after losing any AZ", () => {
@@ -152,7 +152,7 @@ describe("fault tolerance with two full segments in one AZ", () => {
   });
 });
 
-describe("fault tolerance of smaller groups", () => {
+describe("groups of three or four segments tolerate one lost segment, but not an AZ and one more", () => {
   it("a 3-of-4 group keeps its write and read quorums after losing one segment", () => {
     const four = membersDrawn("AB CD");
     assertEquals(left(four, threeOfFour, [..."ABCD"]), { losses: 4, write: 4, read: 4 });
@@ -164,11 +164,9 @@ describe("fault tolerance of smaller groups", () => {
   });
 });
 
-describe("the enumeration of AZ+1 failures", () => {
-  it("the AZ+1 failures of six segments are each AZ combined with each segment outside it", () => {
-    assertEquals(
-      setsAsWords(azPlusOne(membersDrawn("AB CD EF"))),
-      "ABC ABD ABE ABF CDA CDB CDE CDF EFA EFB EFC EFD".split(" "),
-    );
-  });
+it("enumerating AZ+1 failures yields each AZ combined with each segment outside it", () => {
+  assertEquals(
+    setsAsWords(azPlusOne(membersDrawn("AB CD EF"))),
+    "ABC ABD ABE ABF CDA CDB CDE CDF EFA EFB EFC EFD".split(" "),
+  );
 });

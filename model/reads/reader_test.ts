@@ -24,7 +24,7 @@ function after(...events: readonly ReaderEvent[]): ReaderContext {
   return play(reader, open, ...events).context as ReaderContext;
 }
 
-describe("the page cache of the writer instance", () => {
+describe("the writer's page cache serves the right page versions through evictions, fetches and crashes", () => {
   it("the writer's cache evicts a page only if the page's last record is at or below VDL", () => {
     assertEquals(after(apply(1n), evict(0n)).cache, { x: [1n] });
     assertEquals(after(apply(1n), evict(1n)).cache, {});

@@ -45,7 +45,7 @@ const points = (answers: Record<string, RecoveryAnswer>) => {
   return { vcl, vdl, records: records.map(({ lsn }) => lsn) };
 };
 
-describe("the computation of the recovered log", () => {
+describe("a recovery keeps the gap-free log up to its last consistency point, and annuls the rest", () => {
   it("a recovery assembles a complete log from segments that each have gaps", () => {
     const records = chain([1n, 2n, 3n]);
     const answers = { b1: answering(records, [1n, 3n]), c1: answering(records, [2n]) };
@@ -119,7 +119,7 @@ describe("the computation of the recovered log", () => {
   });
 });
 
-describe("recovery of group 2 in Figure 3 of the 2018 Aurora paper", () => {
+describe("a recovery finds a durable record from any read quorum, even if no segment's SCL covers it", () => {
   const records = chain([100n, 102n, 104n, 106n]);
   const held = {
     A: [100n, 102n, 104n, 106n],
@@ -140,11 +140,11 @@ describe("recovery of group 2 in Figure 3 of the 2018 Aurora paper", () => {
     return { three: three.join(""), pgcl: recoveredPgcls(Object.values(answers))["1"]!, scl };
   });
 
-  it("a recovery finds the durable LSN 104 of Figure 3 (Aurora 2018) from all 20 read quorums", () => {
+  it("a recovery finds the last durable record from every read quorum, even if segments have gaps", () => {
     assertEquals([found.length, found.filter(({ pgcl }) => pgcl < 104n)], [20, []]);
   });
 
-  it("in Figure 3 (Aurora 2018), the highest SCL of four read quorums is below the durable LSN 104", () => {
+  it("the highest SCL in a read quorum can be below the last durable LSN if segments have gaps", () => {
     const short = found.filter(({ scl }) => scl < 104n).map(({ three }) => three);
     assertEquals(short, ["BCD", "BCE", "BDE", "CDE"]);
   });
@@ -171,7 +171,7 @@ const answer = (collected: Lsn, records: readonly RedoRecord[], pg = "1") => ({
   inBlocks: [one, two].filter(({ lsn }) => pg === "1" && lsn <= collected),
 });
 
-describe("the recovery of a garbage-collected log", () => {
+describe("a recovery of a garbage-collected log starts from each group's highest collection point", () => {
   it("a recovery starts from the highest garbage collection point that any segment reports", () => {
     const { vdl, records, collected, inBlocks } = recoverFrom({
       a1: answer(2n, []),
@@ -214,7 +214,7 @@ const coalesce: SegmentEvent = { type: "coalesce" };
 const stage: SegmentEvent = { type: "stage" };
 const cut: SegmentEvent = { type: "truncate", epoch: 2, ranges: [{ from: 1n, to: 3n }] };
 
-describe("garbage collection on a segment after a recovery", () => {
+describe("garbage collection after a recovery preserves no annulled record and obeys only the new writer", () => {
   const next = record(4n, 1n, { commits: "T4" });
   const life = [store(one), store(two), coalesce, coalesce, cut, store(next, 2), coalesce, stage];
   const collect = (epoch: number): SegmentEvent => ({ type: "collect", pgmrpl: 4n, epoch });
@@ -238,7 +238,7 @@ describe("garbage collection on a segment after a recovery", () => {
   });
 });
 
-describe("the writer after the recovery of a garbage-collected log", () => {
+describe("a new writer continues correctly from a log whose start was garbage-collected", () => {
   const config = configOf([commit("1", "T1"), commit("1", "T3")]);
   const start: WriterStart = {
     ...NEW_VOLUME,
@@ -284,13 +284,11 @@ const within = (lal: bigint): Bounds => ({
   lal,
 });
 
-describe("the bounds of a model with recovery", () => {
-  it("the model rejects an allocation limit so small that the old and new writer could share an LSN", () => {
-    const why =
-      "LAL 1 is too small for a recovery: LSN 2 of group p1 may be a record of the first writer, " +
-      "or of the next. 2, the records of the first, is enough";
-    assertThrows(() => storageSystem("small LAL", within(1n)), RangeError, why);
-    const { name } = storageSystem("enough", within(2n));
-    assertEquals(name, "enough");
-  });
+it("the model rejects an allocation limit so small that the old and new writer could share an LSN", () => {
+  const why =
+    "LAL 1 is too small for a recovery: LSN 2 of group p1 may be a record of the first writer, " +
+    "or of the next. 2, the records of the first, is enough";
+  assertThrows(() => storageSystem("small LAL", within(1n)), RangeError, why);
+  const { name } = storageSystem("enough", within(2n));
+  assertEquals(name, "enough");
 });

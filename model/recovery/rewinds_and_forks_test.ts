@@ -20,7 +20,7 @@ const record = (lsn: Lsn, prev = lsn - 1n): RedoRecord => ({
   page: "x",
 });
 
-describe("the metadata service of a volume with a backtrack window", () => {
+describe("the metadata service allows a backtrack only within its window, and remembers it for recovery", () => {
   const create = { type: "create", plan: { groups: { "1": "threeCopies" } }, keepFrom: 1n };
   const backtrack = (target: Lsn) => ({ type: "backtrack", target });
 
@@ -43,7 +43,7 @@ describe("the metadata service of a volume with a backtrack window", () => {
   });
 });
 
-describe("a recovery that follows a backtrack", () => {
+describe("a recovery completes an interrupted backtrack, and keeps what was written after a finished one", () => {
   const machine = recovery({ groups: { "1": groupOf(layoutOf("threeCopies", 0)) }, lal: 2n });
   const recover = (log: Pick<RecoveryAnswer, "records" | "truncationEpoch" | "annulled">) => {
     const answer = { pg: "1", scl: 0n, collected: 0n, inBlocks: [], ...log };
@@ -70,7 +70,7 @@ describe("a recovery that follows a backtrack", () => {
   });
 });
 
-describe("the cloning of a segment", () => {
+describe("a segment can be cloned only at an LSN that it still holds, and passes on its data up to there", () => {
   const written = [1n, 2n].flatMap((lsn): SegmentEvent[] => [
     { type: "store", record: record(lsn), epoch: 1 },
     { type: "coalesce" },
@@ -91,7 +91,7 @@ describe("the cloning of a segment", () => {
   });
 });
 
-describe("a writer that trims its log", () => {
+describe("a writer trims only log records that are durable and outside the backtrack window", () => {
   const trimmedWith = (window: { readonly keepFrom?: Lsn }): WriterContext =>
     play(
       writer(configOf([])),

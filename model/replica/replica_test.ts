@@ -28,7 +28,7 @@ const split = stream(record(1n, "x", false), record(2n, "y"));
 const after = (...events: readonly ReplicaEvent[]) => play(replica, attach(), ...events);
 const knows = (...events: readonly ReplicaEvent[]) => after(...events).context;
 
-describe("a read replica", () => {
+describe("a read replica shows only durable, whole mini-transactions, and updates only cached pages", () => {
   it("a replica applies only whole mini-transactions at or below VDL", () => {
     const both = [...cached("x"), ...cached("y"), split];
     assertEquals(knows(...both).pages, { x: 0n, y: 0n });
@@ -101,7 +101,7 @@ function cacheOf(records: readonly RedoRecord[], ...before: readonly ReplicaEven
   return context.pages;
 }
 
-describe("the cache of a promoted replica", () => {
+describe("a promoted replica keeps only cached pages that agree with the recovered log", () => {
   const one = record(1n, "x");
   const two = record(2n, "x");
 

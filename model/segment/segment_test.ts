@@ -77,7 +77,7 @@ function always(
   );
 }
 
-describe("a segment's write path: receive, persist, acknowledge", () => {
+describe("a segment acknowledges only persisted records, and keeps them through a crash", () => {
   it("a segment does not count a received record as durable until it is persisted", () => {
     assertFalse(holds(after(receive(one)), 1n));
     assert(holds(after(receive(one), persist), 1n));
@@ -110,7 +110,7 @@ describe("a segment's write path: receive, persist, acknowledge", () => {
   });
 });
 
-describe("the segment complete LSN (SCL)", () => {
+describe("a segment's complete LSN (SCL) covers exactly its gap-free prefix of the log", () => {
   it("a segment's SCL includes the last record of its unbroken chain", () =>
     assertEquals(after(store(one)).scl, 1n));
 
@@ -137,7 +137,7 @@ describe("the segment complete LSN (SCL)", () => {
   });
 });
 
-describe("the durable records of a segment", () => {
+describe("a segment keeps its durable records, however and in whatever order they arrive", () => {
   it("under random writes, crashes and garbage collection, a segment never loses a durable record", () => {
     always((before, _, after) => {
       for (const lsn of lsns) assert(holds(after, lsn) || !holds(before, lsn), `lost ${lsn}`);
@@ -158,7 +158,7 @@ describe("the durable records of a segment", () => {
     }
   });
 
-  it("a segment's one-step store has the same effect as receive, persist and sort", () => {
+  it("storing a record on a segment in one step equals receiving, persisting and sorting it", () => {
     assertEquals(after(store(four), store(one)), after(receive(four), receive(one), persist, sort));
   });
 
@@ -169,7 +169,7 @@ describe("the durable records of a segment", () => {
   });
 });
 
-describe("a segment's background work: coalescing, staging and garbage collection", () => {
+describe("a segment applies and backs up only its complete log, and discards only what is no longer needed", () => {
   it("a segment applies each record to its blocks once, in log order, up to its SCL", () => {
     always((_, __, after) => {
       assertEquals(after.applied, lsns.slice(0, after.applied.length));
@@ -230,7 +230,7 @@ const writeBack = (record: RedoRecord, epoch: number): SegmentEvent => ({
 
 const cut = truncate(2, 1n, 11n);
 
-describe("a segment that enters a new volume epoch", () => {
+describe("a segment in a new volume epoch rejects the old writer, and waits for the recovery's truncation", () => {
   it("a fenced segment rejects writes from the writer of an older epoch", () => {
     assertEquals(play(segment).can(store(one)), true);
     assertEquals(play(segment, fence(2)).can(store(one)), false);
@@ -276,7 +276,7 @@ describe("a segment that enters a new volume epoch", () => {
   });
 });
 
-describe("a segment that learns a truncation", () => {
+describe("a segment that learns of a log truncation drops the annulled records for good", () => {
   it("a truncation drops a segment's annulled records and lowers its SCL", () => {
     const { hotLog, scl, annulledRecords } = play(segment, store(one), store(two), cut).context;
     assertEquals({ lsns: hotLog.map((each: RedoRecord) => each.lsn), scl, annulledRecords }, {
@@ -348,15 +348,15 @@ const baseline = {
   truncationEpoch: 1,
 } as const;
 
-describe("a segment that receives a baseline of blocks from a peer", () => {
-  it("a baseline from a peer raises a segment's SCL to the baseline's LSN, and keeps later records", () => {
+describe("a segment accepts a copy of a peer's data blocks only if it is current and safe for readers", () => {
+  it("copying a peer's data blocks raises a segment's SCL to their LSN, and keeps its later records", () => {
     const { scl, collected, applied, hotLog } = after(write(1n), write(4n), baseline);
     assertEquals([scl, collected, applied], [2n, 2n, [1n, 2n]]);
     assertEquals(hotLog.map(({ lsn }) => lsn), [4n]);
     assertEquals(after(write(4n), write(3n), baseline).scl, 4n);
   });
 
-  it("a segment applies later records on top of a baseline, and serves no read below the baseline", () => {
+  it("a segment applies later records to blocks copied from a peer, and serves no read older than them", () => {
     const events = [baseline, write(3n), coalesce];
     const copy = play(segment, ...events);
     assertEquals(copy.context.blocks, { x: [1n, 2n, 3n] });
@@ -366,7 +366,7 @@ describe("a segment that receives a baseline of blocks from a peer", () => {
     assertEquals([1n, 2n, 3n].map(served), [[], [[1n, 2n]], [[1n, 2n, 3n]]]);
   });
 
-  it("a segment rejects a baseline above the peer's SCL or below the peer's garbage collection point", () => {
+  it("a segment rejects a copy of a peer's blocks above the peer's SCL or below its collection point", () => {
     const takes = (change: Partial<typeof baseline | { pgmrpl: bigint; peer: unknown }>) =>
       play(segment).can({ ...baseline, ...change } as SegmentEvent);
     assertEquals(takes({}), true);
@@ -374,11 +374,11 @@ describe("a segment that receives a baseline of blocks from a peer", () => {
     assertEquals(takes({ peer: { scl: 3n, collected: 3n } }), false);
   });
 
-  it("a segment rejects a baseline above the lowest read point", () => {
+  it("a segment rejects a copy of a peer's blocks that is newer than the lowest read point", () => {
     assertEquals(play(segment).can({ ...baseline, pgmrpl: 1n }), false);
   });
 
-  it("a segment rejects a baseline if it lacks the truncation of its own epoch or of the peer", () => {
+  it("a segment rejects a copy of a peer's blocks if it has missed its own or the peer's log truncation", () => {
     const taken = [[], [fence(2)], [fence(2), truncate(2, 3n, 9n)]].map((events) =>
       [1, 2].map((truncationEpoch) =>
         play(segment, ...events).can({ ...baseline, truncationEpoch })
@@ -387,7 +387,7 @@ describe("a segment that receives a baseline of blocks from a peer", () => {
     assertEquals(taken, [[true, false], [false, false], [true, true]]);
   });
 
-  it("a segment rejects a baseline of an older membership epoch, and adopts a newer epoch from one", () => {
+  it("a segment rejects blocks copied in an older membership epoch, and adopts a newer epoch from them", () => {
     const old = play(segment, { type: "enter", membership: 3 });
     assertEquals(old.can({ ...baseline, membership: 2 }), false);
     assertEquals(after({ ...baseline, membership: 2 }).membership, 2);
@@ -401,7 +401,7 @@ function serving(at: bigint, needs = at, epoch = 1): SegmentEvent {
   return { type: "serve", page: "x", at, needs, epoch };
 }
 
-describe("a segment's block as of an LSN", () => {
+describe("a segment builds any retained version of a block from its gap-free log", () => {
   it("a segment builds a block as of an LSN on demand from the records of that page", () => {
     const copy = after(...WRITTEN);
     assertEquals([0n, 1n, 2n, 3n].map((at) => blockAt(copy, "x", at)), [[], [1n], [1n], [1n, 3n]]);
@@ -427,7 +427,7 @@ describe("a segment's block as of an LSN", () => {
   });
 });
 
-describe("page reads from a segment", () => {
+describe("a segment serves a page read only if it has the complete, current data for the read point", () => {
   /** The block that the segment serves, or nothing if the segment does not reply. */
   const served = (event: SegmentEvent, ...events: readonly SegmentEvent[]) =>
     answers(segment, events, event).map((answer) => (answer as BlockReply).block);
@@ -459,7 +459,7 @@ describe("page reads from a segment", () => {
   });
 });
 
-describe("a segment's reports to the membership service", () => {
+describe("a running segment reports its contents to the membership service when asked", () => {
   const report = {
     scl: 1n,
     records: [{ lsn: 1n, prev: 0n }],
@@ -483,7 +483,7 @@ describe("a segment's reports to the membership service", () => {
   });
 });
 
-describe("a damaged block on a segment", () => {
+describe("a segment never serves a damaged block, and repairs it from an intact peer", () => {
   const damaged = [write(1n), coalesce, { type: "damage", page: "x" }] as const;
   const scrub: SegmentEvent = { type: "scrub", page: "x" };
   const repair = (isGood: boolean): SegmentEvent => ({

@@ -11,7 +11,7 @@ import { deliverAck, deliverGossip, deliverRecord } from "./network.ts";
 import { segmentLocations } from "./segment_locations.ts";
 import { writerConfig } from "./system.ts";
 
-describe("messages between the writer and segments", () => {
+describe("the model's network carries only records and acknowledgements that their sender really had", () => {
   const config = writerConfig(three);
   const allocate = { type: "allocate" };
   const wrote = play(writer(config), { type: "open" }, allocate, allocate);

@@ -50,7 +50,7 @@ function colourings(colours: number, permutations: readonly (readonly number[])[
   return fixed.reduce((sum, count) => sum + count) / permutations.length;
 }
 
-describe("state counts of the storage model, derived by hand", () => {
+describe("the storage model has exactly the state counts that were derived by hand", () => {
   // The volume is absent, then created. Each record is then absent, stored or acknowledged on each
   // segment: 3 cases per segment before record 2 is allocated, and 9 afterwards.
   it("the storage model has 758 states with three segments, two records and no faults", () => {
@@ -77,70 +77,62 @@ describe("state counts of the storage model, derived by hand", () => {
   });
 });
 
-describe("symmetry of full and tail segments", () => {
-  it("symmetry reduction never exchanges a full segment with a tail segment", () => {
-    const bounds: Bounds = {
-      ...six,
-      volume: { groups: { "1": "fullAndTail" } },
-      workload: commits(1),
-    };
-    const alike = exchanges.filter((to) => to.every((copy, from) => (copy & 1) === (from & 1)));
-    const { states, symmetry } = explore(storageSystem("full and tail", bounds));
-    assertEquals([states, symmetry], [2 + colourings(3, alike), alike.length]);
-    assertEquals(explore(withoutSymmetry("full and tail", bounds)).states, 2 + 3 ** 6);
-  });
+it("symmetry reduction never exchanges a full segment with a tail segment", () => {
+  const bounds: Bounds = {
+    ...six,
+    volume: { groups: { "1": "fullAndTail" } },
+    workload: commits(1),
+  };
+  const alike = exchanges.filter((to) => to.every((copy, from) => (copy & 1) === (from & 1)));
+  const { states, symmetry } = explore(storageSystem("full and tail", bounds));
+  assertEquals([states, symmetry], [2 + colourings(3, alike), alike.length]);
+  assertEquals(explore(withoutSymmetry("full and tail", bounds)).states, 2 + 3 ** 6);
 });
 
-describe("outages in the storage model", () => {
+it("in every state, exactly the crashed segments and those of a lost AZ are down, at most three", () => {
   const bounds: Bounds = { ...six, workload: commits(1), faults: { azs: 1, copies: 1 } };
   const members = Object.entries(layoutOf("sixCopies", 0).members);
 
-  it("in every state, exactly the crashed segments and those of a lost AZ are down, at most three", () => {
-    const isDown = (state: Parameters<typeof segmentIn>[0], segment: string) =>
-      state.local(segment).matches("crashed");
-    const { violation, witnesses, complete } = explore(storageSystem("outages", bounds), {
-      properties: stateProperties({
-        "a copy is down if its AZ is lost, or if it crashed": (state) => {
-          const { azs, copies } = faultsIn(state);
-          return members.every(([segment, { az }]) =>
-            isDown(state, segment) === Boolean(azs[az] || copies[segment])
-          );
-        },
-        "three copies are up": (state) =>
-          members.filter(([segment]) => !isDown(state, segment)).length >= 3,
-      }, {
-        "AZ+1": (state) => members.filter(([segment]) => isDown(state, segment)).length === 3,
-        "an AZ without a copy that was down before": (state) => {
-          const { azs, copies } = faultsIn(state);
-          return members.some(([segment, { az }]) => azs[az] && copies[segment]);
-        },
-      }),
-    });
-    assertEquals([violation, complete], [undefined, true]);
-    assertEquals(Object.values(witnesses).map((path) => path?.length), [2, 2]);
+  const isDown = (state: Parameters<typeof segmentIn>[0], segment: string) =>
+    state.local(segment).matches("crashed");
+  const { violation, witnesses, complete } = explore(storageSystem("outages", bounds), {
+    properties: stateProperties({
+      "a copy is down if its AZ is lost, or if it crashed": (state) => {
+        const { azs, copies } = faultsIn(state);
+        return members.every(([segment, { az }]) =>
+          isDown(state, segment) === Boolean(azs[az] || copies[segment])
+        );
+      },
+      "three copies are up": (state) =>
+        members.filter(([segment]) => !isDown(state, segment)).length >= 3,
+    }, {
+      "AZ+1": (state) => members.filter(([segment]) => isDown(state, segment)).length === 3,
+      "an AZ without a copy that was down before": (state) => {
+        const { azs, copies } = faultsIn(state);
+        return members.some(([segment, { az }]) => azs[az] && copies[segment]);
+      },
+    }),
   });
+  assertEquals([violation, complete], [undefined, true]);
+  assertEquals(Object.values(witnesses).map((path) => path?.length), [2, 2]);
 });
 
-describe("the background work of a tail segment", () => {
-  it("a tail segment stages its log, but never coalesces or garbage-collects", () => {
-    const bounds: Bounds = { ...six, volume: { groups: { "1": "fullAndTail" } }, background: true };
-    const inBackground = (copy: string) =>
-      storageSystem("full and tail", bounds).moves.flatMap(({ label }) =>
-        "segment" in label && label.segment === copy &&
-          ["coalesce", "stage", "collect"].includes(label.action)
-          ? label.action
-          : []
-      );
-    assertEquals(inBackground("a1"), ["coalesce", "stage", "collect"]);
-    assertEquals(inBackground("a2"), ["stage"]);
-  });
+it("a tail segment stages its log, but never coalesces or garbage-collects", () => {
+  const bounds: Bounds = { ...six, volume: { groups: { "1": "fullAndTail" } }, background: true };
+  const inBackground = (copy: string) =>
+    storageSystem("full and tail", bounds).moves.flatMap(({ label }) =>
+      "segment" in label && label.segment === copy &&
+        ["coalesce", "stage", "collect"].includes(label.action)
+        ? label.action
+        : []
+    );
+  assertEquals(inBackground("a1"), ["coalesce", "stage", "collect"]);
+  assertEquals(inBackground("a2"), ["stage"]);
 });
 
-describe("determinism of the storage model", () => {
-  it("exploring the storage model twice gives the same result", () => {
-    const run = () => explore(storageSystem("three", { ...three, faults: { azs: 0, copies: 1 } }));
-    assertEquals(run(), run());
-  });
+it("exploring the storage model twice gives the same result", () => {
+  const run = () => explore(storageSystem("three", { ...three, faults: { azs: 0, copies: 1 } }));
+  assertEquals(run(), run());
 });
 
 const boundsOf = (scope: string): Bounds => storageScopes[scope]!.bounds;
@@ -182,7 +174,7 @@ const examples: Readonly<Record<string, Bounds>> = {
   "newcomers that crash": { ...boundsOf("repair"), faults: { azs: 0, copies: 1 } },
 };
 
-describe("unsupported combinations of bounds", () => {
+describe("the storage model rejects unsupported configurations and accepts supported ones", () => {
   for (const [name, { why }] of Object.entries(unsupportedBounds)) {
     it(`the storage model rejects bounds with ${name}`, () => {
       const bounds = examples[name]!;
@@ -192,7 +184,7 @@ describe("unsupported combinations of bounds", () => {
     });
   }
 
-  it("every unsupported combination of bounds has a test example", () => {
+  it("each rule that rejects a configuration of the storage model has an example in the tests", () => {
     assertEquals(Object.keys(unsupportedBounds), Object.keys(examples));
   });
 
@@ -204,13 +196,13 @@ describe("unsupported combinations of bounds", () => {
     assertEquals(unsupportedCombinations(bounds), []);
   });
 
-  it("the storage model accepts the bounds of every named scope", () => {
+  it("the storage model accepts each of its predefined configurations", () => {
     for (const [name, { bounds }] of Object.entries(storageScopes)) {
       assert(storageSystem(name, bounds).moves.length > 0);
     }
   });
 
-  it("the storage model accepts lost readers if one is left to take over, or the writer is dead", () => {
+  it("the storage model accepts a configuration that loses readers only if failover can still finish", () => {
     const losing = (readersLost: number, recovery: Partial<Bounds["recovery"]>): Bounds => ({
       ...alive,
       cluster: { ...alive.cluster!, readersLost },
@@ -223,7 +215,7 @@ describe("unsupported combinations of bounds", () => {
   });
 });
 
-describe("the symmetries of segments", () => {
+describe("the storage model treats segments and AZs as interchangeable only if they are laid out alike", () => {
   const names = (away: readonly string[]) =>
     segmentSymmetries(
       segmentLocations(six).filter(({ segment }) => !away.includes(segment)),
@@ -239,7 +231,7 @@ describe("the symmetries of segments", () => {
   });
 });
 
-describe("replay of random paths through the storage model", () => {
+describe("replaying random paths of the storage model through XState gives the model checker's states", () => {
   const choices = fc.array(fc.nat(1000), { maxLength: 40 });
   for (const scope of Object.keys(storageScopes)) {
     it(`replaying random paths with XState gives the model checker's states in scope ${scope}`, () => {
@@ -267,7 +259,7 @@ describe("replay of random paths through the storage model", () => {
   }
 });
 
-Deno.test("a new segment takes its baseline of blocks only from full segments", () => {
+Deno.test("a new segment copies its initial data blocks only from full segments, never log-only ones", () => {
   const membership = {
     ...boundsOf("tail-replaced").membership!,
     replacements: [{ suspect: "c1", newcomer: "c3" }],

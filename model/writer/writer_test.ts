@@ -43,7 +43,7 @@ function opened(workload: WorkloadRecord[][], lal: Lsn, ...events: WriterEvent[]
 const after = (workload: WorkloadRecord[][], ...events: WriterEvent[]): WriterContext =>
   opened(workload, 100n, ...events).context;
 
-describe("LSN allocation by the writer", () => {
+describe("the writer allocates consecutive, back-linked LSNs to each mini-transaction without waiting", () => {
   const mtrs: WorkloadRecord[][] = [[{ pg: "1" }, { pg: "2" }, { pg: "1", commits: "T1" }], [{
     pg: "2",
   }]];
@@ -76,7 +76,7 @@ describe("LSN allocation by the writer", () => {
   });
 });
 
-describe("the writer's LSN allocation limit (LAL)", () => {
+describe("the writer never allocates an LSN more than the allocation limit above VDL", () => {
   const mtrs: WorkloadRecord[][] = [commit("1", "T1"), [{ pg: "1" }, { pg: "1", commits: "T2" }]];
 
   it("the writer allocates LSNs up to and including VDL plus the allocation limit", () => {
@@ -103,7 +103,7 @@ describe("the writer's LSN allocation limit (LAL)", () => {
   });
 });
 
-describe("the writer's log points after acknowledgements from segments", () => {
+describe("the writer advances VCL and VDL only over records that a write quorum has acknowledged", () => {
   const T1 = commit("1", "T1");
   const T2 = commit("1", "T2");
   const T3 = commit("2", "T3");
@@ -150,7 +150,7 @@ describe("the writer's log points after acknowledgements from segments", () => {
   });
 });
 
-describe("the writer's commit queue", () => {
+describe("the writer acknowledges each commit once, in order, and only when it is durable", () => {
   it("the writer acknowledges waiting commits in LSN order once all earlier records are durable", () => {
     const mtrs = [commit("1", "T1"), commit("2", "T2")];
     const waiting = [
@@ -201,7 +201,7 @@ const LOG = [
   record(7n, { txn: "T3", undoes: 6n }),
 ];
 
-describe("the writer's messages to replicas", () => {
+describe("the writer streams its log to replicas, and announces only the VDL and commits it has reached", () => {
   const mtrs = [[{ pg: "1" }, ...commit("1", "T1")], commit("1", "T2")];
   const machine = writer(configOf(mtrs));
   const written = [open, allocate, allocate, ...acks("1", 2n, 2n, four)];
@@ -238,7 +238,7 @@ describe("the writer's messages to replicas", () => {
   });
 });
 
-describe("the transactions to undo after a crash", () => {
+describe("undo after a crash reverses each change of an uncommitted transaction once, last change first", () => {
   it("undo covers each transaction without a commit record, last change first", () => {
     assertEquals(inFlightTransactions(LOG), [
       { txn: "T1", changes: [4n, 1n] },
@@ -274,7 +274,7 @@ describe("the transactions to undo after a crash", () => {
   });
 });
 
-describe("the writer after a recovery", () => {
+describe("after a recovery, the writer undoes each uncommitted change once, alongside its new writes", () => {
   const workload = [[{ pg: "1", commits: "T4" }]];
   const records = LOG.slice(0, 1);
   const found = {
@@ -345,7 +345,7 @@ function again(wrote: number, found: (log: readonly RedoRecord[]) => readonly Re
   return context;
 }
 
-describe("a writer that crashed and recovered its own volume", () => {
+describe("a restarted writer keeps the records that survived its crash apart from those that were lost", () => {
   it("a restarted writer sends surviving records in the new epoch, and lost records in the old", () => {
     const context = again(2, (log) => log.slice(0, 1));
     const sent = (lsn: Lsn, pg = "1") => recordRequest(context, { lsn, pg });
@@ -368,7 +368,7 @@ describe("a writer that crashed and recovered its own volume", () => {
 
 const openEvent: WriterEvent = { type: "open" };
 
-describe("Figure 3 of the 2018 Aurora paper, run on the writer and segment machines", () => {
+describe("the writer and segment machines reproduce the example log of the 2018 Aurora paper", () => {
   // The model's log starts at LSN 1 and the figure's log at LSN 100, so the offset is 99.
   const figure: Record<PgId, Record<string, [holds: number[], scl: number]>> = {
     pg1: {
@@ -411,14 +411,14 @@ describe("Figure 3 of the 2018 Aurora paper, run on the writer and segment machi
     })
   );
 
-  it("segments that store the records of Figure 3 (Aurora 2018) report the figure's SCLs", () => {
+  it("modelled segments report the SCLs that the 2018 Aurora paper publishes for its example log", () => {
     assertEquals(copies.length, 12);
     for (const { copy, scl, letter, pg } of copies) {
       assertEquals(Number(copy.scl) + 99, scl, `${letter} of ${pg}`);
     }
   });
 
-  it("the writer in Figure 3 (Aurora 2018) reaches VCL 104 and acknowledges commits up to 104", () => {
+  it("the modelled writer reaches the 2018 Aurora paper's example VCL, and acknowledges commits up to it", () => {
     const events = copies.flatMap(({ pg, letter, records, copy }) =>
       records.flatMap(({ lsn }) => acks(pg, lsn, copy.scl, letter + pg.at(-1)))
     );
@@ -511,7 +511,7 @@ function plainly(log: readonly RedoRecord[], acks: readonly WriterEvent[]) {
   };
 }
 
-describe("the writer under random acknowledgements", () => {
+describe("the writer computes correct log points however acknowledgements are ordered or duplicated", () => {
   it("under random acknowledgements, the writer's log points and commits match their definitions", () => {
     let moved = 0;
     holdsFor((past) => {
