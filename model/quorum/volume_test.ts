@@ -152,16 +152,14 @@ describe("a group with two full segments in one AZ survives an AZ loss, but not 
   });
 });
 
-describe("groups of three or four segments tolerate one lost segment, but not an AZ and one more", () => {
-  it("a 3-of-4 group keeps its write and read quorums after losing one segment", () => {
-    const four = membersDrawn("AB CD");
-    assertEquals(left(four, threeOfFour, [..."ABCD"]), { losses: 4, write: 4, read: 4 });
-  });
+it("a 3-of-4 group keeps its write and read quorums after losing one segment", () => {
+  const four = membersDrawn("AB CD");
+  assertEquals(left(four, threeOfFour, [..."ABCD"]), { losses: 4, write: 4, read: 4 });
+});
 
-  it("a 2-of-3 group has no quorum after losing an AZ and one more segment", () => {
-    const three = membersDrawn("A B C");
-    assertEquals(left(three, twoOfThree, azPlusOne(three)), { losses: 6, write: 0, read: 0 });
-  });
+it("a 2-of-3 group has no quorum after losing an AZ and one more segment", () => {
+  const three = membersDrawn("A B C");
+  assertEquals(left(three, twoOfThree, azPlusOne(three)), { losses: 6, write: 0, read: 0 });
 });
 
 it("enumerating AZ+1 failures yields each AZ combined with each segment outside it", () => {
