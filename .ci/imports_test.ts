@@ -49,7 +49,7 @@ function findCycle(imports: readonly Import[]): string[] | undefined {
   return graph.keys().map((path) => visit(path, [])).find((cycle) => cycle !== undefined);
 }
 
-describe("the search for import cycles", () => {
+describe("the search for import cycles finds cycles among files and among folders", () => {
   it("an import cycle is found even if only imports of types close it", () => {
     const imports = [
       { path: "model/a.ts", text: `export * from "./b.ts"; import "./d.ts";` },
@@ -67,7 +67,7 @@ describe("the search for import cycles", () => {
   });
 });
 
-describe("the imports of the repository", () => {
+describe("the repository's imports form no cycle, and reach every invariant", () => {
   const files = sourceFiles().filter(({ path }) => /\.tsx?$/.test(path));
   const imports = files.flatMap(importsOf);
 

@@ -35,7 +35,7 @@ function linesWith(pattern: RegExp, { path, text }: SourceFile): string[] {
   );
 }
 
-describe("the source code of the monitor and the invariants", () => {
+describe("the monitor and the invariants have no special case for an invariant or a kind of trace", () => {
   it("no invariant asks which kinds of events a trace declares", () => {
     const checks = code.filter((file) =>
       file.path.startsWith("spec/") && !file.path.startsWith("spec/monitor/") &&

@@ -35,7 +35,7 @@ Deno.test("every command in README.md is in a console block, so that a test runs
 
 const fence = "```";
 
-describe("the parser of console examples in Markdown", () => {
+describe("the parser of console examples in Markdown reads valid examples and rejects malformed ones", () => {
   it("a console example in Markdown parses into commands, their output and their exit codes", () => {
     const text = `Intro\n\n${fence}console\n$ deno task check x\nholds\n\n1 invariant\n` +
       `$ deno task check y\nviolated\n$ echo $?\n1\n${fence}\n`;
@@ -69,38 +69,38 @@ describe("the parser of console examples in Markdown", () => {
   });
 });
 
-const matching: readonly (readonly [string, string])[] = [
-  ["holds", "holds\n"],
-  ["holds  \n\n1 invariant", "holds\n\n1 invariant\n"],
-  ["ok | ... passed (...)", "ok | 12 passed (3s)"],
-  ["explored ... states", "explored 4,096 states"],
-  ["...", "a\nb\nc"],
-  ["...", ""],
-  ["a\n...\nd", "a\nb\nc\nd"],
-  ["a\n...\nd", "a\nd"],
-  ["...\nd\n...\nd", "a\nd\nd\nd"],
-  ["", ""],
+const matching: readonly (readonly [string, string, string])[] = [
+  ["the real output adds a final newline", "holds", "holds\n"],
+  ["a line has trailing spaces", "holds  \n\n1 invariant", "holds\n\n1 invariant\n"],
+  ["two ellipses stand for parts of one line", "ok | ... passed (...)", "ok | 12 passed (3s)"],
+  ["an ellipsis stands for a number", "explored ... states", "explored 4,096 states"],
+  ["an ellipsis stands for all lines", "...", "a\nb\nc"],
+  ["an ellipsis stands for empty output", "...", ""],
+  ["an ellipsis stands for middle lines", "a\n...\nd", "a\nb\nc\nd"],
+  ["an ellipsis between two lines stands for nothing", "a\n...\nd", "a\nd"],
+  ["the line after an ellipsis occurs repeatedly", "...\nd\n...\nd", "a\nd\nd\nd"],
+  ["both are empty", "", ""],
 ];
 
-const differing: readonly (readonly [string, string])[] = [
-  ["holds", "violated"],
-  ["a", "a\nb"],
-  ["a\nb", "a"],
-  ["a\n...\nd", "a\nb"],
-  ["explored ... states", "explored 4 edges"],
-  ["ok (1.5s)", "ok (1x5s)"],
-  ["...\nd", "d\ne"],
-  ["", "holds"],
+const differing: readonly (readonly [string, string, string])[] = [
+  ["a word differs", "holds", "violated"],
+  ["the real output has an extra line", "a", "a\nb"],
+  ["the real output lacks a line", "a\nb", "a"],
+  ["the line after an ellipsis is missing", "a\n...\nd", "a\nb"],
+  ["the text after an ellipsis differs", "explored ... states", "explored 4 edges"],
+  ["a full stop would have to match another character", "ok (1.5s)", "ok (1x5s)"],
+  ["the real output goes on after the last line shown", "...\nd", "d\ne"],
+  ["only the documented output is empty", "", "holds"],
 ];
 
-describe("the comparison of documented output with real output", () => {
-  for (const [shown, printed] of matching) {
-    it(`documented output ${JSON.stringify(shown)} matches real output ${JSON.stringify(printed)}`, () => {
+describe("the documentation check accepts only the command output that a page shows", () => {
+  for (const [situation, shown, printed] of matching) {
+    it(`documented output matches a command's real output if ${situation}`, () => {
       assertEquals(outputMismatch(shown.split("\n"), printed), undefined);
     });
   }
-  for (const [shown, printed] of differing) {
-    it(`documented output ${JSON.stringify(shown)} does not match ${JSON.stringify(printed)}`, () => {
+  for (const [situation, shown, printed] of differing) {
+    it(`documented output does not match a command's real output if ${situation}`, () => {
       assertEquals(typeof outputMismatch(shown.split("\n"), printed), "string");
     });
   }

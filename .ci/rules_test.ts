@@ -13,15 +13,15 @@ type Example = readonly [path: string, text: string, why?: string];
  * keeps this file from violating the rule itself.
  */
 const EXAMPLES: Readonly<Record<string, { rejects: Example[]; accepts: Example[] }>> = {
-  isSnakeCase: {
+  "the file name is in snake_case": {
     rejects: [["model/twoGroups.ts", ""], ["traces/az-lost.trace", ""], ["Notes.md", ""]],
     accepts: [["model/two_groups_test.ts", ""], ["model/README.md", ""], [".ci/run", ""]],
   },
-  saysWhyItIsLeft: {
+  "a to-do comment says what is left and why": {
     rejects: [["model/z.ts", "// TO~DO later"], ["README.md", "FIX~ME"]],
     accepts: [["model/z.ts", "// TO~DO: needs the membership epoch"]],
   },
-  hasNoDeadCode: {
+  "no code is commented out": {
     rejects: [
       ["model/z.ts", "// const scl = 3;"],
       ["model/z.ts", "  // advance(view);"],
@@ -31,7 +31,7 @@ const EXAMPLES: Readonly<Record<string, { rejects: Example[]; accepts: Example[]
     ],
     accepts: [["model/z.ts", "// if a copy is late, wait; then ask (it may know)."]],
   },
-  runsInAnyProject: {
+  "packaged code uses nothing that Node.js 22 lacks": {
     rejects: [["conformance/z.ts", "Deno.exit(1);"], [
       "conformance/z.ts",
       `out("deno task demo");`,
@@ -41,23 +41,23 @@ const EXAMPLES: Readonly<Record<string, { rejects: Example[]; accepts: Example[]
       "// deno task docs",
     ]],
   },
-  namesNoMachine: {
+  "no path is specific to one machine": {
     rejects: [["README.md", "see /ho~me/kim/traces"], ["model/z.ts", `"/Us~ers/kim"`]],
     accepts: [["README.md", "PostgreSQL lives in /usr/lib/postgresql"]],
   },
-  namesNoRegistry: {
+  "no host of a package registry is named": {
     rejects: [["deno.lock", "https://regis~try.npmjs.org/x"], ["README.md", "on js~r.io"]],
     accepts: [["deno.json", "jsr:@std/assert"], ["README.md", "the npm registry"]],
   },
-  namesNoIssue: {
+  "no issue or pull request is mentioned": {
     rejects: [["model/z.ts", "// see iss~ue #7"], ["README.md", "as iss~ue 12 asks"]],
     accepts: [["README.md", "commits that the writer issues, 12 of them"]],
   },
-  saysLsn: {
+  "code says LSN, and not a synonym": {
     rejects: [["model/z.ts", "const seq~No = 1n;"]],
     accepts: [["model/z.ts", "const lsn = 1n;"]],
   },
-  asserts: {
+  "tests come with an assertion": {
     rejects: [["model/z_test.ts", "Deno.test('it', () => {});"]],
     accepts: [["model/z_test.ts", "ass~ertEquals(1, 1);"], ["model/z.ts", "export const x = 1;"]],
   },
@@ -229,9 +229,9 @@ function problems(name: string, path: string, text: string): string[] {
 const repository = sourceFiles();
 const plain = (text: string) => text.replace(/(?<=\w)~(?=\w)/g, "");
 
-describe("the style and lint rules of the repository", () => {
+describe("every style rule of the repository is tested with good and bad examples", () => {
   for (const [name, { rejects, accepts }] of Object.entries(EXAMPLES)) {
-    it(`the style rule ${name} rejects its bad examples and accepts its good ones`, () => {
+    it(`the style check "${name}" rejects its bad examples and accepts its good ones`, () => {
       for (const [path, text, why] of rejects) {
         const found = problems(name, path, plain(text));
         if (why === undefined) assertNotEquals(found, [], `${path}: ${text}`);
@@ -250,9 +250,9 @@ describe("the style and lint rules of the repository", () => {
 });
 
 // Apply the text rules to every file. `deno lint` applies the rules of the lint plugin.
-describe("the style of the files of the repository", () => {
+describe("every file of the repository obeys the style rules", () => {
   for (const [name, rule] of Object.entries(textRules)) {
-    it(`every file of the repository obeys the style rule ${name}`, () => {
+    it(`in every file of the repository, ${name}`, () => {
       const wrong = repository.flatMap(({ path, text }) =>
         rule(path, text).map((why) => `${path}: ${why}`)
       );

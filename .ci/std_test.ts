@@ -70,7 +70,7 @@ const cases: Record<string, { passes: () => unknown; fails: () => unknown }> = {
   fail: { passes: () => {}, fails: () => fail("here") },
 };
 
-describe("the stand-in of @std/assert", () => {
+describe("the stand-in for @std/assert passes true assertions and throws on false ones", () => {
   for (const [name, { passes, fails }] of Object.entries(cases)) {
     it(`the stand-in for ${name} passes a true assertion and throws on a false one`, async () => {
       await passes();

@@ -74,16 +74,17 @@ const asserts: TextRule = (path, text) => {
   return tests && !/\bassert\w*\(/.test(text) ? ["asserts nothing"] : [];
 };
 
+/** The rules, each under a phrase that says what it requires. */
 export const textRules: Readonly<Record<string, TextRule>> = {
-  isSnakeCase,
-  saysWhyItIsLeft,
-  hasNoDeadCode,
-  runsInAnyProject,
-  namesNoMachine,
-  namesNoRegistry,
-  namesNoIssue,
-  saysLsn,
-  asserts,
+  "the file name is in snake_case": isSnakeCase,
+  "a to-do comment says what is left and why": saysWhyItIsLeft,
+  "no code is commented out": hasNoDeadCode,
+  "packaged code uses nothing that Node.js 22 lacks": runsInAnyProject,
+  "no path is specific to one machine": namesNoMachine,
+  "no host of a package registry is named": namesNoRegistry,
+  "no issue or pull request is mentioned": namesNoIssue,
+  "code says LSN, and not a synonym": saysLsn,
+  "tests come with an assertion": asserts,
 };
 
 /** Creates a rule that reports every line that matches the pattern. */

@@ -39,7 +39,7 @@ async function replay(line: string): Promise<string> {
   return `${line}\n${written.out}${errors}exit ${code}\n`;
 }
 
-describe("an exception inside a command", () => {
+describe("an exception inside a command becomes an error message and an exit code", () => {
   const failing = async (error: Error, ...options: string[]) => {
     const { io, written } = capturedIo();
     const stdin = () => {
@@ -74,7 +74,7 @@ interface ModuleGraph {
   }[];
 }
 
-describe("the command line in a separate process", () => {
+describe("`check`, run as a process, copes with pipes, bad paths and missing permissions", () => {
   const root = new URL("../", import.meta.url);
   const broken = "conformance/testdata/acked_at_three.trace";
   const deno = (args: string[], cwd = root) => {

@@ -58,7 +58,7 @@ Deno.test("the first tutorial's log converter prints a trace that passes the che
   assertEquals((await checkTrace(out, { only: ["D1"] })).verdict, "holds");
 });
 
-Deno.test("following the how-to adds an invariant that catches a new mutant", async () => {
+Deno.test("following the how-to for adding an invariant yields one that catches a newly planted bug", async () => {
   const blocks = codeBlocks(pages.find(({ path }) => path === "docs/add_an_invariant.md")!.text);
   const inLanguage = (name: string) =>
     blocks.filter(({ words }) => words[0] === name).map(({ lines }) => lines);

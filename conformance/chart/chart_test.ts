@@ -13,7 +13,7 @@ function state(id: string): ChartState {
   return statesWithin(chart.root).find((state) => state.id === id)!;
 }
 
-describe("the state chart of an XState machine", () => {
+describe("a state chart lists the states, transitions, guards and actions of its XState machine", () => {
   it("a state chart lists every state with its kind, parents before children", () => {
     assertEquals(statesWithin(chart.root).map(({ key, kind }) => `${key} ${kind}`), [
       "copier compound",
@@ -100,16 +100,14 @@ describe("the state chart of an XState machine", () => {
   });
 });
 
-describe("state charts in JSON", () => {
-  it("a state chart in JSON contains the whole chart, with each bigint as a string", () => {
-    const machine = setup({}).createMachine({ id: "one", meta: { lsn: 2n ** 63n } });
-    const { root, name } = JSON.parse(chartToJson(chartOf(machine)));
-    assertEquals([name, root.kind, root.meta], ["one", "atomic", { lsn: "9223372036854775808" }]);
-    assertEquals(JSON.parse(chartToJson(chart)), structuredClone(chart));
-  });
+it("a state chart in JSON contains the whole chart, with each bigint as a string", () => {
+  const machine = setup({}).createMachine({ id: "one", meta: { lsn: 2n ** 63n } });
+  const { root, name } = JSON.parse(chartToJson(chartOf(machine)));
+  assertEquals([name, root.kind, root.meta], ["one", "atomic", { lsn: "9223372036854775808" }]);
+  assertEquals(JSON.parse(chartToJson(chart)), structuredClone(chart));
 });
 
-describe("the text of a guard in a state chart", () => {
+describe("a state chart shows each guard as readable text", () => {
   it("a state chart shows a guard by its name, and an unnamed function as (inline)", () => {
     assertEquals(guardText("isNew"), "isNew");
     assertEquals(guardText({ type: "isAbove", params: () => ({}) }), "isAbove");
@@ -123,7 +121,7 @@ describe("the text of a guard in a state chart", () => {
   });
 });
 
-describe("state charts in SCXML", () => {
+describe("a state chart exported as SCXML matches the same events as its machine", () => {
   const states = { a: { on: { "*": "a", key: "b", "key.up": {}, "a b": {} } }, b: {} };
   const text = toScxml(chartOf(createMachine({ initial: "a", states }))).replace(/\n */g, "");
   const says = {
@@ -136,7 +134,7 @@ describe("state charts in SCXML", () => {
   }
 });
 
-describe("state charts in Mermaid", () => {
+describe("a state chart exported as Mermaid shows its states and arrows in valid syntax", () => {
   it("a state chart in Mermaid shows nested states, initial states, arrows and self-transitions", () => {
     assertEquals(toMermaid(chartOf(copier)), COPIER);
   });

@@ -11,7 +11,7 @@ import { textSize, textWidth } from "./text_layout.ts";
 
 const copierSvg = await toSvg(chartOf(copier));
 
-describe("state charts in SVG", () => {
+describe("a state chart drawn as SVG is well-formed and shows its whole machine", () => {
   it("the SVG chart of a random state machine is well-formed XML with finite coordinates", async () => {
     const wellFormed = fc.asyncProperty(arbitraryMachine(), async (machine) => {
       const svg = await toSvg(chartOf(machine));
@@ -75,12 +75,10 @@ describe("state charts in SVG", () => {
   });
 });
 
-describe("the XML check of the SVG tests", () => {
-  it("the XML check that the SVG tests use rejects malformed documents", () => {
-    for (const bad of ["<a><b></a></b>", "<a>", "<a b=c/>", "<a>&</a>", "<a><</a>", "<a/><b/>"]) {
-      assertThrows(() => readXml(bad), SyntaxError);
-    }
-  });
+it("the XML check that the SVG tests use rejects malformed documents", () => {
+  for (const bad of ["<a><b></a></b>", "<a>", "<a b=c/>", "<a>&</a>", "<a><</a>", "<a/><b/>"]) {
+    assertThrows(() => readXml(bad), SyntaxError);
+  }
 });
 
 function textOf(svg: string): string {
@@ -114,7 +112,7 @@ const drawn = { ...modelMachines, copier, awkward };
 
 const WIDE = new Set(["lifecycle", "instance", "primary", "membership"]);
 
-describe("the layout of a state chart", () => {
+describe("the layout of a state chart places every state and arrow, and no text or boxes overlap", () => {
   for (const [name, machine] of Object.entries(drawn)) {
     it(`the state chart of the machine ${name} has no overlapping text or boxes`, async () => {
       const picture = await layoutChart(chartOf(machine));
@@ -230,7 +228,7 @@ function show({ x, y, width, height }: Area): string {
   return `${x},${y}+${width}x${height}`;
 }
 
-describe("the estimated width of text in a state chart", () => {
+describe("the estimated width of text in a state chart leaves enough room for the text", () => {
   it("the estimated width of a chart's text is enough for the font DejaVu Sans", () => {
     assert(textWidth("Will", 1000) >= 989 + 3 * 278);
     assert(textWidth("Will", 1000, true) >= 1103 + 3 * 343);

@@ -32,7 +32,7 @@ store seg=c1 lsn=1
 commit-acked txn=t1 scn=1
 `;
 
-describe("`checkTrace`, which checks a trace against the invariants", () => {
+describe("`checkTrace` reports the verdict of each invariant on a trace, and locates violations", () => {
   it("`checkTrace` gives the same report for a trace as text, bytes, gzip or parsed events", async () => {
     const only = ["C1", "C2"];
     const bytes = () => ReadableStream.from([new TextEncoder().encode(tooEarly)]);
@@ -125,7 +125,7 @@ commit-acked txn=t1 scn=1 t=20
   });
 });
 
-describe("the selection of invariants to check", () => {
+describe("the invariants to check can be selected by name or code, and a wrong name is rejected", () => {
   const codes = (choice: InvariantSelection) => selectInvariants(choice).map(({ code }) => code);
 
   it("invariants can be selected by name, code or code prefix, and come in catalogue order", () => {

@@ -9,7 +9,7 @@ import { verdictsOn } from "../../spec/testing/verdicts.ts";
 const verdictsOf = (trace: string) =>
   verdictsOn(trace, invariantsFor(parse(trace)[0] as EventOf<"trace">));
 
-describe("the catalogue of invariants", () => {
+describe("every invariant has a unique name, a statement, a source and two example traces", () => {
   it("no two invariants share a name or a code", () => {
     assertEquals(new Set(allInvariants.map(({ id }) => id)).size, allInvariants.length);
     assertEquals(new Set(allInvariants.map(({ code }) => code)).size, allInvariants.length);
@@ -35,7 +35,7 @@ describe("the catalogue of invariants", () => {
 for (const invariant of allInvariants) {
   const name = `${invariant.id} (${invariant.code})`;
   const { validTrace, violatingTrace } = examplesOf(invariant);
-  describe(`the example traces of ${name}`, () => {
+  describe(`${name} holds on its satisfying example trace, and fails on its violating one`, () => {
     it(`${name} holds on its satisfying example, which violates no invariant`, () => {
       const verdicts = verdictsOf(validTrace);
       assertEquals(verdicts.flatMap(({ found }) => found?.invariant.code ?? []), []);

@@ -18,7 +18,7 @@ ${lines.join("\n")}
 commit-acked txn=t1 scn=1 t=500
 `;
 
-describe("the user-defined invariant in the documentation's example", () => {
+describe("a user-defined invariant is checked against a trace like a built-in one", () => {
   const inA = "store seg=a1 lsn=1 t=200";
   const inC = "store seg=c2 lsn=1 t=495";
   for (
@@ -32,7 +32,7 @@ describe("the user-defined invariant in the documentation's example", () => {
       ["unknown", "clock error hides the order of events", trace("wall error=10", ",store", inC)],
     ] as const
   ) {
-    it(`the custom invariant commit-reaches-zone-c has the verdict "${verdict}" if ${situation}`, async () => {
+    it(`a custom invariant that commits must reach zone C reports "${verdict}" if ${situation}`, async () => {
       const invariants = await loadInvariants([EXAMPLE]);
       const options = { invariants, only: ["commit-reaches-zone-c"] };
       assertEquals((await checkTrace(text, options)).verdict, verdict);
@@ -54,21 +54,37 @@ describe("the user-defined invariant in the documentation's example", () => {
   });
 });
 
-describe("mistakes in a module of user-defined invariants", () => {
+describe("`check --invariants` explains a mistake in a user's module, and exits with 3", () => {
   const defined = (id: string, checks: string) =>
     `defineInvariant({ id: "${id}", statement: "" }, { ${checks} })`;
   for (
-    const [message, exported] of [
-      ["exports no invariant", "7"],
-      ["cannot import", "nothing"],
-      ["two invariants are named mine", `[${defined("mine", "")}, ${defined("mine", "")}]`],
-      ["two invariants are named c2", defined("C2", "")],
-      ["not a kind of event; did you mean write?", defined("mine", "wirte: () => true")],
-      ["invariant mine failed on line", defined("mine", "write: (facts) => facts.no.such")],
-      ["it returned a value of type number", defined("mine", "write: () => 1")],
+    const [mistake, message, exported] of [
+      ["exports no invariant", "exports no invariant", "7"],
+      ["throws while it loads", "cannot import", "nothing"],
+      [
+        "gives two invariants one name",
+        "two invariants are named mine",
+        `[${defined("mine", "")}, ${defined("mine", "")}]`,
+      ],
+      ["reuses the code of a built-in invariant", "two invariants are named c2", defined("C2", "")],
+      [
+        "misspells an event kind",
+        "not a kind of event; did you mean write?",
+        defined("mine", "wirte: () => true"),
+      ],
+      [
+        "has a check that throws",
+        "invariant mine failed on line",
+        defined("mine", "write: (facts) => facts.no.such"),
+      ],
+      [
+        "has a check that returns a number",
+        "it returned a value of type number",
+        defined("mine", "write: () => 1"),
+      ],
     ] as const
   ) {
-    it(`\`check --invariants\` reports a faulty module with "${message}" and no stack trace`, () =>
+    it(`\`check --invariants\` exits with 3 and no stack trace if the user's module ${mistake}`, () =>
       inTempFolder(async (folder) => {
         const library = import.meta.resolve("../../package/monitor.ts");
         const code = `import { defineInvariant } from "${library}"; export default ${exported};`;

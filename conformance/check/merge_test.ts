@@ -23,7 +23,7 @@ async function merged(logs: Readonly<Record<string, readonly string[]>>): Promis
 const lsnsOf = (lines: readonly string[]) =>
   lines.flatMap((line) => /^(\S+) .*?(?:lsn|txn)=(\S+)/.exec(line)?.slice(1).join(" ") ?? []);
 
-describe("merging the logs of several nodes into one trace", () => {
+describe("the logs of several nodes merge into one trace in timestamp order", () => {
   it("node logs are merged by timestamp, and keep their own order if a clock goes backwards", async () => {
     const lines = await merged({
       a: [
@@ -81,7 +81,7 @@ describe("merging the logs of several nodes into one trace", () => {
   });
 });
 
-describe("`check` on a folder of node logs", () => {
+describe("`check` merges the node logs of one run, and reports missing or conflicting evidence", () => {
   const logs = {
     a: [...header("store"), GROUP, "store seg=a lsn=1 t=200"],
     b: [...header("store"), GROUP, "store seg=b lsn=1 t=200"],
@@ -166,7 +166,7 @@ describe("`check` on a folder of node logs", () => {
     assertStringIncludes(err, "--merge checks them as one run");
   });
 
-  it("`check` merges without --merge if two logs write the same LSN and the trace uses terms", async () => {
+  it("`check` merges node logs automatically despite a repeated LSN if the logs use leader terms", async () => {
     const withTerms = Object.entries({ ...logs, next: logs.w })
       .map((
         [node, [first, ...lines]],
@@ -174,7 +174,7 @@ describe("`check` on a folder of node logs", () => {
     assertStringIncludes((await check(Object.fromEntries(withTerms))).out, "merged logs  ");
   });
 
-  it("`check` merges two leaders' logs automatically only if one continues from the other's record", async () => {
+  it("`check` treats two leaders' logs as one run only if one refers to an LSN that the other wrote", async () => {
     const leader = (...lines: string[]) => [
       "trace version=2 clock=logical terms",
       "declares kinds=write,recovery",

@@ -93,7 +93,7 @@ for (const [name, [mutantName, path]] of Object.entries(RUNS)) {
   const asked = invariantsFor({ profile: "neighbours" }).filter(({ code }) => code === caughtBy);
   const invariant = `${asked[0]!.id} (${caughtBy})`;
 
-  describe(`the example traces of the non-Aurora design ${name}`, () => {
+  describe(`traces of the ${name} model violate an invariant only if a bug is planted`, () => {
     it(`a trace of the correct ${name} model satisfies ${invariant} and violates nothing`, async () => {
       const events = traceOfPath(systemOfScope(scope), path.trim().split(/\s+/));
       const { verdict, of } = await checked(`${name}_holds`, scopes[scope]!.summary, events);

@@ -108,7 +108,7 @@ function edited(name: string, text: string, edits: readonly Edit[]): string {
   return now;
 }
 
-describe("imported Redis logs", () => {
+describe("checking imported Redis logs shows whether a failover lost an acknowledged write", () => {
   const stale = ["orders.csv", "first/redis3.txt"];
   const furthest = ["orders.csv", "second/redis2.txt", "second/redis3.txt"];
 
@@ -135,7 +135,7 @@ describe("imported Redis logs", () => {
   });
 });
 
-describe("imported ZooKeeper logs", () => {
+describe("checking imported ZooKeeper logs shows whether an acknowledged write was lost", () => {
   const logsOf = (run: string) =>
     ["zk1.txt", "zk2.txt", "zk3.txt", "client.csv"].map((name) => `${run}/${name}`);
   const checkElection = (...edits: readonly Edit[]) =>

@@ -46,7 +46,7 @@ const STORIES: Readonly<Record<string, readonly string[]>> = {
   volume_grows_until_it_is_full: ["C1", "C2", "L4", "N1", "N2", "N3", "N4", "P1"],
 };
 
-describe("the example traces in traces/conforming", () => {
+describe("every example trace of a correct run passes, and exercises the invariants it illustrates", () => {
   it("every trace in traces/conforming has a list of the invariants that it must trigger", async () => {
     const found = await Array.fromAsync(Deno.readDir(conformingFolder), ({ name }) => name);
     assertEquals(found.sort(), Object.keys(STORIES).map((name) => `${name}.trace`));
@@ -55,7 +55,7 @@ describe("the example traces in traces/conforming", () => {
   for (const [name, families] of Object.entries(STORIES)) {
     const text = Deno.readTextFileSync(new URL(`${name}.trace`, conformingFolder));
 
-    it(`the trace ${name} passes, and each invariant it illustrates fails after a one-line edit`, async () => {
+    it(`the example trace ${name} passes, and a one-line edit breaks each invariant it illustrates`, async () => {
       const { verdict, files: [file] } = await checkTrace(text);
       assertEquals([verdict, file!.error?.message], ["holds", undefined]);
       const held = file!.invariants.filter(({ verdict }) => verdict === "holds");
@@ -72,11 +72,11 @@ describe("the example traces in traces/conforming", () => {
 
 const casesFolder = new URL("../../traces/cases/", import.meta.url);
 
-describe("the traces of real systems and bug reports in traces/cases", () => {
+describe("each trace of a real system or bug report gets the verdict that its file states", () => {
   for (const { name } of Deno.readDirSync(casesFolder)) {
     const text = Deno.readTextFileSync(new URL(name, casesFolder));
     const [, expected] = /^# Verdict: (\w+)$/m.exec(text)!;
-    it(`the monitor gives ${name} the verdict "${expected}"`, async () => {
+    it(`the monitor's verdict on the real-world case traces/cases/${name} is "${expected}"`, async () => {
       const { verdict } = await checkTrace(text);
       assertEquals(verdict, expected === "rejected" ? "unreadable" : expected);
     });

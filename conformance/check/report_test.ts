@@ -55,7 +55,7 @@ async function assertFormatsAgree(folder: string, verdict: Outcome, allowUnknown
   assertEquals((await runCli("merge", `${folder}/shards`)).code, EXIT[verdict]);
 }
 
-describe("the output formats of `check`", () => {
+describe("every output format of `check` gives the same verdict as the exit code", () => {
   for (const [name, [trace, ...verdicts]] of Object.entries(CASES)) {
     for (const [i, verdict] of verdicts.entries()) {
       const command = i === 1 ? "check --allow-unknown" : "check";

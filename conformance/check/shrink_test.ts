@@ -38,7 +38,7 @@ commit-acked txn=t1 scn=2 t=60
 store seg=b lsn=2 t=70
 `);
 
-describe("shrinking a violating trace", () => {
+describe("shrinking a trace removes every line that its first violation does not need", () => {
   it("a shrunk trace has the same first violation, and no line that could be removed", async () => {
     const lines = brokenLog(7);
     const { lines: small, isMinimal } = shrink(lines, invariants)!;
@@ -54,7 +54,7 @@ describe("shrinking a violating trace", () => {
     }
   });
 
-  it("shrinking a trace does not move the violation to another record by removing its stores", () => {
+  it("shrinking a trace keeps the violation on the same log record", () => {
     for (const clock of ["clock=order", "clock=wall error=1"]) {
       const { lines } = shrink(twoRecords(clock), selectInvariants({ only: ["C2"] }))!;
       assertEquals(lines.slice(3).map(({ line }) => line), [6, 9, 10]);

@@ -10,7 +10,7 @@ const OPTIONS = {
   list: { type: "boolean", summary: "lists them", besides: ["only"] },
 } as const satisfies Options;
 
-describe("the option parser", () => {
+describe("the option parser reads valid command lines, and rejects invalid ones", () => {
   it("the option parser returns options by name, and other arguments in order", () => {
     const { values, positionals } = readArguments(["a", "--only", "C1", "--json", "-"], OPTIONS);
     assertEquals(values, { only: ["C1"], json: true });

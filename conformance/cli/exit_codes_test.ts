@@ -16,7 +16,7 @@ function planted<T>(catalogue: readonly T[], entry: T): Disposable {
   };
 }
 
-describe("exit code 2 for inconclusive searches", () => {
+describe("a search that misses a planted bug or a required situation exits with 2 (inconclusive)", () => {
   it("`mutants` and `verify` exit with 2 if a mutant is not caught", async () => {
     using _ = planted(allMutants, {
       ...mutantNamed("ack-at-three"),
@@ -47,7 +47,7 @@ describe("exit code 2 for inconclusive searches", () => {
   });
 });
 
-describe("exit code 3 for a full disk", () => {
+describe("a command that cannot write its output to a full disk exits with 3 and keeps the old file", () => {
   const assertFails = (old: string, write: (out: string) => Promise<number>) =>
     inTempFolder(async (folder) => {
       const out = `${folder}/x.trace`;

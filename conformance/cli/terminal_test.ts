@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { describe, it } from "@std/testing/bdd";
+import { it } from "@std/testing/bdd";
 import {
   capturedIo,
   countOf,
@@ -36,28 +36,24 @@ Deno.test("terminal output contains colour escapes only if colour is enabled", (
   assertEquals(styleFor(true).good("holds"), "\x1b[32mholds\x1b[39m");
 });
 
-describe("the progress line", () => {
-  it("the progress line is redrawn at most five times a second, fits the terminal, and is cleared", () => {
-    const { io, written } = capturedIo({ terminal: true, columns: 10 });
-    let now = 0;
-    const { show, done } = statusLine(io, () => now);
-    const at = (time: number, text: string) => {
-      now = time;
-      show(() => text);
-    };
-    at(100, "too early");
-    at(200, "one, and much longer");
-    at(300, "too early");
-    at(450, "two");
-    done();
-    assertEquals(written.err.split("\x1b[1G\x1b[2K"), ["", "one, and ", "two", ""]);
-  });
+it("the progress line is redrawn at most five times a second, fits the terminal, and is cleared", () => {
+  const { io, written } = capturedIo({ terminal: true, columns: 10 });
+  let now = 0;
+  const { show, done } = statusLine(io, () => now);
+  const at = (time: number, text: string) => {
+    now = time;
+    show(() => text);
+  };
+  at(100, "too early");
+  at(200, "one, and much longer");
+  at(300, "too early");
+  at(450, "two");
+  done();
+  assertEquals(written.err.split("\x1b[1G\x1b[2K"), ["", "one, and ", "two", ""]);
 });
 
-describe("the escaping of text for the terminal", () => {
-  it("control characters from an input file are replaced before they reach the terminal", () => {
-    assertEquals(printable("a\x1b[31m\tb\u202e"), "a\u241b[31m b\ufffd");
-  });
+it("control characters from an input file are replaced before they reach the terminal", () => {
+  assertEquals(printable("a\x1b[31m\tb\u202e"), "a\u241b[31m b\ufffd");
 });
 
 Deno.test("a path in a suggested command is quoted for the shell", () => {

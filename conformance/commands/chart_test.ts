@@ -44,7 +44,7 @@ Deno.test("`chart` exits with 3 for an unknown machine, an unknown format or an 
   }
 });
 
-Deno.test("`chart` can draw every machine that some scope of the model runs", () => {
+Deno.test("`chart` can draw every state machine that the model uses", () => {
   const systems = Object.values(scopes).map((scope) => scope.machines());
   const all: Record<string, Machine> = Object.assign({}, ...systems);
   const { newWriter: _aWriterToo, ...drawn } = all;

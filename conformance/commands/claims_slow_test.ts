@@ -3,7 +3,7 @@ import { recordedClaims } from "../../spec/trial.ts";
 import { EXIT } from "../cli/command.ts";
 import { runCli } from "../testing/commands.ts";
 
-Deno.test("`claims` explains a false claim, exits with 0, and prints a working replay command", async () => {
+Deno.test("`claims` explains why a published claim is false, exits with 0, and prints a replay command", async () => {
   const { code, out } = await runCli("claims", "1-7");
   assertEquals(code, EXIT.holds);
   assertStringIncludes(out, "FALSE  1-7");
@@ -13,7 +13,7 @@ Deno.test("`claims` explains a false claim, exits with 0, and prints a working r
   assertStringIncludes(again.out, "az-down az=B");
 });
 
-Deno.test("`claims` gives a claim the same verdict alone as when all claims are evaluated", async () => {
+Deno.test("`claims` gives a published claim the same verdict alone as when all claims are evaluated", async () => {
   const { out } = await runCli("claims", "0-13", "4-5", "--json");
   assertEquals(
     JSON.parse(out),

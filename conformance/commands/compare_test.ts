@@ -1,7 +1,7 @@
 import { assertEquals, assertMatch } from "@std/assert";
 import { runCli } from "../testing/commands.ts";
 
-Deno.test("`compare --out` prints the tables, and replaces an old chart with the one in the reference", async () => {
+Deno.test("`compare --out` prints the cost tables of the designs, and writes the documented chart", async () => {
   const chart = await Deno.readTextFile(
     new URL("../../docs/reference/comparison.svg", import.meta.url),
   );

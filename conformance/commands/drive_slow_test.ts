@@ -15,7 +15,7 @@ const WITH_MUTANT = [
   "backtrack-to-a-mark,az-down",
 ];
 
-describe("the drive command", () => {
+describe("the fault injector `drive` saves failed runs, stops its processes and sets its exit code", () => {
   const faults = [
     ["prints a log line", "echo ready", "not JSON; logs belong on standard error\n    ready"],
     ["exits", "exit 7", "ended with exit code 7"],

@@ -74,7 +74,7 @@ async function parquet(csv: string): Promise<Uint8Array> {
   return held;
 }
 
-describe("the log formats that `import` reads", () => {
+describe("`import` reads logs in each supported file format", () => {
   const lines = OBJECTS.map((object) => `${JSON.stringify(object)}\n`).join("");
   const cases: readonly [name: string, log: () => string | Promise<string | Uint8Array>][] = [
     ["log.csv", () => CSV],
@@ -126,7 +126,7 @@ describe("the log formats that `import` reads", () => {
   });
 });
 
-describe("the traces that `import` writes", () => {
+describe("`import` turns log rows into trace events, in time order", () => {
   const cases: readonly [what: string, columns: string, line: string][] = [
     ["a name that contains a space in quotes", `'a 1' AS seg, 1 AS lsn`, 'store seg="a 1" lsn=1'],
     ["a number as a segment name", "7 AS seg, 1 AS lsn", "store seg=7 lsn=1"],
@@ -234,7 +234,7 @@ describe("the traces that `import` writes", () => {
   });
 });
 
-describe("the errors that `import` reports", () => {
+describe("`import` rejects a faulty log or SQL mapping, and says what is wrong", () => {
   const store = (columns: string) => `${HEADER}\n-- store\nSELECT row, ${columns} FROM log;`;
   const cases: readonly [what: string, mapping: string, log: string, says: string][] = [
     [
@@ -395,7 +395,7 @@ If no log of this run has the column, declare it at the top of the mapping:
     assertStringIncludes(err, "error: m.sql:7: write needs a column file\n");
   });
 
-  it("`import` rejects an unselected row even if the same row of another log is selected", async () => {
+  it("`import` rejects a log row that no query selects, even if that row of another log is selected", async () => {
     const mapping = `${HEADER}-- vdl\nSELECT file, row, lsn FROM log WHERE lsn = 1;`;
     const { err } = await imported(mapping, { "a.csv": "lsn\n1\n", "b.csv": "lsn\n2\n" });
     assertStringIncludes(err, "error: b.csv, row 1, is not selected");
@@ -437,7 +437,7 @@ If no log of this run has the column, declare it at the top of the mapping:
     }));
 });
 
-describe("`import` with unusual input", () => {
+describe("`import` either reads an unusual log correctly or rejects it", () => {
   const vdl = (columns: string) =>
     `${HEADER}-- vdl\nSELECT row, ${columns} FROM log -- no semicolon`;
 

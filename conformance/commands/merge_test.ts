@@ -21,7 +21,7 @@ async function assertRejected(line: string, why: RegExp): Promise<void> {
   assertEquals(code, 3);
 }
 
-describe("a shard of a command", () => {
+describe("a command that is split into shards exits with the verdict of its jobs", () => {
   it("each shard exits with its own verdict, and merge with the worst of them", () =>
     inTempFolder(async (folder) => {
       assertEquals(await runShards(MIXED, folder, "1/3", "2/3", "3/3"), [0, 1, 2]);
@@ -47,7 +47,7 @@ describe("a shard of a command", () => {
       ["mutants lal-ignored", 0],
     ] as const
   ) {
-    it(`a shard of \`${line}\` and its merge both exit with ${code}`, () =>
+    it(`\`merge\` of a single shard exits with ${code}, as the shard of \`${line}\` did`, () =>
       inTempFolder(async (folder) => {
         assertEquals(await runShards(line.replace("FOLDER", folder), folder, "1/1"), [code]);
         assertEquals((await cli(`merge ${folder}`)).code, code);
@@ -64,7 +64,7 @@ describe("a shard of a command", () => {
     }));
 });
 
-describe("the merge command", () => {
+describe("`merge` combines the reports of shards only if they are complete and from the same run", () => {
   const check = (folder: string) => `check ${folder} --separate`;
   const second = (folder: string) => `${folder}/check-2-of-2.json`;
   /** Runs a test in a folder with three correct traces and the reports of their two shards. */

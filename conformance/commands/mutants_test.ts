@@ -24,7 +24,7 @@ Deno.test("`mutants --json` reports the invariant that catches each mutant, and 
   ]);
 });
 
-Deno.test("`mutants NAME --ledger` keeps the recorded path lengths of the other mutants", async () => {
+Deno.test("recording one planted bug's counterexample length with `--ledger` keeps those of the others", async () => {
   const { out } = await runCli("mutants", "lal-ignored", "--ledger", "-");
   assertEquals(JSON.parse(out), counterexampleLengths);
 });

@@ -4,7 +4,7 @@ import { inTempFolder, runCli } from "../testing/commands.ts";
 
 const run = (line: string) => runCli(...line.split(" "));
 
-describe("the prove command", () => {
+describe("`prove` proves durability, and shows a lost commit if a protocol rule is left out", () => {
   it("`prove --out` proves every obligation, and writes each as an SMT-LIB file", () =>
     inTempFolder(async (folder) => {
       const { code, out } = await run(`prove --json --out ${folder}`);
@@ -14,7 +14,7 @@ describe("the prove command", () => {
       assert(notProved.length > 0);
     }));
 
-  it("`prove --without quorums-meet` shows a run that loses a commit, and exits with 1", async () => {
+  it("`prove` shows a lost commit, and exits with 1, if quorums are not assumed to intersect", async () => {
     const { code, out } = await run("prove --without quorums-meet");
     assertEquals(code, 1);
     assertMatch(
@@ -32,7 +32,7 @@ describe("the prove command", () => {
     }));
 });
 
-describe("the check that the model obeys the rules of the proof", () => {
+describe("`--rules` reports whether the model obeys the protocol rules that the proof assumes", () => {
   it("`verify --rules` reports how many steps of a scope obey the rules of the proof", async () => {
     assertMatch((await run("verify tiny --rules")).out, /obeys +tiny +1,438 steps/);
   });

@@ -4,18 +4,16 @@ import { inTempFolder, runCli } from "../testing/commands.ts";
 
 const simulate = (line: string) => runCli("simulate", ...line.split(" "));
 
-describe("simulate full", () => {
-  it("`simulate full` gives the same result for the same seed, and another for another seed", async () => {
-    const run = async (seed: number) =>
-      (await simulate(`full --steps 300 --json --seed ${seed}`)).out;
-    const one = await run(7);
-    const again = await run(7);
-    const other = await run(8);
-    assertEquals([one === again, one === other], [true, false]);
-  });
+it("`simulate full` gives the same result for the same seed, and another for another seed", async () => {
+  const run = async (seed: number) =>
+    (await simulate(`full --steps 300 --json --seed ${seed}`)).out;
+  const one = await run(7);
+  const again = await run(7);
+  const other = await run(8);
+  assertEquals([one === again, one === other], [true, false]);
 });
 
-describe("simulate --swarm", () => {
+describe("`simulate --swarm` saves a run that finds a planted bug, and exits with 2 if none does", () => {
   it("`simulate --swarm` exits with 2 if no run catches the injected bug", async () => {
     const { code, out } = await simulate("--swarm --runs 1 --mutant acks-outlive-membership");
     assertEquals(code, 2);
@@ -39,16 +37,24 @@ describe("simulate --swarm", () => {
     }));
 });
 
-describe("wrong arguments of `simulate`", () => {
+describe("`simulate` rejects invalid arguments with exit code 3", () => {
   const CASES = [
-    ["full tiny", "takes one of `full`, --swarm and --replay"],
-    ["--swarm --out failed.trace", "--out takes a .json file"],
-    ["full --runs 5", "--runs and --shard need --swarm"],
-    ["--replay deno.json", "cannot replay deno.json: expected the file that a failed run"],
-    ["full --mutant rewind-overlooks-clones-of-clones", "is not simulated here"],
+    ["an extra argument", "full tiny", "takes one of `full`, --swarm and --replay"],
+    ["an output file that is not JSON", "--swarm --out failed.trace", "--out takes a .json file"],
+    ["--runs without --swarm", "full --runs 5", "--runs and --shard need --swarm"],
+    [
+      "replaying a file that is not a saved run",
+      "--replay deno.json",
+      "cannot replay deno.json: expected the file that a failed run",
+    ],
+    [
+      "a planted bug that it cannot simulate",
+      "full --mutant rewind-overlooks-clones-of-clones",
+      "is not simulated here",
+    ],
   ] as const;
-  for (const [line, message] of CASES) {
-    it(`\`simulate ${line}\` is rejected with exit code 3`, async () => {
+  for (const [mistake, line, message] of CASES) {
+    it(`\`simulate\` rejects ${mistake} with exit code 3`, async () => {
       const { code, err } = await simulate(line);
       assertEquals(code, 3);
       assertStringIncludes(err, message);

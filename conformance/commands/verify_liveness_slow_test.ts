@@ -8,7 +8,7 @@ async function runJoined(...args: string[]) {
   return { code, out: out.replaceAll(/\n {3,}/g, " "), err };
 }
 
-describe("verify --liveness", () => {
+describe("`verify --liveness` reports whether the model makes progress, with a path if it does not", () => {
   it("`verify --liveness` reports each requirement with its checks and fairness assumptions", async () => {
     const { code, out, err } = await runJoined("verify", "tiny", "--liveness");
     assertEquals([code, err], [0, ""]);
@@ -79,7 +79,7 @@ describe("verify --liveness", () => {
     );
   });
 
-  it("`verify --liveness` exits with 3 for a scope in which no goal is ever pending", async () => {
+  it("`verify --liveness` exits with 3 for a model configuration in which nothing ever has to progress", async () => {
     const { code, out, err } = await runJoined("verify", "long-mtr", "--liveness");
     assertEquals(code, 3);
     assertMatch(out, /unknown +\S+ \(C4\) +no goal is pending in this scope/);
@@ -97,18 +97,38 @@ describe("verify --liveness", () => {
   });
 
   for (
-    const [args, message] of [
-      [["--only", "C1"], "there is no liveness requirement C1; there are M6, L2, L12, C4, C5, R8"],
-      [["--only", "hole-is-closed"], "there is no liveness requirement hole-is-closed"],
-      [["--reduction"], "there is no option --reduction"],
-      [["--out", "x.trace"], "--liveness and --out cannot be given together"],
-      [["--replay", "tiny/volume.creates"], "--liveness and --replay cannot be given together"],
-      [["clone"], "--liveness checks the storage, and scope clone has none"],
-      [["--mutant", "clone-at-vcl"], "checks the storage, and scope clone has none"],
-      [["tin"], "there is no scope tin; did you mean tiny?"],
+    const [mistake, args, message] of [
+      [
+        "the code of a safety invariant",
+        ["--only", "C1"],
+        "there is no liveness requirement C1; there are M6, L2, L12, C4, C5, R8",
+      ],
+      [
+        "an unknown requirement",
+        ["--only", "hole-is-closed"],
+        "there is no liveness requirement hole-is-closed",
+      ],
+      ["an unknown option", ["--reduction"], "there is no option --reduction"],
+      ["the option --out", ["--out", "x.trace"], "--liveness and --out cannot be given together"],
+      [
+        "the option --replay",
+        ["--replay", "tiny/volume.creates"],
+        "--liveness and --replay cannot be given together",
+      ],
+      [
+        "a model configuration without storage",
+        ["clone"],
+        "--liveness checks the storage, and scope clone has none",
+      ],
+      [
+        "a planted bug outside the storage",
+        ["--mutant", "clone-at-vcl"],
+        "checks the storage, and scope clone has none",
+      ],
+      ["a misspelled model configuration", ["tin"], "there is no scope tin; did you mean tiny?"],
     ] as const
   ) {
-    it(`\`verify --liveness ${args.join(" ")}\` is rejected with exit code 3`, async () => {
+    it(`\`verify --liveness\` rejects ${mistake} with exit code 3`, async () => {
       const { code, out, err } = await runJoined("verify", "--liveness", ...args);
       assertEquals([code, out], [3, ""]);
       assert(err.includes(message), err);

@@ -9,7 +9,7 @@ import { inTempFolder, runCli } from "../testing/commands.ts";
 
 const COMMIT = "volume.creates,writer.allocates,a1.stores.1,b1.stores.1,a1.acks.1,b1.acks.1";
 
-describe("verify --replay", () => {
+describe("`verify --replay` repeats a given path through the model, and reports any violation", () => {
   it("`verify --replay` prints each step with its events, and exits with 0 without a violation", async () => {
     const { code, out, err } = await runCli("verify", "--replay", `tiny/${COMMIT}`);
     assertEquals([code, err], [0, ""]);
@@ -118,7 +118,7 @@ describe("verify --replay", () => {
       ],
     ] as const
   ) {
-    it(`\`verify ${args.join(" ")}\` is rejected with exit code 3`, async () => {
+    it(`\`verify --replay\` rejects the invalid arguments \`${args.join(" ")}\` with exit code 3`, async () => {
       const { code, out, err } = await runCli("verify", ...args);
       assertEquals([code, out], [3, ""]);
       assertStringIncludes(err, message);

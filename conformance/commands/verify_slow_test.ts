@@ -19,7 +19,7 @@ function withoutReplay({ replay: _, ...found }: Found & { readonly replay: strin
   return found;
 }
 
-describe("the verify command", () => {
+describe("`verify` reports what it searched, and writes a counterexample for a violation", () => {
   it("`verify --all` lists the bounds, state counts, invariant checks and witnesses of a scope", async () => {
     const { code, out, err } = await runCli("verify", "tiny", "--all");
     assertEquals([code, err], [0, ""]);
@@ -114,7 +114,7 @@ describe("the verify command", () => {
     assertStringIncludes(err, "error: cannot write /dev/null/x: ");
   });
 
-  it("`verify` names the intended scope of a mutant that is run in another scope", async () => {
+  it("`verify` names the right model configuration if a planted bug is run in another one", async () => {
     await inTempFile(async (file) => {
       const args = ["two-groups", "--mutant", "three-copies-in-one-az", "--out", file];
       const { code, out } = await runCli("verify", ...args);
@@ -138,18 +138,35 @@ describe("the verify command", () => {
   });
 
   for (
-    const [args, message] of [
-      [["small1"], "there is no scope small1; did you mean small?"],
-      [["--mutant", "ack-at-thre"], "there is no mutant ack-at-thre; did you mean ack-at-three?"],
+    const [mistake, args, message] of [
       [
+        "an unknown model configuration",
+        ["small1"],
+        "there is no scope small1; did you mean small?",
+      ],
+      [
+        "a misspelled planted bug",
+        ["--mutant", "ack-at-thre"],
+        "there is no mutant ack-at-thre; did you mean ack-at-three?",
+      ],
+      [
+        "a planted bug that does not fit the configuration",
         ["tiny", "--mutant", "clone-at-vcl"],
         "clone-at-vcl is a mutant of scopes such as clone, and tiny has other machines",
       ],
-      [["--max-states", "many"], "--max-states takes a whole number from 1 up, not many"],
-      [["--mutants"], "there is no option --mutants; did you mean --mutant?"],
+      [
+        "a state limit that is not a number",
+        ["--max-states", "many"],
+        "--max-states takes a whole number from 1 up, not many",
+      ],
+      [
+        "a misspelled option",
+        ["--mutants"],
+        "there is no option --mutants; did you mean --mutant?",
+      ],
     ] as const
   ) {
-    it(`\`verify ${args.join(" ")}\` is rejected with exit code 3 and an explanation`, async () => {
+    it(`\`verify\` rejects ${mistake} with exit code 3 and an explanation`, async () => {
       const { code, out, err } = await runCli("verify", ...args);
       assertEquals([code, out], [3, ""]);
       assertStringIncludes(err, message);
@@ -157,19 +174,17 @@ describe("the verify command", () => {
   }
 });
 
-describe("an unknown scope name", () => {
-  it("`verify` suggests the nearest name for an unknown scope, or else lists all scopes", async () => {
-    const { err } = await runCli("verify", "smal");
-    assertEquals(err.split("\n")[0], "error: there is no scope smal; did you mean small?");
-    assertEquals(err.includes("tiny"), false);
-    const lines = (await runCli("verify", "nowhere-near")).err.split("\n");
-    assertEquals(lines[0], "error: there is no scope nowhere-near; the scopes are");
-    assertStringIncludes(lines[1]!, "    tiny, ");
-    assertEquals(lines.filter((line) => line.length > 80), []);
-  });
+it("`verify` suggests the nearest name for an unknown scope, or else lists all scopes", async () => {
+  const { err } = await runCli("verify", "smal");
+  assertEquals(err.split("\n")[0], "error: there is no scope smal; did you mean small?");
+  assertEquals(err.includes("tiny"), false);
+  const lines = (await runCli("verify", "nowhere-near")).err.split("\n");
+  assertEquals(lines[0], "error: there is no scope nowhere-near; the scopes are");
+  assertStringIncludes(lines[1]!, "    tiny, ");
+  assertEquals(lines.filter((line) => line.length > 80), []);
 });
 
-describe("inconclusive results of `verify`", () => {
+describe("`verify` claims no success for an invariant or a planted bug that it did not exercise", () => {
   it("`verify` exits with 2 if no invariant catches the injected bug", async () => {
     const { code, out } = await runCli("verify", "long-mtr", "--mutant", "own-record-only");
     assertEquals(code, 2);
@@ -212,26 +227,24 @@ describe("inconclusive results of `verify`", () => {
   });
 });
 
-describe("the help of a command", () => {
-  it("`--help` of verify, mutants and chart lists the names that they accept, within 80 columns", async () => {
-    for (
-      const [command, name] of [["verify", "two-groups"], ["mutants", "lal-ignored"], [
-        "chart",
-        "segment",
-      ]] as const
-    ) {
-      const { code, out } = await runCli(command, "--help");
-      assertEquals(code, 0);
-      assertMatch(out, new RegExp(`^  ${name}  +\\w`, "m"));
-      assertEquals(out.split("\n").filter((line) => line.length > 80), []);
-    }
-  });
+it("`--help` of verify, mutants and chart lists the names that they accept, within 80 columns", async () => {
+  for (
+    const [command, name] of [["verify", "two-groups"], ["mutants", "lal-ignored"], [
+      "chart",
+      "segment",
+    ]] as const
+  ) {
+    const { code, out } = await runCli(command, "--help");
+    assertEquals(code, 0);
+    assertMatch(out, new RegExp(`^  ${name}  +\\w`, "m"));
+    assertEquals(out.split("\n").filter((line) => line.length > 80), []);
+  }
 });
 
 const scopesIn = (text: string) =>
   JSON.parse(text).map(({ scope, states }: { scope: string; states: number }) => [scope, states]);
 
-describe("the ledger of state counts", () => {
+describe("updating the recorded state counts keeps them in step with the model's configurations", () => {
   const [tiny, longMtr, mtr] = recordedRuns;
 
   it("updating the ledger of state counts keeps the entries of other scopes, in order", () => {
@@ -256,7 +269,7 @@ describe("the ledger of state counts", () => {
   });
 });
 
-describe("the report of state chart coverage", () => {
+describe("the coverage report shows which states and transitions a search has exercised", () => {
   it("the coverage report counts states and transitions of each chart, and names unused events", () => {
     assertEquals(
       chartRows([

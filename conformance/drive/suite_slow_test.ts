@@ -10,7 +10,7 @@ import { NAMED } from "./scenarios/named.ts";
 import { selectScenarios } from "./scenarios/select.ts";
 import { Suite } from "./suite.ts";
 
-describe("`drive` against the simulated cluster", () => {
+describe("the fault injector `drive` passes a correct simulated cluster, and catches planted bugs", () => {
   it("the simulated cluster passes every named scenario except backtrack-forward, which is skipped", async () => {
     await using suite = await Suite.open(open({}), { seed: 1, seconds: 0 });
     for (const scenario of NAMED) {

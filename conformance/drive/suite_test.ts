@@ -11,8 +11,8 @@ import { scenarioSteps } from "./test_store.ts";
 
 const failing = () => ({ outcome: "failed" }) as const;
 
-describe("the verdict of a `drive` scenario", () => {
-  it("a scenario passes on a correct store, and is skipped if the adapter lacks a capability", async () => {
+describe("a fault scenario passes only if the fault was injected and the store kept its guarantees", () => {
+  it("a fault scenario passes on a correct store, and is skipped if the adapter lacks a capability", async () => {
     for (const name of ["az-down", "no-commit-without-quorum", "random-node-faults"]) {
       assertEquals((await resultOf(majorityStore(), name)).verdict, "passed", name);
     }
@@ -20,14 +20,14 @@ describe("the verdict of a `drive` scenario", () => {
     assertEquals([verdict, reason], ["skipped", "the adapter has no clone"]);
   });
 
-  it("a scenario's verdict is unknown if the adapter fails to inject the fault", async () => {
+  it("a fault scenario's verdict is unknown if the adapter fails to inject the fault", async () => {
     assertEquals(
       (await resultOf({ ...majorityStore(), crash: failing }, "az-down")).verdict,
       "unknown",
     );
   });
 
-  it("a scenario fails if the store stalls under a fault it claims to tolerate, or never commits", async () => {
+  it("a fault scenario fails if the store stalls under a fault it claims to tolerate, or never commits", async () => {
     const nodes = ["a", "b", "c"].map((name) => ({ name, az: name === "a" ? "x" : "y" }));
     for (const store of [majorityStore({ nodes }), { ...majorityStore(), transact: failing }]) {
       assertEquals((await resultOf(store, "az-down")).failure?.rules, ["store-makes-progress"]);
@@ -60,24 +60,24 @@ describe("the verdict of a `drive` scenario", () => {
     );
   });
 
-  it("a scenario fails if the store acknowledges a commit without a quorum", async () => {
+  it("a fault scenario fails if the store acknowledges a commit without a quorum", async () => {
     const store = { ...majorityStore(), crash: () => ({ outcome: "ok" }) as const };
     const { failure } = await resultOf(store, "no-commit-without-quorum");
     assertEquals(failure?.rules, ["commit-needs-quorum"]);
   });
 
-  it("the named scenarios have valid steps, and cover every mechanism and every pair of them", () => {
+  it("the built-in fault scenarios are valid, and cover each pair of mechanisms, such as failover and clone", () => {
     assertEquals(NAMED.flatMap(({ steps }) => steps!).filter((step) => !isStep(step)), []);
     const covered = new Set(NAMED.map(({ mechanisms }) => mechanisms.toSorted().join()));
     assertEquals(covered.size, MECHANISMS.length * (MECHANISMS.length + 1) / 2);
   });
 });
 
-describe("sets of nodes in a fault schedule", () => {
+describe("the node sets that a fault schedule names resolve to the right nodes and AZs", () => {
   const nodes = ["a1", "a2", "b1", "b2", "c1", "c2"].map((name) => ({ name, az: name[0]! }));
   const layout = new Layout(nodes, "b2");
 
-  it("a fault schedule numbers nodes and AZs starting from the writer's", () => {
+  it("a fault schedule numbers nodes and AZs starting from the writer's node and AZ", () => {
     assertEquals(layout.select("az1+1"), ["b2", "b1", "a1"]);
     assertEquals(layout.select("all-but-az4"), ["a1", "a2", "c1", "c2"]);
   });
@@ -88,22 +88,20 @@ describe("sets of nodes in a fault schedule", () => {
   });
 });
 
-describe("`scenarioSteps`, which runs scenarios in a user's test runner", () => {
-  it("`scenarioSteps` turns passing, skipped and failing scenarios into matching test steps", async () => {
-    await using out = await temporaryFolder();
-    const options = { only: ["az-down", "clone-diverges"], out: out.path, seconds: 0 };
-    const [passing, skipped] = await scenarioSteps(majorityStore, options);
-    await passing!.fn();
-    assertEquals([passing!.ignore, skipped!.ignore], [false, true]);
-    const [stalling] = await scenarioSteps(
-      () => ({ ...majorityStore(), transact: failing }),
-      options,
-    );
-    await assertRejects(stalling!.fn, Error, "store-makes-progress");
-    await assertRejects(
-      () => scenarioSteps(majorityStore, { only: ["clones"] }),
-      Error,
-      "No scenario",
-    );
-  });
+it("`scenarioSteps` turns passing, skipped and failing scenarios into matching test steps", async () => {
+  await using out = await temporaryFolder();
+  const options = { only: ["az-down", "clone-diverges"], out: out.path, seconds: 0 };
+  const [passing, skipped] = await scenarioSteps(majorityStore, options);
+  await passing!.fn();
+  assertEquals([passing!.ignore, skipped!.ignore], [false, true]);
+  const [stalling] = await scenarioSteps(
+    () => ({ ...majorityStore(), transact: failing }),
+    options,
+  );
+  await assertRejects(stalling!.fn, Error, "store-makes-progress");
+  await assertRejects(
+    () => scenarioSteps(majorityStore, { only: ["clones"] }),
+    Error,
+    "No scenario",
+  );
 });

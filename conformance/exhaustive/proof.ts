@@ -86,7 +86,7 @@ const swarm = (seeds: number, mutant?: Mutant) =>
     return outcome ? [outcome] : [];
   });
 
-describe("the model's conformance to the rules that the proof assumes", () => {
+describe("the model obeys the protocol rules that the durability proof assumes", () => {
   for (const scope of smallScopes.filter((name) => name in storageScopes)) {
     it(`every step of the model configuration ${scope} obeys the rules that the proof assumes`, () => {
       const { violation, complete } = search(scope);
@@ -104,7 +104,7 @@ describe("the model's conformance to the rules that the proof assumes", () => {
 /** The invariants whose violation means that a commit is lost. */
 const LOSSES = ["D1a", "D1b", "D1c", "D1e", "D2"];
 
-describe("injected bugs that lose commits, checked against the proof's rules", () => {
+describe("every planted bug that loses commits violates a rule that the durability proof assumes", () => {
   const losing = mutants.filter(({ name, scope, caughtBy }) =>
     scope in storageScopes && !storageScopes[scope]!.bounds.membership &&
     (LOSSES.includes(caughtBy) || CATCHES[name]?.rule === "commit-is-never-lost")

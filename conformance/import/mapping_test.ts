@@ -2,7 +2,7 @@ import { assert, assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { statementsOf } from "./mapping.ts";
 
-describe("the parser of SQL mappings", () => {
+describe("a SQL mapping for log import is split into statements, each with its event kind", () => {
   it("a SQL mapping is not split at semicolons inside strings, names or comments", () => {
     const statements = [
       "SELECT ';', \"a;b\", 'it''s;', e'\\';' -- x;\n",

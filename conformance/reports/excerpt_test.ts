@@ -8,7 +8,7 @@ const marked = (text: string, field?: string) => {
   return text.slice(start, start + length);
 };
 
-describe("the underlined part of a trace line", () => {
+describe("a trace excerpt underlines the part of a line that causes a violation", () => {
   const line = 'commit-acked txn="t 1" scn=3  # scn=4';
 
   it("a trace excerpt underlines the offending field together with its value", () => {
@@ -34,7 +34,7 @@ describe("the underlined part of a trace line", () => {
   });
 });
 
-describe("the excerpt of a trace around a violation", () => {
+describe("a trace excerpt shows a violating line and its reason within the available width", () => {
   const page = { style: PLAIN, width: 60 };
 
   it("a trace excerpt shows the adjacent lines, with a caret and the reason under the field", () => {

@@ -25,7 +25,7 @@ function whole(...lines: string[]): string[] {
 
 const GROUP = "group pg=p1 members=a1@A,a2@A,b1@B,b2@B,c1@C,c2@C write=4/all read=3/all";
 
-describe("the sequence diagram of storage events", () => {
+describe("a sequence diagram shows each event of a trace in the lane of its node", () => {
   it("a sequence diagram has lanes for the client, the writer and the active segments, by AZ", () => {
     const shown = whole(
       GROUP,

@@ -32,7 +32,7 @@ const anyCase: fc.Arbitrary<TestCase> = fc.record({
   text: fc.array(anyText, { maxLength: 3 }),
 });
 
-describe("the JUnit XML report", () => {
+describe("a JUnit XML report lists and counts every result of a trace check", () => {
   it("a JUnit report has one test case per result and no invalid character, for any text", () => {
     fc.assert(fc.property(fc.array(fc.array(anyCase)), (files) => {
       const xml = toJunit(files);

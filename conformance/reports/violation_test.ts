@@ -39,7 +39,7 @@ const file: FileReport = {
 const linesOf = (more: Partial<FileReport>, style = PLAIN) =>
   violationLines(violationInTrace({ ...file, ...more }, invariant), { style, width: 80 });
 
-describe("the text of a violation", () => {
+describe("a printed violation says which invariant failed, where, and why", () => {
   it("a printed violation shows the invariant, the trace line, the facts and the conclusion", () => {
     assertEquals(linesOf({}), [
       "VIOLATED  ack-waits-for-vdl (C1)",

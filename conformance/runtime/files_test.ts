@@ -135,7 +135,7 @@ const WRITERS: readonly (readonly [args: readonly string[], name: string])[] = [
   [["chart", "segment", "--out"], "x.mmd"],
 ];
 
-Deno.test("commands test an output file first, replace their own files, and keep stdout for `-` clean", () =>
+Deno.test("commands reject an unwritable output path early, overwrite their own output, and print it for `-`", () =>
   inTempFolder(async (folder) => {
     for (const [args, name] of WRITERS) {
       const rejected = await runCli(...args, `deno.json/${name}`);

@@ -87,7 +87,7 @@ Deno.test("a pending wait fails when the user interrupts the command", async () 
   await assertRejects(() => wait, Interrupted);
 });
 
-Deno.test("a lost connection is reported as the server exit that is noticed a moment later", async () => {
+Deno.test("if a server exits just after its connection is lost, the error reports the exit", async () => {
   const timeouts = new Timeouts();
   const explained = timeouts.explain(new Error("connection lost"));
   timeouts.fail(new ProcessError("PostgreSQL ended"));

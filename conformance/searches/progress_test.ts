@@ -3,7 +3,7 @@ import { describe, it } from "@std/testing/bdd";
 import { capturedIo } from "../cli/terminal.ts";
 import { searchProgressText, withProgress } from "./progress.ts";
 
-describe("the progress line of the model checker", () => {
+describe("the model checker shows an estimate of the time left, but only on a terminal", () => {
   const progress = { states: 5000, frontier: 1000, transitions: 9000, depth: 3, bytes: 1_234_567 };
 
   it("the model checker's progress line estimates the time left once the search stops growing", () => {

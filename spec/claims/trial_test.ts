@@ -10,8 +10,8 @@ const decide = (...readings: Reading[]) =>
   trial([{ id: "9-1", says: "", source: "", readings }])[0]!.findings
     .map(({ isTrue, evidence }) => `${isTrue} by ${evidence}`);
 
-describe("the kinds of evidence for a published claim", () => {
-  it("a claim that an invariant holds is true for the correct model, and false for a planted bug", () => {
+describe("a published claim about Aurora is judged true or false by the evidence that it names", () => {
+  it("a published claim that an invariant holds is true for the correct model, and false with a bug", () => {
     const found = decide(
       that("").holds("H2", "keys"),
       that("")
@@ -46,7 +46,7 @@ describe("the kinds of evidence for a published claim", () => {
     assertEquals(found, ["true by invariant", "false by counterexample"]);
   });
 
-  it("a claim can be refuted by counting, or left open if its source does not decide it", () => {
+  it("a published claim can be refuted by arithmetic, or left open if its source does not decide it", () => {
     const found = decide(that("").counted(() => [false, ""]), that("").bySource(null, ""));
     assertEquals(found, ["false by enumeration", "null by source"]);
   });
@@ -65,7 +65,7 @@ it("checking a claim throws if the search never triggers the invariant or event 
   assertThrows(() => decide(that("").holds("X9", "keys")), Error, "names X9");
 });
 
-it("a claim is true, partly true, false or open according to the results of its interpretations", () => {
+it("a published claim is true, partly true, false or open according to how its interpretations fare", () => {
   const of = (id: string, ...values: (boolean | null)[]) =>
     verdictOf(id, values.map((isTrue) => ({ isTrue })));
   assertEquals(
@@ -85,7 +85,7 @@ it("a claim is true, partly true, false or open according to the results of its 
   ]);
 });
 
-describe("the list of published claims", () => {
+describe("every published claim about Aurora is numbered, checkable and has a recorded verdict", () => {
   it("the list of published claims matches the claims recorded in verdicts.json", () => {
     assertEquals(
       allClaims.map(({ id, says, readings }) => [id, says, readings.map(({ says }) => says)]),

@@ -7,7 +7,7 @@ import { compare, measure } from "./compare.ts";
 import { classicPostgres } from "./contenders.ts";
 import { BYTES } from "./meter.ts";
 
-describe("the cost comparison of database designs, against figures calculated by hand", () => {
+describe("the simulated costs of each database design equal figures calculated by hand", () => {
   const { designs, published } = compare();
   const of = (name: string) => designs.find((design) => design.name === name)!;
   const log = BYTES.change + BYTES.commit;

@@ -21,7 +21,7 @@ function earlyBacktrack(): System {
   return storageSystem("early", { ...bounds, recovery: { ...bounds.recovery!, backtrackTo: 0n } });
 }
 
-it("in the model, every event has a sender, every message a receiver, and no data bypasses them", () => {
+it("in the model, every message has a sender and a receiver, and nodes share data only by messages", () => {
   const systems = [...SCOPES.split(" ").map((scope) => systemOfScope(scope)), earlyBacktrack()];
   assertEquals(messageFlawsIn(systems), {
     madeUpByAMove: [],
@@ -32,6 +32,6 @@ it("in the model, every event has a sender, every message a receiver, and no dat
 });
 
 // `scopes.ts` checks that some scope takes every transition of these machines.
-describe("the state machines of other database designs", () => {
+describe("the state machines of non-Aurora designs obey the modelling rules", () => {
   neighbourMachineLaws(Object.values(neighbourScopes));
 });

@@ -24,7 +24,7 @@ import {
 import { verify, verifyLiveness } from "../search/verify.ts";
 import { refutedClaims } from "../witnesses/catalogue.ts";
 
-describe("planted bugs (mutants)", () => {
+describe("the model checker finds each planted safety bug, and no safety violation in a liveness bug", () => {
   for (const mutant of mutants.filter((mutant) => !quickMutants.has(mutant))) {
     it(`the model checker and the monitor find that the bug ${mutant.name} violates ${catcherOf(mutant)}`, () => {
       assertMutantIsCaught(mutant);
@@ -46,7 +46,7 @@ describe("planted bugs (mutants)", () => {
   }
 });
 
-describe("plausible but false claims", () => {
+describe("each plausible but false claim about the protocol has a shortest counterexample on record", () => {
   for (const claim of refutedClaims.filter((claim) => !quicklyRefuted.includes(claim))) {
     it(`the recorded counterexample to the false claim ${claim.id} is a shortest one`, () =>
       assertRefutedByNoShorterPath(claim));
@@ -66,7 +66,7 @@ Deno.test("no invariant is violated if a recovery starts reading after it has fe
   assertGreater(found.states, recordedRuns.find(({ scope }) => scope === "recovery")!.states);
 });
 
-describe("planted bugs that prevent progress", () => {
+describe("each planted bug that prevents progress violates a liveness requirement", () => {
   for (const mutant of [...mutants, ...livenessMutants]) {
     const { name, scope, caughtBy } = mutant;
     const caught = livenessRequirements.filter(({ catches }) => catches.includes(name));

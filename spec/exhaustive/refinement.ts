@@ -4,7 +4,7 @@ import { mutants } from "../mutants/catalogue.ts";
 import { scopes, systemOfScope } from "../search/scopes.ts";
 import { agreedAlarmsOnWalks } from "../testing/refinement.ts";
 
-describe("invariant results on model states and on their traces", () => {
+describe("invariants give the same results on the model's states as on the traces that it emits", () => {
   for (const scope of Object.keys(scopes)) {
     it(`invariants give the same results on states and on traces in random walks of the scope ${scope}`, () => {
       assertEquals(agreedAlarmsOnWalks(systemOfScope(scope), 30), []);

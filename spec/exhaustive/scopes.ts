@@ -12,7 +12,7 @@ import {
   quickScopes,
 } from "../testing/searches.ts";
 
-describe("exhaustive searches of the model", () => {
+describe("an exhaustive search of the model finds no violation, and covers its state charts", () => {
   const charts: (readonly ChartCoverage[])[] = [];
   for (const scope of smallScopes.filter((scope) => !quickScopes.has(scope))) {
     it(`the model checker finds no violation in any state of the scope ${scope}`, () => {
@@ -20,7 +20,7 @@ describe("exhaustive searches of the model", () => {
     });
   }
 
-  it("the scopes together cover every state and transition of the charts, except those listed", () => {
+  it("exhaustive searches reach every state and transition of the model, apart from listed exceptions", () => {
     // The quick tests already check the invariants in these scopes, so only measure coverage here.
     const quick = [...quickScopes].map((scope) => explore(systemOfScope(scope)).charts);
     // Successive writers share one chart, so merge their coverage.
@@ -44,7 +44,7 @@ describe("exhaustive searches of the model", () => {
   });
 });
 
-describe("the scopes that take minutes to search", () => {
+describe("a partial search of the model's largest configurations finds no violation", () => {
   for (const scope of largeScopes) {
     it(`the model checker finds no violation in the first 2,000 states of the scope ${scope}`, () => {
       const { exploration } = verify(scope, { maxStates: 2000 });
@@ -53,7 +53,7 @@ describe("the scopes that take minutes to search", () => {
   }
 });
 
-describe("liveness of the model", () => {
+describe("the model meets its liveness requirements under their fairness assumptions", () => {
   for (const scope of new Set(livenessRequirements.flatMap(({ scopes }) => scopes))) {
     if (quickLivenessScopes.has(scope)) continue;
     it(`the liveness requirements hold in the scope ${scope}, under their fairness assumptions`, () =>

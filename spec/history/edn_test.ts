@@ -9,7 +9,7 @@ function read(text: string): unknown[] {
   return all;
 }
 
-describe("the parser of client histories", () => {
+describe("the history parser reads client histories in EDN and JSON, and rejects malformed ones", () => {
   const event = { type: "ok", value: [["r", 1, null]] };
   const edn = "{:type :ok, :value [[:r 1 nil]]}";
   const json = JSON.stringify(event);
@@ -42,16 +42,14 @@ describe("the parser of client histories", () => {
   });
 });
 
-describe("the export of client histories to Jepsen", () => {
-  it("the Jepsen export keeps writer transactions before a backtrack, and operator actions as nemesis", () => {
-    const history = "unknown 1+1; replica 1=; mark v1 m1; A< 1=1; backtrack v1 m1; A>; 1+2";
-    assertEquals([...toJepsen(historyOf(history))], [
-      "{:index 0, :time 0, :f :txn, :type :invoke, :process p, :value [[:append 1 1]]}\n",
-      "{:index 1, :time 0, :f :txn, :type :info, :process p, :value [[:append 1 1]]}\n",
-      "{:index 2, :time 0, :f :mark, :type :info, :process :nemesis, :value nil}\n",
-      "{:index 3, :time 0, :f :mark, :type :info, :process :nemesis, :value nil}\n",
-      "{:index 4, :time 0, :f :txn, :type :invoke, :process A, :value [[:r 1 nil]]}\n",
-      "{:index 5, :time 0, :f :txn, :type :ok, :process A, :value [[:r 1 [1]]]}\n",
-    ]);
-  });
+it("the Jepsen export keeps writer transactions before a backtrack, and operator actions as nemesis", () => {
+  const history = "unknown 1+1; replica 1=; mark v1 m1; A< 1=1; backtrack v1 m1; A>; 1+2";
+  assertEquals([...toJepsen(historyOf(history))], [
+    "{:index 0, :time 0, :f :txn, :type :invoke, :process p, :value [[:append 1 1]]}\n",
+    "{:index 1, :time 0, :f :txn, :type :info, :process p, :value [[:append 1 1]]}\n",
+    "{:index 2, :time 0, :f :mark, :type :info, :process :nemesis, :value nil}\n",
+    "{:index 3, :time 0, :f :mark, :type :info, :process :nemesis, :value nil}\n",
+    "{:index 4, :time 0, :f :txn, :type :invoke, :process A, :value [[:r 1 nil]]}\n",
+    "{:index 5, :time 0, :f :txn, :type :ok, :process A, :value [[:r 1 [1]]]}\n",
+  ]);
 });

@@ -13,7 +13,7 @@ function assertRejected(trace: string, line: number, remedy: string): void {
   assertEquals(error.line, line);
 }
 
-describe("LSNs that match several records", () => {
+describe("the monitor rejects a trace in which an LSN could refer to several records", () => {
   const twoTerms = [commit(1, "term=1"), "write lsn=1 pg=p0 prev=0 cpl term=2"];
 
   it("the monitor rejects a `store` without `term=` if two terms have written its LSN", () => {
@@ -75,7 +75,7 @@ describe("LSNs that match several records", () => {
   });
 });
 
-describe("the monitor on traces with wall clocks", () => {
+describe("the monitor allows for clock error when it orders events by wall-clock time", () => {
   const run = (error: number, ...more: string[]) =>
     traceOf(
       `write,store,ack,commit-acked; clock=wall error=${error}`,
@@ -160,7 +160,7 @@ describe("the monitor on traces with wall clocks", () => {
   });
 });
 
-describe("the monitor's checkpoint, below which records are not kept", () => {
+describe("the monitor reports unknown if a verdict depends on records that it does not have", () => {
   const commits = (from: number, to: number) =>
     Array.from({ length: to - from + 1 }, (_, i) => from + i).flatMap((lsn) => [
       commit(lsn, `page=${lsn === 1 ? "cold" : "hot"} value=v${lsn}`),
@@ -188,7 +188,7 @@ describe("the monitor's checkpoint, below which records are not kept", () => {
   });
 });
 
-describe("the monitor's verdicts", () => {
+describe("the monitor's verdicts reflect only what a trace records, in the trace's notation", () => {
   const trace = traceOf("write,commit-acked", commit(1), "commit-acked txn=t1");
   const durable = invariants.filter(({ code }) => code === "C2");
 

@@ -28,7 +28,7 @@ const CORRECT: readonly (readonly [name: string, kinds: string, ...lines: string
     write(1, 0), "replica-vdl instance=r lsn=1"],
 ];
 
-describe("correct runs that are only partly recorded", () => {
+describe("a correct run violates no invariant when only part of it is recorded", () => {
   for (const [name, ...trace] of CORRECT) {
     it(`no invariant is violated if ${name}`, () => {
       assertEquals(alarmsOn(traceOf(...trace)).filter((alarm) => alarm.endsWith("violated")), []);
@@ -36,19 +36,19 @@ describe("correct runs that are only partly recorded", () => {
   }
 });
 
-it("acked-commit-survives (D1a) is unknown if a writer with no recorded recovery lacks it", () => {
+it("a commit's survival is unknown if a new writer lacks it and no recovery is recorded", () => {
   const lines = [write(1, 0, "term=1"), write(2, 1, "term=2 pterm=1"), write(3, 1, "term=1")];
   const trace = traceOf("write,commit-acked; terms", ...lines, "commit-acked txn=t3 scn=3 term=1");
   assertEquals(verdictOn("D1a", trace), "unknown");
 });
 
-it("acked-commit-survives (D1a) is unknown for a replaced writer's ack without `write` lines", () => {
+it("a commit's survival is unknown if a replaced writer acknowledges it and writes are not recorded", () => {
   const recoveries = ["recovery vepoch=2 from=1 by=a", "recovery vepoch=3 from=1 by=b"];
   const trace = traceOf("recovery,commit-acked", ...recoveries, "commit-acked txn=t scn=2 by=a");
   assertEquals(verdictOn("D1a", trace), "unknown");
 });
 
-it("what-was-read-survives (P7) is violated if a replica reads a value of only annulled records", () => {
+it("the monitor reports a violation if a replica reads a value that only annulled records wrote", () => {
   const lost = (term: number) => [
     write(1, 0, `page=x value=a term=${term}`),
     `recovery vepoch=${term + 1} from=0`,
@@ -62,7 +62,7 @@ it("what-was-read-survives (P7) is violated if a replica reads a value of only a
   assertEquals(verdictOn("P7", trace), "violated");
 });
 
-it("the monitor asks for `initial` if a trace starts with the record of a replaced writer", () => {
+it("the monitor rejects a trace that starts mid-log without declaring its `initial` state", () => {
   const record = write(3, 2);
   const ack = "commit-acked txn=u scn=52";
   for (const lines of [[record, ack], [ack, record]]) {

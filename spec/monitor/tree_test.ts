@@ -33,7 +33,7 @@ const trees = fc.array(fc.tuple(fc.nat(), fc.nat(3), fc.nat(2)), { minLength: 1,
 
 const seed = 2017;
 
-describe("the monitor's log tree", () => {
+describe("the monitor's tree of log records finds a record's ancestors and a page's last change", () => {
   it("the log tree finds the ancestors of a record, and a page's last change among them", () => {
     fc.assert(
       fc.property(trees, (paths) => {
@@ -75,32 +75,30 @@ describe("the monitor's log tree", () => {
   });
 });
 
-describe("the monitor's set of log records", () => {
-  it("a record set contains exactly the records and prefixes that were added and not truncated", () => {
-    fc.assert(
-      fc.property(trees, fc.array(fc.tuple(fc.nat(), fc.nat(4))), (paths, steps) => {
-        const records = [...paths.keys()];
-        let set: RecordSet;
-        let plain: LogRecord[] = [];
-        for (const [choice, step] of steps) {
-          const record = records[choice % records.length]!;
-          if (step === 0) {
-            set = withPrefix(set, record);
-            plain.push(...paths.get(record)!);
-          } else if (step < 4) {
-            set = withRecord(set, record);
-            plain.push(record);
-          } else {
-            set = truncated(set, record.lsn, 99n);
-            plain = plain.filter((r) => r.lsn <= record.lsn);
-          }
-          assertEquals(
-            records.map((r) => !!runWith(set, r)),
-            records.map((r) => plain.includes(r)),
-          );
+it("a record set contains exactly the records and prefixes that were added and not truncated", () => {
+  fc.assert(
+    fc.property(trees, fc.array(fc.tuple(fc.nat(), fc.nat(4))), (paths, steps) => {
+      const records = [...paths.keys()];
+      let set: RecordSet;
+      let plain: LogRecord[] = [];
+      for (const [choice, step] of steps) {
+        const record = records[choice % records.length]!;
+        if (step === 0) {
+          set = withPrefix(set, record);
+          plain.push(...paths.get(record)!);
+        } else if (step < 4) {
+          set = withRecord(set, record);
+          plain.push(record);
+        } else {
+          set = truncated(set, record.lsn, 99n);
+          plain = plain.filter((r) => r.lsn <= record.lsn);
         }
-      }),
-      { seed, numRuns: 300 },
-    );
-  });
+        assertEquals(
+          records.map((r) => !!runWith(set, r)),
+          records.map((r) => plain.includes(r)),
+        );
+      }
+    }),
+    { seed, numRuns: 300 },
+  );
 });

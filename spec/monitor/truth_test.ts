@@ -32,32 +32,32 @@ const TRUTHS = [true, false, unknown, missing];
 const table = (connect: (a: typeof TRUTHS[0], b: typeof TRUTHS[0]) => Finding) =>
   TRUTHS.map((a) => TRUTHS.map((b) => letter(connect(a, b))).join("")).join(" ");
 
-describe("three-valued logic", () => {
+describe("the monitor's three-valued logic gives unknown only if the result depends on an unknown", () => {
   it("three-valued `and`, `or` and `not` follow Kleene's tables and keep the most useful reason", () => {
     assertEquals(table((a, b) => and(a, b)), "TF?m FFFF ?F?m mFmm");
     assertEquals(table((a, b) => or(a, b)), "TTTT TF?m T??? Tm?m");
     assertEquals(TRUTHS.map(not).map(letter).join(""), "FT?m");
   });
 
-  it("three-valued `all` of nothing is true, while `each` of nothing is not triggered", () => {
+  it("in the monitor's logic, `all` of an empty list is true, and `each` with no finding gives no verdict", () => {
     assertEquals([all([], () => false), some([], () => true)], [true, false]);
     assertEquals(each([1, 2], () => undefined), undefined);
     assertStrictEquals(each([unknown, violated, true], (finding) => finding), violated);
   });
 
-  it("`when` and `unless` make a violation unknown if its premise or its excuse is unknown", () => {
+  it("a conditional check of the monitor gives unknown, not a violation, if its condition is unknown", () => {
     assertEquals(table((premise, finding) => when(premise, () => finding)), "TF?m ---- T??m Tm?m");
     assertEquals(table((excuse, finding) => unless(() => excuse, finding)), "T--- TF?m T??m T??m");
   });
 
-  it("a test of an unknown value has a definite result if all candidate values agree", () => {
+  it("a condition on an unknown value has a definite result if all its possible values agree", () => {
     const value = new Unknown("?", [2, 3]);
     assertEquals([1, 2, 3].map((limit) => letter(given(value, (n) => n > limit))), ["T", "?", "F"]);
     assertEquals(derive(value, (n) => n > 1), true);
     assertStrictEquals(given(missing, () => true), missing);
   });
 
-  it("comparing an unknown fact with a number throws a TypeError", () => {
+  it("comparing a value that the monitor does not know with a number throws a TypeError", () => {
     assertThrows(() => (unknown as unknown as number) >= 1, TypeError, "given()");
   });
 });

@@ -15,15 +15,15 @@ function assertSomeKeepVerdicts(trace: string, dice: Dice, name: string): void {
   full.assertNoReversal(some, name);
 }
 
-describe("weaker recordings: fewer kinds of events, a later start or a larger clock error", () => {
-  it("recording less reverses no verdict on histories with clones, backtracks and restores", () => {
+describe("omitting events or widening the clock error never reverses a verdict of the monitor", () => {
+  it("omitting events reverses no verdict on histories with clones, backtracks and restores", () => {
     fc.sample(histories, { numRuns: examples(300, 20), seed: 1 }).forEach(({ lines }, i) => {
       assertSomeKeepVerdicts(`${lines.join("\n")}\n`, new Dice(i), `history ${i}`);
     });
   });
 
   for (const [name, store] of Object.entries(STORES)) {
-    it(`recording less reverses no verdict on simulated runs of a store like ${name}`, () => {
+    it(`omitting events or widening the clock error reverses no verdict on simulated ${name} runs`, () => {
       for (let seed = 1; seed <= examples(200, 20); seed++) {
         const dice = new Dice(seed);
         const clock = seed % 4 === 0 ? "wall" as const : "order" as const;
@@ -36,7 +36,7 @@ describe("weaker recordings: fewer kinds of events, a later start or a larger cl
   }
 });
 
-describe("simulated runs whose verdicts are sensitive to weaker recordings", () => {
+describe("omitting events or widening the clock error reverses no verdict on borderline faulty runs", () => {
   const runs = [
     ["Aurora", 3170, "low-cut"],
     ["Aurora", 3533, "low-cut"],
@@ -45,7 +45,7 @@ describe("simulated runs whose verdicts are sensitive to weaker recordings", () 
     ["PostgreSQL", 1212, "early-ack"],
   ] as const;
   for (const [name, seed, fault] of runs) {
-    it(`recording less reverses no verdict on ${name} run ${seed} with the fault ${fault}`, () => {
+    it(`omitting events reverses no verdict on a ${name} run with the bug ${fault} (seed ${seed})`, () => {
       const { trace } = new Trial({ store: STORES[name]!, seed, clock: "order", fault });
       const full = new FullRecording(trace);
       full.assertNoReversal(Object.values(full.weakenings).flat(), `seed ${seed}`);

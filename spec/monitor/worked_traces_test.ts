@@ -41,13 +41,13 @@ function recoveryIn(text: string): EventOf<"recovery"> {
   return parse(text).find((event) => event.kind === "recovery") as EventOf<"recovery">;
 }
 
-describe("two commits in different protection groups", () => {
-  it("a record on three of six segments is not durable, though the other group's record is", () => {
+describe("a commit may be acknowledged only when earlier records of other groups are durable too", () => {
+  it("a record on three of six segments is not durable, even if a later record of another group is", () => {
     assertEquals(firstNotDurable(ordered, "store seg=c1 lsn=1"), 1n);
     assertEquals(firstNotDurable(ordered, "store seg=c1 lsn=1", "p1"), undefined);
   });
 
-  it("two commits may be acknowledged once the first record reaches its fourth segment", () => {
+  it("commits in two groups may be acknowledged once the earlier record also has a write quorum", () => {
     assertEquals(firstNotDurable(ordered), undefined);
     assertEquals(broken(ordered), []);
   });
@@ -58,7 +58,7 @@ describe("two commits in different protection groups", () => {
   });
 });
 
-describe("a recovery that cuts an unfinished mini-transaction", () => {
+describe("a recovery must cut an unfinished mini-transaction at VDL, and annul the records above", () => {
   const { vcl, vdl, from, to } = recoveryIn(mtrCut);
 
   it("a recovery may cut an unfinished mini-transaction at VDL and resume above the annulled range", () => {
@@ -68,11 +68,11 @@ describe("a recovery that cuts an unfinished mini-transaction", () => {
     assertEquals(broken(mtrCut), []);
   });
 
-  it("the monitor finds the first non-durable record of a mini-transaction before the crash", () => {
+  it("the monitor identifies which record of a mini-transaction was not yet durable at a crash", () => {
     assertEquals(firstNotDurable(mtrCut, "crash"), 3n);
   });
 
-  it("the monitor reports a recovery that cuts the log at VCL, or one CPL below VDL", () => {
+  it("the monitor reports a violation if a recovery cuts the log above or below VDL", () => {
     const at = (points: string, range: string) =>
       broken(changed(mtrCut, "vcl=2 vdl=1 from=1 to=11", `${points} ${range}`))[0];
     assertEquals(at("vcl=2 vdl=2", "from=2 to=12"), "R2");
@@ -80,7 +80,7 @@ describe("a recovery that cuts an unfinished mini-transaction", () => {
     assertMatch(at("vcl=2 vdl=0", "from=0 to=10")!, /D1|R7/);
   });
 
-  it("annulled-range-covers-old-writers (R5) is violated if the range ends at the last write", () => {
+  it("the monitor reports a recovery that annuls only written LSNs, not all the old writer may use", () => {
     assertEquals(broken(changed(mtrCut, "from=1 to=11", "from=1 to=3"))[0], "R5");
   });
 
@@ -92,7 +92,7 @@ describe("a recovery that cuts an unfinished mini-transaction", () => {
   });
 });
 
-describe("a recovery of an unacknowledged commit", () => {
+describe("a recovery may annul an unacknowledged commit, or keep it and make it durable", () => {
   it("a recovery may keep an unacknowledged commit that one segment of its read quorum has", () => {
     const { vcl, vdl, from, to } = recoveryIn(kept);
     assertEquals([vcl, vdl, from, to], [3n, 3n, 3n, 13n]);
@@ -118,13 +118,13 @@ describe("a recovery of an unacknowledged commit", () => {
   });
 });
 
-describe("Figure 3 of the 2018 Aurora paper", () => {
+describe("the monitor computes the consistency points of Figure 3 of the 2018 Aurora paper", () => {
   it("the monitor finds PGCLs 103 and 104 in Figure 3 of the 2018 Aurora paper", () => {
     assertEquals(["PG1", "PG2"].map((pg) => firstNotDurable(figure3, undefined, pg)), [105n, 106n]);
     assertEquals(broken(figure3), []);
   });
 
-  it("announcing VCL or PGCL 105 in Figure 3 of the 2018 Aurora paper is a violation", () => {
+  it("the monitor reports a violation if PGCL or VCL covers a record without a quorum (2018 paper, Fig. 3)", () => {
     assertEquals(broken(changed(figure3, "vcl lsn=104", "vcl lsn=105"))[0], "L4");
     assertEquals(broken(changed(figure3, "pgcl pg=PG1 lsn=103", "pgcl pg=PG1 lsn=105"))[0], "L3");
   });

@@ -4,7 +4,7 @@ import { describe, it } from "@std/testing/bdd";
 import { type Binding, evaluatorOf, type Value, type World } from "./evaluate.ts";
 import { type Formula, parseFormula, sortOf } from "./formula.ts";
 
-describe("the parser of proof formulas", () => {
+describe("the parser of proof formulas respects operator precedence, and rejects malformed formulas", () => {
   it("the formula parser applies the precedence not, and, or, ->, with quantifiers last", () => {
     const same = (text: string, explicit: string) =>
       assertEquals(parseFormula(text), parseFormula(explicit));
@@ -67,7 +67,7 @@ const texts = fc.letrec<{ text: string }>((tie) => ({
   ),
 })).text;
 
-describe("the evaluator of proof formulas", () => {
+describe("the evaluator of proof formulas computes their truth, and gives counterexamples", () => {
   it("the formula evaluator agrees with a naive reference evaluator on random formulas", () => {
     const facts = fc.subarray(
       [..."pq"].flatMap((r) => LSNS.flatMap((x) => LSNS.map((y) => r + x + y))),

@@ -20,17 +20,15 @@ function negatedIn(formula: Formula, isNegated = false): string[] {
   return isNegated === (formula.time === "new") ? [] : [formula.relation];
 }
 
-describe("the protocol rules that the proof assumes", () => {
-  it("no rule of the proof depends on a message not being sent, so each is checkable on one node", () => {
-    const messages = MESSAGES.map((word) => signatureOf(word).name);
-    const asked = (text: string) =>
-      negatedIn(parseFormula(text)).filter((relation) => messages.includes(relation));
-    assertEquals(RULES.flatMap(({ formula }) => asked(formula)), []);
-    assertEquals(asked("new decided(f) -> not missing(f, t, x)"), ["lacked"]);
-  });
+it("no rule of the proof depends on a message not being sent, so each is checkable on one node", () => {
+  const messages = MESSAGES.map((word) => signatureOf(word).name);
+  const asked = (text: string) =>
+    negatedIn(parseFormula(text)).filter((relation) => messages.includes(relation));
+  assertEquals(RULES.flatMap(({ formula }) => asked(formula)), []);
+  assertEquals(asked("new decided(f) -> not missing(f, t, x)"), ["lacked"]);
 });
 
-describe("the proof obligations", () => {
+describe("the proof obligations use every lemma and rule, without circular reasoning", () => {
   it("proof obligations have unique names, and the proof uses every lemma, invariant and rule", () => {
     const names = obligations().map(({ name, kind }) => `${name}.${kind}`);
     assertEquals(names, [...new Set(names)]);

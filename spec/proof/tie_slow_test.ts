@@ -23,14 +23,14 @@ const planted = (rule: string, replacement: unknown): Mutant => ({
   replacement,
 });
 
-describe("the check of the proof's rules in the model checker", () => {
-  it("the check of the proof's rules marks membership changes as not covered", () => {
+describe("checking the model against the proof's assumptions catches the bugs that break them", () => {
+  it("checking the model against the proof's assumptions reports membership changes as not covered", () => {
     const { violation, checks, transitions } = searchProofRules("replacement-narrow");
     assertEquals([violation, checks[COVERED]! + checks[UNCOVERED]!], [undefined, transitions]);
     assertEquals(checks[UNCOVERED]! > 0, true);
   });
 
-  it("the check of the proof's rules names the assumption that each of five planted bugs breaks", () => {
+  it("checking the model against the proof's assumptions names the one that each planted bug breaks", () => {
     const forgetful = planted(
       "recovery.decideTruncation",
       assign({ sentTruncations: [{ epoch: 2, ranges: [{ from: 0n, to: 9n }] }] }),
@@ -48,7 +48,7 @@ describe("the check of the proof's rules in the model checker", () => {
     ]);
   });
 
-  it("the check of the proof's rules catches a writer that loses its log or invents a commit", () => {
+  it("a writer that loses its log or invents a commit is reported as breaking the proof's assumptions", () => {
     const start = { ...NEW_VOLUME, epoch: 2, annulledUpto: 9n };
     const forgetful = planted("recovery.openWriter", emit({ type: "open", start }));
     const boastful = planted("writer.queueCommits", assign({ acknowledged: ["T9"] }));
@@ -59,7 +59,7 @@ describe("the check of the proof's rules in the model checker", () => {
     assertEquals(searchProofRules("tiny", boastful).violation?.property, "ack-at-or-below-vdl");
   });
 
-  it("the check of the proof's rules catches a segment that alters a record", () => {
+  it("a segment that alters a record is reported as breaking the proof's assumptions", () => {
     const stripping = planted(
       "segment.enqueue",
       assign(({ event }) => ({ incoming: [omit(event["record"], "commits")], sender: 1 })),
@@ -81,7 +81,7 @@ describe("the check of the proof's rules in the model checker", () => {
     assertEquals(broken, [undefined, "only-truncation-drops"]);
   });
 
-  it("the check of the proof's rules rejects an initial state in which a segment has sent an ack", () => {
+  it("an initial state in which a segment has sent an ack is reported as breaking the proof's assumptions", () => {
     const { system, properties } = tieOfScope("tiny");
     const sentAcks = [{ epoch: 1, lsn: 1n, scl: 0n }];
     const { violation } = properties.onInitialState!({
@@ -95,7 +95,7 @@ describe("the check of the proof's rules in the model checker", () => {
   });
 });
 
-describe("the check of the proof's rules in the simulated cluster", () => {
+describe("checking simulated clones against the proof's assumptions passes only correct clones", () => {
   const plan = { ...FULL, groups: 1, copies: 3, lal: 2, rates: { loss: 600, clone: 200 } } as const;
   const run = (mutant?: Mutant) =>
     runPlan(plan, 1, ({ path }) => path.length < 400, { rules: true, mutant });
@@ -105,7 +105,7 @@ describe("the check of the proof's rules in the simulated cluster", () => {
     assertEquals([failure, checks["quorums-meet"]! > 1, checks[UNCOVERED]], [undefined, true, 0]);
   });
 
-  it("the check of the proof's rules catches a clone that inherits too few or too many records", () => {
+  it("a clone that inherits too few or too many records is reported as breaking the proof's assumptions", () => {
     const sharing = (change: (context: never) => object) =>
       planted(
         "segment.sendShared",

@@ -9,7 +9,7 @@ it("every step of a small model with a recovery obeys the rules that the proof a
   assertEquals([violation, checks["start"], checks[COVERED]], [undefined, 1, transitions]);
 });
 
-it("a writer that acknowledges commits at once breaks the proof's rule ack-at-or-below-vdl", () => {
+it("a writer that acknowledges commits at once breaks the proof's assumption that acks wait for VDL", () => {
   const { property, why, path } = searchProofRules("tiny", mutantNamed("fire-and-forget"))
     .violation!;
   assertEquals([property, path], ["ack-at-or-below-vdl", ["volume.creates", "writer.allocates"]]);

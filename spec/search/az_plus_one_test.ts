@@ -48,7 +48,7 @@ function outcomeOf(system: ObservableSystem, path: readonly string[]) {
   return { seen, violated: violations.map(({ invariant }) => invariant.code) };
 }
 
-describe("a commit that four of six segments have stored", () => {
+describe("a commit on four of six segments survives the loss of an AZ and one more disk, but not two", () => {
   const committed = commitsOn("b1 b2 c1 c2");
 
   it("a commit is read back after the loss of an AZ and one more disk, and writes continue", () => {
@@ -62,7 +62,7 @@ describe("a commit that four of six segments have stored", () => {
     });
   });
 
-  describe("the loss of an AZ and two more disks", () => {
+  describe("losing an AZ and two more disks can lose a commit, and the volume then stays closed", () => {
     const bounds: Bounds = {
       ...storageScopes["az-plus-one"]!.bounds,
       destroyed: ["b1", "b2", "c1", "c2"],

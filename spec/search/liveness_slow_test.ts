@@ -31,7 +31,7 @@ function requirementOf(code: string): LivenessRequirement {
   return livenessRequirements.find((requirement) => requirement.code === code)!;
 }
 
-describe("the liveness requirements", () => {
+describe("the model's liveness requirements hold with fairness assumptions, and fail without them", () => {
   for (const scope of quickLivenessScopes) {
     it(`the liveness requirements hold in the scope ${scope}, under their fairness assumptions`, () =>
       assertHappensEventually(scope));
@@ -56,7 +56,7 @@ describe("the liveness requirements", () => {
   });
 });
 
-describe("liveness when a segment can crash between receiving and storing a record", () => {
+describe("commits complete despite segment crashes only if segments persist what they receive", () => {
   const bounds: Bounds = {
     ...storageScopes["pipeline"]!.bounds,
     workload: [[{ pg: "p1", commits: "T1" }]],
@@ -85,7 +85,7 @@ describe("liveness when a segment can crash between receiving and storing a reco
   });
 });
 
-describe("liveness when segments crash repeatedly", () => {
+describe("progress is not guaranteed if segments crash repeatedly or never restart", () => {
   const weakly = (requirement: LivenessRequirement): LivenessRequirement => ({
     ...requirement,
     fairness: (bounds) =>
@@ -115,7 +115,7 @@ describe("liveness when segments crash repeatedly", () => {
   });
 });
 
-describe("planted bugs that prevent progress", () => {
+describe("the liveness requirements catch planted bugs that prevent progress", () => {
   it("every liveness requirement names at least one planted bug that it catches", () => {
     for (const { code, catches } of livenessRequirements) {
       assert(catches.map(mutantNamed).length > 0, code);

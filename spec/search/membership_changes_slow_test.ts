@@ -47,7 +47,7 @@ function endsWith(copy: "c1" | "c2", mutant?: Mutant): string {
   return check({ properties, fairness: [weakEach(() => true)] }).verdicts[0]!.verdict;
 }
 
-describe("a membership change in progress", () => {
+describe("a membership change can complete or be reverted, as long as the old segment is kept", () => {
   it("a membership change that is never reverted eventually completes", () => {
     assertEquals(endsWith("c2"), "holds");
   });
@@ -61,7 +61,7 @@ describe("a membership change in progress", () => {
   });
 });
 
-describe("commits during a membership change", () => {
+describe("a commit during a membership change can stall if messages or the change itself stall", () => {
   const verdictOn = (scope: string, ...fair: readonly string[]) => {
     const requirement = {
       ...writesGoOnWhileMembersChange,
@@ -82,7 +82,7 @@ describe("commits during a membership change", () => {
   });
 });
 
-describe("write availability after the loss of an AZ and one more segment", () => {
+describe("writes survive the loss of an AZ and one more segment only if the group shrinks in between", () => {
   const six = storageScopes["az-given-up"]!.bounds;
   const system = storageSystem("az-plus-one", { ...six, faults: { azs: 1, copies: 1 } });
   /** Whether the segments that are up after these moves can still complete a write. */
@@ -111,7 +111,7 @@ const { bounds } = storageScopes["recovery-joint"]!;
 const each = (action: string, copies: string) =>
   copies.split(" ").map((copy) => `${copy}.${action}`);
 
-describe("a recovery while one segment replaces another", () => {
+describe("a recovery counts a replacement segment only once it has the durable records", () => {
   const system = storageSystem("joint", {
     ...bounds,
     volume: { groups: { p1: "sixCopies" } },
@@ -148,7 +148,7 @@ describe("a recovery while one segment replaces another", () => {
   });
 });
 
-describe("a membership change that overlaps a recovery", () => {
+describe("a membership change during a recovery waits for fencing, but not for annulled records", () => {
   const twice: Bounds = { ...bounds, membership: { ...bounds.membership!, transitions: 2 } };
 
   it("a membership change does not wait for a record that a recovery has annulled", () => {
@@ -218,7 +218,7 @@ describe("a membership change that overlaps a recovery", () => {
   });
 });
 
-describe("the trace of a membership change that overlaps a recovery", () => {
+describe("the monitor accepts the trace of a membership change that overlaps a recovery", () => {
   const both: Bounds = {
     ...bounds,
     membership: { ...bounds.membership!, transitions: 2 },

@@ -24,7 +24,7 @@ import { messageFlawsIn } from "../testing/traffic.ts";
 import { agreedAlarms, agreedAlarmsOnWalks } from "../testing/refinement.ts";
 import { refutedClaims, witnesses } from "../witnesses/catalogue.ts";
 
-describe("exhaustive searches of the smallest scopes", () => {
+describe("an exhaustive search of the model's smallest configurations finds no violation", () => {
   for (const scope of quickScopes) {
     it(`the model checker finds no violation in any state of the scope ${scope}`, () => {
       assertScopeHolds(scope);
@@ -32,7 +32,7 @@ describe("exhaustive searches of the smallest scopes", () => {
   }
 });
 
-describe("the recorded state counts (ledger.json)", () => {
+describe("the recorded state counts match the model's current configurations", () => {
   it("the recorded state counts list every default scope, with its current bounds", () => {
     const recorded = recordedRuns.map(({ scope }) => scope);
     const due = Object.keys(scopes)
@@ -47,7 +47,7 @@ describe("the recorded state counts (ledger.json)", () => {
   // A segment has 3 states for each record (absent, stored, acknowledged), so 3^n for n records.
   const choose3 = (n: number) => n * (n - 1) * (n - 2) / 6;
 
-  it("the recorded state count of the scope `tiny` equals a count derived by hand", () => {
+  it("the recorded state count of the smallest model configuration equals a count derived by hand", () => {
     // The states are: no volume; an empty volume; and C(k + 2, 3) states in which each of three
     // interchangeable segments is in one of k states.
     const tiny = recordedSmallRuns.find(({ scope }) => scope === "tiny")!;
@@ -56,7 +56,7 @@ describe("the recorded state counts (ledger.json)", () => {
   });
 });
 
-Deno.test("every reachability check (witness) names only scopes that exist", () => {
+Deno.test("every situation that a search must reach is assigned to model configurations that exist", () => {
   const promised = new Set(witnesses.flatMap((witness) => witness.scopes));
   assertEquals([...promised].filter((scope) => !(scope in scopes)), []);
 });
@@ -84,7 +84,7 @@ it("with five segments, a record that one recovery annulled on a segment can sur
   assertEquals(seen.at(-1), "annulled-on-a-copy-and-alive-after-all");
 });
 
-describe("plausible but false claims", () => {
+describe("each plausible but false claim about the protocol has a shortest counterexample on record", () => {
   for (const { id, scope, path, holds } of refutedClaims) {
     it(`the false claim ${id} first fails at the last step of its counterexample`, () => {
       const system = systemOfScope(scope);
@@ -100,7 +100,7 @@ describe("plausible but false claims", () => {
   }
 });
 
-describe("invariant results on model states and on their traces", () => {
+describe("invariants give the same results on the model's states as on the traces that it emits", () => {
   for (const scope of quickScopes) {
     it(`invariants give the same results on states and on traces in random walks of the scope ${scope}`, () => {
       assertEquals(agreedAlarmsOnWalks(systemOfScope(scope), 3), []);
@@ -122,7 +122,7 @@ describe("invariant results on model states and on their traces", () => {
 
 const all = [...mutants, ...livenessMutants];
 
-describe("planted bugs (mutants)", () => {
+describe("planted bugs are caught by the expected invariants, and exercise nearly all of them", () => {
   for (const mutant of quickMutants) {
     it(`the model checker and the monitor find that the bug ${mutant.name} violates ${catcherOf(mutant)}`, () => {
       assertMutantIsCaught(mutant);
@@ -137,7 +137,7 @@ describe("planted bugs (mutants)", () => {
     );
   });
 
-  it("each of the 114 numbered bugs is implemented as a mutant, except six that are listed", () => {
+  it("all but six bugs in the catalogue of protocol bugs can be planted in the model", () => {
     const numbers = new Set(all.map(({ number }) => number));
     const missing = Array.from({ length: 114 }, (_, at) => at + 1).filter((no) => !numbers.has(no));
     // Catalogue numbers without a mutant. 26 needs more than one changed rule. 87 needs a moving
@@ -154,16 +154,14 @@ describe("planted bugs (mutants)", () => {
   });
 });
 
-describe("the state machines of the model", () => {
-  it("the writer, the segments and a recovery exchange data only through messages", () => {
-    const { madeUpByAMove, carriedByAMove } = messageFlawsIn([systemOfScope("recovery-mid-mtr")]);
-    assertEquals([madeUpByAMove, carriedByAMove], [[], []]);
-  });
-
-  neighbourMachineLaws([neighbourScopes["keys"]!]);
+it("the writer, the segments and a recovery exchange data only through messages", () => {
+  const { madeUpByAMove, carriedByAMove } = messageFlawsIn([systemOfScope("recovery-mid-mtr")]);
+  assertEquals([madeUpByAMove, carriedByAMove], [[], []]);
 });
 
-describe("the trace events of other database designs", () => {
+neighbourMachineLaws([neighbourScopes["keys"]!]);
+
+describe("the trace events of non-Aurora models are unchanged by printing and parsing", () => {
   for (const [name, scope] of Object.entries(neighbourScopes)) {
     it(`the trace events of the scope ${name} are unchanged by printing and parsing`, () => {
       const system = scope.system();

@@ -7,7 +7,7 @@ import { overlapsInFullSystem } from "../testing/overlaps.ts";
 import { CheckedRun, STALLED } from "./run.ts";
 import { replayDraw, runPlan } from "./swarm.ts";
 
-describe("the simulated cluster with all mechanisms", () => {
+describe("random runs of the simulated cluster are repeatable, mix all mechanisms and violate nothing", () => {
   it("a random run of the simulated cluster has no violated or unknown invariant", () => {
     const run = new CheckedRun(FULL);
     run.walk(1, () => run.path.length < 6000);
@@ -65,7 +65,7 @@ describe("the simulated cluster with all mechanisms", () => {
   });
 });
 
-describe("the simulated cluster under scripted steps", () => {
+describe("the simulated cluster keeps its data through scripted faults, clones and backtracks", () => {
   /** Takes steps, and after each runs the cluster without faults until it commits again. */
   function traceOf(...steps: (string | ((run: CheckedRun) => string))[]) {
     const lines: string[] = [];

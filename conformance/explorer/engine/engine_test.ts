@@ -49,7 +49,7 @@ Deno.test("the web explorer draws a non-Aurora trace without a cluster picture o
   assertEquals([stages, lanes], [[], ["server", "database"]]);
 });
 
-Deno.test("the web explorer describes a step's effects without repeating the step's name or itself", () => {
+Deno.test("the web explorer lists each effect of a model step once, without repeating the step's name", () => {
   const changes = (trail: string) => new Engine().frame(decodeTrail(trail)).changes;
   assertEquals(changes("dsql/T2.begins,T2.asks.to.commit"), ["T2 is in state asking"]);
   assertEquals(changes("clone/v1.is.created,v1.is.deleted")[0], "v1 is in state deleted");
@@ -63,7 +63,7 @@ Deno.test("the web explorer describes a step's effects without repeating the ste
   assertEquals(changesBy([{ kind: "decide", node: "T2", txn: "T2", abort: true }]), ["T2 aborts"]);
 });
 
-Deno.test("the web explorer cuts a bug's counterexample at the first step the correct model rejects", () => {
+Deno.test("the web explorer replays a bug's counterexample on the correct model until a step is impossible", () => {
   const engine = new Engine();
   const { scope: system, name: variant } = mutants.find(({ name }) =>
     name === "promoted-without-recovery"

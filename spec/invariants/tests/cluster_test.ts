@@ -42,7 +42,7 @@ testCases(KINDS, OPENED, [
   ["E1", "not-applicable",
     "the reader endpoint routes to the writer while the replica's AZ is down",
     routes("reader", "w"), "instance name=r1 az=B", "az-down az=B"],
-  ["E5", "violated", "the endpoint routes to an excluded instance",
+  ["E5", "violated", "a custom endpoint routes to an excluded instance",
     custom("type=any excluded=r1"), routes("custom", "w,r1")],
   ["E5", "violated", "the endpoint routes to an instance outside its member list",
     custom("type=any members=r1"), routes("custom", "w,r1")],

@@ -122,7 +122,7 @@ function reachedFrom(status: string, reached: readonly string[] = [status]): rea
 /** Guards that are always false, and exist only for mutants to replace. */
 const NEVER = ["mayBeChanged", "mayBeDecrypted"];
 
-describe("the state machine of a cluster's lifecycle", () => {
+describe("the model's cluster has the statuses and status changes that the trace format allows", () => {
   it("the model's cluster has exactly the statuses that the trace format defines", () => {
     assertEquals(statuses.toSorted(), CLUSTER_STATUSES.toSorted());
   });
@@ -135,10 +135,8 @@ describe("the state machine of a cluster's lifecycle", () => {
   });
 });
 
-describe("the state machine of an instance's lifecycle", () => {
-  it("the model's instance has only statuses that the trace format defines", () => {
-    const words: readonly string[] = INSTANCE_STATUSES;
-    const own = Object.keys(instance.states).filter((name) => name !== "absent");
-    assertEquals(own.filter((name) => !words.includes(name)), []);
-  });
+it("the model's instance has only statuses that the trace format defines", () => {
+  const words: readonly string[] = INSTANCE_STATUSES;
+  const own = Object.keys(instance.states).filter((name) => name !== "absent");
+  assertEquals(own.filter((name) => !words.includes(name)), []);
 });

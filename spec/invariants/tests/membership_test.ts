@@ -119,7 +119,7 @@ checkRows("write,ack,vdl", [OLD, FIRST_RECORD], [
     ack("a1", 1), ack("c1", 1), VDL, FINAL],
 ]);
 
-describe("membership changes in other stores", () => {
+describe("correct membership changes of non-Aurora stores violate no invariant", () => {
   const commit = (lsn: number, segments: string) => [
     `write lsn=${lsn} pg=p0 prev=${lsn - 1} txn=t${lsn} cpl commit`,
     stores(segments, lsn),

@@ -18,7 +18,7 @@ const many = (count: number, azs: number) =>
 const TWO_OF_THREE_AZS = "2/{a1,a2}&2/{b1,b2}|2/{a1,a2}&2/{c1,c2}|2/{b1,b2}&2/{c1,c2}";
 const FOUR = group("a1@A,a2@A,b1@B,b2@B", "3/all", "2/all");
 
-describe("the members and quorum rules of a protection group", () => {
+describe("the quorum invariants accept safe group configurations, and flag unsafe ones", () => {
   // deno-fmt-ignore
   const table: [name: string, lines: string[], anyStore: string, onlyAurora: string][] = [
     ["a 4-of-6 write quorum with a 3-of-6 read quorum", [SIX_COPIES], "", ""],
@@ -79,7 +79,7 @@ describe("the members and quorum rules of a protection group", () => {
   });
 });
 
-describe("the quorums behind an announced PGCL, VCL or VDL", () => {
+describe("a writer may announce a PGCL, VCL or VDL only if a write quorum supports it", () => {
   const START = [`${THREE_COPIES} learners=d1`, FIRST_RECORD, "write lsn=2 pg=p0 prev=1 cpl"];
   const ack = (seg: string, lsn = 1, scl = lsn) => `ack seg=${seg} lsn=${lsn} scl=${scl}`;
   const store = (seg: string) => `store seg=${seg} lsn=1`;

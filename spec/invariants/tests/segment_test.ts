@@ -15,43 +15,77 @@ const TIMED = `${THREE_COPIES}\nwrite lsn=1 pg=p0 prev=0 cpl by=w t=0`;
 /** An invariant, a situation, the verdict, the declared kinds, and the lines, separated by `;`. */
 // deno-fmt-ignore
 const CASES: readonly (readonly [string, string, Expected, string, string])[] = [
-  ["L2a", "an ack reports an SCL over a gap", "violated", "write,store,ack", `${LOG}; store seg=a1 lsn=2; ack seg=a1 lsn=2 scl=2`],
-  ["L2a", "an SCL passes a record of another group", "holds", "write,store,scl", `${SPLIT}; store seg=a1 lsn=1; scl seg=a1 lsn=2`],
-  ["L2a", "a segment reports an SCL for records lost with its disk", "violated", "write,store,scl,disk-loss", `${STORED}; disk-loss node=a1; scl seg=a1 lsn=2`],
-  ["L2a", "an ack was sent before the disk was lost", "holds", "write,store,ack,disk-loss", `${STORED}; disk-loss node=a1; ack seg=a1 lsn=2 scl=2`],
-  ["L2a", "a baseline makes a segment complete", "holds", "write,store,baseline,scl", `${STORED}; baseline seg=b1 from=a1 upto=2; scl seg=b1 lsn=2`],
-  ["L2a", "`store` events are not recorded", "not-applicable", "write,scl", `${LOG}; scl seg=a1 lsn=2`],
-  ["L2a", "the trace starts in the middle of the log", "unknown", "write,store,scl", `${THREE_COPIES}; write lsn=6 pg=p0 prev=5; store seg=a1 lsn=6; scl seg=a1 lsn=6`],
-  ["L2a", "the trace starts in the middle of the log and declares its initial LSN", "holds", "write,store,scl", `${THREE_COPIES}; initial lsn=5; write lsn=6 pg=p0 prev=5; store seg=a1 lsn=6; scl seg=a1 lsn=6`],
-  ["L2b", "the last SCL was polled", "not-applicable", "write,store polled=scl", `${STORED}; scl seg=a1 lsn=1; end`],
-  ["L9", "an ack is concurrent with its store", "not-applicable", `write,store,ack${WALL}`, `${TIMED}; store seg=a1 lsn=1 by=a1 t=500; ack seg=a1 lsn=1 scl=1 by=w t=550`],
-  ["L9", "an ack precedes its store", "violated", `write,store,ack${WALL}`, `${TIMED}; ack seg=a1 lsn=1 scl=0 by=w t=200; store seg=a1 lsn=1 by=a1 t=500`],
-  ["L11", "a segment stores a record that was never written", "violated", "write,store", `${LOG}; store seg=a1 lsn=3`],
-  ["L11", "a segment stores an annulled record", "holds", "write,store,recovery", `${LOG}; recovery vepoch=2 from=1 to=9; store seg=a1 lsn=2`],
-  ["L11", "a record is gossiped from a peer that never stored it", "violated", "write,store,gossip", `${STORED}; gossip seg=b1 from=c1 lsn=1`],
-  ["L11", "a segment gossips a record from itself", "violated", "write,store,gossip", `${STORED}; gossip seg=a1 from=a1 lsn=1`],
-  ["L11", "a record is gossiped from a peer that has lost its disk since", "holds", "write,store,gossip,disk-loss", `${STORED}; disk-loss node=a1; gossip seg=b1 from=a1 lsn=1`],
-  ["G1", "a segment garbage-collects when only another group has a PGMRPL", "violated", "write,collect,pgmrpl", `${SPLIT}; pgmrpl pg=p2 lsn=2; collect seg=a1 upto=1`],
-  ["G2", "the group's last garbage-collected record is staged and applied", "holds", "write,coalesce,stage,collect", `${SPLIT}; coalesce seg=a1 lsn=1; stage seg=a1 upto=1; collect seg=a1 upto=2`],
-  ["G2", "a segment garbage-collects records that are not staged for backup", "violated", "write,stage,collect", `${LOG}; collect seg=a1 upto=1`],
-  ["G2", "staging for backup is not recorded", "not-applicable", "write,collect", `${LOG}; collect seg=a1 upto=1`],
-  ["G2", "a segment garbage-collects a record that it has not applied", "violated", "write,coalesce,collect", `${LOG}; coalesce seg=a1 lsn=2; collect seg=a1 upto=2`],
-  ["G2", "a tail segment garbage-collects staged records without applying them", "holds", "write,coalesce,stage,collect", `${FULL_AND_TAIL}; ${WRITES}; stage seg=a2 upto=2; collect seg=a2 upto=2`],
-  ["G3", "a tail segment applies a record to a block", "violated", "write,coalesce", `${FULL_AND_TAIL}; ${WRITES}; coalesce seg=a2 lsn=1`],
-  ["G4a", "a baseline comes from another group", "violated", "write,baseline", `${SPLIT}; baseline seg=a1 from=a2 upto=1`],
-  ["G4a", "a segment repairs a block from itself", "violated", "scrub", `${THREE_COPIES}; scrub seg=a1 page=7 result=repaired from=a1`],
-  ["G4b", "a baseline ends inside a mini-transaction that is only half durable", "violated", "write,store,baseline; profile=aurora", `${THREE_COPIES}; write lsn=1 pg=p0 prev=0 mtr=m; write lsn=2 pg=p0 prev=1 mtr=m cpl; store seg=a1 lsn=1; store seg=b1 lsn=1; baseline seg=c1 from=a1 upto=1`],
-  ["G5", "a segment applies a record that was lost with its disk", "violated", "write,store,coalesce,disk-loss", `${STORED}; disk-loss node=a1; coalesce seg=a1 lsn=1`],
-  ["G5", "a segment applies a record twice", "violated", "write,coalesce", `${LOG}; coalesce seg=a1 lsn=1; coalesce seg=a1 lsn=1`],
-  ["G5", "a segment applies a record again after a crash", "holds", "write,store,coalesce,crash", `${STORED}; coalesce seg=a1 lsn=1; crash node=a1; coalesce seg=a1 lsn=1`],
-  ["G5", "a segment rebuilds its blocks after a backtrack", "holds", "write,store,coalesce,backtrack", `${STORED}; coalesce seg=a1 lsn=1; backtrack actual=1; coalesce seg=a1 lsn=1`],
-  ["G5", "the page's previous change belongs to the initial state", "holds", "write,store,coalesce", `initial lsn=5; write lsn=6 pg=p0 prev=5 page=7; store seg=a1 lsn=6; coalesce seg=a1 lsn=6`],
-  ["S1", "a scrub overlooks damage", "violated", "damage,scrub", "damage seg=a1 page=7; scrub seg=a1 page=7 result=ok"],
-  ["S1", "a bad block serves a read", "violated", "scrub,read", "scrub seg=a1 page=7 result=bad; read page=7 seg=a1"],
-  ["S1", "a damaged block is read, and repairs are not recorded", "not-applicable", "damage,read", "damage seg=a1 page=7; read page=7 seg=a1"],
+  ["L2a", "an ack reports an SCL over a gap", "violated", "write,store,ack",
+    `${LOG}; store seg=a1 lsn=2; ack seg=a1 lsn=2 scl=2`],
+  ["L2a", "an SCL passes a record of another group", "holds", "write,store,scl",
+    `${SPLIT}; store seg=a1 lsn=1; scl seg=a1 lsn=2`],
+  ["L2a", "a segment reports an SCL for records lost with its disk", "violated",
+    "write,store,scl,disk-loss", `${STORED}; disk-loss node=a1; scl seg=a1 lsn=2`],
+  ["L2a", "a segment's ack was sent before it lost its disk", "holds",
+    "write,store,ack,disk-loss", `${STORED}; disk-loss node=a1; ack seg=a1 lsn=2 scl=2`],
+  ["L2a", "a segment gets its earlier records from a copied baseline", "holds",
+    "write,store,baseline,scl", `${STORED}; baseline seg=b1 from=a1 upto=2; scl seg=b1 lsn=2`],
+  ["L2a", "`store` events are not recorded", "not-applicable", "write,scl",
+    `${LOG}; scl seg=a1 lsn=2`],
+  ["L2a", "the trace starts in the middle of the log", "unknown", "write,store,scl",
+    `${THREE_COPIES}; write lsn=6 pg=p0 prev=5; store seg=a1 lsn=6; scl seg=a1 lsn=6`],
+  ["L2a", "the trace starts in the middle of the log and declares its initial LSN", "holds",
+    "write,store,scl", `${THREE_COPIES}; initial lsn=5; write lsn=6 pg=p0 prev=5; store seg=a1 lsn=6; scl seg=a1 lsn=6`],
+  ["L2b", "a segment's SCL is known only from polling", "not-applicable",
+    "write,store polled=scl", `${STORED}; scl seg=a1 lsn=1; end`],
+  ["L9", "an ack is concurrent with its store", "not-applicable",
+    `write,store,ack${WALL}`, `${TIMED}; store seg=a1 lsn=1 by=a1 t=500; ack seg=a1 lsn=1 scl=1 by=w t=550`],
+  ["L9", "an ack precedes its store", "violated",
+    `write,store,ack${WALL}`, `${TIMED}; ack seg=a1 lsn=1 scl=0 by=w t=200; store seg=a1 lsn=1 by=a1 t=500`],
+  ["L11", "a segment stores a record that was never written", "violated", "write,store",
+    `${LOG}; store seg=a1 lsn=3`],
+  ["L11", "a segment stores an annulled record", "holds", "write,store,recovery",
+    `${LOG}; recovery vepoch=2 from=1 to=9; store seg=a1 lsn=2`],
+  ["L11", "a record is gossiped from a peer that never stored it", "violated",
+    "write,store,gossip", `${STORED}; gossip seg=b1 from=c1 lsn=1`],
+  ["L11", "a segment gossips a record from itself", "violated", "write,store,gossip",
+    `${STORED}; gossip seg=a1 from=a1 lsn=1`],
+  ["L11", "a record is gossiped from a peer that has lost its disk since", "holds",
+    "write,store,gossip,disk-loss", `${STORED}; disk-loss node=a1; gossip seg=b1 from=a1 lsn=1`],
+  ["G1", "a segment garbage-collects when only another group has a PGMRPL", "violated",
+    "write,collect,pgmrpl", `${SPLIT}; pgmrpl pg=p2 lsn=2; collect seg=a1 upto=1`],
+  ["G2", "the group's last garbage-collected record is staged and applied", "holds",
+    "write,coalesce,stage,collect", `${SPLIT}; coalesce seg=a1 lsn=1; stage seg=a1 upto=1; collect seg=a1 upto=2`],
+  ["G2", "a segment garbage-collects records that are not staged for backup", "violated",
+    "write,stage,collect", `${LOG}; collect seg=a1 upto=1`],
+  ["G2", "staging for backup is not recorded", "not-applicable", "write,collect",
+    `${LOG}; collect seg=a1 upto=1`],
+  ["G2", "a segment garbage-collects a record that it has not applied", "violated",
+    "write,coalesce,collect", `${LOG}; coalesce seg=a1 lsn=2; collect seg=a1 upto=2`],
+  ["G2", "a tail segment garbage-collects staged records without applying them", "holds",
+    "write,coalesce,stage,collect", `${FULL_AND_TAIL}; ${WRITES}; stage seg=a2 upto=2; collect seg=a2 upto=2`],
+  ["G3", "a tail segment applies a record to a block", "violated", "write,coalesce",
+    `${FULL_AND_TAIL}; ${WRITES}; coalesce seg=a2 lsn=1`],
+  ["G4a", "a baseline comes from another group", "violated", "write,baseline",
+    `${SPLIT}; baseline seg=a1 from=a2 upto=1`],
+  ["G4a", "a segment repairs a block from itself", "violated", "scrub",
+    `${THREE_COPIES}; scrub seg=a1 page=7 result=repaired from=a1`],
+  ["G4b", "a baseline ends inside a mini-transaction that is only half durable", "violated",
+    "write,store,baseline; profile=aurora", `${THREE_COPIES}; write lsn=1 pg=p0 prev=0 mtr=m; write lsn=2 pg=p0 prev=1 mtr=m cpl; store seg=a1 lsn=1; store seg=b1 lsn=1; baseline seg=c1 from=a1 upto=1`],
+  ["G5", "a segment applies a record that was lost with its disk", "violated",
+    "write,store,coalesce,disk-loss", `${STORED}; disk-loss node=a1; coalesce seg=a1 lsn=1`],
+  ["G5", "a segment applies a record twice", "violated", "write,coalesce",
+    `${LOG}; coalesce seg=a1 lsn=1; coalesce seg=a1 lsn=1`],
+  ["G5", "a segment applies a record again after a crash", "holds", "write,store,coalesce,crash",
+    `${STORED}; coalesce seg=a1 lsn=1; crash node=a1; coalesce seg=a1 lsn=1`],
+  ["G5", "a segment rebuilds its blocks after a backtrack", "holds",
+    "write,store,coalesce,backtrack", `${STORED}; coalesce seg=a1 lsn=1; backtrack actual=1; coalesce seg=a1 lsn=1`],
+  ["G5", "the page's previous change belongs to the initial state", "holds",
+    "write,store,coalesce", `initial lsn=5; write lsn=6 pg=p0 prev=5 page=7; store seg=a1 lsn=6; coalesce seg=a1 lsn=6`],
+  ["S1", "a checksum scrub overlooks a damaged block", "violated", "damage,scrub",
+    "damage seg=a1 page=7; scrub seg=a1 page=7 result=ok"],
+  ["S1", "a bad block serves a read", "violated", "scrub,read",
+    "scrub seg=a1 page=7 result=bad; read page=7 seg=a1"],
+  ["S1", "a damaged block is read, and repairs are not recorded", "not-applicable", "damage,read",
+    "damage seg=a1 page=7; read page=7 seg=a1"],
 ];
 
-describe("the invariants of segments", () => {
+describe("the segment invariants flag a segment that reports, serves or discards the wrong records", () => {
   for (const [code, situation, verdict, kinds, lines] of CASES) {
     testVerdict(code, verdict, situation, traceOf(kinds, ...lines.split("; ")));
   }
@@ -62,12 +96,10 @@ describe("the invariants of segments", () => {
   });
 });
 
-describe("the garbage collection point of a clone", () => {
-  it("a clone keeps the garbage collection point that its source had when it was cloned", () => {
-    const lines = ["collect seg=a1 upto=1", "clone of=v as=c at=2", "collect seg=a1 upto=2"];
-    const monitor = monitorAfter(traceOf("write,collect,clone", LOG, ...lines), []);
-    const gcPoint = (volume: string) =>
-      monitor.inspect((facts) => derive(facts.blocks("a1").collected(), (at) => at?.lsn), volume);
-    assertEquals([gcPoint("v"), gcPoint("c")], [2n, 1n]);
-  });
+it("a clone keeps the garbage collection point that its source had when it was cloned", () => {
+  const lines = ["collect seg=a1 upto=1", "clone of=v as=c at=2", "collect seg=a1 upto=2"];
+  const monitor = monitorAfter(traceOf("write,collect,clone", LOG, ...lines), []);
+  const gcPoint = (volume: string) =>
+    monitor.inspect((facts) => derive(facts.blocks("a1").collected(), (at) => at?.lsn), volume);
+  assertEquals([gcPoint("v"), gcPoint("c")], [2n, 1n]);
 });

@@ -63,8 +63,9 @@ table("L7a", "write,recovery", [
 const RIVALS = [write(1, "term=1"), write(2, "term=1"), write(2, "term=2")];
 // deno-fmt-ignore
 table("L7a", "write,recovery; terms", [
-  ["a candidate adopts the record of its rival", "holds", ...RIVALS, write(3, "term=2 pterm=1")],
-  ["an elected leader adopts the record of its rival", "violated",
+  ["a writer not yet elected replaces its last record with a competing writer's", "holds",
+    ...RIVALS, write(3, "term=2 pterm=1")],
+  ["an elected writer replaces its last record with a competing writer's", "violated",
     ...RIVALS, recovery(1), write(3, "term=2 pterm=1")],
 ]);
 
@@ -220,7 +221,7 @@ table("C4", "write,store,open,commit-requested,commit-acked", [[
 const WRITTEN = [THREE_COPIES, commit(1)];
 // deno-fmt-ignore
 table("C6", "write,store,vdl,read,recovery,commit-requested,commit-acked,commit-failed", [
-  ["the failed transaction wrote nothing", "holds", FAILED],
+  ["a transaction whose commit failed wrote nothing", "holds", FAILED],
   ["a read returns the value of a failed commit", "violated",
     `${commit(1)} page=x value=a`, FAILED, "read page=x value=a"],
   ["the record of a failed commit is annulled", "holds", ...WRITTEN, recovery(0), FAILED],
@@ -273,9 +274,10 @@ table("C7", "commit-acked,backtrack; terms", [
 table("C8", "commit-requested,commit-acked", [
   ["a commit requested after an acknowledgement gets a lower SCN", "violated",
     EMPTY, ack(5), ask("t4"), ack(4)],
-  ["the request with a lower SCN may be a retry from before the trace", "unknown",
+  ["a commit with a lower SCN than an acknowledged one may be a retry", "unknown",
     ack(5), ask("t4"), ack(4)],
-  ["the request with a lower SCN is a retry", NA, EMPTY, ask("t4"), ack(5), ask("t4"), ack(4)],
+  ["a retried commit gets a lower SCN than an acknowledged one",
+    NA, EMPTY, ask("t4"), ack(5), ask("t4"), ack(4)],
 ]);
 // deno-fmt-ignore
 table("C8", "begin,commit-acked; clock=wall error=10", [
@@ -343,9 +345,9 @@ const orphaned = (...lines: string[]) => [THREE_COPIES, change(1), recovery(1), 
 table("U1c", UNDO_KINDS, [
   ["no writer has opened the volume since the recovery", NA, ...orphaned()],
   ["the new writer crashes before undoing a change", NA, ...orphaned(OPENED, "crash node=w")],
-  ["a change stays after a recovery, with only one segment down", "violated",
+  ["an uncommitted change outlasts a recovery, with only one segment down", "violated",
     ...orphaned(OPENED, "crash node=a1")],
-  ["a change stays after a recovery while the write quorum is down", NA,
+  ["an uncommitted change outlasts a recovery while the write quorum is down", NA,
     ...orphaned(OPENED, QUORUM_LOST)],
   ["the transaction is rolled back without compensation records", "holds",
     ...orphaned(OPENED, ROLLED_BACK)],
@@ -358,7 +360,7 @@ table("U1c", UNDO_KINDS, [
     ...COMMITTED, "backtrack actual=1", "end"],
 ]);
 
-describe("transactions that the monitor has pruned", () => {
+describe("after pruning old transactions, the monitor still reports a bug as violated or unknown", () => {
   const verdictAfter = (code: string, last: string) => {
     const commits = [1, 2, 3, 4, 5, 6].flatMap((lsn) => [commit(lsn), ack(lsn)]);
     const asked = invariants.filter((invariant) => invariant.code === code);

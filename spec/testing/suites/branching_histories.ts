@@ -13,7 +13,7 @@ const joined = (lines: readonly string[]) => `${lines.join("\n")}\n`;
 
 /** Defines the tests for `count` correct histories, and a fifth as many with falsified reads. */
 export function testBranchingHistories(count: number): void {
-  describe("the monitor on random histories of clones, backtracks, restores and recoveries", () => {
+  describe("the monitor accepts correct random histories of clones and backtracks, and catches false reads", () => {
     it("the monitor raises no alarm on correct histories with clones, backtracks and restores", () => {
       fc.assert(
         fc.property(histories, ({ lines }) => assertEquals(alarmsOn(joined(lines)), [])),

@@ -84,7 +84,7 @@ const CAUGHT: readonly (readonly [ProtocolBug, code: string, QuorumShape])[] = [
 export function testCrashHistories(
   { runs, bugs = Infinity }: { runs: number; bugs?: number },
 ): void {
-  describe("the monitor on random histories of crashes and recoveries", () => {
+  describe("the monitor accepts correct random crash histories, and catches planted recovery bugs", () => {
     const named = { "three segments": THREE, "six segments": SIX, "two groups": TWO };
     for (const [name, shape] of Object.entries(named)) {
       it(`the monitor reports no violation in correct crash histories on ${name}`, () => {

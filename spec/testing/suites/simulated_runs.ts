@@ -57,7 +57,7 @@ function assertShare(trials: readonly Trial[], least: number, test: (trial: Tria
 /** Defines the tests of every simulated store. */
 export function testSimulatedRuns(runs: Runs): void {
   for (const [name, store] of Object.entries(STORES)) {
-    describe(`the monitor on random runs of a store like ${name}`, () => {
+    describe(`the monitor accepts correct random runs of a store like ${name}, and catches faulty ones`, () => {
       const correct = once(() =>
         CLOCKS.flatMap((clock) => trialsOf({ store, clock }, runs[clock].correct))
       );
@@ -88,7 +88,7 @@ export function testSimulatedRuns(runs: Runs): void {
         assertShare(correct(), 0.4, (trial) => trial.verdictsOn("D1a").includes("holds"));
       });
 
-      it(`the monitor catches each fault planted in simulated ${name}, and 70% of harmed runs`, () => {
+      it(`the monitor catches each kind of bug in simulated ${name}, and at least 70% of the harmed runs`, () => {
         assertShare(faulty(), 0.7, ({ isCaught }) => isCaught);
         const caught = new Set(faulty().filter((it) => it.isCaught).map(({ plan }) => plan.fault));
         // Not every recording shows the harm, so a fault that a small sample missed gets five runs.
