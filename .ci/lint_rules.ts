@@ -352,12 +352,16 @@ const TRICKS: Readonly<Record<string, string>> = {
   "ObjectExpression > SpreadElement > ObjectExpression": "write these properties in place",
   "VariableDeclarator[id.type=ArrayPattern][init.type=ArrayExpression]":
     "declare each variable on its own",
+  "AssignmentExpression[left.type=ArrayPattern][right.type=ArrayExpression]":
+    "assign each variable on its own",
   "ExpressionStatement > :matches(LogicalExpression, ConditionalExpression)": "use if",
   [`:matches(LogicalExpression, BinaryExpression) > ${MUTATION}`]: "make this change a statement",
 };
 
 /** Is an expression evaluated only for its effect, so that nothing uses its value? */
-function standsAlone({ parent, range }: Deno.lint.AssignmentExpression): boolean {
+function standsAlone(
+  { parent, range }: Deno.lint.AssignmentExpression | Deno.lint.UpdateExpression,
+): boolean {
   if (parent.type === "ForStatement") return parent.test?.range[0] !== range[0];
   return parent.type === "ExpressionStatement" || parent.type === "ArrowFunctionExpression";
 }
@@ -369,6 +373,9 @@ const noTricks: Deno.lint.Rule = {
       context.report({ node, message });
     return {
       ...Object.fromEntries(Object.entries(TRICKS).map(([trick, why]) => [trick, reporting(why)])),
+      UpdateExpression(node) {
+        if (!standsAlone(node)) context.report({ node, message: "make this count a statement" });
+      },
       AssignmentExpression(node) {
         if (!standsAlone(node)) {
           context.report({ node, message: "make this assignment a statement" });

@@ -11,7 +11,9 @@ import {
   EXIT,
   isSystemError,
   overviewHelp,
+  readArguments,
   reasonOf,
+  type SHARD_OPTIONS,
   suggestion,
   UsageError,
 } from "./cli/command.ts";
@@ -186,7 +188,12 @@ async function runCommand([name, ...args]: readonly string[], io: Io): Promise<n
     io.out(await commandHelp(command, styleFor(io.color)));
     return EXIT.holds;
   }
-  return await (await command.load()).run(args, io);
+  const { options, run } = await command.load();
+  if (options.shard !== undefined) {
+    const { values } = readArguments(ownArguments(args), options as typeof SHARD_OPTIONS);
+    await (await import("./runtime/shards.ts")).discardReport(command.name, values);
+  }
+  return await run(args, io);
 }
 
 function reportUsageError(error: UsageError, name: string | undefined, io: Io): number {

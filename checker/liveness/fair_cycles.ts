@@ -164,14 +164,12 @@ export class StronglyConnectedComponents {
 
   constructor(graph: StateGraph) {
     this.#graph = graph;
-    [this.part, this.#met, this.#low, this.#stack, this.#path, this.#next] = [
-      new Int32Array(graph.size),
-      new Int32Array(graph.size),
-      new Int32Array(graph.size),
-      new Int32Array(graph.size),
-      new Int32Array(graph.size),
-      new Int32Array(graph.size),
-    ];
+    this.part = new Int32Array(graph.size);
+    this.#met = new Int32Array(graph.size);
+    this.#low = new Int32Array(graph.size);
+    this.#stack = new Int32Array(graph.size);
+    this.#path = new Int32Array(graph.size);
+    this.#next = new Int32Array(graph.size);
   }
 
   /** Makes `states` a new part, and splits it into strongly connected components. */
@@ -309,11 +307,9 @@ class PathsWithinPart {
   constructor(graph: StateGraph, part: Int32Array) {
     this.#graph = graph;
     this.#part = part;
-    [this.#met, this.#by, this.#from] = [
-      new Int32Array(graph.size),
-      new Int32Array(graph.size),
-      new Int32Array(graph.size),
-    ];
+    this.#met = new Int32Array(graph.size);
+    this.#by = new Int32Array(graph.size);
+    this.#from = new Int32Array(graph.size);
   }
 
   /** The shortest non-empty path from `start` whose last step satisfies `isSought`. */

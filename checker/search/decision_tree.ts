@@ -127,7 +127,10 @@ export class Successors {
   #begin(): void {
     if (this.#nodes.length > 0) this.settle();
     this.#edition = this.#checker.edition;
-    [this.#tests, this.#nodes, this.#starts, this.#sharedStarts] = [[], [], [], new Map()];
+    this.#tests = [];
+    this.#nodes = [];
+    this.#starts = [];
+    this.#sharedStarts = new Map();
     this.#tree = new DecisionTree((number, _value, isNew, vector) => {
       const test = this.#tests[number]!;
       if (!isNew) return this.#learn(test, vector);

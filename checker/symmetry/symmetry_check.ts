@@ -80,7 +80,8 @@ class ThinningSample {
   }
 
   takesNext(): boolean {
-    const at = this.#met++;
+    const at = this.#met;
+    this.#met++;
     if (at < this.#next) return false;
     this.taken++;
     this.#next = at + Math.min(1 + Math.floor(at * at / GAP_GROWTH), this.#rarest);

@@ -42,7 +42,8 @@ export class PairTable {
       this.#grow();
       return this.intern(left, right);
     }
-    const at = this.size++;
+    const at = this.size;
+    this.size++;
     this.#pairs[2 * at] = left;
     this.#pairs[2 * at + 1] = right;
     this.#table[~place] = this.#entry(hashPair(left, right), at);

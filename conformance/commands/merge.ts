@@ -25,6 +25,7 @@ import {
 import { filesIn, readable } from "../runtime/files.ts";
 import {
   type JobResult,
+  MAX_SHARDS,
   SHARD_FOLDER,
   type ShardReport,
   verdictOfJobs,
@@ -145,7 +146,7 @@ async function readShard(path: string): Promise<ShardFile> {
 function isShardReport({ command, shard, of, results }: ShardReport): boolean {
   const isResult = ({ job, verdict, text }: JobResult) =>
     typeof job === "string" && typeof text === "string" && Object.hasOwn(LOOKS, verdict);
-  return [shard, of].every(Number.isSafeInteger) && shard >= 1 && shard <= of &&
+  return [shard, of].every(Number.isSafeInteger) && shard >= 1 && shard <= of && of <= MAX_SHARDS &&
     command.every((word) => typeof word === "string") && results.length > 0 &&
     results.every(isResult);
 }

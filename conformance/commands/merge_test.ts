@@ -99,6 +99,15 @@ describe("`merge` combines the reports of shards only if they are complete and f
   );
 
   it(
+    "merge does not count the earlier report of a shard whose second run could not start",
+    withShards(async (folder) => {
+      await Deno.symlink("nowhere", `${folder}/d.trace`);
+      assertEquals(await runShards(check(folder), folder, "2/2"), [3]);
+      await assertRejected(`merge ${folder}`, /shard 2 of 2 is missing/);
+    }),
+  );
+
+  it(
     "merge rejects a report that is cut off, malformed or given twice",
     withShards(async (folder) => {
       await assertRejected(`merge ${folder} ${second(folder)}`, /shard 2\/2 is given twice/);

@@ -32,7 +32,10 @@ export async function runWithout(rule: string, solver: Solver): Promise<SmallRun
       await solver.check(runScript(theorem.formula, steps, rule)) === "sat";
     if (!await isFalseAfter(MAX_STEPS)) continue;
     let steps = 1;
-    while (steps < MAX_STEPS && !await isFalseAfter(steps)) steps++;
+    while (steps < MAX_STEPS) {
+      if (await isFalseAfter(steps)) break;
+      steps++;
+    }
     const model = await solver.optimize(simplestRunScript(theorem.formula, steps, rule));
     return model && runIn(model, steps, rule, theorem);
   }

@@ -13,6 +13,11 @@ import { countOf, type Io, printable } from "../cli/terminal.ts";
 /** The folder of the shards' reports, unless `--results` names another. */
 export const SHARD_FOLDER = "shards";
 
+/** The most shards that a run can have. */
+export const MAX_SHARDS = 100_000;
+
+type ShardValues = OptionValues<typeof SHARD_OPTIONS>;
+
 /** The exit code that a job stands for, by name; `skipped` if the job checked nothing. */
 export type JobVerdict = Exclude<keyof typeof EXIT, "fault"> | "skipped";
 
@@ -51,27 +56,21 @@ export interface Shard<Job> {
  * Selects the jobs of `--shard I/N`, or returns undefined without that option. `line` is the
  * command with its arguments, and `all` must have the same order on every machine.
  *
- * @throws {UsageError} If a shard would have no job, or the report cannot be written.
+ * @throws {UsageError} If a shard would have no job.
  */
 export async function openShard<Job>(
   line: readonly string[],
-  values: OptionValues<typeof SHARD_OPTIONS>,
+  values: ShardValues,
   all: readonly Job[],
   nameOf: (job: Job) => string,
 ): Promise<Shard<Job> | undefined> {
-  if (values.shard === undefined) {
-    if (values.results === undefined) return undefined;
-    throw new UsageError("--results needs --shard I/N");
+  const place = placeOf(line[0]!, values);
+  if (place === undefined) return undefined;
+  const { shard, of, path } = place;
+  if (of > all.length) {
+    const jobs = countOf(all.length, "job");
+    throw new UsageError(`--shard ${values.shard} asks for more shards than the ${jobs}`);
   }
-  const { shard, of } = parseShard(values.shard, all.length);
-  const folder = values.results ?? SHARD_FOLDER;
-  if (!/^[^-]/.test(folder)) {
-    throw new UsageError(`--results takes a folder, not ${folder || "nothing"}`);
-  }
-  const path = `${folder.replace(/\/$/, "")}/${line[0]}-${shard}-of-${of}.json`;
-  await tryOutput(path, "result of a shard");
-  // If this run dies, the report of an earlier run must not stand in for it.
-  await rm(path, { force: true });
   const head = {
     redoubt: await programRevision(),
     command: sharedArguments(line),
@@ -96,17 +95,35 @@ export function verdictOfJobs(jobs: readonly JobResult[]): Exclude<JobVerdict, "
   return order.find((worst) => jobs.some(({ verdict }) => verdict === worst)) ?? "unknown";
 }
 
-function parseShard(text: string, jobs: number): { shard: number; of: number } {
+/**
+ * Deletes the report that an earlier run of a shard has left. Called before a command does anything
+ * else, so that an old report never stands in for a run that fails or dies.
+ *
+ * @throws {UsageError} If the path of the report cannot be written, or holds another kind of file.
+ */
+export async function discardReport(command: string, values: ShardValues): Promise<void> {
+  const path = placeOf(command, values)?.path;
+  if (path === undefined) return;
+  await tryOutput(path, "result of a shard");
+  await rm(path, { force: true });
+}
+
+/** The numbers of a shard and the path of its report, or undefined without `--shard`. */
+function placeOf(command: string, { shard: text, results }: ShardValues) {
+  if (text === undefined) {
+    if (results === undefined) return undefined;
+    throw new UsageError("--results needs --shard I/N");
+  }
   const [, shard = 0, of = 0] = /^(\d+)\/(\d+)$/.exec(text)?.map(Number) ?? [];
-  if (shard < 1 || shard > of) {
-    throw new UsageError(
-      `--shard takes I/N with I from 1 to N, such as 2/8, not ${text || "nothing"}`,
-    );
+  if (shard < 1 || shard > of || of > MAX_SHARDS) {
+    const expected = of > MAX_SHARDS ? `N up to ${MAX_SHARDS}` : "I from 1 to N, such as 2/8";
+    throw new UsageError(`--shard takes I/N with ${expected}, not ${text || "nothing"}`);
   }
-  if (of > jobs) {
-    throw new UsageError(`--shard ${text} asks for more shards than the ${countOf(jobs, "job")}`);
+  const folder = results ?? SHARD_FOLDER;
+  if (!/^[^-]/.test(folder)) {
+    throw new UsageError(`--results takes a folder, not ${folder || "nothing"}`);
   }
-  return { shard, of };
+  return { shard, of, path: `${folder.replace(/\/$/, "")}/${command}-${shard}-of-${of}.json` };
 }
 
 /** The options that select a shard or name its output files. Each takes a value. */

@@ -37,7 +37,8 @@ class Integers {
       this.items = new Int32Array(this.items.buffer.transfer(2 * this.items.byteLength));
     }
     this.items[this.length] = item;
-    return this.length++;
+    this.length++;
+    return this.length - 1;
   }
 }
 

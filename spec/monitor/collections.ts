@@ -7,9 +7,9 @@
 /** Counts, by binary search, the elements that pass a test. They must all precede the rest. */
 export function countWhile<T>(list: readonly T[], passes: (element: T) => boolean): number {
   let low = 0;
-  let high = list.length;
+  let high = list.length - 1;
   // Try the last element first, because most queries are about the end of a log.
-  if (high === 0 || passes(list[--high]!)) return list.length;
+  if (high < 0 || passes(list[high]!)) return list.length;
   while (low < high) {
     const middle = (low + high) >> 1;
     if (passes(list[middle]!)) low = middle + 1;

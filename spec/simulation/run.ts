@@ -167,7 +167,8 @@ export class CheckedRun {
    */
   walk(seed: number, keepGoing: () => boolean): void {
     this.#scheduler ??= new Scheduler(this.cluster, this.#plan, seed);
-    while (this.#monitor.violations.length === 0 && !this.#tie?.broken && keepGoing()) {
+    while (this.#monitor.violations.length === 0 && !this.#tie?.broken) {
+      if (!keepGoing()) return;
       const step = this.#scheduler.step();
       if (step === undefined) return;
       this.path.push(step);

@@ -165,7 +165,9 @@ export class PhysicalPages extends Part {
       }
       const { parent, naming, created } = volume;
       if (parent === undefined) return undefined;
-      [volume, lsn, until] = [parent, minLsn(lsn, naming.origin!.lsn), created!];
+      volume = parent;
+      lsn = minLsn(lsn, naming.origin!.lsn);
+      until = created!;
     }
   }
 

@@ -77,7 +77,8 @@ class Group {
     if (next === undefined) {
       const leaver = dice.pick(old);
       const newcomer = new Segment(this, leaver.az);
-      [newcomer.vepoch, newcomer.isRefilling] = [0, true];
+      newcomer.vepoch = 0;
+      newcomer.isRefilling = true;
       return this.#regroup([old, old.map((it) => it === leaver ? newcomer : it)]);
     }
     writer.flush();
@@ -186,7 +187,10 @@ class Segment extends Process {
     if (!this.isUp || !isWhole && this.volume.fault !== "many-lost-disks") return;
     this.say(`disk-loss node=${this}`);
     this.records.clear();
-    [this.vepoch, this.mepoch, this.#ranges, this.isRefilling] = [0, 0, 0, true];
+    this.vepoch = 0;
+    this.mepoch = 0;
+    this.#ranges = 0;
+    this.isRefilling = true;
     for (const writer of this.volume.writers) writer.forget(this);
   }
 }
@@ -365,7 +369,10 @@ class Writer extends Process {
     const points = `vcl=${lastLsn(found)} vdl=${vdl} from=${vdl} to=${to}`;
     this.say(`recovery vepoch=${epoch} responders=${responders} ${points}`);
     this.log.push(...found.filter(({ lsn }) => lsn <= vdl));
-    [this.complete, this.vdl, this.#floor, this.#allocated] = [this.log.length, vdl, to, to];
+    this.complete = this.log.length;
+    this.vdl = vdl;
+    this.#floor = to;
+    this.#allocated = to;
     if (volume.has("changes")) volume.groups.forEach((group) => this.learnMembers(group));
     // Records found on a read quorum must reach a write quorum before the volume is opened.
     for (const record of this.log) {
@@ -421,7 +428,8 @@ class Replica extends Process {
     this.crash();
     this.restart();
     this.say(`open instance=${this} role=replica vepoch=${this.volume.writer.epoch}`);
-    [this.#vdl, this.#views] = [-1, []];
+    this.#vdl = -1;
+    this.#views = [];
   }
 
   step(segment: Segment): void {

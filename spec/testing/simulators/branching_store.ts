@@ -141,7 +141,8 @@ export class BranchingStore {
       this.#record(volume, `commit-acked txn=t${state.time} scn=${state.lsn}`, state);
     }
     for (const state of path(volume.committed, tip)) volume.history.add(state);
-    [volume.committed, volume.undecided] = [tip, []];
+    volume.committed = tip;
+    volume.undecided = [];
   }
 
   /**
@@ -151,7 +152,8 @@ export class BranchingStore {
   recover(volume: Volume, dice: Dice): void {
     const from = dice.pick([volume.committed, ...volume.undecided]);
     if (!this.#options.hasTerms) volume.undecided = path(volume.committed, from).slice(1);
-    [volume.tip, volume.waiting] = [from, []];
+    volume.tip = from;
+    volume.waiting = [];
     volume.term++;
     this.#record(volume, `recovery vepoch=${volume.term} from=${from.lsn}`, from);
     this.#openWriter(volume);

@@ -323,7 +323,9 @@ abstract class ReplicatedLog extends Run {
     if (!this.members.includes(server) || server === this.leader.host) return;
     this.#crash(server);
     server.say(`disk-loss node=${server}`);
-    [server.log, server.epoch, server.isRefilling] = [[], 0, true];
+    server.log = [];
+    server.epoch = 0;
+    server.isRefilling = true;
     for (const leader of this.#leaders) {
       leader.matched.delete(server);
       leader.acks = leader.acks.filter((ack) => ack.server !== server);
