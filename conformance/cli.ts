@@ -34,7 +34,7 @@ export const commands: readonly Command[] = [
     group: "Test a store",
     summary: "Runs a store through workloads and faults, and checks its reads.",
     usage: "NAME [options] | [options] -- PROGRAM...",
-    example: "drive model --seconds 5",
+    example: "drive model --only az-down,writer-crashes",
     load: () => import("./commands/drive.ts"),
   },
   {
