@@ -33,7 +33,7 @@ export const commands: readonly Command[] = [
     name: "drive",
     group: "Test a store",
     summary: "Runs a store through workloads and faults, and checks its reads.",
-    usage: "NAME [options] | [options] -- PROGRAM...",
+    usage: "NAME|FILE [options] | [options] -- PROGRAM...",
     example: "drive model --only az-down,writer-crashes",
     load: () => import("./commands/drive.ts"),
   },

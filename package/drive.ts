@@ -19,3 +19,17 @@ export {
   type ScenarioStep,
   scenarioSteps,
 } from "../conformance/drive/test_store.ts";
+export {
+  type Cluster,
+  type Command,
+  defineStore,
+  type EmbeddedStore,
+  type Eventually,
+  type Node,
+  type Reads,
+  Rejected,
+  type ServerStore,
+  type StoreBasics,
+  type StoreDefinition,
+  type TransactionOptions,
+} from "../conformance/drive/testbed/store.ts";

@@ -61,6 +61,7 @@ async function bundle(outdir: string): Promise<void> {
     entryPoints: [
       ...Object.entries(libraries).map(([entry, source]) => ({ in: source, out: bundleOf(entry) })),
       { in: command, out: "redoubt" },
+      { in: "conformance/drive/host.ts", out: "host" },
     ],
     outdir,
     bundle: true,
@@ -69,7 +70,7 @@ async function bundle(outdir: string): Promise<void> {
     platform: "node",
     target: "node22",
     packages: "external",
-    // // Keep identifiers and short lines: Node.js prints the source line of an uncaught error.
+    // Keep identifiers and short lines: Node.js prints the source line of an uncaught error.
     minifyWhitespace: true,
     lineLimit: 100,
     define: { "import.meta.main": "false" },

@@ -19,7 +19,7 @@ export const options: Options = {};
 
 const SCOPE = "tiny";
 const MUTANT = "own-record-only";
-const SCENARIOS = "az-down,power-loss,old-writer-returns,backtrack-to-a-mark,clone-diverges";
+const SCENARIOS = "az-down,all-nodes-crash,old-writer-returns,backtrack-to-a-mark,clone-diverges";
 
 /**
  * Runs the demo. Exits with 0 only if all four steps succeed: the search finds no violation and

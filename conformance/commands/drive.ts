@@ -3,7 +3,8 @@
  *
  * @module
  */
-import { readFile } from "node:fs/promises";
+import { readFile, stat } from "node:fs/promises";
+import { pathToFileURL } from "node:url";
 import {
   EXIT,
   type NamedArguments,
@@ -17,7 +18,9 @@ import {
 } from "../cli/command.ts";
 import { redoubt, shipped } from "../cli/installation.ts";
 import { type Io, pageFor, PLAIN_PAGE, shellQuoted, statusLine } from "../cli/terminal.ts";
-import { ADAPTERS } from "../drive/adapters/mod.ts";
+import { ADAPTERS, openShipped } from "../drive/adapters/mod.ts";
+import type { StoreSource } from "../drive/host_task.ts";
+import { runScenarios } from "../drive/jobs.ts";
 import type { Target } from "../drive/protocol/connection.ts";
 import {
   type DriveReport,
@@ -33,8 +36,9 @@ import {
 import { readPlan } from "../drive/run/folder.ts";
 import type { Plan } from "../drive/run/run.ts";
 import { MECHANISMS, type Scenario } from "../drive/scenarios/scenario.ts";
-import { SCENARIOS, secondsOfEach, selectScenarios } from "../drive/scenarios/select.ts";
-import { DEFAULT_SECONDS, type ScenarioResult, Suite } from "../drive/suite.ts";
+import { SCENARIOS, selectScenarios } from "../drive/scenarios/select.ts";
+import { DEFAULT_SECONDS, type ScenarioResult } from "../drive/suite.ts";
+import { FILE_SYSTEMS, type FileSystem } from "../drive/testbed/disk.ts";
 import { recordings, writePage } from "../explorer/write.ts";
 import { toJunit } from "../reports/junit.ts";
 import {
@@ -52,7 +56,8 @@ export const options = {
   only: {
     type: "list",
     value: "NAME,...",
-    summary: "Runs only these: scenarios, mechanisms such as quorum-writes, named or random",
+    summary:
+      "Runs only these: scenarios, mechanisms such as quorum-writes, power-cuts, disk-faults, partitions, named or random",
   },
   seconds: {
     type: "number",
@@ -68,13 +73,32 @@ export const options = {
     value: "NAME",
     summary: "For a real store: uses this unsafe setting",
   },
+  disk: { type: "string", value: "ext4|xfs", summary: "The testbed's file system (default: ext4)" },
+  "damage-files": { type: "boolean", summary: "Also damages files on nodes that may be wiped" },
+  jobs: {
+    type: "number",
+    value: "N",
+    to: 256,
+    summary: "Runs N scenarios at once (default: several on the testbed, otherwise 1)",
+  },
   "values-only": { type: "boolean", summary: "Ignores the protocol events of the adapter" },
   expect: { type: "string", value: "FILE", summary: "Lists scenarios that may fail, one per line" },
   replay: {
     type: "string",
     value: "DIR",
     summary: "Replays the schedule of a saved run",
-    besides: ["mutant", "misconfig", "values-only", "out", "keep", "json", "junit", "html"],
+    besides: [
+      "mutant",
+      "misconfig",
+      "disk",
+      "damage-files",
+      "values-only",
+      "out",
+      "keep",
+      "json",
+      "junit",
+      "html",
+    ],
   },
   out: { type: "string", value: "DIR", summary: "Where runs are saved (default: counterexamples)" },
   keep: { type: "boolean", summary: "Also saves runs that pass, each with its history for Jepsen" },
@@ -88,14 +112,14 @@ export const options = {
 export const names: NamedArguments = {
   title: "Adapters",
   rows: Object.entries(ADAPTERS).map(([name, { summary }]) => [name, summary]),
-  more: `Your own store: ${shipped("docs/write_an_adapter.md")}`,
+  more: `Your own store: ${shipped("docs/test_your_store.md")}`,
 };
 
 type Values = OptionValues<typeof options>;
 
 /** An adapter, and the command-line arguments that select it again in a replay command. */
 interface Chosen {
-  readonly open: () => Promise<Target>;
+  readonly open: () => Promise<Target | StoreSource>;
   readonly args: readonly string[];
 }
 
@@ -115,18 +139,16 @@ export async function run(args: string[], terminal: Io): Promise<number> {
   const shard = await openShard(["drive", ...args], values, scenarios, ({ name }) => name);
   const replayOf = (folder: string) =>
     redoubt(["drive", "--replay", folder, ...adapter.args].map(shellQuoted).join(" "));
-  const print = (result: ScenarioResult) => {
-    if (!values.json) io.out(scenarioLine(withExpectation(result, expected), pageFor(io)));
-  };
-  const seconds = secondsOfEach(scenarios, values.seconds ?? DEFAULT_SECONDS);
   return await untilInterrupted(
     io,
     "the store is stopped, and there is no verdict",
     async (signal) => {
-      const driving = { values, seconds, plan, replayOf, signal, onResult: print };
-      const results = await driveAll(adapter, shard?.jobs ?? scenarios, driving, io);
-      const report = driveReport(results.map((result) => withExpectation(result, expected)));
-      await printReport(report, { values, expected, replayOf }, io);
+      const driving = { values, plan, expected, replayOf, signal };
+      const { store, results } = await driveAll(adapter, shard?.jobs ?? scenarios, driving, io);
+      const reported = results.map((result) => withExpectation(result, expected));
+      const again = redoubt(["drive", ...args].map(shellQuoted).join(" "));
+      const report = driveReport(reported, store, again);
+      await printReport(report, driving, io);
       if (values.html !== undefined) await writeTimelines(values.html, results, io);
       const jobs = report.scenarios.map((one) => jobResultOf(one, replayOf));
       await shard?.save(jobs, io);
@@ -159,13 +181,21 @@ function list(scenarios: readonly Scenario[], { json }: Values, io: Io): number 
 async function chosenAdapter(
   [name, stray]: readonly string[],
   program: readonly string[],
-  { mutant, misconfig, "values-only": valuesOnly }: Values,
+  { mutant, misconfig, disk, ...values }: Values,
 ): Promise<Chosen> {
-  const flags = valuesOnly ? ["--values-only"] : [];
+  if (disk !== undefined && !FILE_SYSTEMS.includes(disk as FileSystem)) {
+    throw unknownName("file system", disk, FILE_SYSTEMS);
+  }
+  const flags = [
+    ...disk === undefined ? [] : ["--disk", disk],
+    ...values["damage-files"] ? ["--damage-files"] : [],
+    ...values["values-only"] ? ["--values-only"] : [],
+  ];
+  const isFile = name !== undefined && /[./\\]/.test(name);
   const option = name === "model" ? "mutant" : "misconfig";
   const setting = mutant ?? misconfig;
   if (mutant !== undefined && name !== "model") throw new UsageError("--mutant is for model");
-  if (misconfig !== undefined && (name === undefined || name === "model")) {
+  if (misconfig !== undefined && (name === undefined || name === "model" || isFile)) {
     throw new UsageError("--misconfig is for the real stores that ship");
   }
   if (name === undefined && program[0]) {
@@ -173,20 +203,27 @@ async function chosenAdapter(
   }
   if (name === undefined || stray !== undefined || program.length > 0) {
     const shipping = Object.keys(ADAPTERS).join(", ");
-    throw new UsageError(`name one adapter (${shipping}), or a program after --`);
+    throw new UsageError(`name one store (${shipping}, or your file), or a program after --`);
+  }
+  if (isFile) {
+    await readable(name, stat(name));
+    const source = { url: pathToFileURL(name).href };
+    return { open: () => Promise.resolve(source), args: [...flags, name] };
   }
   if (!Object.hasOwn(ADAPTERS, name)) {
     const { message } = unknownName("adapter", name, Object.keys(ADAPTERS));
-    throw new UsageError(`${message}\n  to drive your own program, put it after --`);
+    throw new UsageError(
+      `${message}\n  for your own store, name its file, or put its adapter after --`,
+    );
   }
-  const { MISCONFIGURATIONS, open } = await ADAPTERS[name]!.load();
-  if (setting === undefined) return { open: async () => await open({}), args: [...flags, name] };
+  const { MISCONFIGURATIONS } = await ADAPTERS[name]!.load();
+  if (setting === undefined) return { open: () => openShipped(name), args: [...flags, name] };
   if (!Object.hasOwn(MISCONFIGURATIONS, setting)) {
     const what = name === "model" ? "simulated mutant" : "misconfiguration";
     throw unknownName(what, setting, Object.keys(MISCONFIGURATIONS));
   }
   const args = [...flags, name, `--${option}`, setting];
-  return { open: async () => await open({ misconfig: setting }), args };
+  return { open: () => openShipped(name, setting), args };
 }
 
 /** Converts a saved run to a scenario. A user-written schedule may test any mechanism. */
@@ -208,46 +245,48 @@ async function expectedFailures(path: string | undefined): Promise<string[]> {
 
 interface Driving {
   readonly values: Values;
-  /** The duration of each random scenario. */
-  readonly seconds: number;
   readonly plan: Plan | undefined;
+  /** The scenarios that the user expects to fail. */
+  readonly expected: readonly string[];
   readonly replayOf: (folder: string) => string;
   readonly signal: AbortSignal;
-  readonly onResult: (result: ScenarioResult) => void;
 }
 
-/** Starts the adapter, runs scenarios, and stops it. */
+/** Runs the scenarios, and prints a line for each. */
 async function driveAll(
   adapter: Chosen,
   scenarios: readonly Scenario[],
-  { values, seconds, plan, replayOf, signal, onResult }: Driving,
+  { values, plan, expected, replayOf, signal }: Driving,
   io: Io,
-): Promise<ScenarioResult[]> {
+): ReturnType<typeof runScenarios> {
   const status = statusLine(io);
-  const results: ScenarioResult[] = [];
-  await using suite = await Suite.open(await adapter.open(), {
+  const { seconds = DEFAULT_SECONDS } = values;
+  let done = 0;
+  return await runScenarios(await adapter.open(), scenarios, {
     seed: values.seed ?? 1,
     seconds,
+    plan,
     replayOf,
     signal,
+    jobs: values.jobs,
+    fileSystem: values.disk as FileSystem | undefined,
+    damageFiles: values["damage-files"],
     valuesOnly: values["values-only"],
     out: values.out ?? "counterexamples",
     keep: values.keep,
-    shrinkSeconds: plan ? undefined : values.seconds ?? DEFAULT_SECONDS,
-    onProgress: (text) => status.show(() => `${results.length + 1}/${scenarios.length}  ${text}`),
-  });
-  for (const scenario of scenarios) {
-    results.push(await suite.test(scenario, plan).finally(status.done));
-    onResult(results.at(-1)!);
-  }
-  return results;
+    shrinkSeconds: plan ? undefined : seconds,
+    onProgress: (text) => status.show(() => `${done + 1}/${scenarios.length}  ${text}`),
+    onResult(result) {
+      done++;
+      status.done();
+      if (!values.json) io.out(scenarioLine(withExpectation(result, expected), pageFor(io)));
+    },
+  }).finally(status.done);
 }
 
 async function printReport(
   report: DriveReport,
-  { values: { json, junit }, expected, replayOf }: Pick<Driving, "values" | "replayOf"> & {
-    readonly expected: readonly string[];
-  },
+  { values: { json, junit }, expected, replayOf }: Driving,
   io: Io,
 ): Promise<void> {
   io.out(json ? resultsAsJson(report) : driveReportText(report, expected, replayOf, pageFor(io)));

@@ -18,10 +18,14 @@ import {
   textOf,
 } from "../cli/terminal.ts";
 import { type Mechanism, MECHANISMS, type Scenario } from "./scenarios/scenario.ts";
+import type { Store } from "./protocol/connection.ts";
+import { NEEDS_ROOT } from "./protocol/protocol.ts";
+import { type Fault, FAULTS } from "./scenarios/faults.ts";
+import { whyUnavailable } from "./scenarios/schedule.ts";
 import type { Shrunk } from "./shrink.ts";
 import type { Failure, ScenarioResult } from "./suite.ts";
 
-/** The verdict on a scenario. `expected` is a failure that the user listed with `--expect`. */
+/** The verdict on a scenario. `expected` is a failure that the user or the store has announced. */
 export type DriveVerdict = ScenarioResult["verdict"] | "expected";
 
 /** A scenario in a report. */
@@ -35,7 +39,18 @@ export interface DriveReport {
   /** The worst verdict, or `unknown` if every scenario is skipped. */
   readonly verdict: DriveVerdict;
   readonly mechanisms: readonly { readonly name: Mechanism; readonly verdict: DriveVerdict }[];
+  /** Every kind of fault, so that a pass says what it is worth. */
+  readonly faults: readonly ReportedFault[];
   readonly scenarios: readonly ReportedScenario[];
+}
+
+/** A kind of fault in a report. */
+export interface ReportedFault {
+  readonly name: string;
+  /** How often the fault happened in the runs that count. */
+  readonly count: number;
+  /** Why the fault never happened. */
+  readonly untested?: string;
 }
 
 /** The word and style of each verdict, worst first. */
@@ -57,25 +72,47 @@ function testing(mechanism: Mechanism, scenarios: readonly ReportedScenario[]): 
   return scenarios.filter(({ mechanisms }) => mechanisms.includes(mechanism));
 }
 
-/** Changes a failed result to `expected` if the user listed its scenario. */
+/** Changes a failed result to `expected` if the user or the store listed its scenario. */
 export function withExpectation(
   result: ScenarioResult,
   expected: readonly string[],
 ): ReportedScenario {
-  const isExpected = result.verdict === "failed" && expected.includes(result.name);
+  const isExpected = result.verdict === "failed" &&
+    (expected.includes(result.name) || result.knownCause !== undefined);
   return isExpected ? { ...result, verdict: "expected" } : result;
 }
 
-/** The report on at least one scenario. */
-export function driveReport(scenarios: readonly ReportedScenario[]): DriveReport {
+/**
+ * The report on at least one scenario.
+ *
+ * @param command The command line of the run, for the advice to repeat it as root.
+ */
+export function driveReport(
+  scenarios: readonly ReportedScenario[],
+  store: Store,
+  command: string,
+): DriveReport {
   const worst = worstOf(scenarios);
   return {
     version: 1,
     store: scenarios[0]!.store,
     verdict: worst === "skipped" ? "unknown" : worst,
     mechanisms: MECHANISMS.map((name) => ({ name, verdict: worstOf(testing(name, scenarios)) })),
+    faults: faultsOf(scenarios, store, command),
     scenarios,
   };
+}
+
+function faultsOf(scenarios: readonly ReportedScenario[], store: Store, command: string) {
+  const byTitle = Map.groupBy(Object.keys(FAULTS) as Fault[], (fault) => FAULTS[fault].title);
+  return [...byTitle].map(([name, verbs]): ReportedFault => {
+    const counts = scenarios.flatMap(({ faults }) => verbs.map((verb) => faults[verb] ?? 0));
+    const count = counts.reduce((sum, one) => sum + one, 0);
+    if (count > 0) return { name, count };
+    const why = whyUnavailable(verbs[0]!, store) ?? "in no scenario that ran";
+    const asRoot = `${why}; run: sudo env "PATH=$PATH" ${command}`;
+    return { name, count, untested: why === NEEDS_ROOT ? asRoot : why };
+  });
 }
 
 function verdictWord(verdict: DriveVerdict, style: Style): string {
@@ -91,7 +128,7 @@ function detailOf({ failure, reason, runs, commits }: ReportedScenario): string 
 /** One scenario in one line. */
 export function scenarioLine(scenario: ReportedScenario, { style }: Page): string {
   const detail = style.faint(detailOf(scenario));
-  return `  ${verdictWord(scenario.verdict, style)}  ${scenario.name.padEnd(35)}  ${detail}\n`;
+  return `  ${verdictWord(scenario.verdict, style)}  ${scenario.name.padEnd(37)}  ${detail}\n`;
 }
 
 function shrunkText({ steps }: Failure, { from, isMinimal, repeats, recurrences }: Shrunk): string {
@@ -164,12 +201,41 @@ export function driveReportText(
       ? ["", `${explained.length > 0 ? "Other runs" : "Runs"} that are kept:`]
       : [],
     ...kept.map((folder) => `  ${folder}`),
+    ...knownLines(scenarios, page),
     ...fixed.length > 0
       ? ["", `Expected to fail, but passed: ${fixed.map(({ name }) => name)}`]
       : [],
     "",
-    tableText(report, page),
+    `${tableText(report, page)}\n${faultsText(report, page)}`,
   ].join("\n");
+}
+
+/** Formats the failures that the store has announced, by cause. */
+function knownLines(scenarios: readonly ReportedScenario[], page: Page): string[] {
+  const known = Map.groupBy(scenarios.filter((one) => one.knownCause), (one) => one.knownCause!);
+  return [...known].flatMap(([cause, all]) => [
+    "",
+    ...labelled("Expected", all.map(({ name }) => name).join(", "), page, "unsure"),
+    ...labelled("Cause", printable(cause), page),
+  ]);
+}
+
+/** A space at which a line is not wrapped. */
+const NO_BREAK = "\u00a0";
+
+/** Formats the faults that happened, and one line for each reason why others did not. */
+function faultsText({ faults }: DriveReport, page: Page): string {
+  const tested = faults.filter(({ count }) => count > 0).map(({ name, count }) =>
+    `${name} ${count}`.replaceAll(" ", NO_BREAK)
+  );
+  const untested = Map.groupBy(faults.filter((one) => one.untested), (one) => one.untested!);
+  // These lines are not wrapped, because one may end in a command.
+  const rows = [...untested].map(([why, all], i) => {
+    const label = page.style.unsure((i === 0 ? "Untested" : "").padEnd(10));
+    return `  ${label}${all.map(({ name }) => name).join(", ")}: ${printable(why)}`;
+  });
+  const happened = labelled("Faults", tested.join(", ") || "none", page);
+  return textOf([...happened.map((line) => line.replaceAll(NO_BREAK, " ")), ...rows]);
 }
 
 /** Formats a scenario for `drive --list`. */

@@ -8,7 +8,12 @@ import { join } from "node:path";
 import { Random } from "../../checker/mod.ts";
 import type { FileReport } from "../check/report.ts";
 import { temporaryFolder } from "../runtime/file_system.ts";
-import { Connection, type Target } from "./protocol/connection.ts";
+import type { StoreSource } from "./host_task.ts";
+import { testbedCommand } from "./launch.ts";
+import { ALONE, Crowd } from "./run/crowd.ts";
+import type { Fault } from "./scenarios/faults.ts";
+import type { FileSystem } from "./testbed/disk.ts";
+import { Connection, type Store, type Target } from "./protocol/connection.ts";
 import { keepRun } from "./run/folder.ts";
 import { AdapterError } from "./protocol/protocol.ts";
 import { draw, schedulesOf } from "./scenarios/random.ts";
@@ -28,8 +33,6 @@ const RANDOM_ATTEMPTS = 12;
 export interface SuiteOptions {
   /** The seed of the workload and of the random schedules. */
   readonly seed: number;
-  /** How long each random scenario draws new schedules. Unit: seconds. */
-  readonly seconds: number;
   /**
    * The time for shrinking and repeating a failure on real servers, in seconds. Absent: no
    * shrinking.
@@ -37,6 +40,10 @@ export interface SuiteOptions {
   readonly shrinkSeconds?: number | undefined;
   /** True to leave the protocol events of an adapter unchecked. */
   readonly valuesOnly?: boolean | undefined;
+  /** True to damage files. A store may react badly to that, so it is off by default. */
+  readonly damageFiles?: boolean | undefined;
+  /** The file system of the testbed's disks. Default: ext4. */
+  readonly fileSystem?: FileSystem | undefined;
   /** The folder in which runs are saved. If absent, no run is saved. */
   readonly out?: string | undefined;
   /** True to keep the last run of every scenario, and not only failures. */
@@ -81,6 +88,10 @@ export interface ScenarioResult {
   readonly runs: number;
   /** The number of commits acknowledged in the counted runs. */
   readonly commits: number;
+  /** How often each fault happened in the counted runs. */
+  readonly faults: Readonly<Partial<Record<Fault, number>>>;
+  /** Why the store is known to fail the scenario, if it failed and says so. */
+  readonly knownCause?: string;
   /** The failing run, if the scenario failed. */
   readonly failure?: Failure;
   /** The folder in which the scenario's run is saved. */
@@ -89,33 +100,69 @@ export interface ScenarioResult {
 
 type RunVerdict = Pick<ScenarioResult, "verdict" | "reason">;
 
+/** What the suites that run side by side have in common. */
+interface Group {
+  readonly crowd: Crowd;
+  /** The adapter, with the testbed around it if it needs one. */
+  readonly target: Target;
+  /** True once a failure has been shrunk. Later failures mostly have the same cause. */
+  hasShrunk: boolean;
+}
+
 /** An adapter under test. */
 export class Suite implements AsyncDisposable {
   readonly #connection: Connection;
   readonly #options: SuiteOptions;
   readonly #scratch: Awaited<ReturnType<typeof temporaryFolder>>;
+  readonly #group: Group;
   #runs = 0;
-  #hasShrunk = false;
 
   private constructor(
     connection: Connection,
     options: SuiteOptions,
     scratch: Awaited<ReturnType<typeof temporaryFolder>>,
+    group: Group,
   ) {
+    this.#group = group;
     this.#connection = connection;
     this.#options = options;
     this.#scratch = scratch;
   }
 
   /** @throws {AdapterError} If the adapter does not start, or its hello is wrong. */
-  static async open(target: Target, options: SuiteOptions): Promise<Suite> {
+  static async open(subject: Target | StoreSource, options: SuiteOptions): Promise<Suite> {
+    const isSource = !Array.isArray(subject) && !("hello" in subject);
+    const target = isSource
+      ? await testbedCommand(subject as StoreSource, options.fileSystem)
+      : subject as Target;
+    const suite = await Suite.#connect({ crowd: new Crowd(), target, hasShrunk: false }, options);
+    if (!suite.#connection.can("start")) return suite;
+    // The program must start again inside the testbed, where it can reach its nodes.
+    await suite[Symbol.asyncDispose]();
+    if (Array.isArray(target)) return await Suite.open({ program: target }, options);
+    throw new AdapterError("an object with `start` must be made by defineStore");
+  }
+
+  /** Starts another instance of the adapter, which must be a program, to run beside this one. */
+  openAnother(): Promise<Suite> {
+    return Suite.#connect(this.#group, this.#options);
+  }
+
+  static async #connect(group: Group, options: SuiteOptions): Promise<Suite> {
     const scratch = await temporaryFolder();
     try {
-      return new Suite(await Connection.open(target, options.signal), options, scratch);
+      const connection = await Connection.open(group.target, options.signal);
+      if (!options.damageFiles) connection.withhold("damage", "off unless --damage-files is given");
+      return new Suite(connection, options, scratch, group);
     } catch (error) {
       await scratch[Symbol.asyncDispose]();
       throw error;
     }
+  }
+
+  /** What the store says about itself. */
+  get store(): Store {
+    return this.#connection.store;
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -133,25 +180,32 @@ export class Suite implements AsyncDisposable {
   /**
    * Runs a scenario.
    *
-   * @param plan Replaces the plans of the scenario, to replay a run.
+   * @param how `seconds` is how long a random scenario draws new schedules; by default it stops at
+   * its first conclusive run. `plan` replaces the plans of the scenario, to replay a run.
    * @throws {AdapterError} If the adapter is at fault. The history so far is kept.
    */
-  async test(scenario: Scenario, plan?: Plan): Promise<ScenarioResult> {
+  async test(
+    scenario: Scenario,
+    how: { seconds?: number; plan?: Plan | undefined } = {},
+  ): Promise<ScenarioResult> {
+    const { seconds = 0, plan } = how;
     const { name, mechanisms } = scenario;
-    const result = { name, store: this.#connection.store.name, mechanisms, runs: 0, commits: 0 };
+    const faults: Partial<Record<Fault, number>> = {};
+    const result = { name, store: this.store.name, mechanisms, runs: 0, commits: 0, faults };
     const reason = this.whySkipped(scenario);
     if (reason !== undefined) return { ...result, verdict: "skipped", reason };
     let last: Run | undefined;
     let best: RunVerdict | undefined;
     const tested = new Set<Mechanism>();
     const label = plan ? `${name}-replay` : name;
-    for (const one of plan ? [plan] : this.#plans(scenario, () => best?.verdict)) {
+    for (const one of plan ? [plan] : this.#plans(scenario, seconds, () => best?.verdict)) {
       this.#options.onProgress?.(scenario.steps ? name : `${name}, run ${result.runs + 1}`);
       last = await this.#run(scenario, one);
       const ofRun = verdictOf(scenario, last);
       if (ofRun.verdict === "passed" || ofRun.verdict === "failed") {
         result.runs++;
         result.commits += last.commits;
+        for (const [fault, count] of last.faults) faults[fault] = (faults[fault] ?? 0) + count;
       }
       if (ofRun.verdict === "failed") {
         return { ...result, ...await this.#fail(scenario, last, label) };
@@ -166,8 +220,12 @@ export class Suite implements AsyncDisposable {
   }
 
   /** Yields the plans of a scenario, and further plans while its verdict is unknown. */
-  *#plans(scenario: Scenario, verdict: () => RunVerdict["verdict"] | undefined): Iterable<Plan> {
-    const { seed: first, seconds } = this.#options;
+  *#plans(
+    scenario: Scenario,
+    seconds: number,
+    verdict: () => RunVerdict["verdict"] | undefined,
+  ): Iterable<Plan> {
+    const { seed: first } = this.#options;
     const { steps } = scenario;
     const least = this.#connection.can("tick") ? scenario.seeds ?? 1 : 1;
     const schedules = !steps && schedulesOf(scenario, this.#connection.store);
@@ -186,7 +244,9 @@ export class Suite implements AsyncDisposable {
     const run = new Run(plan, join(this.#scratch.path, `${this.#runs}`));
     await mkdir(run.logs);
     try {
-      await run.execute(this.#connection, !this.#options.valuesOnly);
+      // Load on the machine does not slow down virtual time.
+      using seat = this.#connection.can("tick") ? ALONE : await this.#group.crowd.enter();
+      await run.execute(this.#connection, !this.#options.valuesOnly, seat);
       return run;
     } catch (error) {
       if (!(error instanceof AdapterError)) throw error;
@@ -217,13 +277,14 @@ export class Suite implements AsyncDisposable {
       return true;
     };
     const limits = { isVirtual: this.#connection.can("tick"), seconds: shrinkSeconds! };
-    const isShrunk = shrinkSeconds !== undefined && !this.#hasShrunk;
+    const knownCause = this.store.knownFailures[scenario.name];
+    const isShrunk = shrinkSeconds !== undefined && !this.#group.hasShrunk && !knownCause;
+    this.#group.hasShrunk ||= isShrunk;
     const outcome = isShrunk && await shrunk(first.plan, failsAgain, limits).catch((error) => {
       if (!(error instanceof AdapterError)) throw error;
       const found = `${scenario.name} had violated ${first.violated[0]!.id} before that`;
       throw new AdapterError(`${error.message}\n  ${found}${folder ? `: see ${folder}` : ""}`);
     });
-    this.#hasShrunk = true;
     const failure: Failure = {
       ...run.plan,
       rules: run.violated.map(({ id }) => id),
@@ -231,7 +292,12 @@ export class Suite implements AsyncDisposable {
       ...run.protocol && { protocol: run.protocol.report },
       ...outcome && { shrunk: outcome },
     };
-    return { verdict: "failed" as const, failure, ...folder && { folder } };
+    return {
+      verdict: "failed" as const,
+      failure,
+      ...knownCause && { knownCause },
+      ...folder && { folder },
+    };
   }
 
   async #keep({ name }: Scenario, run: Run, label: string): Promise<string | undefined> {
@@ -246,9 +312,9 @@ export class Suite implements AsyncDisposable {
 
 /**
  * Decides a run's verdict. To pass, a named scenario must take all its steps, and a random scenario
- * must exercise its mechanism.
+ * must exercise its mechanism and have one of its faults.
  */
-function verdictOf({ steps, mechanisms: [own], triggers }: Scenario, run: Run): RunVerdict {
+function verdictOf({ steps, faults, mechanisms: [own], triggers }: Scenario, run: Run): RunVerdict {
   if (run.violated.length > 0) return { verdict: "failed" };
   const miss = run.misses.find(({ isUnsupported }) => isUnsupported) ?? run.misses[0];
   if (steps && miss !== undefined) {
@@ -257,6 +323,9 @@ function verdictOf({ steps, mechanisms: [own], triggers }: Scenario, run: Run): 
   }
   if (!steps && !run.exercised.includes(own!)) {
     return { verdict: "unknown", reason: `no run has exercised ${own}` };
+  }
+  if (faults && !faults.some((fault) => run.faults.has(fault))) {
+    return { verdict: "unknown", reason: "none of its faults has happened" };
   }
   if (run.commits === 0) return { verdict: "unknown", reason: "nothing was committed" };
   const idle = run.values!.invariants.find(({ id, verdict }) =>

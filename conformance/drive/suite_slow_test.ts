@@ -12,9 +12,9 @@ import { Suite } from "./suite.ts";
 
 describe("the fault injector `drive` passes a correct simulated cluster, and catches planted bugs", () => {
   it("the simulated cluster passes every named scenario except backtrack-forward, which is skipped", async () => {
-    await using suite = await Suite.open(open({}), { seed: 1, seconds: 0 });
+    await using suite = await Suite.open(open({}), { seed: 1 });
     for (const scenario of NAMED) {
-      const { verdict } = await suite.test(scenario, { seed: 1, steps: scenario.steps! });
+      const { verdict } = await suite.test(scenario, { plan: { seed: 1, steps: scenario.steps! } });
       assertEquals(
         verdict,
         scenario.name === "backtrack-forward" ? "skipped" : "passed",
@@ -24,7 +24,7 @@ describe("the fault injector `drive` passes a correct simulated cluster, and cat
   });
 
   it("the simulated cluster recovers a long log after a writer crash while an AZ is down", async () => {
-    await using suite = await Suite.open(open({}), { seed: 1, seconds: 0, valuesOnly: true });
+    await using suite = await Suite.open(open({}), { seed: 1, valuesOnly: true });
     const steps = ["crash az1", "commit 150", "heal all", "crash az3", "crash writer", "commit 1"];
     const { verdict } = await suite.test({ name: "own", summary: "", mechanisms: [], steps });
     assertEquals(verdict, "passed");
@@ -46,7 +46,7 @@ describe("the fault injector `drive` passes a correct simulated cluster, and cat
 
   it("`drive` shrinks a failing schedule, names the violated rule, and replays the same history", async () => {
     await using out = await temporaryFolder();
-    const options = { seed: 1, seconds: 0, out: out.path, shrinkSeconds: 0 };
+    const options = { seed: 1, out: out.path, shrinkSeconds: 0 };
     await using suite = await Suite.open(open({ misconfig: "backtrack-cuts-nothing" }), options);
     const [scenario] = selectScenarios(["backtrack-to-a-mark"]);
     const { failure, folder } = await suite.test(scenario!);
@@ -55,7 +55,7 @@ describe("the fault injector `drive` passes a correct simulated cluster, and cat
     assertEquals(failure!.rules[0], "backtrack-restores-mark");
     assertEquals(failure!.protocol?.verdict, "violated");
     assert(failure!.shrunk?.isMinimal && failure!.steps.length < scenario!.steps!.length);
-    const again = await suite.test(scenario!, { seed: failure!.seed, steps: failure!.steps });
+    const again = await suite.test(scenario!, { plan: failure! });
     assertEquals(Deno.readTextFileSync(`${again.folder}/history.jsonl`), first);
   });
 

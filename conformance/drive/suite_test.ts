@@ -52,7 +52,7 @@ describe("a fault scenario passes only if the fault was injected and the store k
       return single.crash!({ node: "b" });
     };
     const writer = () => ({ outcome: "ok", node: "a" }) as const;
-    await using suite = await Suite.open({ ...single, crash, writer }, { seed: 1, seconds: 0 });
+    await using suite = await Suite.open({ ...single, crash, writer }, { seed: 1 });
     const steps = ["crash writer", "commit 1"];
     assertEquals(
       (await suite.test({ name: "own", summary: "", mechanisms: [], steps })).verdict,

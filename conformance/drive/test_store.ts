@@ -3,14 +3,16 @@
  *
  * @module
  */
-import { testCaseOf } from "./report.ts";
+import { sourceOf } from "./launch.ts";
+import { isStoreDefinition, type StoreDefinition } from "./testbed/store.ts";
+import { testCaseOf, withExpectation } from "./report.ts";
 import type { Adapter } from "./protocol/protocol.ts";
 import { secondsOfEach, selectScenarios } from "./scenarios/select.ts";
 import { DEFAULT_SECONDS, Suite } from "./suite.ts";
 
 /** How a store is tested. */
 export interface DriveOptions {
-  /** Scenarios, mechanisms such as `quorum-writes`, `named` or `random`. Default: all. */
+  /** Scenarios, mechanisms such as `quorum-writes`, faults such as `power-cuts`, `named` or `random`. Default: all. */
   readonly only?: readonly string[];
   /** How long the random scenarios run together. Unit: seconds. Default: 30. */
   readonly seconds?: number;
@@ -20,6 +22,10 @@ export interface DriveOptions {
   readonly expectedFailures?: readonly string[];
   /** The folder in which failed runs are kept. Default: `counterexamples`. */
   readonly out?: string;
+  /** The file system of the testbed's disks. Default: `ext4`. */
+  readonly disk?: "ext4" | "xfs";
+  /** True to damage files on as many nodes as may be wiped. Default: false. */
+  readonly damageFiles?: boolean;
 }
 
 /** One scenario as a step of a test: `await t.step(step)`. */
@@ -38,30 +44,33 @@ export interface ScenarioStep {
 /**
  * Asks an adapter what it can do, and gives a step for each scenario.
  *
- * @param adapter A function that makes an adapter, or a program with its arguments.
+ * @param adapter A store from `defineStore`, a function that makes an adapter, or a program with its arguments.
  * @throws {Error} If the adapter does not start, a scenario name is unknown, or none applies.
  */
 export async function scenarioSteps(
-  adapter: (() => Adapter | Promise<Adapter>) | readonly string[],
-  { only, seconds = DEFAULT_SECONDS, seed = 1, expectedFailures = [], out = "counterexamples" }:
-    DriveOptions = {},
+  adapter: StoreDefinition | (() => Adapter | Promise<Adapter>) | readonly string[],
+  options: DriveOptions = {},
 ): Promise<ScenarioStep[]> {
-  const scenarios = selectScenarios(only);
-  const expected = selectScenarios(expectedFailures);
-  const options = { seed, out, seconds: secondsOfEach(scenarios, seconds), shrinkSeconds: seconds };
+  const { seconds = DEFAULT_SECONDS, seed = 1, out = "counterexamples", damageFiles } = options;
+  const scenarios = selectScenarios(options.only);
+  const expected = selectScenarios(options.expectedFailures ?? []).map(({ name }) => name);
+  const how = { seed, out, damageFiles, fileSystem: options.disk, shrinkSeconds: seconds };
+  const subject = isStoreDefinition(adapter) ? await sourceOf(adapter) : adapter;
   const open = async () =>
-    Suite.open(typeof adapter === "function" ? await adapter() : adapter, options);
+    Suite.open(typeof subject === "function" ? await subject() : subject, how);
   await using first = await open();
+  const each = secondsOfEach(scenarios.filter((one) => !first.whySkipped(one)), seconds);
   const steps = scenarios.map((scenario): ScenarioStep => {
     const reason = first.whySkipped(scenario);
     const fn = async () => {
       await using suite = await open();
-      const result = await suite.test(scenario);
+      const result = withExpectation(await suite.test(scenario, { seconds: each }), expected);
       const { outcome, message, text } = testCaseOf(result);
       if (outcome === "passed") return;
-      const isAllowed = outcome === "skipped" || result.failure && expected.includes(scenario);
-      if (!isAllowed) throw new Error(text.join("\n"));
-      console.warn(`${scenario.name} ${message}`);
+      if (outcome === "failed") throw new Error(text.join("\n"));
+      console.warn(
+        `${scenario.name} ${message}${result.knownCause ? `: ${result.knownCause}` : ""}`,
+      );
     };
     return { name: reason ? `${scenario.name}: ${reason}` : scenario.name, ignore: !!reason, fn };
   });

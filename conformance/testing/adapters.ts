@@ -5,41 +5,59 @@
  * @module
  */
 import { assert, assertEquals } from "@std/assert";
+import type { StoreSource } from "../drive/host_task.ts";
+import { type JobOptions, runScenarios } from "../drive/jobs.ts";
 import type { Target } from "../drive/protocol/connection.ts";
 import { selectScenarios } from "../drive/scenarios/select.ts";
-import { Suite } from "../drive/suite.ts";
+import type { ScenarioResult } from "../drive/suite.ts";
 import { emptyTempFolder, leftovers } from "./commands.ts";
 
-type Open = () => Target | Promise<Target>;
+/** A store for the testbed, an adapter program, or a function that makes an adapter. */
+type Subject = StoreSource | readonly string[] | (() => Target | Promise<Target>);
 
-/** Runs each scenario that applies as a step. `only` selects scenarios as `--only` does. */
-export function assertPasses(t: Deno.TestContext, open: Open, only?: string[]): Promise<void> {
-  return withSuite(open, async (suite) => {
-    const scenarios = selectScenarios(only).filter((one) => suite.whySkipped(one) === undefined);
-    assert(scenarios.length > 0, "every scenario is skipped");
-    for (const scenario of scenarios) {
-      await t.step(`the store passes the fault scenario ${scenario.name}`, async () => {
-        const { verdict, reason, failure } = await suite.test(scenario);
-        assertEquals(verdict, "passed", reason ?? JSON.stringify(failure));
-      });
-    }
-  });
-}
-
-/** Asserts that a scenario fails, and violates at least one of the rules. */
-export function assertCaught(open: Open, scenario: string, ...rules: string[]): Promise<void> {
-  return withSuite(open, async (suite) => {
-    const { verdict, failure } = await suite.test(selectScenarios([scenario])[0]!);
-    assert(failure?.rules.some((rule) => rules.includes(rule)), `${verdict}: ${failure?.rules}`);
-  });
-}
-
-async function withSuite(open: Open, use: (suite: Suite) => Promise<void>): Promise<void> {
+/** Runs scenarios side by side, and asserts that nothing is left behind. */
+export async function resultsOf(
+  subject: Subject,
+  only?: readonly string[],
+  options: Partial<JobOptions> = {},
+): Promise<readonly ScenarioResult[]> {
   await using temp = await emptyTempFolder();
-  {
-    // With no seconds to spend, each random scenario runs once.
-    await using suite = await Suite.open(await open(), { seed: 1, seconds: 0 });
-    await use(suite);
-  }
+  const opened = typeof subject === "function" ? await subject() : subject;
+  // With no seconds to spend, each random scenario runs once.
+  const how = { seed: 1, seconds: 0, ...options };
+  const { results } = await runScenarios(opened, selectScenarios(only), how);
   assertEquals(await leftovers(temp), []);
+  return results;
+}
+
+/**
+ * Asserts in a step for each scenario that the store passes it, or fails it as it has announced.
+ * Scenarios may be skipped only if `only` is absent, which selects all.
+ */
+export async function assertPasses(
+  t: Deno.TestContext,
+  subject: Subject,
+  only?: readonly string[],
+): Promise<void> {
+  const all = await resultsOf(subject, only);
+  const results = all.filter(({ verdict }) => only !== undefined || verdict !== "skipped");
+  assert(results.length > 0, "every scenario is skipped");
+  for (const { name, store, verdict, reason, failure, knownCause } of results) {
+    await t.step(`${store} has no unexpected failure in the fault scenario ${name}`, () => {
+      const why = failure?.values.invariants.flatMap(({ violation }) => violation ?? []);
+      if (!knownCause) assertEquals(verdict, "passed", reason ?? JSON.stringify(why));
+    });
+  }
+}
+
+/** Asserts that at least one of the selected scenarios violates one of the rules. */
+export async function assertCaught(
+  subject: Subject,
+  only: string | readonly string[],
+  ...rules: string[]
+): Promise<void> {
+  const results = await resultsOf(subject, [only].flat());
+  const violated = results.flatMap(({ failure }) => failure?.rules ?? []);
+  const verdicts = results.map(({ verdict, reason = "" }) => `${verdict} ${reason}`);
+  assert(violated.some((rule) => rules.includes(rule)), `${verdicts}: ${violated}`);
 }

@@ -16,7 +16,7 @@ export async function resultOf(
   name: string,
   options: Partial<SuiteOptions> = {},
 ) {
-  await using suite = await Suite.open(adapter, { seed: 1, seconds: 0, ...options });
+  await using suite = await Suite.open(adapter, { seed: 1, ...options });
   return await suite.test(selectScenarios([name])[0]!);
 }
 

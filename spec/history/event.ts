@@ -50,10 +50,15 @@ export const FIRST_VOLUME = "v1";
 /** The fault operations, which must not change anything that a client can see. */
 export const FAULTS: readonly string[] = [
   "crash",
+  "cut-power",
   "wipe",
+  "damage",
   "restart",
   "pause",
   "isolate",
+  "partition",
+  "fill-disk",
+  "fail-sync",
   "heal",
   "failover",
 ];

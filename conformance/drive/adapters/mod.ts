@@ -4,13 +4,14 @@
  * @module
  */
 import type { Adapter } from "../protocol/protocol.ts";
+import type { Eventually, StoreDefinition } from "../testbed/store.ts";
 
 /** What the module of an adapter exports. */
 export interface AdapterModule {
   /** Unsafe settings by name, each in one sentence. The suite must catch every one. */
   readonly MISCONFIGURATIONS: Readonly<Record<string, string>>;
-  /** Makes the adapter, safe or with one of the misconfigurations. */
-  readonly open: (options: { misconfig?: string }) => Adapter | Promise<Adapter>;
+  /** Makes the adapter or defines the store, safe or with one of the misconfigurations. */
+  readonly open: (options: { misconfig?: string }) => Eventually<Adapter | StoreDefinition>;
 }
 
 /** The shipped adapters by name, each with a summary. */
@@ -34,3 +35,13 @@ export const ADAPTERS: Readonly<
     load: () => import("./qcow2.ts"),
   },
 };
+
+/** Opens a shipped adapter. A store for the testbed is only named, since another process runs it. */
+export async function openShipped(
+  shipped: string,
+  misconfig?: string,
+): Promise<Adapter | { readonly shipped: string; readonly misconfig?: string }> {
+  const setting = misconfig === undefined ? {} : { misconfig };
+  const opened = await (await ADAPTERS[shipped]!.load()).open(setting);
+  return "hello" in opened ? opened : { shipped, ...setting };
+}

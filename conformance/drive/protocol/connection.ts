@@ -8,7 +8,14 @@ import { Ajv, type ValidateFunction } from "ajv";
 import { setImmediate as yieldToEvents } from "node:timers/promises";
 import { Interrupted, sleep } from "../../runtime/processes.ts";
 import schema from "./adapter.schema.json" with { type: "json" };
-import { type Adapter, AdapterError, type Hello, type Reply, type Requests } from "./protocol.ts";
+import {
+  type Adapter,
+  AdapterError,
+  type Hello,
+  HELLO_DEFAULTS,
+  type Reply,
+  type Requests,
+} from "./protocol.ts";
 import { objectTransport, programTransport, type Request, type Transport } from "./transport.ts";
 
 /** An adapter object, or a program with its arguments. */
@@ -17,20 +24,17 @@ export type Target = Adapter | readonly string[];
 /** What a store says about itself, with the defaults filled in. */
 export type Store = Required<Hello>;
 
-const DEFAULTS = {
-  replicas: false,
-  transactionSize: 4,
-  clients: 4,
-  timeoutSeconds: 1,
-  recoverySeconds: 20,
-};
-
 /** For each dependent capability, the capability that it requires. */
 const NEEDS: Readonly<Record<string, string>> = {
   crash: "restart",
+  "cut-power": "restart",
   wipe: "restart",
+  damage: "wipe",
   pause: "heal",
   isolate: "heal",
+  partition: "heal",
+  "fill-disk": "heal",
+  "fail-sync": "heal",
   failover: "writer",
   backtrack: "mark",
 };
@@ -59,7 +63,7 @@ interface Pending {
 
 /** A connection to an adapter that has answered `hello`. */
 export class Connection implements AsyncDisposable {
-  store = { ...DEFAULTS, capabilities: [] } as unknown as Store;
+  store = { ...HELLO_DEFAULTS, capabilities: [] } as unknown as Store;
   readonly #transport: Transport;
   readonly #signal: AbortSignal | undefined;
   /** The unanswered requests, in the order of their ids. */
@@ -89,7 +93,7 @@ export class Connection implements AsyncDisposable {
     try {
       connection.#startTimer();
       const hello = await connection.call("hello" as never, { version: 1 } as never);
-      connection.store = { ...DEFAULTS, ...hello } as unknown as Store;
+      connection.store = { ...HELLO_DEFAULTS, ...hello } as unknown as Store;
       connection.#startTimer();
       return connection;
     } catch (error) {
@@ -115,6 +119,17 @@ export class Connection implements AsyncDisposable {
   /** Does the adapter answer this optional request? */
   can(name: string): boolean {
     return this.store.capabilities.includes(name);
+  }
+
+  /** Makes no use of a request that the adapter answers. The report shows the reason. */
+  withhold(name: string, reason: string): void {
+    if (!this.can(name)) return;
+    const { capabilities, unavailable } = this.store;
+    this.store = {
+      ...this.store,
+      capabilities: capabilities.filter((one) => one !== name),
+      unavailable: { ...unavailable, [name]: reason },
+    };
   }
 
   /** Real or virtual time. Virtual time starts again with each `reset`. Unit: milliseconds. */

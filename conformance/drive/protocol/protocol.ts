@@ -29,6 +29,14 @@ export interface Hello {
    * `wiped` disks.
    */
   readonly tolerates: { readonly down: Tolerance; readonly wiped: Tolerance };
+  /** False if the store does not claim to keep its commits through a power cut. Default: true. */
+  readonly survivesPowerCuts?: boolean;
+  /** The scenarios that the store is known to fail, each with the cause. They do not fail the suite. */
+  readonly knownFailures?: Readonly<Record<string, string>>;
+  /** For requests that the adapter does not answer here, the reason, which the report shows. */
+  readonly unavailable?: Readonly<Record<string, string>>;
+  /** How many instances of the adapter run side by side, unless `--jobs` is given. Default: 1. */
+  readonly jobs?: number;
   /** True if `transact` accepts `replica`. */
   readonly replicas?: boolean;
   /** The maximum number of operations in one transaction. Default: 4. */
@@ -40,6 +48,22 @@ export interface Hello {
   /** How long the store may take to commit again after a fault. Unit: seconds. Default: 20. */
   readonly recoverySeconds?: number;
 }
+
+/** The values of the fields that a {@link Hello} leaves out. */
+export const HELLO_DEFAULTS = {
+  survivesPowerCuts: true,
+  knownFailures: {},
+  unavailable: {},
+  jobs: 1,
+  replicas: false,
+  transactionSize: 4,
+  clients: 4,
+  timeoutSeconds: 1,
+  recoverySeconds: 20,
+};
+
+/** The reason in `unavailable` for which the report shows how to run the command as root. */
+export const NEEDS_ROOT = "needs root";
 
 /** One operation of a transaction: append a value to the list of a key, or read the whole list. */
 export type ListOperation =
@@ -57,6 +81,8 @@ export interface Requests {
     readonly logs: string;
     /** True if `events` will be requested. */
     readonly events: boolean;
+    /** The requests for faults that the run may make. */
+    readonly faults: readonly string[];
   };
   /** Runs a transaction on the writer of a volume. The reply has `reads`. */
   readonly transact: {
@@ -69,17 +95,31 @@ export interface Requests {
   };
   /** Asks which node is the writer. The reply has `node`, which need not be a storage node. */
   readonly writer: { readonly volume: string };
-  /** Kills a node without warning. Its disk is kept. */
+  /** Kills a node's processes without warning. What they wrote is kept, synced or not. */
   readonly crash: { readonly node: string };
+  /** Kills a node, which may have another fault, and loses all that it has not synced. */
+  readonly "cut-power": { readonly node: string };
+  /** Kills a node, and flips a bit in one of its files or cuts off its tail, as `seed` decides. */
+  readonly damage: { readonly node: string; readonly seed: number };
   /** Kills a node, and destroys its disk. */
   readonly wipe: { readonly node: string };
-  /** Starts a crashed or wiped node. A wiped node is `ok` once the store has repaired it. */
+  /** Ends every fault of a killed node, and starts it. A wiped node is `ok` once the store has repaired it. */
   readonly restart: { readonly node: string };
   /** Freezes a node. */
   readonly pause: { readonly node: string };
   /** Cuts a node off from the other nodes. Clients may still reach it. */
   readonly isolate: { readonly node: string };
-  /** Ends the pause or the isolation of a node. */
+  /** Drops the packets that a node receives from its peers (`in`), sends to them (`out`), or both. */
+  readonly partition: {
+    readonly node: string;
+    readonly peers: readonly string[];
+    readonly direction: "in" | "out" | "both";
+  };
+  /** Takes all free space on a node's disk. */
+  readonly "fill-disk": { readonly node: string };
+  /** Makes the writes to a node's disk fail, so that a sync reports an error. */
+  readonly "fail-sync": { readonly node: string };
+  /** Ends the fault of a node that was not killed. Starts its server if the fault has stopped it. */
   readonly heal: { readonly node: string };
   /** Replaces the writer, which may be alive, by another one. */
   readonly failover: { readonly volume: string };

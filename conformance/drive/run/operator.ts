@@ -9,7 +9,10 @@ import { Clients, type Transaction } from "./clients.ts";
 import type { Connection } from "../protocol/connection.ts";
 import { Layout } from "../scenarios/node_sets.ts";
 import type { Reply, Requests } from "../protocol/protocol.ts";
-import { NODE_FAULTS, type NodeFault, withLosableSets } from "../scenarios/schedule.ts";
+import type { Seat } from "./crowd.ts";
+import { Health } from "./health.ts";
+import { type Fault, FAULTS, isFault, kills } from "../scenarios/faults.ts";
+import { withLosableSets } from "../scenarios/schedule.ts";
 
 /** The rules that follow from what a store claims to tolerate. */
 export const CLAIMED_RULES = {
@@ -43,6 +46,9 @@ const TRANSACTIONS_PER_TIMEOUT = 100;
 /** The fraction of a timeout after which the operator retries a request. */
 const RETRY = 0.2;
 
+/** The number of timeouts without a commit after which nodes that may have given up are replaced. */
+const TIMEOUTS_BEFORE_REVIVAL = 3;
+
 const missed = (reason: string): Miss => ({ isUnsupported: false, reason });
 
 function missOf({ outcome, error }: Reply): Miss | undefined {
@@ -57,40 +63,45 @@ export class Operator {
   readonly brokenClaims = new Map<BrokenClaim["rule"], BrokenClaim>();
   /** The nodes that were seen as the writer. */
   readonly writers = new Set<string>();
+  /** How often each fault has happened. */
+  readonly faults = new Map<Fault, number>();
   readonly #connection: Connection;
-  /** The nodes that are out of service. */
-  readonly #faulty = new Map<string, NodeFault>();
-  /** The nodes that are certainly dead, each with the history line at which it died. */
-  readonly #dead = new Map<string, number>();
+  readonly #seat: Seat;
+  readonly #seed: number;
   /** The volume of each mark. */
   readonly #marks = new Map<string, string>();
   readonly #volumesMade = new Set([FIRST_VOLUME]);
-  #layout: Layout;
+  #health: Health;
   /** The start of the period in which transactions are being counted. */
   #counted = -Infinity;
 
-  constructor(connection: Connection, seed: number) {
+  constructor(connection: Connection, seed: number, seat: Seat) {
     this.#connection = connection;
-    this.#layout = new Layout(connection.store.nodes);
+    this.#seat = seat;
+    this.#seed = seed;
+    this.#health = new Health(new Layout(connection.store.nodes), connection.store.tolerates);
     this.clients = new Clients(connection, seed, (commit) => this.#checkQuorum(commit));
   }
 
   /** Numbers the nodes starting with the writer, and connects the clients. */
   async begin(): Promise<void> {
     const writer = await this.#retry(this.#recovery, () => this.#writer());
-    this.#layout = new Layout(this.#connection.store.nodes, writer);
+    const { nodes, tolerates } = this.#connection.store;
+    this.#health = new Health(new Layout(nodes, writer), tolerates);
     this.clients.connect(FIRST_VOLUME);
   }
 
   /** Takes a step of the schedule. Returns the reason if the step did not happen. */
   async take(step: string): Promise<Miss | undefined> {
-    const [verb, word = "", ...words] = withLosableSets(step, this.#connection.store).split(" ");
+    const [verb = "", word = "", ...words] = withLosableSets(step, this.#connection.store).split(
+      " ",
+    );
     if (verb === "clients" || verb === "commit" || verb === "wait") {
       await this.#takeWorkloadStep(verb, Number(word));
       return undefined;
     }
     if (verb === "heal") return await this.#heal(await this.#select(word));
-    if (NODE_FAULTS.includes(verb as NodeFault)) return await this.#harm(verb as NodeFault, word);
+    if (isFault(verb)) return await this.#harm(verb, word);
     const volume = word || FIRST_VOLUME;
     if (!this.clients.volumes.includes(volume)) return missed(`there is no volume ${volume}`);
     if (verb === "idle") {
@@ -114,7 +125,7 @@ export class Operator {
   /** Heals every node, commits on every volume, and reads everything. */
   async finish(): Promise<void> {
     const hasStalled = () => this.brokenClaims.has("store-makes-progress");
-    await this.#heal([...this.#faulty.keys()]);
+    await this.#heal([...this.#health.faulty.keys()]);
     if (!hasStalled()) await this.#commit(1);
     this.clients.active = 0;
     // On a slow store, the reads would time out behind the transactions that are still open.
@@ -134,6 +145,16 @@ export class Operator {
 
   get #recovery(): number {
     return this.#connection.store.recoverySeconds * 1000;
+  }
+
+  /**
+   * Has `patience` passed since a time? The full time to recover counts only while no other run
+   * loads the machine, because a verdict depends on it.
+   */
+  #isOverdue(since: number, patience: number): boolean {
+    const { now } = this.#connection;
+    if (now - since < patience) return false;
+    return patience < this.#recovery || now - this.#seat.claim() >= patience;
   }
 
   /** Runs the workload for `duration`, or until `isDone`. Returns whether `isDone` became true. */
@@ -157,11 +178,11 @@ export class Operator {
    * Repeats `attempt` while it returns false. Returns its result, or undefined after `duration`.
    */
   async #retry<T>(duration: number, attempt: () => Promise<T | undefined | false>) {
-    const deadline = this.#connection.now + duration;
+    const began = this.#connection.now;
     for (;;) {
       const result = await attempt();
       if (result !== false) return result;
-      if (this.#connection.now >= deadline) return undefined;
+      if (this.#isOverdue(began, duration)) return undefined;
       await this.#work(RETRY * this.#timeout);
     }
   }
@@ -171,14 +192,7 @@ export class Operator {
    * tolerance.
    */
   get #patience(): number {
-    return this.#isTolerated ? this.#recovery : this.#timeout;
-  }
-
-  get #isTolerated(): boolean {
-    const { down } = this.#connection.store.tolerates;
-    // Count a faulty writer too, even if it is not a storage node.
-    if (down === "none") return this.#faulty.size === 0;
-    return this.#layout.isWithin(this.#faulty.keys(), down);
+    return this.#health.isTolerated ? this.#recovery : this.#timeout;
   }
 
   // Requests.
@@ -205,15 +219,20 @@ export class Operator {
   }
 
   /** Sends one request per node concurrently, records them, and returns the replies in order. */
-  async #actOn(nodes: readonly string[], actionFor: (node: string) => Action): Promise<Reply[]> {
+  async #actOn(
+    nodes: readonly string[],
+    actionFor: (node: string) => Action,
+    details: object = {},
+  ): Promise<Reply[]> {
     const replies = new Map<string, Reply>();
     for (const node of nodes) {
       const f = actionFor(node);
       const process = `operator of ${node}`;
-      this.clients.record({ type: "invoke", process, f, node });
-      this.#connection.send(f as NodeFault, { node }, (reply) => {
+      const fields = { node, ...details };
+      this.clients.record({ type: "invoke", process, f, ...fields });
+      this.#connection.send(f, fields, (reply) => {
         replies.set(node, reply);
-        this.#recordEnd(process, f, { node }, reply);
+        this.#recordEnd(process, f, fields, reply);
       });
     }
     await this.#work(Infinity, () => replies.size === nodes.length);
@@ -241,38 +260,57 @@ export class Operator {
   }
 
   async #select(set: string): Promise<readonly string[]> {
-    if (set === "all") return [...new Set([...this.#layout.all, ...this.#faulty.keys()])];
-    if (set !== "writer") return this.#layout.select(set);
+    if (set === "all") {
+      return [...new Set([...this.#health.layout.all, ...this.#health.faulty.keys()])];
+    }
+    if (set !== "writer") return this.#health.layout.select(set);
     if (!this.clients.volumes.includes(FIRST_VOLUME)) return [];
     const writer = await this.#retry(this.#patience, () => this.#writer());
     if (writer !== undefined) this.clients.stayWith(writer);
     return writer === undefined ? [] : [writer];
   }
 
-  /**
-   * Injects a fault into a set of nodes. A node has one fault at a time, but a crashed node may be
-   * wiped.
-   */
-  async #harm(fault: NodeFault, set: string): Promise<Miss | undefined> {
-    const faulty = this.#faulty;
+  /** Injects a fault into those nodes of a set that can have it. */
+  async #harm(fault: Fault, set: string): Promise<Miss | undefined> {
+    const health = this.#health;
     const named = await this.#select(set);
     // The writer may be the only node of its AZ, so two steps may name the same node.
-    if (named.length > 0 && named.every((node) => faulty.get(node) === fault)) return undefined;
-    const nodes = named
-      .filter((node) => !faulty.has(node) || fault === "wipe" && faulty.get(node) === "crash");
+    if (named.length > 0 && named.every((node) => health.faulty.get(node) === fault)) {
+      return undefined;
+    }
+    const nodes = named.filter((node) => health.admits(node, fault));
     if (nodes.length === 0) return missed("no such node is in service");
-    const wiped = [...nodes, ...faulty.keys().filter((node) => faulty.get(node) === "wipe")];
-    if (fault === "wipe" && !this.#layout.isWithin(wiped, this.#connection.store.tolerates.wiped)) {
+    if (FAULTS[fault].effect === "data" && !health.canLose(nodes)) {
       return { isUnsupported: true, reason: "the store does not claim to survive that" };
     }
-    const replies = await this.#actOn(nodes, () => fault);
+    const miss = await this.#inject(fault, nodes);
+    if (miss === undefined) this.faults.set(fault, (this.faults.get(fault) ?? 0) + 1);
+    return miss;
+  }
+
+  async #inject(fault: Fault, nodes: readonly string[]): Promise<Miss | undefined> {
+    const health = this.#health;
+    const { request } = FAULTS[fault];
+    const replies = await this.#actOn(nodes, () => request, this.#detailsOf(fault, nodes));
     for (const [i, node] of nodes.entries()) {
       const { outcome } = replies[i]!;
-      if (outcome === "ok" || outcome === "unknown") faulty.set(node, fault);
-      const isKilled = outcome === "ok" && (fault === "crash" || fault === "wipe");
-      if (isKilled && !this.#dead.has(node)) this.#dead.set(node, this.clients.history.length);
+      if (outcome === "ok" || outcome === "unknown") health.harm(node, fault);
+      const isKilled = outcome === "ok" && kills(fault);
+      if (isKilled && !health.dead.has(node)) health.dead.set(node, this.clients.history.length);
     }
     return replies.map(missOf).find(Boolean);
+  }
+
+  /** The fields that the request for a fault has besides its node. */
+  #detailsOf(fault: Fault, nodes: readonly string[]): object {
+    if (fault === "damage") return { seed: this.#seed + this.clients.history.length };
+    if (FAULTS[fault].request !== "partition") return {};
+    const others = this.#health.layout.all.filter((node) => !nodes.includes(node));
+    return {
+      // The first of the other nodes is the bridge, which sees both sides.
+      peers: fault === "bridge" ? others.slice(1) : others,
+      direction: fault === "block-in" ? "in" : fault === "block-out" ? "out" : "both",
+    };
   }
 
   /**
@@ -280,22 +318,38 @@ export class Operator {
    * until there is a new writer.
    */
   async #heal(nodes: readonly string[]): Promise<Miss | undefined> {
-    const faulty = this.#faulty;
+    const { faulty, dead } = this.#health;
     const left = () => nodes.filter((node) => faulty.has(node));
     const isComplete = left().length === faulty.size;
-    const remedy = (node: string) => /crash|wipe/.test(faulty.get(node)!) ? "restart" : "heal";
+    const remedy = (node: string) => kills(faulty.get(node)!) ? "restart" : "heal";
     let miss: Miss | undefined;
     await this.#retry(isComplete ? this.#recovery : this.#timeout, async () => {
       const tried = left();
-      for (const node of tried) this.#dead.delete(node);
+      for (const node of tried) dead.delete(node);
       const misses = (await this.#actOn(tried, remedy)).map(missOf);
       for (const [i, node] of tried.entries()) if (!misses[i]) faulty.delete(node);
       miss = misses.find(Boolean);
-      if (miss !== undefined) await this.#replaceFaultyWriter();
-      return miss === undefined;
+      if (miss === undefined) return true;
+      // A damaged node may refuse to start. It is then wiped, and the next attempt repairs it.
+      await this.#inject("wipe", left().filter((node) => faulty.get(node) === "damage"));
+      await this.#replaceFaultyWriter();
+      return false;
     });
     if (miss && isComplete) this.#stall(`${left().join(", ")} did not return`, miss.reason);
     return miss;
+  }
+
+  /**
+   * Does what an operator would with nodes that may have given up: restarts those that have had a
+   * disk fault, and wipes and repairs those with a damaged file.
+   */
+  async #revive(): Promise<void> {
+    const { faulty, shaken, damaged } = this.#health;
+    const stuck = [...shaken.union(damaged)].filter((node) => !faulty.has(node));
+    if (stuck.length === 0) return;
+    await this.#inject("crash", stuck.filter((node) => !damaged.has(node)));
+    await this.#inject("wipe", stuck.filter((node) => damaged.has(node)));
+    await this.#heal(stuck);
   }
 
   async #failOver(): Promise<Reply> {
@@ -311,7 +365,7 @@ export class Operator {
   async #replaceFaultyWriter(): Promise<void> {
     if (!this.#connection.can("failover") || !this.clients.volumes.includes(FIRST_VOLUME)) return;
     const writer = await this.#writer();
-    if (!writer || this.#faulty.has(writer)) await this.#failOver();
+    if (!writer || this.#health.faulty.has(writer)) await this.#failOver();
   }
 
   // Commits.
@@ -325,7 +379,7 @@ export class Operator {
     const { clients } = this;
     const { active, commits } = clients;
     const volumes = clients.busyVolumes.filter((one) =>
-      this.#faulty.size === 0 || one === FIRST_VOLUME
+      this.#health.faulty.size === 0 || one === FIRST_VOLUME
     );
     const before = new Map(commits);
     const made = (volume: string) => (commits.get(volume) ?? 0) - (before.get(volume) ?? 0);
@@ -340,10 +394,15 @@ export class Operator {
       if (hasCommitted) {
         since = this.#connection.now;
         clients.allowance = TRANSACTIONS_PER_TIMEOUT;
-      } else if (this.#connection.now - since < this.#patience) await this.#replaceFaultyWriter();
-      else {
+      } else if (!this.#isOverdue(since, this.#patience)) {
+        const waited = this.#connection.now - since;
+        if (waited >= TIMEOUTS_BEFORE_REVIVAL * this.#timeout) await this.#revive();
+        await this.#replaceFaultyWriter();
+      } else {
         const stalled = volumes.find((volume) => made(volume) < count);
-        if (this.#isTolerated) this.#stall(`${stalled} acknowledged no commit`, clients.lastError);
+        if (this.#health.isTolerated) {
+          this.#stall(`${stalled} acknowledged no commit`, clients.lastError);
+        }
         break;
       }
     }
@@ -373,11 +432,12 @@ export class Operator {
     };
     while (left > 0) {
       const old = left;
-      const hasRead = await this.#work(patience, () => {
+      const since = this.#connection.now;
+      await this.#work(Infinity, () => {
         offer();
-        return left < old;
+        return left < old || this.#isOverdue(since, patience);
       });
-      if (!hasRead) return false;
+      if (left === old) return false;
     }
     return true;
   }
@@ -392,7 +452,7 @@ export class Operator {
   #stall(what: string, error?: string): void {
     if (this.brokenClaims.has("store-makes-progress")) return;
     const { tolerates, recoverySeconds } = this.#connection.store;
-    const faults = [...this.#faulty].map(([node, fault]) => `${node} (${fault})`).join(", ");
+    const faults = [...this.#health.faulty].map(([node, fault]) => `${node} (${fault})`).join(", ");
     this.brokenClaims.set("store-makes-progress", {
       rule: "store-makes-progress",
       name: "stall",
@@ -408,16 +468,16 @@ export class Operator {
   }
 
   #checkQuorum({ line: began, request: { volume } }: Transaction): void {
-    if (this.#dead.size === 0 || volume !== FIRST_VOLUME) return;
-    const { all } = this.#layout;
+    if (this.#health.dead.size === 0 || volume !== FIRST_VOLUME) return;
+    const { all } = this.#health.layout;
     const { wiped } = this.#connection.store.tolerates;
-    const running = all.filter((node) => (this.#dead.get(node) ?? Infinity) >= began);
-    if (running.length === all.length || !this.#layout.isWithin(running, wiped)) return;
+    const running = all.filter((node) => (this.#health.dead.get(node) ?? Infinity) >= began);
+    if (running.length === all.length || !this.#health.layout.isWithin(running, wiped)) return;
     if (this.brokenClaims.has("commit-needs-quorum")) return;
     const line = this.clients.history.length;
     const dead = all.filter((node) => !running.includes(node)).join(", ");
     const since = Math.max(
-      ...all.map((node) => running.includes(node) ? 0 : this.#dead.get(node)!),
+      ...all.map((node) => running.includes(node) ? 0 : this.#health.dead.get(node)!),
     );
     this.brokenClaims.set("commit-needs-quorum", {
       rule: "commit-needs-quorum",
@@ -464,6 +524,7 @@ export class Operator {
     if (this.#marks.get(mark) !== volume) return missed(`${volume} has no mark ${mark}`);
     await this.#quiesce(volume);
     const reply = await this.#actOnVolume("backtrack", { volume, mark });
+    this.#checkRestored(mark, reply);
     if (reply.outcome !== "unknown") this.clients.connect(volume);
     return missOf(reply);
   }
@@ -473,8 +534,15 @@ export class Operator {
     if (mark && this.#marks.get(mark) !== volume) return missed(`${volume} has no mark ${mark}`);
     this.#volumesMade.add(as);
     const reply = await this.#actOnVolume("clone", { volume, as, ...mark && { mark } });
+    if (mark) this.#checkRestored(mark, reply);
     if (reply.outcome === "ok") this.clients.connect(as);
     return missOf(reply);
+  }
+
+  /** A mark that cannot be restored although every node is in service has been lost. */
+  #checkRestored(mark: string, { outcome, error }: Reply): void {
+    if (outcome !== "failed" || this.#health.faulty.size > 0) return;
+    this.#stall(`the mark ${mark} could not be restored`, error);
   }
 
   async #delete(volume: string): Promise<Miss | undefined> {

@@ -9,7 +9,9 @@ import { type FileReport, type InvariantReport, violatedIn } from "../../check/r
 import type { Connection } from "../protocol/connection.ts";
 import { CLAIMED_RULES, type Miss, Operator } from "./operator.ts";
 import { type Mechanism, MECHANISMS } from "../scenarios/scenario.ts";
-import { NODE_FAULTS, type Schedule, whyUnsupported } from "../scenarios/schedule.ts";
+import { ALONE, type Seat } from "./crowd.ts";
+import { type Fault, FAULTS } from "../scenarios/faults.ts";
+import { faultsIn, type Schedule, whyUnsupported } from "../scenarios/schedule.ts";
 
 /** The inputs that fully determine a run in virtual time. */
 export interface Plan {
@@ -30,6 +32,8 @@ export class Run {
   commits = 0;
   /** The mechanisms that the run exercised. Failover needs an `ok` request or a new writer. */
   exercised: readonly Mechanism[] = [];
+  /** How often each fault happened. */
+  faults: ReadonlyMap<Fault, number> = new Map();
   /** The verdicts on what the clients saw. */
   values: FileReport | undefined;
   /** The trace that the adapter passed along, and the verdicts of the monitor on it. */
@@ -45,9 +49,10 @@ export class Run {
 
   /**
    * @param wantsEvents Whether the monitor checks the protocol events that an adapter offers.
+   * @param seat The run's share of the machine, if other runs are beside it.
    * @throws {AdapterError} If the adapter cannot reset, hangs, dies or breaks the protocol.
    */
-  async execute(connection: Connection, wantsEvents: boolean): Promise<void> {
+  async execute(connection: Connection, wantsEvents: boolean, seat: Seat = ALONE): Promise<void> {
     const { seed, steps } = this.plan;
     const events = wantsEvents && connection.can("events");
     const reset = await connection.call("reset", {
@@ -55,11 +60,12 @@ export class Run {
       seed,
       logs: this.logs,
       events,
+      faults: [...new Set(faultsIn(steps).map((fault) => FAULTS[fault].request))],
     });
     if (reset.outcome !== "ok") {
       throw connection.error(`cannot reset: ${reset.error ?? reset.outcome}`);
     }
-    const operator = new Operator(connection, seed);
+    const operator = new Operator(connection, seed, seat);
     this.history = operator.clients.history;
     await operator.begin();
     for (const step of steps) {
@@ -70,17 +76,18 @@ export class Run {
     }
     await operator.finish();
     this.commits = operator.clients.commits.values().reduce((sum, count) => sum + count, 0);
+    this.faults = operator.faults;
     this.exercised = exercisedBy(operator);
     this.values = valuesReport(operator);
     if (events) this.protocol = await monitored(connection);
   }
 }
 
-function exercisedBy({ clients: { history }, writers }: Operator): Mechanism[] {
+function exercisedBy({ clients: { history }, writers, faults }: Operator): Mechanism[] {
   const done = history.filter(({ type, f }) => type === "ok" && f !== "txn");
   const has = (...verbs: readonly string[]) => done.some(({ f }) => verbs.includes(f!));
   const evidence: Record<Mechanism, boolean> = {
-    "quorum writes": has(...NODE_FAULTS),
+    "quorum writes": faults.size > 0,
     "ordered commit": true,
     failover: has("failover") || writers.size > 1,
     backtrack: has("backtrack") || done.some(({ f, mark }) => f === "clone" && mark),

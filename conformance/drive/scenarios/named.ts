@@ -5,28 +5,17 @@
  *
  * @module
  */
-import { type Mechanism, MECHANISMS, type Scenario } from "./scenario.ts";
+import { ON_DISKS } from "./disks.ts";
+import { MECHANISMS, type Scenario, scenario, times } from "./scenario.ts";
 
 const [QUORUM, ORDER, FAILOVER, BACKTRACK, CLONES] = MECHANISMS;
-
-function scenario(
-  name: string,
-  mechanisms: readonly Mechanism[],
-  summary: string,
-  steps: string,
-  more: Pick<Scenario, "down" | "triggers" | "seeds"> = {},
-): Scenario {
-  return { name, summary, mechanisms, steps: steps.split(/;\s*/), ...more };
-}
 
 /** The number of seeds for a scenario that needs a rare race. */
 const RACE = 32;
 /** The number of seeds for a scenario that needs a common race. */
 const FEW = 6;
 
-const times = (count: number, steps: string) => Array(count).fill(steps).join("; ");
-
-/** The scenarios with a fixed schedule: each mechanism, then each pair. */
+/** The scenarios with a fixed schedule: each mechanism, each pair, partitions, and disks. */
 export const NAMED: readonly Scenario[] = [
   scenario(
     "node-down",
@@ -76,7 +65,7 @@ export const NAMED: readonly Scenario[] = [
     { triggers: "replica-shows-a-prefix" },
   ),
   scenario(
-    "power-loss",
+    "all-nodes-crash",
     [ORDER],
     "When all nodes crash at once, each transaction survives whole or not at all.",
     times(2, "commit 5; crash all; heal all"),
@@ -348,4 +337,33 @@ export const NAMED: readonly Scenario[] = [
     "A new volume starts with exactly the state of a mark.",
     "commit 10; mark v1 m1; commit 10; clone v1 v2 m1; commit 10",
   ),
+  scenario(
+    "writer-in-the-minority",
+    [QUORUM, FAILOVER],
+    "A complete partition cuts off the first writer's AZ, and the other side goes on.",
+    "commit 10; partition az1; commit 10; heal all; commit 5",
+    { down: "az" },
+  ),
+  scenario(
+    "partial-partition",
+    [QUORUM, FAILOVER],
+    "The writer reaches only one node, which still reaches all others.",
+    "commit 10; bridge writer; commit 10; wait 50; heal all; commit 5",
+    { down: "node" },
+  ),
+  scenario(
+    "writer-cannot-receive",
+    [QUORUM, FAILOVER],
+    "The writer's packets reach the other nodes, and theirs do not reach the writer.",
+    "commit 10; block-in writer; commit 10; heal all; commit 5",
+    { down: "node" },
+  ),
+  scenario(
+    "writer-cannot-send",
+    [QUORUM, FAILOVER],
+    "The packets of the other nodes reach the writer, and the writer's do not reach them.",
+    "commit 10; block-out writer; commit 10; heal all; commit 5",
+    { down: "node" },
+  ),
+  ...ON_DISKS,
 ];

@@ -7,44 +7,93 @@
 import fc from "fast-check";
 import type { Store } from "../protocol/connection.ts";
 import { type Mechanism, MECHANISMS, type Scenario } from "./scenario.ts";
-import { type Schedule, whyUnsupported } from "./schedule.ts";
+import { faultsIn, type Schedule, whyUnsupported } from "./schedule.ts";
 
 const [QUORUM, ORDER, FAILOVER, BACKTRACK, CLONES] = MECHANISMS;
 
 /**
- * The scenarios with random schedules. Each adds one mechanism's steps to the previous scenario's.
- */
-export const RANDOM: readonly Scenario[] = ([
-  ["random-node-faults", QUORUM, "Nodes crash, freeze, are cut off and are wiped at random."],
-  ["random-failovers", FAILOVER, "Writers are replaced among random faults."],
-  ["random-backtracks", BACKTRACK, "Volumes go back among random faults."],
-  ["random-clones", CLONES, "Volumes are cloned and deleted as well."],
-] as const).map(([name, mechanism, summary]) => ({ name, mechanisms: [mechanism], summary }));
-
-/**
- * Phrases: templates of step sequences. `#` is a number, `V` a volume, `M` a mark, and `NEW` a new
+ * Phrases are templates of step sequences. `#` is a number, `V` a volume, `M` a mark, and `NEW` a new
  * name.
  */
-const PHRASES: Readonly<Record<Mechanism, readonly string[]>> = {
-  [ORDER]: [],
-  [QUORUM]: [
-    ...["crash", "pause", "isolate"].flatMap((verb) =>
-      ["node#", "az#", "az#+1", "all-but-az#"].map((set) => `${verb} ${set}`)
-    ),
-    "crash all; heal all",
-    "wipe node#",
-    "wipe losable#",
-  ],
-  [FAILOVER]: [
-    "crash writer",
-    "pause writer",
-    "isolate writer",
+function random(name: string, mechanism: Mechanism, summary: string, phrases: string[]): Scenario {
+  return { name, summary, mechanisms: [mechanism], phrases };
+}
+
+/** A random scenario about the faults that are phrases on their own. */
+function aboutFaults(...args: Parameters<typeof random>): Scenario {
+  const scenario = random(...args);
+  return { ...scenario, faults: faultsIn(scenario.phrases!.filter((one) => !one.includes(";"))) };
+}
+
+const each = (verbs: string, sets: string) =>
+  verbs.split(" ").flatMap((verb) => sets.split(" ").map((set) => `${verb} ${set}`));
+
+/** The operations that a power cut may follow directly. */
+const CUT_AFTER = [
+  "commit 1",
+  "crash all; heal all; commit 1",
+  "failover",
+  "wipe losable#; heal all",
+  "mark V NEW",
+  "backtrack V M",
+  "clone V NEW",
+  "delete V",
+];
+
+/** The scenarios with random schedules. Each adds its own phrases to those of the ones before it. */
+export const RANDOM: readonly Scenario[] = [
+  random(
+    "random-node-faults",
+    QUORUM,
+    "Nodes crash, freeze, are cut off and are wiped at random.",
+    [
+      ...each("crash pause isolate", "node# az# az#+1 all-but-az#"),
+      "crash all; heal all",
+      "wipe node#",
+      "wipe losable#",
+    ],
+  ),
+  random("random-failovers", FAILOVER, "Writers are replaced among random faults.", [
+    ...each("crash pause isolate", "writer"),
     "failover",
     "crash writer; failover",
-  ],
-  [BACKTRACK]: ["mark V NEW", "backtrack V M", "mark V NEW; commit #; backtrack V M"],
-  [CLONES]: ["clone V NEW", "clone V NEW M", "delete V", "clone V NEW; commit #; delete V"],
-};
+  ]),
+  random("random-backtracks", BACKTRACK, "Volumes go back among random faults.", [
+    "mark V NEW",
+    "backtrack V M",
+    "mark V NEW; commit #; backtrack V M",
+  ]),
+  random("random-clones", CLONES, "Volumes are cloned and deleted as well.", [
+    "clone V NEW",
+    "clone V NEW M",
+    "delete V",
+    "clone V NEW; commit #; delete V",
+  ]),
+  aboutFaults(
+    "random-partitions",
+    QUORUM,
+    "The network splits completely, partly or in one direction, among the other faults.",
+    each("partition bridge block-in block-out", "node# az# writer"),
+  ),
+  aboutFaults("random-power-cuts", ORDER, "Nodes lose power, also directly after an operation.", [
+    ...each("cut-power", "all node# az# writer"),
+    ...CUT_AFTER.map((steps) => `clients 0; ${steps}; cut-power all; heal all; clients #`),
+  ]),
+  aboutFaults(
+    "random-disk-faults",
+    ORDER,
+    "Disks fill up and syncs fail, before restarts and power cuts.",
+    each("fill-disk fail-sync", "all node# writer").flatMap((fault) => [
+      fault,
+      `${fault}; commit #; heal all; commit #; cut-power all; heal all`,
+      `${fault}; commit #; crash all; heal all; commit #; cut-power all; heal all`,
+    ]),
+  ),
+  aboutFaults("random-damage", QUORUM, "Files are damaged on as many nodes as may be wiped.", [
+    "damage losable#",
+    "crash all; damage losable#; heal all",
+  ]),
+];
 
 /** The steps that may separate two phrases of a schedule. */
 const PAUSES = [
@@ -65,21 +114,16 @@ function usable(phrases: readonly string[], store: Store): string[] {
 /**
  * Returns a generator of a random scenario's schedules, or the reason why the store supports none.
  */
-export function schedulesOf(
-  { mechanisms }: Scenario,
-  store: Store,
-): fc.Arbitrary<Schedule> | string {
-  const own = PHRASES[mechanisms[0]!];
+export function schedulesOf(scenario: Scenario, store: Store): fc.Arbitrary<Schedule> | string {
+  const own = scenario.phrases!;
   if (usable(own, store).length === 0) {
     const reasons = own[0]!.replace("#", "1").split("; ").map((step) =>
       whyUnsupported(step, store)
     );
     return reasons.find(Boolean)!;
   }
-  const others = usable(
-    MECHANISMS.slice(0, MECHANISMS.indexOf(mechanisms[0]!)).flatMap((one) => PHRASES[one]),
-    store,
-  );
+  const earlier = RANDOM.slice(0, RANDOM.indexOf(scenario));
+  const others = usable(earlier.flatMap(({ phrases }) => phrases!), store);
   const kinds = fc.tuple(
     fc.shuffledSubarray(usable(own, store), { minLength: 1 }).map((all) => all.slice(0, 4)),
     fc.shuffledSubarray(others).map((all) => all.slice(0, 4)),

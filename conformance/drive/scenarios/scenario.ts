@@ -1,11 +1,12 @@
 /**
- * What a scenario is, and whether it applies to a store. The scenarios themselves are in `named.ts`
- * and `random.ts`.
+ * What a scenario is, and whether it applies to a store. The scenarios themselves are in `named.ts`,
+ * `disks.ts` and `random.ts`.
  *
  * @module
  */
 import type { RuleName } from "../../../spec/history/mod.ts";
 import type { Store } from "../protocol/connection.ts";
+import type { Fault } from "./faults.ts";
 import { TOLERANCES } from "./node_sets.ts";
 import type { Tolerance } from "../protocol/protocol.ts";
 import { type Schedule, whyUnsupported } from "./schedule.ts";
@@ -30,12 +31,32 @@ export interface Scenario {
   readonly mechanisms: readonly Mechanism[];
   /** The fixed schedule. A random scenario has none, and draws a schedule for each run. */
   readonly steps?: Schedule;
+  /** For a random scenario, the templates of the steps that it is about. See `random.ts`. */
+  readonly phrases?: readonly string[];
+  /** For a random scenario about some faults: a run counts only if one of them happens. */
+  readonly faults?: readonly Fault[];
   /** The least `tolerates.down` that the store must claim for the scenario to apply. */
   readonly down?: Tolerance;
   /** The number of seeds to run on a store with virtual time. Default: 1. */
   readonly seeds?: number;
   /** The rule that the run must trigger, besides `commit-is-never-lost`. */
   readonly triggers?: RuleName;
+}
+
+/** Makes a scenario with a fixed schedule, whose steps are separated by semicolons. */
+export function scenario(
+  name: string,
+  mechanisms: readonly Mechanism[],
+  summary: string,
+  steps: string,
+  more: Pick<Scenario, "down" | "triggers" | "seeds"> = {},
+): Scenario {
+  return { name, summary, mechanisms, steps: steps.split(/;\s*/), ...more };
+}
+
+/** Repeats some steps. */
+export function times(count: number, steps: string): string {
+  return Array(count).fill(steps).join("; ");
 }
 
 /** Why a scenario does not apply to a store, if it does not. */

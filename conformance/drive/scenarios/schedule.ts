@@ -5,23 +5,18 @@
  * @module
  */
 import type { Store } from "../protocol/connection.ts";
+import { type Fault, FAULTS, isFault } from "./faults.ts";
 import { Layout, NODE_SET, TOLERANCES } from "./node_sets.ts";
 
 /** Steps such as `commit 10`, `crash az1` and `clone v1 v2`. */
 export type Schedule = readonly string[];
-
-/** The verbs that put nodes out of service. */
-export const NODE_FAULTS = ["crash", "wipe", "pause", "isolate"] as const;
-
-/** One of the {@link NODE_FAULTS}. */
-export type NodeFault = typeof NODE_FAULTS[number];
 
 const SET = `(writer|losable\\d|all-but-losable\\d|${NODE_SET.source.slice(1, -1)})`;
 
 const STEP = new RegExp(`^(${
   [
     "(commit|wait|clients) \\d+",
-    `(${NODE_FAULTS.join("|")}|heal) ${SET}`,
+    `(${Object.keys(FAULTS).join("|")}|heal) ${SET}`,
     "failover",
     "(mark|backtrack) v\\d+ m\\d+",
     "clone v\\d+ v\\d+( m\\d+)?",
@@ -44,19 +39,38 @@ export function withLosableSets(step: string, { tolerates: { wiped } }: Store): 
   );
 }
 
+/** Why a store cannot have a fault or take an action at all, if it cannot. */
+export function whyUnavailable(verb: string, store: Store): string | undefined {
+  if (verb === "cut-power" && !store.survivesPowerCuts) {
+    return "the store does not claim to survive power cuts";
+  }
+  const request = isFault(verb) ? FAULTS[verb].request : verb;
+  if (!store.capabilities.includes(request)) {
+    return store.unavailable[request] ?? `the adapter has no ${request}`;
+  }
+  return verb === "bridge" && store.nodes.length < 3 ? "the store has too few nodes" : undefined;
+}
+
 /** Why a store cannot take a step, if it cannot. */
 export function whyUnsupported(step: string, store: Store): string | undefined {
   const [verb = "", set = ""] = withLosableSets(step, store).split(" ");
-  const { capabilities, nodes, tolerates } = store;
+  const { nodes, tolerates } = store;
   if (["commit", "wait", "clients", "idle"].includes(verb) || step === "heal all") return undefined;
-  if (verb !== "heal" && !capabilities.includes(verb)) return `the adapter has no ${verb}`;
-  if (set === "writer") return capabilities.includes(set) ? undefined : "the adapter has no writer";
+  const unavailable = verb === "heal" ? undefined : whyUnavailable(verb, store);
+  if (unavailable !== undefined) return unavailable;
+  if (set === "writer") return whyUnavailable(set, store);
   if (!NODE_SET.test(set)) return undefined;
   if (step.includes("losable") && tolerates.wiped === TOLERANCES[0]) {
     return "the store does not claim to survive a wiped disk";
   }
   const layout = new Layout(nodes);
   if (layout.select(set).length === 0) return "the store has too few nodes";
-  if (verb !== "wipe" || layout.isWithin(layout.select(set), tolerates.wiped)) return undefined;
+  const losesData = isFault(verb) && FAULTS[verb].effect === "data";
+  if (!losesData || layout.isWithin(layout.select(set), tolerates.wiped)) return undefined;
   return `the store does not claim to survive "${set.replace(/(?<=[a-z])\d+/, "")}" wiped`;
+}
+
+/** The faults of a schedule, each once. */
+export function faultsIn(steps: Schedule): Fault[] {
+  return [...new Set(steps.map((step) => step.split(" ")[0]!))].filter(isFault);
 }

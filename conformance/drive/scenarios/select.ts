@@ -1,9 +1,11 @@
 /**
- * Chooses scenarios by name or by mechanism.
+ * Chooses scenarios by name, by mechanism or by fault.
  *
  * @module
  */
 import { unknownName } from "../../cli/command.ts";
+import type { Fault } from "./faults.ts";
+import { faultsIn } from "./schedule.ts";
 import { NAMED } from "./named.ts";
 import { RANDOM } from "./random.ts";
 import { MECHANISMS, type Scenario } from "./scenario.ts";
@@ -13,11 +15,27 @@ export const SCENARIOS: readonly Scenario[] = [...NAMED, ...RANDOM];
 
 const hyphenated = (mechanism: string) => mechanism.replace(" ", "-");
 
-const GROUPS = ["named", "random", ...MECHANISMS.map(hyphenated)];
+/** The groups of scenarios by fault. A scenario is in the first group of which it has a fault. */
+const BY_FAULT: Readonly<Record<string, readonly Fault[]>> = {
+  "damaged-files": ["damage"],
+  "disk-faults": ["fill-disk", "fail-sync"],
+  "power-cuts": ["cut-power"],
+  partitions: ["isolate", "partition", "bridge", "block-in", "block-out"],
+};
+
+const GROUPS = ["named", "random", ...MECHANISMS.map(hyphenated), ...Object.keys(BY_FAULT)];
+
+/** The words that select a scenario. */
+function wordsOf({ name, steps, faults = faultsIn(steps ?? []), mechanisms }: Scenario): string[] {
+  const group = Object.keys(BY_FAULT).find((one) =>
+    BY_FAULT[one]!.some((fault) => faults.includes(fault))
+  );
+  return [name, steps ? "named" : "random", ...mechanisms.map(hyphenated), ...group ? [group] : []];
+}
 
 /**
- * Selects scenarios by name, by a mechanism such as `quorum-writes`, or by `named` or `random`.
- * Default: all.
+ * Selects scenarios by name, by a mechanism such as `quorum-writes`, by a fault such as
+ * `power-cuts`, or by `named` or `random`. Default: all.
  *
  * @throws {UsageError} If a word matches nothing.
  */
@@ -26,10 +44,7 @@ export function selectScenarios(words: readonly string[] = GROUPS): Scenario[] {
   const names = [...GROUPS, ...SCENARIOS.map(({ name }) => name)];
   const wrong = words.find((word) => !names.includes(word));
   if (wrong !== undefined) throw unknownName("scenario", wrong, names);
-  return SCENARIOS.filter(({ name, steps, mechanisms }) =>
-    [name, steps ? "named" : "random", ...mechanisms.map(hyphenated)]
-      .some((word) => words.includes(word))
-  );
+  return SCENARIOS.filter((one) => wordsOf(one).some((word) => words.includes(word)));
 }
 
 /** Divides a time budget among the random scenarios. Unit: seconds. */

@@ -1,253 +1,162 @@
 /**
- * The adapter for etcd: three members in three availability zones. The leader is the writer.
- *
- * An append puts the key `KEY/VALUE`, and a read fetches the range `KEY/`, so that a transaction of
- * the workload is one transaction of etcd. The revisions of the keys give the order of a list.
+ * etcd on the testbed: three members in three availability zones. The leader is the writer.
  *
  * @module
  */
 import { runToEnd, sleep } from "../../../runtime/processes.ts";
+import { AdapterError } from "../../protocol/protocol.ts";
 import {
-  type Adapter,
-  AdapterError,
-  type Hello,
-  type ListOperation,
-  type Reply,
-  type Requests,
-} from "../../protocol/protocol.ts";
-import { Cluster, MEMBERS } from "./cluster.ts";
+  type Cluster,
+  defineStore,
+  type Node,
+  Rejected,
+  type StoreDefinition,
+} from "../../testbed/store.ts";
+import { call, leaderOf, type Member, membersOf, transact } from "./client.ts";
 
 /** The unsafe settings that `--misconfig` can select. */
 export const MISCONFIGURATIONS: Readonly<Record<string, string>> = {
   "force-new-cluster":
     "A failover without a majority uses --force-new-cluster on a member that may lag.",
+  "no-fsync": "With --unsafe-no-fsync, no member syncs its log.",
 };
 
-const OK: Reply = { outcome: "ok" };
-const START_SECONDS = 20;
-const OPERATOR_SECONDS = 3;
+/** The flags that differ from etcd's defaults. They shorten waits, and do not affect safety. */
+const FLAGS = [
+  "--heartbeat-interval=30",
+  "--election-timeout=300",
+  "--pre-vote",
+  // etcd's strict check rejects a membership change until all members have been connected for 5 s.
+  "--strict-reconfig-check=false",
+];
+
 const RETRY_MS = 25;
+const OPERATOR_MS = 3000;
 
-/** The parts of etcd's answers that the adapter reads. Keys and values are in Base64. */
-interface Status {
-  readonly header: { readonly member_id: string };
-  readonly leader?: string;
-}
-interface MemberList {
-  readonly members: readonly { readonly ID: string; readonly peerURLs: readonly string[] }[];
-}
-interface Range {
-  readonly kvs?: readonly Readonly<Record<"key" | "value" | "mod_revision" | "version", string>>[];
-}
-interface Transaction {
-  readonly responses: readonly { readonly response_range?: Range }[];
-}
+const clientUrl = ({ host, port }: Node) => `http://${host}:${port}`;
+const peerUrl = ({ host, port }: Node) => `http://${host}:${port + 1}`;
 
-/** Makes the adapter. Throws an {@link AdapterError} if etcd is missing. */
-export async function open({ misconfig }: { misconfig?: string }): Promise<Adapter> {
+/** Defines the store. Throws an {@link AdapterError} if etcd is missing. */
+export async function open({ misconfig }: { misconfig?: string }): Promise<StoreDefinition> {
   const version = /^etcd Version: (\S+)/.exec((await runToEnd("etcd", ["--version"])).stdout)?.[1];
   if (version === undefined) {
     throw new AdapterError("found no etcd: install it (on Debian: apt-get install etcd-server)");
   }
-  return new Etcd(version, misconfig === "force-new-cluster");
+  const operator = new Operator(misconfig);
+  return defineStore({
+    name: `etcd ${version}`,
+    nodes: 3,
+    tolerates: { down: "az", wiped: "az" },
+    replicas: true,
+    start: (node, { nodes }) => operator.command(node, nodes),
+    create: (_, { nodes }) => Promise.all(nodes.map(catchUp)),
+    transact: (node, operations, { replica, signal }) =>
+      transact(node, operations, replica, signal),
+    writer: async (_, cluster) => (await leaderOf(cluster)).name,
+    failover: (cluster) => operator.failOver(cluster),
+    rejoin: (node, cluster) => operator.rejoin(node, cluster),
+    repair: (node, cluster) => operator.repair(node, cluster),
+  });
 }
 
-class Etcd implements Adapter {
-  readonly #version: string;
-  readonly #forcesNewCluster: boolean;
-  readonly #cluster = new Cluster();
-  /** The etcd member ID of each member. A wiped member has no ID until it rejoins. */
-  readonly #ids = new Map<string, string>();
-  /** The IDs whose data is gone. Such an ID must never vote again. */
-  readonly #lostIds = new Set<string>();
-  /** The wiped members that have not caught up yet. */
-  readonly #wiped = new Set<string>();
-  /** The last known leader. If that member has become a follower, it forwards transactions. */
-  #writer = MEMBERS[0]!;
-  #replicaReads = 0;
+/** Waits until a member has all commits, by a linearizable read. */
+function catchUp(node: Node): Promise<unknown> {
+  return call(node, "kv/range", { key: btoa("any") });
+}
 
-  constructor(version: string, forcesNewCluster: boolean) {
-    this.#version = version;
-    this.#forcesNewCluster = forcesNewCluster;
+/** What an operator of etcd does. */
+class Operator {
+  readonly #misconfig: string | undefined;
+  /** The members that a forced new cluster has left out. */
+  readonly #excluded = new WeakSet<Node>();
+
+  constructor(misconfig: string | undefined) {
+    this.#misconfig = misconfig;
   }
 
-  hello(): Hello {
-    return {
-      name: `etcd ${this.#version}`,
-      nodes: MEMBERS.map((name, index) => ({ name, az: `az${index + 1}` })),
-      tolerates: { down: "az", wiped: "az" },
-      replicas: true,
-    };
+  /** The command of a member. `peers` matters only to a member without data. */
+  command(node: Node, peers: readonly Node[], ...more: string[]): string[] {
+    return [
+      "etcd",
+      ...FLAGS,
+      ...this.#misconfig === "no-fsync" ? ["--unsafe-no-fsync"] : [],
+      `--name=${node.name}`,
+      `--data-dir=${node.dir}`,
+      `--listen-client-urls=${clientUrl(node)}`,
+      `--advertise-client-urls=${clientUrl(node)}`,
+      `--listen-peer-urls=${peerUrl(node)}`,
+      `--initial-advertise-peer-urls=${peerUrl(node)}`,
+      `--initial-cluster=${peers.map((peer) => `${peer.name}=${peerUrl(peer)}`)}`,
+      ...more,
+    ];
   }
 
-  async reset({ logs }: Requests["reset"]): Promise<Reply> {
-    this.#lostIds.clear();
-    this.#wiped.clear();
-    await this.#cluster.reset(logs);
-    const { outcome, error } = await retry(START_SECONDS, async () => {
-      for (const member of MEMBERS) this.#ids.set(member, await this.#catchUp(member));
-      this.#writer = await this.#leader();
-    });
-    if (outcome !== "ok") throw new AdapterError(`etcd did not start (${error}): see ${logs}`);
-    return OK;
-  }
-
-  async transact({ operations, node, replica }: Requests["transact"]): Promise<Reply> {
-    const member = node ?? (replica ? this.#nextFollower() : this.#writer);
-    if (!this.#cluster.isRunning(member)) return { outcome: "failed", error: `${member} is down` };
-    const success = operations.map((operation, index) => toRequest(operation, index, replica));
-    try {
-      const { responses } = await this.#cluster.call<Transaction>(member, "kv/txn", { success });
-      const ranges = responses.flatMap(({ response_range }) => response_range ?? []);
-      return { outcome: "ok", reads: ranges.map(toList) };
-    } catch (error) {
-      return { outcome: "unknown", error: `${member}: ${(error as Error).message}` };
-    }
-  }
-
-  async writer(): Promise<Reply> {
-    this.#writer = await this.#leader().catch(() => this.#writer);
-    return { outcome: "ok", node: this.#writer };
-  }
-
-  /** Waits for etcd to elect another leader. A healthy leader is asked to hand over. */
-  async failover(): Promise<Reply> {
-    const { healthy } = this.#cluster;
-    const candidates = healthy.filter((member) => !this.#wiped.has(member));
-    if (candidates.length <= MEMBERS.length / 2) {
-      if (this.#forcesNewCluster && candidates[0]) return await this.#force(candidates[0]);
-      return { outcome: "failed", error: "no majority is in service" };
-    }
-    const successor = candidates.find((member) => member !== this.#writer)!;
-    return await retry(OPERATOR_SECONDS, async () => {
-      const leader = await this.#leader();
-      if (leader === this.#writer) {
-        const targetID = this.#ids.get(successor);
-        await this.#cluster.call(leader, "maintenance/transfer-leadership", { targetID });
+  /** Asks a healthy leader to hand over. Otherwise waits for etcd to elect one. */
+  async failOver(cluster: Cluster): Promise<void> {
+    const healthy = cluster.nodes.filter((node) => node.isHealthy);
+    if (healthy.length <= cluster.nodes.length / 2) {
+      if (this.#misconfig !== "force-new-cluster" || healthy.length === 0) {
+        throw new Rejected("no majority is in service");
       }
-      this.#writer = leader === this.#writer ? successor : leader;
+      return await this.#forceNewCluster(healthy[0]!, cluster);
+    }
+    const old = await leaderOf(cluster).catch(() => undefined);
+    await retry(async () => {
+      const leader = await leaderOf(cluster);
+      if (leader !== old) return;
+      const successor = healthy.find((node) => node !== leader)!;
+      const targetID = memberOf(successor, await membersOf(leader))?.ID;
+      await call(leader, "maintenance/transfer-leadership", { targetID });
     });
   }
 
-  crash({ node }: Requests["crash"]): Promise<Reply> {
-    return this.#cluster.crash(node).then(() => OK);
+  /** Restarts a member as a cluster of one. The other members lose their data and rejoin later. */
+  async #forceNewCluster(survivor: Node, { nodes }: Cluster): Promise<void> {
+    for (const node of nodes) if (node !== survivor) this.#excluded.add(node);
+    await survivor.stop();
+    await survivor.start(this.command(survivor, [survivor], "--force-new-cluster"));
+    await retry(() => catchUp(survivor));
   }
 
-  async wipe({ node }: Requests["wipe"]): Promise<Reply> {
-    await this.#cluster.wipe(node);
-    const id = this.#ids.get(node);
-    if (id !== undefined) this.#lostIds.add(id);
-    this.#ids.delete(node);
-    this.#wiped.add(node);
-    return OK;
+  async rejoin(node: Node, cluster: Cluster): Promise<void> {
+    if (!this.#excluded.has(node)) return;
+    await node.stop();
+    await node.run(["rm", "-rf", "member"]);
+    await this.repair(node, cluster);
   }
 
-  async restart({ node }: Requests["restart"]): Promise<Reply> {
-    if (!this.#wiped.has(node)) {
-      this.#cluster.start(node);
-      return OK;
-    }
-    return await retry(OPERATOR_SECONDS, async () => {
-      if (!this.#cluster.isRunning(node)) await this.#rejoin(node);
-      await this.#catchUp(node);
-      this.#wiped.delete(node);
+  /** Replaces the old ID of a member without data by a new one, and starts it. Safe to repeat. */
+  async repair(node: Node, cluster: Cluster): Promise<void> {
+    await retry(async () => {
+      if (!node.isRunning) await this.#join(node, cluster);
+      await catchUp(node);
     });
+    this.#excluded.delete(node);
   }
 
-  pause({ node }: Requests["pause"]): Promise<Reply> {
-    return this.#cluster.pause(node).then(() => OK);
-  }
-
-  isolate({ node }: Requests["isolate"]): Reply {
-    this.#cluster.isolate(node);
-    return OK;
-  }
-
-  heal({ node }: Requests["heal"]): Reply {
-    this.#cluster.heal(node);
-    return OK;
-  }
-
-  close(): Promise<void> {
-    return this.#cluster.close();
-  }
-
-  /** Returns the first healthy member that reports being the leader. */
-  #leader(): Promise<string> {
-    const claims = this.#cluster.healthy.map(async (member) => {
-      const { leader, header } = await this.#cluster.call<Status>(member, "maintenance/status");
-      return leader === header.member_id ? member : Promise.reject();
-    });
-    return Promise.any(claims).catch(() => Promise.reject(new Error("there is no leader")));
-  }
-
-  #nextFollower(): string {
-    const followers = MEMBERS.filter((member) => member !== this.#writer);
-    const follower = followers[this.#replicaReads % followers.length]!;
-    this.#replicaReads++;
-    return follower;
-  }
-
-  /** Waits until a member has all commits, by a linearizable read. Returns the ID of the member. */
-  async #catchUp(member: string): Promise<string> {
-    const { header } = await this.#cluster.call<Status>(member, "kv/range", { key: btoa("any") });
-    return header.member_id;
-  }
-
-  /** Replaces the old ID of a wiped member by a new one, and starts the member. Safe to repeat. */
-  async #rejoin(member: string): Promise<void> {
-    const leader = await this.#leader();
-    const call = (verb: string, body = {}) =>
-      this.#cluster.call<MemberList>(leader, `cluster/member/${verb}`, body);
-    const idIn = ({ members }: MemberList, name: string) =>
-      members.find(({ peerURLs }) => peerURLs.includes(this.#cluster.peerUrl(name)))?.ID;
-    let list = await call("list");
-    const ID = idIn(list, member);
-    if (ID !== undefined && this.#lostIds.has(ID)) list = await call("remove", { ID });
-    if (idIn(list, member) === undefined) {
-      list = await call("add", { peerURLs: [this.#cluster.peerUrl(member)] });
-    }
-    this.#ids.set(member, idIn(list, member)!);
-    const peers = MEMBERS.filter((name) => idIn(list, name) !== undefined);
-    this.#cluster.start(member, peers, "--initial-cluster-state=existing");
-  }
-
-  /**
-   * Restarts a member as a one-member cluster. The other members lose their data and rejoin later.
-   */
-  async #force(survivor: string): Promise<Reply> {
-    for (const node of MEMBERS) {
-      await (node === survivor ? this.crash({ node }) : this.wipe({ node }));
-    }
-    this.#cluster.start(survivor, [survivor], "--force-new-cluster");
-    this.#writer = survivor;
-    return await retry(START_SECONDS, () => this.#catchUp(survivor));
+  async #join(node: Node, cluster: Cluster): Promise<void> {
+    const leader = await leaderOf(cluster);
+    // A member that has started has a name. Its ID must never vote again without its data.
+    const old = memberOf(node, await membersOf(leader));
+    if (old?.name) await call(leader, "cluster/member/remove", { ID: old.ID });
+    if (old?.name || !old) await call(leader, "cluster/member/add", { peerURLs: [peerUrl(node)] });
+    const members = await membersOf(leader);
+    const peers = cluster.nodes.filter((peer) => memberOf(peer, members));
+    await node.start(this.command(node, peers, "--initial-cluster-state=existing"));
   }
 }
 
-/**
- * Converts an operation to a request. Appends store their index, to order those of one revision.
- */
-function toRequest([kind, key, value]: ListOperation, index: number, serializable = false): object {
-  return kind === "append"
-    ? { request_put: { key: btoa(`${key}/${value}`), value: btoa(`${index}`) } }
-    : { request_range: { key: btoa(`${key}/`), range_end: btoa(`${key}/~`), serializable } };
+function memberOf(node: Node, members: readonly Member[]): Member | undefined {
+  return members.find(({ peerURLs }) => peerURLs.includes(peerUrl(node)));
 }
 
-/** Converts a range to a list, in commit order. A key that was put twice appears twice. */
-function toList({ kvs = [] }: Range): number[] {
-  return kvs
-    .toSorted((a, b) => +a.mod_revision - +b.mod_revision || +atob(a.value) - +atob(b.value))
-    .flatMap(({ key, version }) => Array(+version).fill(Number(atob(key).split("/")[1])));
-}
-
-/** Repeats an attempt until it succeeds. When the time is up, the reply has the last error. */
-async function retry(seconds: number, attempt: () => Promise<unknown>): Promise<Reply> {
-  const end = performance.now() + seconds * 1000;
+/** Repeats an attempt until it succeeds. Throws a {@link Rejected} when the time is up. */
+async function retry(attempt: () => Promise<unknown>): Promise<void> {
+  const end = performance.now() + OPERATOR_MS;
   for (;;) {
     const error = await attempt().then(() => undefined, ({ message }: Error) => String(message));
-    if (error === undefined) return OK;
-    if (performance.now() > end) return { outcome: "failed", error };
+    if (error === undefined) return;
+    if (performance.now() > end) throw new Rejected(error);
     await sleep(RETRY_MS);
   }
 }

@@ -7,7 +7,7 @@ import { Suite } from "../../suite.ts";
 import { MISCONFIGURATIONS, open } from "./mod.ts";
 
 /** No time budget, so each random scenario stops at its first conclusive run. */
-const OPTIONS = { seed: 1, seconds: 0 };
+const OPTIONS = { seed: 1 };
 
 Deno.test("PostgreSQL passes every fault scenario when it is configured safely", async (t) => {
   await using ground = await emptyTempFolder();

@@ -1,0 +1,90 @@
+/**
+ * A client of etcd's JSON gateway.
+ *
+ * An append puts the key `KEY/VALUE`, and a read fetches the range `KEY/`, so that a transaction of
+ * the workload is one transaction of etcd. The revisions of the keys give the order of a list.
+ *
+ * @module
+ */
+import { type IncomingMessage, request } from "node:http";
+import { json } from "node:stream/consumers";
+import type { ListOperation } from "../../protocol/protocol.ts";
+import type { Cluster, Node, Reads } from "../../testbed/store.ts";
+
+/** A member of the cluster. It has no name until it has started. */
+export interface Member {
+  readonly ID: string;
+  readonly name?: string;
+  readonly peerURLs: readonly string[];
+}
+
+/** The parts of etcd's answers that the client reads. Keys and values are in Base64. */
+interface Status {
+  readonly header: { readonly member_id: string };
+  readonly leader?: string;
+}
+interface Range {
+  readonly kvs?: readonly Readonly<Record<"key" | "value" | "mod_revision" | "version", string>>[];
+}
+interface Transaction {
+  readonly responses: readonly { readonly response_range?: Range }[];
+}
+
+const CALL_MS = 1000;
+
+/** Asks a member. Rejects unless the call succeeds before the signal, by default in a second. */
+export async function call<Answer>(
+  { host, port }: Node,
+  path: string,
+  body = {},
+  signal = AbortSignal.timeout(CALL_MS),
+): Promise<Answer> {
+  // Avoid `fetch`, which may use the user's HTTP proxy. Avoid keep-alive too: Deno resends an
+  // aborted request on a reused connection, and etcd would put the key twice.
+  const response = await new Promise<IncomingMessage>((resolve, reject) => {
+    request(`http://${host}:${port}/v3/${path}`, { method: "POST", agent: false, signal }, resolve)
+      .on("error", () => reject(new Error(signal.aborted ? "time-out" : "no connection")))
+      .end(JSON.stringify(body));
+  });
+  const answer = await json(response);
+  if (response.statusCode !== 200) throw new Error((answer as Error).message);
+  return answer as Answer;
+}
+
+/** Returns the first healthy member that reports being the leader. */
+export function leaderOf({ nodes }: Cluster): Promise<Node> {
+  const claims = nodes.filter((node) => node.isHealthy).map(async (node) => {
+    const { leader, header } = await call<Status>(node, "maintenance/status");
+    return leader === header.member_id ? node : Promise.reject();
+  });
+  return Promise.any(claims).catch(() => Promise.reject(new Error("there is no leader")));
+}
+
+/** Lists the members that a member knows. */
+export async function membersOf(node: Node): Promise<readonly Member[]> {
+  return (await call<{ members: Member[] }>(node, "cluster/member/list")).members;
+}
+
+/** Runs a transaction. With `serializable`, the member reads its own state, which may lag. */
+export async function transact(
+  node: Node,
+  operations: readonly ListOperation[],
+  serializable: boolean,
+  signal: AbortSignal,
+): Promise<Reads> {
+  // An append stores its index, which orders the appends of one revision.
+  const success = operations.map(([kind, key, value], index) =>
+    kind === "append"
+      ? { request_put: { key: btoa(`${key}/${value}`), value: btoa(`${index}`) } }
+      : { request_range: { key: btoa(`${key}/`), range_end: btoa(`${key}/~`), serializable } }
+  );
+  const { responses } = await call<Transaction>(node, "kv/txn", { success }, signal);
+  return responses.flatMap(({ response_range }) => response_range ?? []).map(toList);
+}
+
+/** Converts a range to a list, in commit order. A key that was put twice appears twice. */
+function toList({ kvs = [] }: Range): number[] {
+  return kvs
+    .toSorted((a, b) => +a.mod_revision - +b.mod_revision || +atob(a.value) - +atob(b.value))
+    .flatMap(({ key, version }) => Array(+version).fill(Number(atob(key).split("/")[1])));
+}

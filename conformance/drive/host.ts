@@ -1,0 +1,70 @@
+/**
+ * The program that runs a store on the testbed. `launch.ts` starts it inside the testbed's
+ * namespaces, where the store's client can reach the nodes. To `drive` it is an ordinary adapter.
+ *
+ * @module
+ */
+import { Console } from "node:console";
+import process from "node:process";
+import { stripVTControlCharacters } from "node:util";
+import { ADAPTERS } from "./adapters/mod.ts";
+import type { HostTask, StoreSource } from "./host_task.ts";
+import { serve } from "./protocol/serve.ts";
+import { testbedAdapter } from "./testbed/adapter.ts";
+import { asServer, serveEmbedded } from "./testbed/embedded.ts";
+import { programStore } from "./testbed/program.ts";
+import { type EmbeddedStore, isStoreDefinition, type ServerStore } from "./testbed/store.ts";
+
+/** Rejects when the host must end before its input does. */
+const ending = Promise.withResolvers<never>();
+
+async function load(source: StoreSource): Promise<ServerStore | EmbeddedStore<unknown>> {
+  if ("program" in source) {
+    return await programStore(source.program, (message) => ending.reject(new Error(message)));
+  }
+  if ("shipped" in source) {
+    const { open } = await ADAPTERS[source.shipped]!.load();
+    return await open(source) as ServerStore;
+  }
+  // A literal `file://` prefix tells `deno publish` that this import needs no import map.
+  const exports = await import(`file://${source.url.slice("file://".length)}`);
+  const stores = Object.values(exports).filter(isStoreDefinition);
+  const store = exports[source.name ?? "default"] ?? (stores.length === 1 && stores[0]);
+  if (isStoreDefinition(store)) return store;
+  throw new Error("it must export one store: export default defineStore({ ... })");
+}
+
+async function perform(task: HostTask, write: (text: string) => void): Promise<void> {
+  const store = await Promise.race([load(task.source), ending.promise]);
+  if (task.job === "load") return;
+  if (task.job === "embed") {
+    await serveEmbedded(store as EmbeddedStore<unknown>, task.place);
+    return await ending.promise;
+  }
+  // A client library may report a lost connection where no request waits for it.
+  const warn = (error: unknown) => console.error(`warning: ${(error as Error)?.message ?? error}`);
+  process.on("uncaughtException", warn).on("unhandledRejection", warn);
+  process.on("SIGTERM", () => ending.reject(new Error("terminated")));
+  const { source, command, options } = task;
+  const server = "open" in store
+    ? asServer(store, (place) => [...command, JSON.stringify({ job: "embed", source, place })])
+    : store;
+  const adapter = testbedAdapter(server, options);
+  try {
+    await Promise.race([serve(adapter, write), ending.promise]);
+  } finally {
+    await adapter.close!();
+  }
+}
+
+// Standard output carries the protocol, so whatever the store prints goes to standard error.
+const write = process.stdout.write.bind(process.stdout);
+Object.assign(console, new Console({ stdout: process.stderr, colorMode: false }));
+process.stdout.write = process.stderr.write.bind(process.stderr);
+try {
+  await perform(JSON.parse(process.argv.at(-1)!), write);
+  process.exit(0);
+} catch (error) {
+  console.error(stripVTControlCharacters((error as Error)?.message ?? String(error)));
+  process.exit(1);
+}

@@ -1,0 +1,114 @@
+/**
+ * Builds the command that runs a store on the testbed, in the best namespaces that the user has.
+ *
+ * @module
+ */
+import { existsSync } from "node:fs";
+import { join, resolve } from "node:path";
+import process from "node:process";
+import { fileURLToPath, pathToFileURL } from "node:url";
+import { ROOT } from "../cli/installation.ts";
+import { runToEnd } from "../runtime/processes.ts";
+import type { HostTask, StoreSource } from "./host_task.ts";
+import { AdapterError } from "./protocol/protocol.ts";
+import type { FileSystem } from "./testbed/disk.ts";
+import type { Command, StoreDefinition } from "./testbed/store.ts";
+import { type Isolation, missingTools, NAMESPACE_TOOLS } from "./testbed/system.ts";
+
+/** When process 1 of a PID namespace ends, the kernel ends all that the testbed has made. */
+const UNSHARE = "unshare --mount --net --pid --fork --kill-child --mount-proc".split(" ");
+
+/** Process 1 is a shell, because it must reap orphans. The testbed has no route to a proxy. */
+const INIT = ["sh", "-c", 'NO_PROXY="*" no_proxy="*" "$@"; exit $?', "init"];
+
+const PREFIXES: Readonly<Record<Isolation, Command>> = {
+  root: [...UNSHARE, ...INIT],
+  user: [...UNSHARE, "--map-root-user", ...INIT],
+  none: [],
+};
+
+/** The time that a store's file has to load, which may include downloads. */
+const LOAD_MS = 300_000;
+
+/**
+ * Returns the command of an adapter that runs a store on a testbed of its own.
+ *
+ * @throws {AdapterError} If the store's file cannot be imported, or exports no store.
+ */
+export async function testbedCommand(
+  source: StoreSource,
+  fileSystem: FileSystem = "ext4",
+): Promise<Command> {
+  const command = hostCommand();
+  if ("url" in source) await assertLoads(source, command);
+  const isolation = await bestIsolation();
+  const outerNamespace = (await runToEnd("readlink", ["/proc/self/ns/mnt"])).stdout.trim();
+  const options = { isolation, outerNamespace, fileSystem, isRoot: process.getuid?.() === 0 };
+  const task: HostTask = { job: "serve", source, options, command };
+  return [...PREFIXES[isolation], ...command, JSON.stringify(task)];
+}
+
+async function assertLoads(source: StoreSource & { url: string }, [program, ...args]: Command) {
+  const task = JSON.stringify({ job: "load", source } satisfies HostTask);
+  const { success, stderr } = await runToEnd(program!, [...args, task], { timeout: LOAD_MS });
+  if (success) return;
+  throw new AdapterError(`cannot load ${fileURLToPath(source.url)}: ${stderr.trim()}`);
+}
+
+async function bestIsolation(): Promise<Isolation> {
+  if (process.platform !== "linux" || missingTools(...NAMESPACE_TOOLS)) return "none";
+  for (const isolation of ["root", "user"] as const) {
+    const [program, ...args] = PREFIXES[isolation];
+    if ((await runToEnd(program!, [...args, "true"])).success) return isolation;
+  }
+  return "none";
+}
+
+/** The command of `host.ts`, which resolves imports as this process does. */
+function hostCommand(): Command {
+  const isBundled = import.meta.url.endsWith(".js");
+  const host = new URL(isBundled ? "dist/host.js" : "conformance/drive/host.ts", ROOT);
+  if (!process.versions.deno) {
+    return [process.execPath, "--experimental-strip-types", "--no-warnings", fileURLToPath(host)];
+  }
+  const config = denoConfig();
+  const flags = ["--allow-all", "--quiet", "--no-lock", ...config ? ["--config", config] : []];
+  return [process.execPath, "run", ...flags, host.href];
+}
+
+/** The configuration of the nearest project above the main module, as Deno itself finds it. */
+function denoConfig(): string | undefined {
+  const isInstalled = ROOT.protocol !== "file:" || import.meta.url.endsWith(".js");
+  let folder = isInstalled ? process.cwd() : resolve(process.argv[1]!, "..");
+  for (;;) {
+    const config = ["deno.json", "deno.jsonc"].map((name) => join(folder, name)).find(existsSync);
+    if (config !== undefined || resolve(folder, "..") === folder) return config;
+    folder = resolve(folder, "..");
+  }
+}
+
+/**
+ * Finds the file and the export of a store, so that the testbed's process can import it again.
+ *
+ * @throws {AdapterError} If the store is not exported by a file of its own.
+ */
+export async function sourceOf(store: StoreDefinition): Promise<StoreSource> {
+  const { definedIn = "" } = store;
+  const url = definedIn.startsWith("file:") ? definedIn : pathToFileURL(definedIn).href;
+  // Importing a test or the main module again would run it again.
+  const isRunning = url === pathToFileURL(process.argv[1]!).href ||
+    /[._](test|spec)\.\w+$/.test(url);
+  const exports = definedIn === "" || isRunning
+    ? {}
+    : await import(`file://${url.slice("file://".length)}`);
+  // A test runner such as Vitest has its own instance of the module, with another object.
+  const namesakes = Object.keys(exports).filter((key) => exports[key]?.name === store.name);
+  const name = namesakes.length === 1
+    ? namesakes[0]
+    : namesakes.find((key) => exports[key] === store);
+  if (name !== undefined) return { url, name };
+  throw new AdapterError(
+    `the store ${store.name} must be exported by a file of its own, and imported from there, ` +
+      "because the testbed loads that file in another process",
+  );
+}

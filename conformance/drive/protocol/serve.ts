@@ -1,0 +1,27 @@
+/**
+ * The adapter's end of the protocol: answers the requests on standard input with an adapter object.
+ *
+ * @module
+ */
+import process from "node:process";
+import { createInterface } from "node:readline";
+import type { Adapter } from "./protocol.ts";
+
+/**
+ * Answers requests until standard input ends. The adapter is not closed.
+ *
+ * @param write Writes to standard output.
+ * @throws The first exception of a handler.
+ */
+export function serve(adapter: Adapter, write: (text: string) => void): Promise<void> {
+  const handlers = adapter as unknown as Record<string, (fields: object) => object>;
+  const answer = async (line: string) => {
+    const { id, op, ...fields } = JSON.parse(line);
+    write(`${JSON.stringify({ id, ...await handlers[op]!(fields) })}\n`);
+  };
+  return new Promise((resolve, reject) => {
+    createInterface({ input: process.stdin })
+      .on("line", (line) => answer(line).catch(reject))
+      .on("close", resolve);
+  });
+}

@@ -1,0 +1,61 @@
+/**
+ * What the operator knows about the faults of each node, and whether the store must tolerate them.
+ *
+ * @module
+ */
+import type { Hello } from "../protocol/protocol.ts";
+import { type Fault, FAULTS, kills } from "../scenarios/faults.ts";
+import type { Layout } from "../scenarios/node_sets.ts";
+
+/** The health of the nodes of one run. */
+export class Health {
+  /** The nodes that are out of service. */
+  readonly faulty = new Map<string, Fault>();
+  /** The nodes that are certainly dead, each with the history line at which it died. */
+  readonly dead = new Map<string, number>();
+  /** The nodes with a damaged file. A node stays damaged until it is wiped, even if it runs. */
+  readonly damaged = new Set<string>();
+  /** The nodes that have had a disk fault since their last start, and may have given up. */
+  readonly shaken = new Set<string>();
+
+  constructor(readonly layout: Layout, readonly tolerates: Hello["tolerates"]) {}
+
+  /**
+   * Can a node get this fault now? A node has one fault at a time, but a power cut may follow any
+   * fault that keeps the data, a crash may follow a disk fault, and a dead node may lose its data.
+   */
+  admits(node: string, fault: Fault): boolean {
+    const present = this.faulty.get(node);
+    if (present === undefined) return true;
+    const { effect } = FAULTS[present];
+    if (present === fault) return false;
+    if (fault === "cut-power") return effect !== "data";
+    if (fault === "crash") return effect === "disk";
+    return fault === "wipe" ? kills(present) : fault === "damage" && effect === "process";
+  }
+
+  /** Does the store claim to survive if these nodes lose their data too? */
+  canLose(nodes: readonly string[]): boolean {
+    const wiped = this.faulty.keys().filter((node) => this.faulty.get(node) === "wipe");
+    return this.layout.isWithin([...nodes, ...wiped, ...this.damaged], this.tolerates.wiped);
+  }
+
+  /** Must the store commit under the present faults? */
+  get isTolerated(): boolean {
+    const effects = [...this.faulty.values()].map((fault) => FAULTS[fault].effect);
+    if (effects.includes("network") || effects.includes("disk")) return false;
+    // Count a faulty writer too, even if it is not a storage node.
+    if (this.tolerates.down === "none") return this.faulty.size === 0;
+    return this.layout.isWithin([...this.faulty.keys(), ...this.damaged], this.tolerates.down);
+  }
+
+  /** Records a fault that has happened, or may have. */
+  harm(node: string, fault: Fault): void {
+    this.faulty.set(node, fault);
+    if (fault === "damage") this.damaged.add(node);
+    if (fault === "wipe") this.damaged.delete(node);
+    if (FAULTS[fault].effect === "disk") this.shaken.add(node);
+    // `restart` ends a disk fault before it starts the new process.
+    if (kills(fault)) this.shaken.delete(node);
+  }
+}

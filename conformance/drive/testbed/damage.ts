@@ -1,0 +1,36 @@
+/**
+ * Damages one file of a store, as a failing disk does.
+ *
+ * @module
+ */
+import { readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { seededRandom } from "../../runtime/random.ts";
+
+/**
+ * Flips a bit in one file below `dir`, or cuts off its tail, and syncs the file. Returns what was
+ * done, or undefined if no file has data.
+ *
+ * @param since Older files, such as the configuration, are left alone. Unit: ms since 1970.
+ */
+export function damageFile(dir: string, since: number, seed: number): string | undefined {
+  const below = seededRandom(seed);
+  const paths = readdirSync(dir, { recursive: true, withFileTypes: true })
+    .filter((entry) => entry.isFile())
+    .map(({ parentPath, name }) => join(parentPath, name))
+    .filter((path) => statSync(path).mtimeMs >= since)
+    .sort();
+  while (paths.length > 0) {
+    const path = paths.splice(below(paths.length), 1)[0]!;
+    const bytes = readFileSync(path);
+    // Logs are often allocated in advance, and their zeros at the end hold no data.
+    const used = bytes.findLastIndex((byte) => byte !== 0) + 1;
+    if (used === 0) continue;
+    const offset = below(used);
+    const isCutOff = below(2) === 0;
+    bytes[offset]! ^= 1 << below(8);
+    writeFileSync(path, isCutOff ? bytes.subarray(0, offset) : bytes, { flush: true });
+    return `${isCutOff ? "cut off" : "flipped a bit of"} ${path} at byte ${offset}`;
+  }
+  return undefined;
+}

@@ -1,0 +1,154 @@
+/**
+ * The processes of one node: how they start as an unprivileged user, and how all are signalled.
+ *
+ * @module
+ */
+import { type ChildProcess, spawn, type StdioOptions } from "node:child_process";
+import { existsSync, readdirSync, readFileSync, readlinkSync, statSync } from "node:fs";
+import process from "node:process";
+import { allStopped } from "../../runtime/processes.ts";
+import type { Command } from "./store.ts";
+import { PATH, shell, until } from "./system.ts";
+
+/** The user `nobody`, as which a store runs. Unlike most ids, it has a name on every system. */
+export const NOBODY = 65534;
+
+/** The processes of a node. */
+export interface Processes {
+  /** Starts a program in a folder. */
+  spawn(command: Command, dir: string, stdio: StdioOptions): ChildProcess;
+  /** Kills all processes, and waits until they have released their files. */
+  kill(): Promise<void>;
+  /** Freezes all processes. */
+  pause(): Promise<void>;
+  resume(): Promise<void>;
+}
+
+function signal(pids: Iterable<number>, name: NodeJS.Signals): void {
+  for (const pid of pids) unlessGone(() => process.kill(pid, name));
+}
+
+/** Returns undefined if the process that `action` concerns has ended. */
+function unlessGone<T>(action: () => T): T | undefined {
+  try {
+    return action();
+  } catch {
+    return undefined;
+  }
+}
+
+/**
+ * The processes in a node's network namespace, daemons included. Each program has a user namespace
+ * in which it is `nobody` without capabilities, but can read what the testbed's user can.
+ */
+export class NamespaceProcesses implements Processes {
+  readonly #namespace: string;
+  readonly #name: string;
+  /** The programs that were started. One may not have entered the namespace yet. */
+  readonly #children = new Set<number>();
+
+  /** @param namespace The file that keeps the network namespace. */
+  constructor(namespace: string) {
+    this.#namespace = namespace;
+    this.#name = `net:[${statSync(namespace).ino}]`;
+  }
+
+  spawn(command: Command, cwd: string, stdio: StdioOptions): ChildProcess {
+    const asNobody = ["unshare", `--map-user=${NOBODY}`, `--map-group=${NOBODY}`, "--ipc", "--"];
+    const args = [`--net=${this.#namespace}`, ...asNobody, ...command];
+    const child = spawn("nsenter", args, { cwd, stdio, env: { ...process.env, PATH } });
+    this.#children.add(child.pid!);
+    child.on("exit", () => this.#children.delete(child.pid!));
+    return child;
+  }
+
+  #list(): number[] {
+    const inside = readdirSync("/proc").map(Number).filter((pid) =>
+      pid > 0 && unlessGone(() => readlinkSync(`/proc/${pid}/ns/net`)) === this.#name
+    );
+    return [...new Set([...this.#children, ...inside])];
+  }
+
+  async kill(): Promise<void> {
+    const killed = new Set<number>();
+    await until("killed processes to end", () => {
+      const pids = this.#list();
+      signal(pids, "SIGKILL");
+      for (const pid of pids) killed.add(pid);
+      // A dying process leaves its namespace before it has released its files.
+      return killed.values().every((pid) => !existsSync(`/proc/${pid}`));
+    });
+  }
+
+  async pause(): Promise<void> {
+    await until("processes to pause", () => {
+      const running = this.#list().filter((pid) => unlessGone(() => isStopped(pid)) === false);
+      signal(running, "SIGSTOP");
+      return running.length === 0;
+    });
+  }
+
+  resume(): Promise<void> {
+    signal(this.#list(), "SIGCONT");
+    return Promise.resolve();
+  }
+}
+
+function isStopped(pid: number): boolean {
+  const tasks = readdirSync(`/proc/${pid}/task`);
+  return allStopped(
+    tasks.map((id) => readFileSync(`/proc/${pid}/task/${id}/stat`, "utf8")).join(""),
+  );
+}
+
+/** The programs that a node has started and their descendants, on a system without namespaces. */
+export class PlainProcesses implements Processes {
+  readonly #user: number | undefined;
+  readonly #children = new Set<number>();
+
+  /** @param user The id of the store's user, if that is not the testbed's. */
+  constructor(user: number | undefined) {
+    this.#user = user;
+  }
+
+  spawn([program, ...args]: Command, cwd: string, stdio: StdioOptions): ChildProcess {
+    const identity = this.#user === undefined ? {} : { uid: this.#user, gid: this.#user };
+    // The shell reports a missing program in the node's log, as `nsenter` does.
+    const child = spawn("sh", ["-c", 'exec "$0" "$@"', program!, ...args], {
+      cwd,
+      stdio,
+      env: { ...process.env, PATH },
+      ...identity,
+    });
+    this.#children.add(child.pid!);
+    child.on("exit", () => this.#children.delete(child.pid!));
+    return child;
+  }
+
+  async #list(): Promise<Set<number>> {
+    const pids = new Set(this.#children);
+    if (pids.size === 0) return pids;
+    const table = await shell("ps -A -o ppid= -o pid=");
+    const rows = table.trim().split("\n").map((line) => line.trim().split(/\s+/).map(Number));
+    for (const pid of pids) {
+      for (const [parent, child] of rows) if (parent === pid) pids.add(child!);
+    }
+    return pids;
+  }
+
+  async kill(): Promise<void> {
+    await this.pause();
+    signal(await this.#list(), "SIGKILL");
+    await until("killed processes to end", () => this.#children.size === 0);
+  }
+
+  async pause(): Promise<void> {
+    // A stopped parent starts no new process while its descendants are listed.
+    signal(this.#children, "SIGSTOP");
+    signal(await this.#list(), "SIGSTOP");
+  }
+
+  async resume(): Promise<void> {
+    signal(await this.#list(), "SIGCONT");
+  }
+}

@@ -1,0 +1,72 @@
+/**
+ * What the machine offers the testbed: namespaces, root, and standard Linux programs.
+ *
+ * @module
+ */
+import { existsSync } from "node:fs";
+import process from "node:process";
+import { runToEnd, sleep } from "../../runtime/processes.ts";
+import { AdapterError } from "../protocol/protocol.ts";
+
+/**
+ * The namespaces in which the testbed runs. `root` has every fault; `user` has no loop devices, and
+ * so no disk faults; `none` has no network of its own either.
+ */
+export type Isolation = "root" | "user" | "none";
+
+/** The search path, with the folders of system programs that an ordinary user's path lacks. */
+export const PATH = `${process.env.PATH}:/usr/sbin:/sbin`;
+
+/** The Debian package of each program that the testbed may need. */
+const PACKAGES = {
+  unshare: "util-linux",
+  nsenter: "util-linux",
+  mount: "mount",
+  ip: "iproute2",
+  nft: "nftables",
+  "mkfs.ext4": "e2fsprogs",
+  "mkfs.xfs": "xfsprogs",
+  xfs_io: "xfsprogs",
+  nbdkit: "nbdkit",
+  nbdfuse: "libnbd-bin",
+} as const;
+
+/** A program that the testbed may need. */
+export type Tool = keyof typeof PACKAGES;
+
+/** The programs without which the testbed makes no namespaces. */
+export const NAMESPACE_TOOLS: readonly Tool[] = ["unshare", "nsenter", "mount", "ip"];
+
+/** Names the programs that are not installed, with their packages; undefined if all are. */
+export function missingTools(...tools: readonly Tool[]): string | undefined {
+  const folders = PATH.split(":");
+  const missing = tools.filter((tool) => !folders.some((one) => existsSync(`${one}/${tool}`)));
+  if (missing.length === 0) return undefined;
+  const packages = new Set(missing.map((tool) => PACKAGES[tool]));
+  return `needs ${missing.join(", ")} (on Debian: apt-get install ${[...packages].join(" ")})`;
+}
+
+/**
+ * Runs a shell script that sees `args` as `$1`, `$2` and so on, and returns its output.
+ *
+ * @throws {AdapterError} If a command of the script fails.
+ */
+export async function shell(script: string, ...args: readonly string[]): Promise<string> {
+  const env = { ...process.env, PATH };
+  const { success, stdout, stderr } = await runToEnd("sh", ["-ec", script, "sh", ...args], { env });
+  if (!success) throw new AdapterError(`a command of the testbed failed: ${stderr.trim()}`);
+  return stdout;
+}
+
+const POLL_MS = 2;
+const KERNEL_SECONDS = 30;
+
+/** Waits for the kernel; `what` completes "the testbed waited for ...". */
+export async function until(what: string, holds: () => boolean | Promise<boolean>): Promise<void> {
+  const end = performance.now() + KERNEL_SECONDS * 1000;
+  while (performance.now() < end) {
+    if (await holds()) return;
+    await sleep(POLL_MS);
+  }
+  throw new AdapterError(`the testbed waited ${KERNEL_SECONDS} s for ${what}`);
+}
