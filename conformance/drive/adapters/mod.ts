@@ -30,6 +30,10 @@ export const ADAPTERS: Readonly<
     summary: "Three etcd members (Debian's etcd-server)",
     load: () => import("./etcd/mod.ts"),
   },
+  sqlite: {
+    summary: "An embedded SQLite in WAL mode, with backups; needs nothing installed",
+    load: () => import("./sqlite/mod.ts"),
+  },
   qcow2: {
     summary: "Disk images with overlays and snapshots (Debian's qemu-utils)",
     load: () => import("./qcow2.ts"),

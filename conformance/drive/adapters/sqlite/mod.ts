@@ -1,0 +1,129 @@
+/**
+ * SQLite as an embedded store, through `node:sqlite`. Each volume is a database in WAL mode. A mark
+ * and a clone are backups, and a backtrack restores one.
+ *
+ * @module
+ */
+import { closeSync, fsyncSync, openSync, readdirSync, rmSync } from "node:fs";
+import { backup, DatabaseSync } from "node:sqlite";
+import type { ListOperation } from "../../protocol/protocol.ts";
+import { defineStore, type Reads, type StoreDefinition } from "../../testbed/store.ts";
+
+/** The unsafe settings that `--misconfig` can select. */
+export const MISCONFIGURATIONS: Readonly<Record<string, string>> = {
+  "synchronous-normal": "With synchronous=NORMAL, a commit does not sync the write-ahead log.",
+};
+
+/** Defines the store. */
+export function open({ misconfig }: { misconfig?: string }): StoreDefinition {
+  const synchronous = misconfig === "synchronous-normal" ? "NORMAL" : "FULL";
+  return defineStore({
+    name: `SQLite ${version()}`,
+    open: (dir) => new Volumes(dir, synchronous),
+    transact: (volumes, operations, { volume }) => transact(volumes.connect(volume), operations),
+    mark: (volumes, { volume, mark }) => volumes.mark(volume, mark),
+    backtrack: (volumes, { volume, mark }) => volumes.backtrack(volume, mark),
+    clone: (volumes, { volume, as, mark }) => volumes.clone(volume, as, mark),
+    delete: (volumes, { volume }) => volumes.delete(volume),
+  });
+}
+
+function version(): string {
+  using database = new DatabaseSync(":memory:");
+  return String(database.prepare("SELECT sqlite_version() AS version").get()!.version);
+}
+
+function transact(database: DatabaseSync, operations: readonly ListOperation[]): Reads {
+  const append = database.prepare("INSERT INTO lists (key, value) VALUES (?, ?)");
+  const read = database.prepare("SELECT value FROM lists WHERE key = ? ORDER BY rowid");
+  const reads: number[][] = [];
+  database.exec("BEGIN");
+  try {
+    for (const [kind, key, value] of operations) {
+      if (kind === "append") append.run(key, value);
+      else reads.push(read.all(key).map((row) => Number(row.value)));
+    }
+    database.exec("COMMIT");
+    return reads;
+  } finally {
+    // After a disk error, SQLite may or may not have rolled back by itself.
+    if (database.isTransaction) database.exec("ROLLBACK");
+  }
+}
+
+/** The databases in a folder: `VOLUME.db`, and `VOLUME.MARK.db` for each of its marks. */
+class Volumes {
+  readonly #dir: string;
+  readonly #synchronous: string;
+  readonly #connections = new Map<string, DatabaseSync>();
+
+  constructor(dir: string, synchronous: string) {
+    this.#dir = dir;
+    this.#synchronous = synchronous;
+  }
+
+  /** Returns the connection to a volume, which stays open. Creates the volume if it is missing. */
+  connect(volume: string): DatabaseSync {
+    const known = this.#connections.get(volume);
+    if (known !== undefined) return known;
+    const database = new DatabaseSync(this.#path(volume));
+    try {
+      database.exec(`PRAGMA journal_mode = WAL; PRAGMA synchronous = ${this.#synchronous};
+        CREATE TABLE IF NOT EXISTS lists (id INTEGER PRIMARY KEY, key INTEGER, value INTEGER)`);
+    } catch (error) {
+      database.close();
+      throw error;
+    }
+    this.#connections.set(volume, database);
+    return database;
+  }
+
+  mark(volume: string, mark: string): void {
+    this.#backUp(this.connect(volume), this.#path(volume, mark));
+  }
+
+  /** Restores in one transaction. A file copied over the database would meet the old log. */
+  async backtrack(volume: string, mark: string): Promise<void> {
+    using source = this.#openMark(volume, mark);
+    await backup(source, this.#path(volume));
+  }
+
+  clone(volume: string, as: string, mark: string | undefined): void {
+    using marked = mark === undefined ? undefined : this.#openMark(volume, mark);
+    this.#backUp(marked ?? this.connect(volume), this.#path(as));
+  }
+
+  delete(volume: string): void {
+    this.#connections.get(volume)?.close();
+    this.#connections.delete(volume);
+    const files = readdirSync(this.#dir).filter((file) => file.startsWith(`${volume}.`));
+    for (const file of files) rmSync(`${this.#dir}/${file}`);
+    this.#syncFolder();
+  }
+
+  /**
+   * SQLite syncs the backup, but not the deletion of the backup's journal. Without the sync of the
+   * folder, a power cut brings the journal back, and the first reader empties the backup.
+   */
+  #backUp(source: DatabaseSync, path: string): void {
+    source.prepare("VACUUM INTO ?").run(path);
+    this.#syncFolder();
+  }
+
+  #openMark(volume: string, mark: string): DatabaseSync {
+    return new DatabaseSync(this.#path(volume, mark), { readOnly: true });
+  }
+
+  #path(...names: readonly string[]): string {
+    return `${this.#dir}/${names.join(".")}.db`;
+  }
+
+  #syncFolder(): void {
+    const folder = openSync(this.#dir, "r");
+    try {
+      fsyncSync(folder);
+    } finally {
+      closeSync(folder);
+    }
+  }
+}
