@@ -147,12 +147,15 @@ export class LoopDisk implements Disk {
     await until("a loop device to detach", () => !file || backingFileOf(loop) !== file);
   }
 
-  /** Takes all free space. */
+  /**
+   * Takes all free space. The last of it goes block by block, because a larger write that fails
+   * leaves room for dozens of commits.
+   */
   async fill(): Promise<void> {
     const { bavail, bsize } = statfsSync(this.#mountPoint);
     const most = Math.max(1, bavail * bsize - 2 ** 20);
-    const script = '{ fallocate -l "$2" "$1/ballast"; cat /dev/zero >>"$1/ballast"; } || true';
-    await shell(script, this.#mountPoint, `${most}`);
+    const script = '{ fallocate -l "$2" "$1"; dd if=/dev/zero bs="$3" >>"$1"; } || true';
+    await shell(script, `${this.#mountPoint}/ballast`, `${most}`, `${bsize}`);
   }
 
   /** Makes every write to the device fail, and with it every sync of new data. */
