@@ -62,6 +62,7 @@ async function bundle(outdir: string): Promise<void> {
       ...Object.entries(libraries).map(([entry, source]) => ({ in: source, out: bundleOf(entry) })),
       { in: command, out: "redoubt" },
       { in: "conformance/drive/host.ts", out: "host" },
+      { in: "conformance/drive/embed.ts", out: "embed" },
     ],
     outdir,
     bundle: true,

@@ -9,11 +9,12 @@ import process from "node:process";
 import { stripVTControlCharacters } from "node:util";
 import { ADAPTERS } from "./adapters/mod.ts";
 import type { HostTask, StoreSource } from "./host_task.ts";
+import { importStore } from "./import_store.ts";
 import { serve } from "./protocol/serve.ts";
 import { testbedAdapter } from "./testbed/adapter.ts";
-import { asServer, serveEmbedded } from "./testbed/embedded.ts";
+import { asServer } from "./testbed/embedded.ts";
 import { programStore } from "./testbed/program.ts";
-import { type EmbeddedStore, isStoreDefinition, type ServerStore } from "./testbed/store.ts";
+import type { EmbeddedStore, ServerStore } from "./testbed/store.ts";
 
 /** Rejects when the host must end before its input does. */
 const ending = Promise.withResolvers<never>();
@@ -22,32 +23,19 @@ async function load(source: StoreSource): Promise<ServerStore | EmbeddedStore<un
   if ("program" in source) {
     return await programStore(source.program, (message) => ending.reject(new Error(message)));
   }
-  if ("shipped" in source) {
-    const { open } = await ADAPTERS[source.shipped]!.load();
-    return await open(source) as ServerStore;
-  }
-  // A literal `file://` prefix tells `deno publish` that this import needs no import map.
-  const exports = await import(`file://${source.url.slice("file://".length)}`);
-  const stores = Object.values(exports).filter(isStoreDefinition);
-  const store = exports[source.name ?? "default"] ?? (stores.length === 1 && stores[0]);
-  if (isStoreDefinition(store)) return store;
-  throw new Error("it must export one store: export default defineStore({ ... })");
+  return await importStore(source, ADAPTERS);
 }
 
 async function perform(task: HostTask, write: (text: string) => void): Promise<void> {
   const store = await Promise.race([load(task.source), ending.promise]);
   if (task.job === "load") return;
-  if (task.job === "embed") {
-    await serveEmbedded(store as EmbeddedStore<unknown>, task.place);
-    return await ending.promise;
-  }
   // A client library may report a lost connection where no request waits for it.
   const warn = (error: unknown) => console.error(`warning: ${(error as Error)?.message ?? error}`);
   process.on("uncaughtException", warn).on("unhandledRejection", warn);
   process.on("SIGTERM", () => ending.reject(new Error("terminated")));
-  const { source, command, options } = task;
+  const { source, embed, options } = task;
   const server = "open" in store
-    ? asServer(store, (place) => [...command, JSON.stringify({ job: "embed", source, place })])
+    ? asServer(store, (place) => [...embed, JSON.stringify({ source, place })])
     : store;
   const adapter = testbedAdapter(server, options);
   try {

@@ -1,5 +1,5 @@
 /**
- * The argument of `host.ts`: which store to load, and what to do with it.
+ * The arguments of `host.ts` and `embed.ts`: which store to load, and what to do with it.
  *
  * @module
  */
@@ -7,11 +7,19 @@ import type { Place } from "./testbed/embedded.ts";
 import type { Command } from "./testbed/store.ts";
 import type { TestbedOptions } from "./testbed/testbed.ts";
 
-/** A store for the testbed: an export of a file, a store that ships, or an adapter program. */
-export type StoreSource =
+/** A store from `defineStore`: an export of a file, or a store that ships. */
+export type StoreModule =
   | { readonly url: string; readonly name?: string }
-  | { readonly shipped: string; readonly misconfig?: string }
-  | { readonly program: Command };
+  | { readonly shipped: string; readonly misconfig?: string };
+
+/** A store for the testbed, which may also be an adapter program. */
+export type StoreSource = StoreModule | { readonly program: Command };
+
+/** The embedded store that a node serves, and where. */
+export interface EmbedTask {
+  readonly source: StoreModule;
+  readonly place: Place;
+}
 
 /** A task of the host. */
 export type HostTask =
@@ -19,8 +27,6 @@ export type HostTask =
   & (
     /** Only imports the store, to report its errors and to download its packages. */
     | { readonly job: "load" }
-    /** Answers the adapter protocol. `command` starts another host. */
-    | { readonly job: "serve"; readonly options: TestbedOptions; readonly command: Command }
-    /** Serves an embedded store on its node. */
-    | { readonly job: "embed"; readonly place: Place }
+    /** Answers the adapter protocol. `embed` is the command of `embed.ts`. */
+    | { readonly job: "serve"; readonly options: TestbedOptions; readonly embed: Command }
   );

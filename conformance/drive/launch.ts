@@ -39,13 +39,20 @@ export async function testbedCommand(
   source: StoreSource,
   fileSystem: FileSystem = "ext4",
 ): Promise<Command> {
-  const command = hostCommand();
+  const command = commandOf("host");
+  if (ROOT.protocol !== "file:") await download();
   if ("url" in source) await assertLoads(source, command);
   const isolation = await bestIsolation();
   const outerNamespace = (await runToEnd("readlink", ["/proc/self/ns/mnt"])).stdout.trim();
   const options = { isolation, outerNamespace, fileSystem, isRoot: process.getuid?.() === 0 };
-  const task: HostTask = { job: "serve", source, options, command };
+  const task: HostTask = { job: "serve", source, options, embed: commandOf("embed") };
   return [...PREFIXES[isolation], ...command, JSON.stringify(task)];
+}
+
+/** Fills Deno's cache with the programs of a remote Redoubt, because the testbed has no route out. */
+async function download(): Promise<void> {
+  const args = ["cache", "--no-lock", urlOf("host").href, urlOf("embed").href];
+  await runToEnd(process.execPath, args, { timeout: LOAD_MS });
 }
 
 async function assertLoads(source: StoreSource & { url: string }, [program, ...args]: Command) {
@@ -64,16 +71,23 @@ async function bestIsolation(): Promise<Isolation> {
   return "none";
 }
 
-/** The command of `host.ts`, which resolves imports as this process does. */
-function hostCommand(): Command {
+/** The programs of the testbed. */
+type Program = "host" | "embed";
+
+function urlOf(program: Program): URL {
   const isBundled = import.meta.url.endsWith(".js");
-  const host = new URL(isBundled ? "dist/host.js" : "conformance/drive/host.ts", ROOT);
+  return new URL(isBundled ? `dist/${program}.js` : `conformance/drive/${program}.ts`, ROOT);
+}
+
+/** The command of a program, which resolves imports as this process does. */
+function commandOf(program: Program): Command {
+  const url = urlOf(program);
   if (!process.versions.deno) {
-    return [process.execPath, "--experimental-strip-types", "--no-warnings", fileURLToPath(host)];
+    return [process.execPath, "--experimental-strip-types", "--no-warnings", fileURLToPath(url)];
   }
   const config = denoConfig();
   const flags = ["--allow-all", "--quiet", "--no-lock", ...config ? ["--config", config] : []];
-  return [process.execPath, "run", ...flags, host.href];
+  return [process.execPath, "run", ...flags, url.href];
 }
 
 /** The configuration of the nearest project above the main module, as Deno itself finds it. */

@@ -3,12 +3,8 @@
  *
  * @module
  */
-import { sourceOf } from "./launch.ts";
 import { isStoreDefinition, type StoreDefinition } from "./testbed/store.ts";
-import { testCaseOf, withExpectation } from "./report.ts";
 import type { Adapter } from "./protocol/protocol.ts";
-import { secondsOfEach, selectScenarios } from "./scenarios/select.ts";
-import { DEFAULT_SECONDS, Suite } from "./suite.ts";
 
 /** How a store is tested. */
 export interface DriveOptions {
@@ -51,6 +47,11 @@ export async function scenarioSteps(
   adapter: StoreDefinition | (() => Adapter | Promise<Adapter>) | readonly string[],
   options: DriveOptions = {},
 ): Promise<ScenarioStep[]> {
+  // A store's file imports this module with `defineStore`, at every start of an embedded store.
+  const { sourceOf } = await import("./launch.ts");
+  const { testCaseOf, withExpectation } = await import("./report.ts");
+  const { secondsOfEach, selectScenarios } = await import("./scenarios/select.ts");
+  const { DEFAULT_SECONDS, Suite } = await import("./suite.ts");
   const { seconds = DEFAULT_SECONDS, seed = 1, out = "counterexamples", damageFiles } = options;
   const scenarios = selectScenarios(options.only);
   const expected = selectScenarios(options.expectedFailures ?? []).map(({ name }) => name);

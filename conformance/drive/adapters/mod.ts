@@ -5,6 +5,7 @@
  */
 import type { Adapter } from "../protocol/protocol.ts";
 import type { Eventually, StoreDefinition } from "../testbed/store.ts";
+import { EMBEDDED } from "./embedded.ts";
 
 /** What the module of an adapter exports. */
 export interface AdapterModule {
@@ -14,10 +15,13 @@ export interface AdapterModule {
   readonly open: (options: { misconfig?: string }) => Eventually<Adapter | StoreDefinition>;
 }
 
-/** The shipped adapters by name, each with a summary. */
-export const ADAPTERS: Readonly<
+/** Adapters by name, each with a summary. */
+export type ShippedAdapters = Readonly<
   Record<string, { readonly summary: string; readonly load: () => Promise<AdapterModule> }>
-> = {
+>;
+
+/** All adapters that ship. */
+export const ADAPTERS: ShippedAdapters = {
   model: {
     summary: "The simulated cluster of the model, in virtual time; needs nothing installed",
     load: () => import("./model/mod.ts"),
@@ -30,10 +34,7 @@ export const ADAPTERS: Readonly<
     summary: "Three etcd members (Debian's etcd-server)",
     load: () => import("./etcd/mod.ts"),
   },
-  sqlite: {
-    summary: "An embedded SQLite in WAL mode, with backups; needs nothing installed",
-    load: () => import("./sqlite/mod.ts"),
-  },
+  ...EMBEDDED,
   qcow2: {
     summary: "Disk images with overlays and snapshots (Debian's qemu-utils)",
     load: () => import("./qcow2.ts"),

@@ -1,0 +1,22 @@
+/**
+ * The program that serves an embedded store on its node. It starts again after every crash and power
+ * cut, so it imports neither the testbed nor the other adapters.
+ *
+ * @module
+ */
+import process from "node:process";
+import { EMBEDDED } from "./adapters/embedded.ts";
+import type { EmbedTask } from "./host_task.ts";
+import { importStore } from "./import_store.ts";
+import { serveEmbedded } from "./testbed/embedded.ts";
+import type { EmbeddedStore } from "./testbed/store.ts";
+
+const { source, place }: EmbedTask = JSON.parse(process.argv.at(-1)!);
+try {
+  const store = await importStore(source, EMBEDDED);
+  await serveEmbedded(store as EmbeddedStore<unknown>, place);
+} catch (error) {
+  // An error report quotes only the last lines of the log, which a stack trace would fill.
+  console.error(`the store did not open: ${(error as Error)?.message ?? error}`);
+  process.exit(1);
+}
