@@ -14,11 +14,20 @@ export const MISCONFIGURATIONS: Readonly<Record<string, string>> = {
   "synchronous-normal": "With synchronous=NORMAL, a commit does not sync the write-ahead log.",
 };
 
+/** `findings/sqlite_loses_commits_made_after_a_failed_sync_and_a_restart.sh` shows this loss. */
+const AFTER_FAILED_SYNC =
+  "After a failed sync, a new process recovers the log from the kernel's cache, and appends after " +
+  "frames that never reach the disk. A power cut then loses every commit after that gap.";
+
 /** Defines the store. */
 export function open({ misconfig }: { misconfig?: string }): StoreDefinition {
   const synchronous = misconfig === "synchronous-normal" ? "NORMAL" : "FULL";
   return defineStore({
     name: `SQLite ${version()}`,
+    knownFailures: {
+      "sync-fails-then-restart-and-power-cut": AFTER_FAILED_SYNC,
+      "random-disk-faults": AFTER_FAILED_SYNC,
+    },
     open: (dir) => new Volumes(dir, synchronous),
     transact: (volumes, operations, { volume }) => transact(volumes.connect(volume), operations),
     mark: (volumes, { volume, mark }) => volumes.mark(volume, mark),
