@@ -63,7 +63,7 @@ async function assertLoads(source: StoreSource & { url: string }, [program, ...a
 }
 
 async function bestIsolation(): Promise<Isolation> {
-  if (process.platform !== "linux" || missingTools(...NAMESPACE_TOOLS)) return "none";
+  if (process.platform !== "linux" || missingTools(NAMESPACE_TOOLS)) return "none";
   for (const isolation of ["root", "user"] as const) {
     const [program, ...args] = PREFIXES[isolation];
     if ((await runToEnd(program!, [...args, "true"])).success) return isolation;

@@ -38,8 +38,8 @@ export type Tool = keyof typeof PACKAGES;
 export const NAMESPACE_TOOLS: readonly Tool[] = ["unshare", "nsenter", "mount", "ip"];
 
 /** Names the programs that are not installed, with their packages; undefined if all are. */
-export function missingTools(...tools: readonly Tool[]): string | undefined {
-  const folders = PATH.split(":");
+export function missingTools(tools: readonly Tool[], path = PATH): string | undefined {
+  const folders = path.split(":");
   const missing = tools.filter((tool) => !folders.some((one) => existsSync(`${one}/${tool}`)));
   if (missing.length === 0) return undefined;
   const packages = new Set(missing.map((tool) => PACKAGES[tool]));

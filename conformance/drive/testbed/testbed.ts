@@ -45,12 +45,12 @@ export function unavailableFaults(options: TestbedOptions): Record<string, strin
     ? undefined
     : process.platform !== "linux"
     ? "needs Linux"
-    : missingTools(...NAMESPACE_TOOLS) ?? lacking("namespaces");
-  const network = namespaces ?? missingTools("nft");
+    : missingTools(NAMESPACE_TOOLS) ?? lacking("namespaces");
+  const network = namespaces ?? missingTools(["nft"]);
   const hasLoops = isolation === "root" && existsSync("/dev/loop-control");
   const disks = namespaces ??
-    (hasLoops ? missingTools(`mkfs.${fileSystem}`, "xfs_io") : lacking("loop devices"));
-  const fuse = existsSync("/dev/fuse") ? missingTools("nbdkit", "nbdfuse") : "needs /dev/fuse";
+    (hasLoops ? missingTools([`mkfs.${fileSystem}`, "xfs_io"]) : lacking("loop devices"));
+  const fuse = existsSync("/dev/fuse") ? missingTools(["nbdkit", "nbdfuse"]) : "needs /dev/fuse";
   const syncs = disks ?? fuse;
   return {
     ...network && { isolate: network, partition: network },

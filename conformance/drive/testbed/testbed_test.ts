@@ -1,0 +1,95 @@
+import { assertEquals, assertMatch, assertThrows } from "@std/assert";
+import { describe, it } from "@std/testing/bdd";
+import { inTempFolder } from "../../testing/commands.ts";
+import { NEEDS_ROOT } from "../protocol/protocol.ts";
+import { damageFile } from "./damage.ts";
+import { type MountFacts, type OwnMount, whyUnsafe } from "./shutdown.ts";
+import { defineStore, type ServerStore } from "./store.ts";
+import { missingTools } from "./system.ts";
+import { unavailableFaults } from "./testbed.ts";
+
+// These tests only describe mounts. No test calls a shutdown on anything but a disk of a testbed.
+describe("the guard of a file system shutdown accepts only a disk that the run has made", () => {
+  const own: OwnMount = {
+    home: "/tmp/a bed",
+    outerNamespace: "mnt:[1]",
+    mountPoint: "/tmp/a bed/disks/1",
+    image: "/tmp/a bed/1.img",
+  };
+  const mountInfo = "90 80 7:3 / /tmp/a\\040bed/disks/1 rw - ext4 /dev/loop3 rw";
+  const facts: MountFacts = { namespace: "mnt:[2]", mountInfo, backingFile: own.image };
+  const mounted = (from: string, to: string) => ({ mountInfo: mountInfo.replace(from, to) });
+
+  it("the shutdown guard accepts a private mount on a loop device over the run's image", () => {
+    assertEquals(whyUnsafe(own, facts), undefined);
+  });
+
+  const CASES: readonly (readonly [string, Partial<OwnMount & MountFacts>, RegExp])[] = [
+    ["a path outside the testbed's folder", { mountPoint: "/" }, /outside/],
+    ["a path that climbs out of the folder", { mountPoint: "/tmp/a bed/../x" }, /outside/],
+    ["an image outside the testbed's folder", { image: "/tmp/a bedroom/1.img" }, /outside/],
+    ["the mount namespace of `drive` itself", { namespace: "mnt:[1]" }, /namespace/],
+    ["an unknown outer mount namespace", { outerNamespace: "" }, /namespace/],
+    ["a folder on which no disk is mounted", mounted("/disks/1", "/disks"), /no disk/],
+    ["a folder that the kernel lists in no mount", { mountInfo: "" }, /no disk/],
+    ["a bind mount of a part of a file system", mounted(" / ", " /data "), /no disk/],
+    ["a mount that other namespaces share", mounted(" - ", " shared:4 - "), /shared/],
+    ["a real disk", mounted("7:3", "254:0"), /not on a loop device/],
+    ["a loop device over another file", { backingFile: "/var/other.img" }, /another file/],
+    ["a loop device that is detached", { backingFile: undefined }, /another file/],
+  ];
+  for (const [what, change, why] of CASES) {
+    it(`the shutdown guard rejects ${what}`, () => {
+      assertMatch(whyUnsafe({ ...own, ...change }, { ...facts, ...change }) ?? "accepted", why);
+    });
+  }
+});
+
+describe("the testbed says which faults it cannot inject, and why", () => {
+  const user = { outerNamespace: "", fileSystem: "ext4", isRoot: false } as const;
+
+  it("for an ordinary user, the testbed says that power cuts and disk faults need root", () => {
+    const reasons = unavailableFaults({ ...user, isolation: "user" });
+    const ofDisks = ["cut-power", "fill-disk", "fail-sync"].map((fault) => reasons[fault]);
+    assertEquals(ofDisks, [NEEDS_ROOT, NEEDS_ROOT, NEEDS_ROOT]);
+  });
+
+  it("for root in a container, the testbed does not advise to become root", () => {
+    const reasons = unavailableFaults({ ...user, isolation: "user", isRoot: true });
+    assertMatch(reasons["cut-power"]!, /does not allow/);
+  });
+
+  it("a missing program of the testbed is named with its Debian package", () => {
+    assertEquals(
+      missingTools(["nbdfuse", "xfs_io", "mkfs.xfs"], "/nowhere"),
+      "needs nbdfuse, xfs_io, mkfs.xfs (on Debian: apt-get install libnbd-bin xfsprogs)",
+    );
+  });
+});
+
+it("defineStore names the field that is missing or misspelt", () => {
+  const store = { name: "s", start: () => ["true"], transact: () => [] };
+  const define = (change: object) => () => defineStore({ ...store, ...change } as ServerStore);
+  assertThrows(define({ transact: undefined }), TypeError, "`transact` is missing");
+  assertThrows(define({ open() {} }), TypeError, "either `start`");
+  assertThrows(define({ failOver() {} }), TypeError, "`failOver` is unknown");
+  assertThrows(define({ nodes: 3 }), TypeError, "need `tolerates`");
+});
+
+it("damaging a file flips one bit or cuts off the tail, within the data that it holds", () =>
+  inTempFolder((folder) => {
+    const original = new Uint8Array(1000).fill(255, 0, 10);
+    const kinds = new Set<string>();
+    assertEquals(damageFile(folder, 0, 1), undefined);
+    for (let seed = 0; seed < 10; seed++) {
+      Deno.writeFileSync(`${folder}/log`, original);
+      damageFile(folder, 0, seed);
+      const bytes = Deno.readFileSync(`${folder}/log`);
+      const changed = [...bytes.keys()].filter((i) => bytes[i] !== original[i]);
+      const isFlipped = bytes.length === 1000 && changed.length === 1 && changed[0]! < 10;
+      kinds.add(
+        isFlipped ? "flipped" : bytes.length < 10 && changed.length === 0 ? "cut" : "other",
+      );
+    }
+    assertEquals([...kinds].sort(), ["cut", "flipped"]);
+  }));

@@ -1,0 +1,74 @@
+/**
+ * Stores that are no stores: they report what a program on a node can see and do. A "read" of a key
+ * runs the probe of that number.
+ *
+ * @module
+ */
+import { readFileSync, writeFileSync } from "node:fs";
+import { sleep } from "../../../runtime/processes.ts";
+import { type Cluster, defineStore, type Node, type StoreDefinition } from "../store.ts";
+
+/** The keys that select a probe. */
+export const PROBES = { user: 1, packets: 2, write: 3, files: 4 } as const;
+
+/** Notes the digit in each UDP packet, and accepts TCP connections so that the start is quick. */
+const SERVER = `
+import socket, sys
+address = (sys.argv[1], int(sys.argv[2]))
+udp = socket.socket(type=socket.SOCK_DGRAM)
+udp.bind(address)
+tcp = socket.create_server(address)
+for _ in range(1000):
+    packet = udp.recv(9)
+    with open("heard", "ab") as heard: heard.write(packet + b" ")`;
+
+/** Sends a packet from each node to each other. Returns those that arrive: 12 is from 1 to 2. */
+async function packets({ nodes }: Cluster): Promise<number[]> {
+  for (const { dir } of nodes) writeFileSync(`${dir}/heard`, "");
+  for (const [i, from] of nodes.entries()) {
+    const sends = nodes.flatMap(({ host, port }, j) =>
+      i === j ? [] : `printf ${i + 1}${j + 1} >/dev/udp/${host}/${port}`
+    );
+    await from.run(["bash", "-c", sends.join("; ")]);
+  }
+  await sleep(500);
+  const heard = nodes.map(({ dir }) => readFileSync(`${dir}/heard`, "utf8")).join("");
+  return heard.trim().split(" ").map(Number).sort();
+}
+
+/** Writes 4,096 bytes in three ways. Throws if a write or a sync fails. */
+const WRITE = `dd if=/dev/urandom of=synced bs=4096 count=1 conv=fsync
+  dd if=/dev/urandom of=cached bs=4096 count=1
+  dd if=/dev/urandom of=direct bs=4096 count=1 oflag=direct`;
+
+const FILES = "for name in synced cached direct; do cat $name 2>/dev/null | wc -c; done";
+
+async function numbersFrom(node: Node, script: string): Promise<number[]> {
+  return (await node.run(["sh", "-ec", script])).split("\n").filter(Boolean).map(Number);
+}
+
+/** Three nodes that answer the {@link PROBES}. */
+export const probe: StoreDefinition = defineStore({
+  name: "probe",
+  nodes: 3,
+  tolerates: { down: "none", wiped: "none" },
+  timeoutSeconds: 10,
+  start: ({ host, port }) => ["/usr/bin/python3", "-c", SERVER, host, `${port}`],
+  async transact(node, operations, { cluster }) {
+    const [, key] = operations[0]!;
+    if (key === PROBES.packets) return [await packets(cluster)];
+    const scripts: Record<number, string> = {
+      [PROBES.user]: "id -u",
+      [PROBES.write]: WRITE,
+      [PROBES.files]: FILES,
+    };
+    return [await numbersFrom(node, scripts[key] ?? ":")];
+  },
+});
+
+/** A store whose server says why it gives up. */
+export const unstartable: StoreDefinition = defineStore({
+  name: "unstartable",
+  start: () => ["sh", "-c", "echo no licence >&2; exit 7"],
+  transact: () => [],
+});

@@ -1,0 +1,180 @@
+/** Tests the testbed on the real kernel. Needs root, so only `deno task test:live` runs it. */
+import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
+import { closeSync, mkdirSync, openSync } from "node:fs";
+import { fileURLToPath } from "node:url";
+import { ROOT } from "../cli/installation.ts";
+import { runToEnd } from "../runtime/processes.ts";
+import { resultsOf } from "../testing/adapters.ts";
+import { emptyTempFolder, inTempFolder, leftovers, runCli } from "../testing/commands.ts";
+import { sourceOf, testbedCommand } from "./launch.ts";
+import { Connection } from "./protocol/connection.ts";
+import type { Requests } from "./protocol/protocol.ts";
+import { scenarioSteps } from "./test_store.ts";
+import type { FileSystem } from "./testbed/disk.ts";
+import { factsAbout, whyUnsafe } from "./testbed/shutdown.ts";
+import { until } from "./testbed/system.ts";
+import { checked, unchecked } from "./testbed/testing/mirrors.ts";
+import { probe, PROBES } from "./testbed/testing/probe.ts";
+
+const CLI = fileURLToPath(new URL("conformance/cli.ts", ROOT));
+
+/** The probe store after a `reset`: `ask` sends a request that must succeed, `read` runs a probe. */
+async function openProbe(command: readonly string[], faults: string[] = []) {
+  const stack = new AsyncDisposableStack();
+  const { folder: logs } = stack.use(await emptyTempFolder());
+  const connection = stack.use(await Connection.open(command));
+  const ask = async <Name extends keyof Requests>(op: Name, fields: Requests[Name]) => {
+    const { outcome, error } = await connection.call(op, fields);
+    assertEquals(outcome, "ok", error);
+  };
+  const read = (key: number) =>
+    connection.call("transact", { volume: "v1", node: "n1", operations: [["read", key]] });
+  await ask("reset", { volume: "v1", seed: 1, logs, events: false, faults });
+  return Object.assign(stack, { ask, read, store: connection.store });
+}
+
+const probeCommand = async (fileSystem?: FileSystem) =>
+  testbedCommand(await sourceOf(probe), fileSystem);
+
+for (const fileSystem of ["ext4", "xfs"] as const) {
+  Deno.test(`on ${fileSystem}, a crash keeps unsynced data, and a power cut only synced data`, async () => {
+    await using bed = await openProbe(await probeCommand(fileSystem));
+    await bed.read(PROBES.write);
+    for (const [fault, sizes] of [["crash", [4096, 4096]], ["cut-power", [4096, 0]]] as const) {
+      await bed.ask(fault, { node: "n1" });
+      await bed.ask("restart", { node: "n1" });
+      assertEquals((await bed.read(PROBES.files)).reads![0]!.slice(0, 2), [...sizes], fault);
+    }
+  });
+
+  Deno.test(`on ${fileSystem}, a program sees a full disk and a failed sync, until they are healed`, async () => {
+    await using bed = await openProbe(await probeCommand(fileSystem), ["fail-sync"]);
+    for (
+      const [fault, error] of [["fill-disk", /No space/], ["fail-sync", /output error/]] as const
+    ) {
+      await bed.ask(fault, { node: "n1" });
+      assertMatch((await bed.read(PROBES.write)).error ?? "no error", error);
+      await bed.ask("heal", { node: "n1" });
+    }
+    assertEquals((await bed.read(PROBES.write)).outcome, "ok");
+  });
+}
+
+Deno.test("a partition of the testbed drops exactly the packets in the directions that it names", async () => {
+  await using bed = await openProbe(await probeCommand());
+  for (
+    const [peers, direction, heard] of [
+      [["n2", "n3"], "both", [23, 32]],
+      [["n3"], "both", [12, 21, 23, 32]],
+      [["n2", "n3"], "in", [12, 13, 23, 32]],
+      [["n2", "n3"], "out", [21, 23, 31, 32]],
+      [[], "both", [12, 13, 21, 23, 31, 32]],
+    ] as const
+  ) {
+    await bed.ask("partition", { node: "n1", peers, direction });
+    assertEquals((await bed.read(PROBES.packets)).reads, [heard], `${peers} ${direction}`);
+    await bed.ask("heal", { node: "n1" });
+  }
+});
+
+Deno.test("a store on the testbed does not run as root, with namespaces or without", async () => {
+  const command = await probeCommand();
+  const plain = command.slice(command.indexOf(Deno.execPath()))
+    .map((word) => word.replace('"isolation":"root"', '"isolation":"none"'));
+  for (const one of [command, plain]) {
+    await using bed = await openProbe(one);
+    assertEquals(bed.store.capabilities.includes("cut-power"), one === command);
+    for (const [fault, remedy] of [["pause", "heal"], ["crash", "restart"]] as const) {
+      await bed.ask(fault, { node: "n1" });
+      await bed.ask(remedy, { node: "n1" });
+    }
+    assertEquals((await bed.read(PROBES.user)).reads, [[65534]]);
+  }
+});
+
+Deno.test("the shutdown guard rejects what the kernel says about an ordinary folder", () =>
+  inTempFolder((home) => {
+    const own = {
+      home,
+      outerNamespace: "mnt:[0]",
+      mountPoint: `${home}/1`,
+      image: `${home}/1.img`,
+    };
+    mkdirSync(own.mountPoint);
+    const folder = openSync(own.mountPoint, "r");
+    assertEquals(whyUnsafe(own, factsAbout(folder)), "no disk is mounted there");
+    closeSync(folder);
+  }));
+
+Deno.test("a store that verifies its files survives damaged ones, also in a user's own test", async (t) => {
+  await using out = await emptyTempFolder();
+  const only = ["damaged-follower", "damaged-node-returns-first"];
+  for (const step of await scenarioSteps(checked, { only, damageFiles: true, out: out.folder })) {
+    assert(!step.ignore, step.name);
+    await t.step({ ...step, name: `a store that verifies its files passes ${step.name}` });
+  }
+});
+
+Deno.test("a store that serves a damaged file is caught, but only if damage is asked for", async () => {
+  const verdictWith = async (damageFiles: boolean) =>
+    (await resultsOf(await sourceOf(unchecked), ["damaged-node-returns-first"], { damageFiles }))[
+      0
+    ]!
+      .verdict;
+  assertEquals([await verdictWith(false), await verdictWith(true)], ["skipped", "failed"]);
+});
+
+Deno.test("`drive` exits with 3 if a node does not start, and shows its command and its log", () =>
+  inTempFolder(async (folder) => {
+    const probes = new URL("testbed/testing/probe.ts", import.meta.url);
+    Deno.writeTextFileSync(`${folder}/store.ts`, `export { unstartable } from "${probes}";`);
+    const { code, err } = await runCli("drive", `${folder}/store.ts`, "--out", folder);
+    assertEquals(code, 3);
+    assertMatch(err, /n1 ended with exit code 7\n.*command: sh -c echo.*\n.*log:\n +no licence\n/);
+  }));
+
+/** The loop devices, mounts and processes that mention a folder. */
+async function tracesOf(folder: string): Promise<string[]> {
+  const files = "/sys/block/*/loop/backing_file /proc/[0-9]*/mountinfo";
+  const { stdout } = await runToEnd("sh", ["-c", `grep -ls "$0" ${files}`, folder]);
+  const processes = (await leftovers({ folder })).filter((one) => one.startsWith("/proc/"));
+  return [...stdout.split("\n").filter(Boolean), ...processes];
+}
+
+for (const victim of ["`drive`", "`drive` and its testbed"]) {
+  Deno.test(`no process, mount or loop device remains after SIGKILL of ${victim}`, async () => {
+    await using temp = await emptyTempFolder();
+    const args = ["run", "-A", CLI, "drive", "etcd", "--only", "sync-fails", "--out", temp.folder];
+    const drive = new Deno.Command(Deno.execPath(), { args, stdout: "null" }).spawn();
+    const isUp = async () =>
+      (await runToEnd("sh", ["-c", 'grep -qs "start etcd" "$0"/*/*/n3.log', temp.folder])).success;
+    await until("etcd to start", isUp);
+    assert((await tracesOf(temp.folder)).some((one) => one.startsWith("/sys/block/")));
+    const { stdout: children } = await runToEnd("ps", ["-o", "pid=", "--ppid", `${drive.pid}`]);
+    drive.kill("SIGKILL");
+    if (victim !== "`drive`") Deno.kill(-Number(children), "SIGKILL");
+    await drive.status;
+    await until("the testbed to vanish", async () => (await tracesOf(temp.folder)).length === 0);
+  });
+}
+
+/** Shows the clone, Deno and its cache in the folder `$0`, and runs a command there as `nobody`. */
+const AS_USER = `cd "$0"; chmod 777 .; mkdir clone cache; touch deno
+  mount --bind "$CLONE" clone; mount --bind "$DENO" deno; mount --bind "$CACHE" cache
+  exec setpriv --reuid=65534 --regid=65534 --clear-groups \\
+    env HOME="$0" TMPDIR="$0" DENO_DIR="$0/cache" ./deno run -A clone/conformance/cli.ts "$@"`;
+
+Deno.test("as an ordinary user, etcd passes crashes and partitions, and power cuts are skipped", () =>
+  inTempFolder(async (folder) => {
+    const { denoDir } = JSON.parse((await runToEnd(Deno.execPath(), ["info", "--json"])).stdout);
+    const places = { CLONE: fileURLToPath(ROOT), DENO: Deno.execPath(), CACHE: denoDir };
+    const only = "writer-crashes,old-writer-returns,partial-partition,power-cut-under-load";
+    const script = ["--mount", "sh", "-ec", AS_USER, folder, "drive", "etcd", "--only", only];
+    const { success, stdout, stderr } = await runToEnd("unshare", script, { env: { ...Deno.env.toObject(), ...places } });
+    assert(success, stdout + stderr);
+    assertEquals(
+      stdout.match(/^ {2}(passed|skipped)/gm)?.join(""),
+      "  passed".repeat(3) + "  skipped",
+    );
+    assertStringIncludes(stdout, "power cut, full disk, failed sync: needs root; run: sudo ");
+  }));
