@@ -110,3 +110,11 @@ describe("the documentation check accepts only the command output that a page sh
     assertStringIncludes(outputMismatch(["a"], "a\nb") ?? "", "more than is shown: b");
   });
 });
+
+Deno.test("the stores that docs/test_your_store.md shows match their example files", () => {
+  const { text } = pages.find(({ path }) => path === "docs/test_your_store.md")!;
+  for (const name of ["valkey_store.ts", "log_file_store.ts"]) {
+    const file = new URL(`../docs/examples/${name}`, import.meta.url);
+    assertStringIncludes(text, Deno.readTextFileSync(file));
+  }
+});

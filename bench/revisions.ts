@@ -42,10 +42,10 @@ async function runOnce(folder: string, command: readonly string[]): Promise<Usag
 /** A revision's folder, and the arguments of its command line. */
 export type Job = readonly [folder: string, command: readonly string[]];
 
-/** The best of three runs of each job. Jobs alternate, so that load affects all equally. */
-export async function measure(jobs: readonly Job[]): Promise<Usage[]> {
+/** The best of several runs of each job. Jobs alternate, so that load affects all equally. */
+export async function measure(jobs: readonly Job[], rounds = 3): Promise<Usage[]> {
   const runs = jobs.map((): Usage[] => []);
-  for (let round = 0; round < 3; round++) {
+  for (let round = 0; round < rounds; round++) {
     for (const [i, job] of jobs.entries()) runs[i]!.push(await runOnce(...job));
   }
   return runs.map((usages) => usages.reduce((a, b) => b.seconds < a.seconds ? b : a));

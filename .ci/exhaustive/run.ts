@@ -8,14 +8,13 @@ const STAND_IN = `#!/bin/sh
 case "$(basename "$0") $*" in
   *"$BROKEN") eval "$HOW" ;;
   *"task test"* | *" test") echo "ok | 2 passed (3 steps) | 0 failed (1s)" ;;
-  node*) echo 20 ;;
 esac`;
 
 async function assertEnds(broken: string, how: string, lastLine: string, shown = "") {
   await inTempFolder(async (folder) => {
     await Deno.mkdir(`${folder}/.ci`);
     await Deno.copyFile(new URL("../run", import.meta.url), `${folder}/.ci/run`);
-    for (const name of ["npx", "apt-get", "micromamba", "node", "parallel"]) {
+    for (const name of ["npx", "apt-get", "micromamba", "parallel"]) {
       await Deno.writeTextFile(`${folder}/${name}`, STAND_IN, { mode: 0o755 });
     }
     const env = { PATH: `${folder}:${Deno.env.get("PATH")}`, BROKEN: broken, HOW: how };
@@ -42,7 +41,7 @@ if (Deno.build.os === "linux") {
   }
 
   Deno.test("the CI script fails if a check or a background installation fails", async () => {
-    for (const gate of ["task lint", "apt-get update -qq", "nodejs=22"]) {
+    for (const gate of ["task lint", "apt-get update -qq", "valkey-server=9.1.0"]) {
       await assertEnds(gate, "echo no luck; exit 1", "25 passed, 1 failed", "no luck");
     }
   });
