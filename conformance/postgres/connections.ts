@@ -1,5 +1,5 @@
 /**
- * Connections to PostgreSQL over its Unix socket. No other module uses the npm client.
+ * Connections to PostgreSQL. No other module uses the npm client.
  *
  * @module
  */
@@ -17,46 +17,47 @@ export interface QueryResult {
 export interface Session {
   /** Runs one statement, with `values` as `$1`, `$2` and so on. Rejects with the server's error. */
   readonly query: (sql: string, values?: readonly (string | number)[]) => Promise<QueryResult>;
+  /** False once the connection is known to be lost. */
+  readonly isOpen: () => boolean;
   readonly end: () => Promise<void>;
 }
 
 export interface ConnectOptions {
-  /** Folder of the unix socket. */
-  readonly socket: string;
+  /** An address, or the folder of a Unix socket. */
+  readonly host: string;
+  /** Default: {@link PORT}. */
+  readonly port?: number;
   /** The name by which the server identifies the connection. */
   readonly name: string;
-  /** The connection's `synchronous_commit`. Default: the server's setting. */
-  readonly commit?: string;
 }
 
-/** The port of every server. It only forms the name of the socket in the server's own folder. */
+/** PostgreSQL's default port, which also forms the name of a Unix socket. */
 export const PORT = 5432;
 
 /** The user that owns the private cluster. */
 export const USER = "postgres";
 
-/** Returns the path of PostgreSQL's Unix socket in a folder. */
-export function socketFile(folder: string): string {
-  return `${folder}/.s.PGSQL.${PORT}`;
-}
-
 const textTypes = { getTypeParser: () => (value: string) => value };
 
 /** Opens a connection. Rejects if the server does not accept it. */
-export async function connect({ socket, name, commit }: ConnectOptions): Promise<Session> {
+export async function connect({ host, port = PORT, name }: ConnectOptions): Promise<Session> {
   const client = new pg.Client({
-    host: socket,
+    host,
     user: USER,
     database: "postgres",
     connectionTimeoutMillis: 10_000,
-    port: PORT,
+    port,
     ssl: false,
     application_name: name,
     // A warning is the only sign that a commit has stopped waiting for its standbys.
-    options: `-c client_min_messages=warning${commit ? ` -c synchronous_commit=${commit}` : ""}`,
+    options: "-c client_min_messages=warning",
     types: textTypes,
   });
-  client.on("error", () => {}); // a lost connection rejects the statement that waits for it
+  let isOpen = true;
+  // A lost connection also rejects the statement that waits for it.
+  client.on("error", () => {
+    isOpen = false;
+  });
   const warnings: string[] = [];
   client.on("notice", ({ severity, message }: { severity: string; message: string }) => {
     if (severity === "WARNING") warnings.push(message);
@@ -64,9 +65,11 @@ export async function connect({ socket, name, commit }: ConnectOptions): Promise
   await client.connect();
   return {
     async query(sql, values = []) {
-      const { rows } = await client.query(sql, values);
+      // Several statements in one string return no rows.
+      const { rows = [] } = await client.query(sql, values);
       return { rows, warnings: warnings.splice(0) };
     },
+    isOpen: () => isOpen,
     end: () => client.end(),
   };
 }

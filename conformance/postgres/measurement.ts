@@ -11,11 +11,12 @@ import { EXIT, resultsAsJson } from "../cli/command.ts";
 import { temporaryFolder } from "../runtime/file_system.ts";
 import { untilInterrupted } from "../runtime/interrupts.ts";
 import { Timeouts } from "../runtime/processes.ts";
+import { UsageError } from "../cli/command.ts";
 import { countOf, formatCount, type Io, type Page, pageFor, wrap } from "../cli/terminal.ts";
+import { findBinaries } from "./binaries.ts";
 import { connect, type Session } from "./connections.ts";
 import {
   dumpWal,
-  findBinaries,
   PRIMARY,
   type Server,
   type ServerContext,
@@ -97,7 +98,9 @@ export function compareWithServer(json: boolean, io: Io): Promise<number> {
 
 /** Starts a server and measures it. Leaves no process or file behind, even on failure. */
 export async function measureServer(signal?: AbortSignal): Promise<Measurement> {
-  const binaries = await findBinaries();
+  const binaries = await findBinaries().catch(({ message }: Error) => {
+    throw new UsageError(message);
+  });
   await using temporary = await temporaryFolder();
   await chmod(temporary.path, 0o711); // the user of PostgreSQL must get through to its own folder
   const timeouts = new Timeouts(signal);
@@ -175,7 +178,7 @@ async function commit(workload: Workload, clients: readonly Session[], count: nu
 async function countFlushes(workload: Workload, server: Server, count: number, delay: number) {
   const { admin, socket } = server;
   const clients = await Promise.all(
-    Array.from({ length: count }, () => connect({ socket, name: "client" })),
+    Array.from({ length: count }, () => connect({ host: socket, name: "client" })),
   );
   const total = async () => {
     for (const each of [...clients, admin]) await each.query("SELECT pg_stat_force_next_flush()");

@@ -9,7 +9,7 @@ import {
   type ExecFileOptions,
   spawn,
 } from "node:child_process";
-import type { Readable, Writable } from "node:stream";
+import type { Readable } from "node:stream";
 import { promisify } from "node:util";
 import process from "node:process";
 
@@ -19,10 +19,6 @@ export interface ChildProcessOptions extends Pick<ExecFileOptions, "uid" | "gid"
   readonly name: string;
   /** Notified if the process exits unexpectedly. */
   readonly timeouts: Timeouts;
-  /** Extracts the cause of an exit from standard error. Default: the end of standard error. */
-  readonly causeIn?: (stderr: string) => string | undefined;
-  /** Receives the process's standard error as it is written. */
-  readonly onStderr?: ((text: string) => void) | undefined;
 }
 
 /** How many characters of standard error to keep. A long stack trace may follow the cause. */
@@ -32,10 +28,10 @@ const STDERR_SHOWN = 2000;
 const RESIGNAL_MS = 500;
 const GENTLE_ATTEMPTS = 20;
 
-/** A child process with an open standard input and a captured standard error. */
+/** A child process with a captured standard error. */
 export class ChildProcess {
   readonly #name: string;
-  readonly #process: ChildProcessByStdio<Writable, null, Readable>;
+  readonly #process: ChildProcessByStdio<null, null, Readable>;
   /** Resolves when the process has exited. */
   readonly ended: Promise<void>;
   #asked = false;
@@ -44,19 +40,17 @@ export class ChildProcess {
 
   constructor(
     program: string,
-    { name, timeouts, args, causeIn, onStderr, ...options }: ChildProcessOptions,
+    { name, timeouts, args, ...options }: ChildProcessOptions,
   ) {
     this.#name = name;
-    this.#process = spawn(program, args, { ...options, stdio: ["pipe", "ignore", "pipe"] });
+    this.#process = spawn(program, args, { ...options, stdio: ["ignore", "ignore", "pipe"] });
     this.#process.on("error", ({ message }) => {
       this.#words += message;
     });
-    this.#process.stdin.on("error", () => {}); // the exit is reported separately
     this.#process.stderr.setEncoding("utf8").on("data", (text) => {
       this.#words = (this.#words + text).slice(-STDERR_KEPT);
-      onStderr?.(text);
     });
-    this.ended = this.#watch(timeouts, causeIn);
+    this.ended = this.#watch(timeouts);
   }
 
   get pid(): number {
@@ -66,11 +60,6 @@ export class ChildProcess {
   /** The most recent output on the process's standard error. */
   get stderr(): string {
     return this.#words;
-  }
-
-  /** Writes a line to the process's standard input. */
-  async tell(line: string): Promise<void> {
-    await new Promise((written) => this.#process.stdin.write(`${line}\n`, written));
   }
 
   /** Sends a signal, unless the process has exited. */
@@ -97,14 +86,13 @@ export class ChildProcess {
     }
   }
 
-  async #watch(timeouts: Timeouts, causeIn: ChildProcessOptions["causeIn"]): Promise<void> {
+  async #watch(timeouts: Timeouts): Promise<void> {
     const [code, signal] = await new Promise<unknown[]>((resolve) =>
       this.#process.on("close", (...status) => resolve(status))
     );
     this.#isGone = true;
-    this.#process.stdin.destroy();
     if (this.#asked) return;
-    const cause = causeIn?.(this.#words) ?? this.#words.slice(-STDERR_SHOWN).trim();
+    const cause = this.#words.slice(-STDERR_SHOWN).trim();
     // A terminal sends Ctrl-C to the whole process group, so a child that ends with SIGINT or
     // SIGTERM counts as interrupted.
     timeouts.fail(
@@ -129,13 +117,6 @@ export async function runToEnd(
     if (name === "NotCapable") throw error;
     return { success: false, stdout, stderr: stderr || message };
   }
-}
-
-/** Is every thread of the process stopped? */
-export async function isStopped(pid: number): Promise<boolean> {
-  // Deno lets no program with limited permissions read /proc itself.
-  const { stdout } = await runToEnd("sh", ["-c", `cat /proc/${pid}/task/*/stat`]);
-  return allStopped(stdout);
 }
 
 /**
@@ -210,12 +191,6 @@ export class Timeouts {
       if (performance.now() > end) throw new ProcessError(`waited ${seconds} s for ${what}`);
       await sleep(POLL_MS);
     }
-  }
-
-  /** Waits for `seconds`, unless interrupted. */
-  async pass(seconds: number): Promise<void> {
-    const end = performance.now() + seconds * 1000;
-    await this.until("time to pass", () => performance.now() >= end, seconds + 60);
   }
 }
 

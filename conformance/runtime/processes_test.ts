@@ -3,10 +3,8 @@ import {
   allStopped,
   ChildProcess,
   Interrupted,
-  isStopped,
   ProcessError,
   runToEnd,
-  sleep,
   Timeouts,
 } from "./processes.ts";
 
@@ -109,16 +107,4 @@ Deno.test("a process that has exited does not count as stopped", () => {
 
 Deno.test("a program name with parentheses is not mistaken for the state in /proc/PID/stat", () => {
   assertEquals(allStopped("7 (a) T b) S 1 7\n"), false);
-});
-
-Deno.test("a real process is detected as stopped after SIGSTOP", async () => {
-  const child = new Deno.Command("sleep", { args: ["60"] }).spawn();
-  try {
-    assertEquals(await isStopped(child.pid), false);
-    child.kill("SIGSTOP");
-    while (!await isStopped(child.pid)) await sleep(1);
-  } finally {
-    child.kill("SIGKILL");
-    await child.status;
-  }
 });

@@ -1,10 +1,11 @@
 /**
- * The list-append workload in SQL, and the connections that run it on one server.
+ * The list-append workload in SQL, and the connections that run it.
  *
  * @module
  */
-import { connect, type ConnectOptions, type Session } from "../../../postgres/connections.ts";
-import type { ListOperation, Reply } from "../../protocol/protocol.ts";
+import { connect, type Session } from "../../../postgres/connections.ts";
+import type { ListOperation } from "../../protocol/protocol.ts";
+import { type Node, type Reads, Rejected } from "../../testbed/store.ts";
 
 /**
  * The table and its SQL functions. `transact` locks all keys in sorted order, so transactions are
@@ -41,59 +42,69 @@ export const SCHEMA = `
 const SNAPSHOT_READ = `SELECT coalesce(jsonb_agg(read_list(value[1]::bigint) ORDER BY n), '[]')
   AS result FROM jsonb_array_elements($1) WITH ORDINALITY AS operation(value, n)`;
 
-/** How long a statement may take before its outcome is unknown. */
-const TIMEOUT_MS = 3000;
+/** How long a statement of the operator may take. */
+const OPERATOR_MS = 3000;
 
-/** A reply, with the column `result` of the statement if the outcome is `ok`. */
-type Answer = Reply & { readonly result?: string };
+/** The idle connections to each node. */
+const pools = new WeakMap<Node, Session[]>();
 
-/** A pool of connections to one server. */
-export class Clients {
-  readonly #options: ConnectOptions;
-  readonly #idle: Session[] = [];
+/** Runs a transaction on a primary. */
+export async function transact(
+  node: Node,
+  operations: readonly ListOperation[],
+  signal: AbortSignal,
+): Promise<Reads> {
+  const sql = "SELECT transact($1) AS result";
+  return JSON.parse((await query(node, sql, [JSON.stringify(operations)], signal))!);
+}
 
-  constructor(options: ConnectOptions) {
-    this.#options = options;
+/** Runs a read-only transaction on a standby. */
+export async function readSnapshot(
+  node: Node,
+  operations: readonly ListOperation[],
+  signal: AbortSignal,
+): Promise<Reads> {
+  return JSON.parse((await query(node, SNAPSHOT_READ, [JSON.stringify(operations)], signal))!);
+}
+
+/**
+ * Runs one statement as a transaction, and returns the column `result` of its first row, if any.
+ *
+ * @throws {Rejected} If the statement had no effect. After any other error it may have committed.
+ */
+export async function query(
+  node: Node,
+  sql: string,
+  values: readonly string[] = [],
+  signal: AbortSignal = AbortSignal.timeout(OPERATOR_MS),
+): Promise<string | undefined> {
+  const session = await takeSession(node).catch(rethrowAsRejected);
+  const hangUp = () => session.end();
+  signal.addEventListener("abort", hangUp);
+  try {
+    signal.throwIfAborted();
+    const { rows, warnings } = await session.query(sql, values);
+    // A commit whose wait for the standbys is cancelled reports success, with a warning.
+    if (warnings.length > 0) throw new Error(warnings[0]);
+    pools.set(node, [...pools.get(node) ?? [], session]);
+    return rows[0]?.result;
+  } catch (error) {
+    hangUp();
+    // ERROR means a rollback. After FATAL or a lost connection, the commit may have happened.
+    if ((error as { severity?: string }).severity === "ERROR") rethrowAsRejected(error as Error);
+    throw error;
+  } finally {
+    signal.removeEventListener("abort", hangUp);
   }
+}
 
-  /** Runs a transaction on a primary. */
-  transact(operations: readonly ListOperation[]): Promise<Reply> {
-    return this.#lists("SELECT transact($1) AS result", operations);
-  }
+/** Rethrows the error of a step that has changed nothing that clients can see. */
+export function rethrowAsRejected({ message }: Error): never {
+  throw new Rejected(message);
+}
 
-  /** Runs a read-only transaction on a standby. */
-  readSnapshot(operations: readonly ListOperation[]): Promise<Reply> {
-    return this.#lists(SNAPSHOT_READ, operations);
-  }
-
-  /** Runs one statement as a transaction. */
-  async run(sql: string, values: readonly string[] = []): Promise<Answer> {
-    let timer: ReturnType<typeof setTimeout> | undefined;
-    const timeout = new Promise<never>((_, reject) => {
-      timer = setTimeout(() => reject(new Error("timed out")), TIMEOUT_MS);
-    });
-    const connecting = Promise.resolve(this.#idle.pop() ?? connect(this.#options));
-    let session: Session | undefined;
-    try {
-      session = await Promise.race([connecting, timeout]);
-      const { rows, warnings } = await Promise.race([session.query(sql, values), timeout]);
-      // A commit whose wait for the standbys is cancelled reports success, with a warning.
-      if (warnings.length > 0) throw new Error(warnings[0]);
-      this.#idle.push(session);
-      return { outcome: "ok", result: rows[0]!.result! };
-    } catch (error) {
-      connecting.then((broken) => broken.end()).catch(() => {});
-      const { severity, message } = error as Error & { severity?: string };
-      // ERROR means a rollback. After FATAL or a lost connection, the commit may have happened.
-      const hasFailed = session === undefined || severity === "ERROR";
-      return { outcome: hasFailed ? "failed" : "unknown", error: message };
-    } finally {
-      clearTimeout(timer);
-    }
-  }
-
-  async #lists(sql: string, operations: readonly ListOperation[]): Promise<Reply> {
-    const { result, ...reply } = await this.run(sql, [JSON.stringify(operations)]);
-    return result === undefined ? reply : { ...reply, reads: JSON.parse(result) };
-  }
+async function takeSession(node: Node): Promise<Session> {
+  const idle = pools.get(node)?.filter((session) => session.isOpen()) ?? [];
+  pools.set(node, idle);
+  return idle.pop() ?? await connect({ host: node.host, port: node.port, name: "client" });
 }

@@ -1,12 +1,11 @@
 import { assertRejects } from "@std/assert";
-import { UsageError } from "../cli/command.ts";
 import { inTempFolder } from "../testing/commands.ts";
-import { findBinaries } from "./server.ts";
+import { findBinaries } from "./binaries.ts";
 
 Deno.test("if PostgreSQL is not installed, the error message says how to install it", async () => {
   await assertRejects(
     () => findBinaries("/nonexistent"),
-    UsageError,
+    Error,
     "there is no PostgreSQL in /nonexistent; install it: apt-get install postgresql",
   );
 });
@@ -15,5 +14,5 @@ Deno.test("a PostgreSQL 14 installation is rejected as too old", () =>
   inTempFolder(async (folder) => {
     const script = "#!/bin/sh\necho 'postgres (PostgreSQL) 14.9'\n";
     await Deno.writeTextFile(`${folder}/postgres`, script, { mode: 0o755 });
-    await assertRejects(() => findBinaries(folder), UsageError, "PostgreSQL 14 is too old");
+    await assertRejects(() => findBinaries(folder), Error, "PostgreSQL 14 is too old");
   }));
