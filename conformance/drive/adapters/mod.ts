@@ -27,7 +27,7 @@ export const ADAPTERS: ShippedAdapters = {
     load: () => import("./model/mod.ts"),
   },
   postgres: {
-    summary: "Six PostgreSQL servers with quorum commit (Debian's postgresql)",
+    summary: "Six PostgreSQL servers with quorum commit and backups (Debian's postgresql)",
     load: () => import("./postgres/mod.ts"),
   },
   etcd: {
