@@ -95,7 +95,7 @@ export function driveReport(
   const worst = worstOf(scenarios);
   return {
     version: 1,
-    store: scenarios[0]!.store,
+    store: store.name,
     verdict: worst === "skipped" ? "unknown" : worst,
     mechanisms: MECHANISMS.map((name) => ({ name, verdict: worstOf(testing(name, scenarios)) })),
     faults: faultsOf(scenarios, store, command),

@@ -18,7 +18,8 @@ export class Health {
   /** The nodes that have had a disk fault since their last start, and may have given up. */
   readonly shaken = new Set<string>();
 
-  constructor(readonly layout: Layout, readonly tolerates: Hello["tolerates"]) {}
+  /** @param layout The storage nodes. They are numbered again once the first writer is known. */
+  constructor(public layout: Layout, readonly tolerates: Hello["tolerates"]) {}
 
   /**
    * Can a node get this fault now? A node has one fault at a time, but a power cut may follow any

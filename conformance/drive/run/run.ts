@@ -7,7 +7,9 @@ import { FIRST_VOLUME, History, type HistoryEvent } from "../../../spec/history/
 import { historyReport, violationOf } from "../../check/check_history.ts";
 import { type FileReport, type InvariantReport, violatedIn } from "../../check/report.ts";
 import type { Connection } from "../protocol/connection.ts";
-import { CLAIMED_RULES, type Miss, Operator } from "./operator.ts";
+import { CLAIMED_RULES } from "./claims.ts";
+import { Operator } from "./operator.ts";
+import type { Miss } from "./session.ts";
 import { type Mechanism, MECHANISMS } from "../scenarios/scenario.ts";
 import { ALONE, type Seat } from "./crowd.ts";
 import { type Fault, FAULTS } from "../scenarios/faults.ts";
@@ -72,18 +74,18 @@ export class Run {
       const reason = whyUnsupported(step, connection.store);
       const miss = reason ? { isUnsupported: true, reason } : await operator.take(step);
       if (miss !== undefined) this.misses.push({ step, ...miss });
-      if (operator.brokenClaims.has("store-makes-progress")) break;
+      if (operator.claims.hasStalled) break;
     }
     await operator.finish();
     this.commits = operator.clients.commits.values().reduce((sum, count) => sum + count, 0);
-    this.faults = operator.faults;
+    this.faults = operator.nodes.faults;
     this.exercised = exercisedBy(operator);
     this.values = valuesReport(operator);
     if (events) this.protocol = await monitored(connection);
   }
 }
 
-function exercisedBy({ clients: { history }, writers, faults }: Operator): Mechanism[] {
+function exercisedBy({ clients: { history }, nodes: { writers, faults } }: Operator): Mechanism[] {
   const done = history.filter(({ type, f }) => type === "ok" && f !== "txn");
   const has = (...verbs: readonly string[]) => done.some(({ f }) => verbs.includes(f!));
   const evidence: Record<Mechanism, boolean> = {
@@ -96,11 +98,11 @@ function exercisedBy({ clients: { history }, writers, faults }: Operator): Mecha
   return MECHANISMS.filter((mechanism) => evidence[mechanism]);
 }
 
-function valuesReport({ clients, brokenClaims }: Operator): FileReport {
+function valuesReport({ clients, claims }: Operator): FileReport {
   const history = new History();
   clients.history.forEach((event, i) => history.add(event, i + 1));
   const report = historyReport(history, HISTORY_FILE);
-  const broken = [...brokenClaims.values()].map((claim, i): InvariantReport => ({
+  const broken = [...claims.broken.values()].map((claim, i): InvariantReport => ({
     id: claim.rule,
     code: claim.rule,
     ...CLAIMED_RULES[claim.rule],

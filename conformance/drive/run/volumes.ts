@@ -1,0 +1,86 @@
+/**
+ * What the operator does to volumes: it marks, backtracks, clones and deletes them.
+ *
+ * @module
+ */
+import { FIRST_VOLUME } from "../../../spec/history/mod.ts";
+import type { Reply, Requests } from "../protocol/protocol.ts";
+import type { Claims } from "./claims.ts";
+import type { Clients } from "./clients.ts";
+import type { Nodes } from "./nodes.ts";
+import { type Action, type Miss, missed, missOf, type Session } from "./session.ts";
+
+/** The volumes of one run. Each action returns the reason if it did not happen. */
+export class Volumes {
+  readonly #session: Session;
+  readonly #clients: Clients;
+  readonly #nodes: Nodes;
+  readonly #claims: Claims;
+  /** The volume of each mark. */
+  readonly #marks = new Map<string, string>();
+  readonly #volumesMade = new Set([FIRST_VOLUME]);
+
+  constructor(session: Session, nodes: Nodes, claims: Claims) {
+    this.#session = session;
+    this.#clients = session.clients;
+    this.#nodes = nodes;
+    this.#claims = claims;
+  }
+
+  /** Retries a volume action while it fails, replacing a faulty writer between attempts. */
+  #act<Name extends Action>(f: Name, fields: Requests[Name]): Promise<Reply> {
+    return this.#nodes.insist(async () => {
+      const reply = await this.#session.act(f, fields);
+      if (reply.outcome === "failed") await this.#nodes.replaceFaultyWriter();
+      return reply;
+    });
+  }
+
+  async mark(volume: string, mark: string): Promise<Miss | undefined> {
+    if (this.#marks.has(mark)) return missed(`${mark} exists`);
+    const reply = await this.#act("mark", { volume, mark });
+    this.#marks.set(mark, reply.outcome === "ok" ? volume : "");
+    return missOf(reply);
+  }
+
+  /** Reads a volume whose state is about to be discarded, and waits for its open transactions. */
+  async #quiesce(volume: string): Promise<void> {
+    this.#clients.disconnect(volume);
+    await this.#session.readAll(volume, this.#session.timeout);
+    await this.#session.work(Infinity, () => !this.#clients.isBusy(volume));
+  }
+
+  /** Backtracks a volume. If the outcome is unknown, the volume is not used again. */
+  async backtrack(volume: string, mark: string): Promise<Miss | undefined> {
+    if (this.#marks.get(mark) !== volume) return missed(`${volume} has no mark ${mark}`);
+    await this.#quiesce(volume);
+    const reply = await this.#act("backtrack", { volume, mark });
+    this.#checkRestored(mark, reply);
+    if (reply.outcome !== "unknown") this.#clients.connect(volume);
+    return missOf(reply);
+  }
+
+  async clone(volume: string, as: string, mark: string | undefined): Promise<Miss | undefined> {
+    if (this.#volumesMade.has(as)) return missed(`${as} exists`);
+    if (mark && this.#marks.get(mark) !== volume) return missed(`${volume} has no mark ${mark}`);
+    this.#volumesMade.add(as);
+    const reply = await this.#act("clone", { volume, as, ...mark && { mark } });
+    if (mark) this.#checkRestored(mark, reply);
+    if (reply.outcome === "ok") this.#clients.connect(as);
+    return missOf(reply);
+  }
+
+  /** A mark that cannot be restored although every node is in service has been lost. */
+  #checkRestored(mark: string, { outcome, error }: Reply): void {
+    if (outcome !== "failed" || this.#nodes.health.faulty.size > 0) return;
+    this.#claims.stall(`the mark ${mark} could not be restored`, error);
+  }
+
+  async delete(volume: string): Promise<Miss | undefined> {
+    if (this.#clients.volumes.length === 1) return missed(`${volume} is the last volume`);
+    await this.#quiesce(volume);
+    const reply = await this.#act("delete", { volume });
+    if (/failed|unsupported/.test(reply.outcome)) this.#clients.connect(volume);
+    return missOf(reply);
+  }
+}
