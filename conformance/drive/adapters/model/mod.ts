@@ -20,6 +20,13 @@ export const MISCONFIGURATIONS: Readonly<Record<string, string>> = Object.fromEn
   SIMULATED.map(({ name, summary }) => [name, summary]),
 );
 
+/** The faults that the simulated cluster lacks, each with the reason. */
+const UNAVAILABLE = {
+  "fill-disk": "a write to a disk never fails in the model",
+  "fail-sync": "a write to a disk never fails in the model",
+  damage: "the simulated cluster neither damages nor scrubs blocks",
+};
+
 /** Makes an adapter for the model, or for the mutant that `misconfig` names. */
 export function open({ misconfig }: { misconfig?: string }): Adapter {
   const mutant = SIMULATED.find(({ name }) => name === misconfig);
@@ -29,6 +36,7 @@ export function open({ misconfig }: { misconfig?: string }): Adapter {
     name: mutant ? `model with ${mutant.name}` : "model",
     nodes: p1!.members.map(({ segment, az }) => ({ name: segment, az: az! })),
     tolerates: { down: "az", wiped: "az+1" },
+    unavailable: UNAVAILABLE,
     replicas: true,
     transactionSize: 3,
     clients: 3,
@@ -49,8 +57,10 @@ export function open({ misconfig }: { misconfig?: string }): Adapter {
     transact: (request) => store.transact(request),
     writer: () => ({ outcome: "ok", node: store.writer }),
     crash: ({ node }) => store.harm(node, "crash"),
+    "cut-power": ({ node }) => store.cutPower(node),
     pause: ({ node }) => store.harm(node, "pause"),
     isolate: ({ node }) => store.harm(node, "isolate"),
+    partition: (request) => store.partition(request),
     wipe: ({ node }) => store.wipe(node),
     restart: ({ node }) => store.restore(node),
     heal: ({ node }) => store.restore(node),

@@ -13,8 +13,9 @@ import {
   type SimulatedCluster,
   type SimulatedVolume,
 } from "../../../../model/simulation/mod.ts";
+import type { Requests } from "../../protocol/protocol.ts";
 
-type Fault = "crash" | "wipe" | "pause" | "isolate";
+type Fault = "crash" | "wipe" | "pause" | "isolate" | "partition";
 
 /** The maximum number of healthy members that the cluster replaces spontaneously in a run. */
 const MAX_REPLACEMENTS = 6;
@@ -26,6 +27,7 @@ export class Nodes {
   /** The node of each segment. */
   readonly #nodes = new Map<SegmentId, string>();
   readonly #faults = new Map<string, Fault>();
+  readonly #partitions = new Map<string, Requests["partition"]>();
   readonly #held = new Map<SimulatedVolume, Envelope[]>();
   #replacements = 0;
 
@@ -51,12 +53,18 @@ export class Nodes {
     return this.#faults.keys().filter((node) => this.isStorage(node)).toArray().length;
   }
 
+  /** Has each of the six nodes crashed or been wiped? */
+  get areAllDead(): boolean {
+    return this.#names.every((node) => ["crash", "wipe"].includes(this.#faults.get(node) ?? ""));
+  }
+
   #segmentsOn(node: string): SegmentId[] {
     return this.#nodes.keys().filter((segment) => this.#nodes.get(segment) === node).toArray();
   }
 
   /** Applies a fault to a node or an instance, or clears its fault if `fault` is absent. */
   set(node: string, fault?: Fault): void {
+    this.#partitions.delete(node);
     if (fault === undefined) this.#faults.delete(node);
     else this.#faults.set(node, fault);
     for (const one of this.isStorage(node) ? this.#segmentsOn(node) : [node]) {
@@ -71,8 +79,41 @@ export class Nodes {
     else if (this.#nodes.has(actor)) cluster.setDown(actor, fault === "crash");
   }
 
+  /** The node of a segment, or the instance of another actor. */
+  #hostOf(actor: string): string {
+    return this.#nodes.get(actor) ?? instanceOf(actor);
+  }
+
   #faultOfActor(actor: string): Fault | undefined {
-    return this.#faults.get(this.#nodes.get(actor) ?? instanceOf(actor));
+    return this.#faults.get(this.#hostOf(actor));
+  }
+
+  /**
+   * Separates a node or an instance from its peers. A request names only storage nodes as peers, so
+   * the other instances and the control plane count as peers too, or they would bridge the sides.
+   */
+  partition(request: Requests["partition"]): void {
+    this.set(request.node, "partition");
+    this.#partitions.set(request.node, request);
+  }
+
+  /** Does the partition of `host` drop its messages from (`in`) or to (`out`) another host? */
+  #blocks(host: string, way: "in" | "out", other: string): boolean {
+    const partition = this.#partitions.get(host);
+    if (partition === undefined || other === host) return false;
+    const isPeer = partition.peers.includes(other) || !this.isStorage(other);
+    return isPeer && [way, "both"].includes(partition.direction);
+  }
+
+  /** Drops the messages that would cross a partition. Call it before each delivery. */
+  dropAcrossPartitions({ inFlight }: SimulatedVolume): void {
+    if (this.#partitions.size === 0) return;
+    const flying = inFlight.filter(({ from, to }) => {
+      const sender = this.#hostOf(from);
+      const receiver = this.#hostOf(to);
+      return !this.#blocks(sender, "out", receiver) && !this.#blocks(receiver, "in", sender);
+    });
+    inFlight.splice(0, Infinity, ...flying);
   }
 
   /** The segments of each node that is in service. */

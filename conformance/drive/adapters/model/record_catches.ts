@@ -19,10 +19,11 @@ const LEDGER = new URL("./catches.json", import.meta.url);
 async function catchOf(mutant: string): Promise<Catch> {
   const began = process.cpuUsage();
   const spent = () => Math.round(process.cpuUsage(began).user / 1e5) / 10;
-  const options = { seed: 1, seconds: secondsOfEach(SCENARIOS, DEFAULT_SECONDS), valuesOnly: true };
-  await using suite = await Suite.open(open({ misconfig: mutant }), options);
-  for (const scenario of SCENARIOS) {
-    const { failure } = await suite.test(scenario);
+  await using suite = await Suite.open(open({ misconfig: mutant }), { seed: 1, valuesOnly: true });
+  const applicable = SCENARIOS.filter((one) => suite.whySkipped(one) === undefined);
+  const seconds = secondsOfEach(applicable, DEFAULT_SECONDS);
+  for (const scenario of applicable) {
+    const { failure } = await suite.test(scenario, { seconds });
     if (failure) return { scenario: scenario.name, rule: failure.rules[0]!, seconds: spent() };
   }
   return { seconds: spent() };

@@ -155,6 +155,7 @@ export class SimulatedStore {
       for (const volume of this.#cluster.volumes.values()) {
         let hasDelivered = true;
         while (hasDelivered) {
+          this.#nodes.dropAcrossPartitions(volume);
           if (!isRepairing) this.#latencies?.hold(inFlight, row, this.#now);
           hasDelivered = this.#scheduler.relieve(volume, BACKLOG);
         }
@@ -250,6 +251,26 @@ export class SimulatedStore {
     if (fault === "crash" && !this.#nodes.isStorage(node)) {
       this.#cluster.kill(this.#first.volume, node);
     } else this.#nodes.set(node, fault);
+    return OK;
+  }
+
+  /**
+   * Cuts the power of a node. The model has no kernel cache: a crash already loses all that a segment
+   * has not persisted, so on one node the two faults are the same. The instances run in the same AZs
+   * as the nodes, so a cut that leaves no node running also kills every writer and replica.
+   */
+  cutPower(node: string): Reply {
+    this.harm(node, "crash");
+    if (!this.#nodes.areAllDead) return OK;
+    for (const volume of this.#cluster.volumes.values()) {
+      const writers = volume.instances.map((epoch) => `w${epoch}`);
+      for (const instance of [...writers, ...volume.replicas]) this.#cluster.kill(volume, instance);
+    }
+    return OK;
+  }
+
+  partition(request: Requests["partition"]): Reply {
+    this.#nodes.partition(request);
     return OK;
   }
 
