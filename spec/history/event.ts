@@ -38,6 +38,10 @@ export interface HistoryEvent {
   readonly as?: string;
   /** The target of a fault or of a transaction. It is not checked. */
   readonly node?: string;
+  /** The nodes from which a partition separates `node`. They are not checked. */
+  readonly peers?: readonly string[];
+  /** Which packets of `node` a partition drops: `in`, `out` or `both`. It is not checked. */
+  readonly direction?: string;
   /** Why the outcome is not `ok`. It is not checked. */
   readonly error?: string;
   /** The time since the run began. It is not checked. Unit: nanoseconds. */

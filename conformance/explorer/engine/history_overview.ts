@@ -36,8 +36,15 @@ export const isHistory = ({ text }: TextFile): boolean => beginsHistory(text.sli
 
 const isFault = ({ event: { f = "txn" } }: Span) => f !== "txn";
 
-function textOf({ f = "txn", value, node, mark, as }: HistoryEvent): string {
-  if (f !== "txn") return [f, node, mark, as].filter(Boolean).join(" ");
+/** The words between the nodes of a partition and their peers, by direction. */
+const PARTITIONS: Readonly<Record<string, string>> = {
+  in: "cannot receive from",
+  out: "cannot send to",
+};
+
+function textOf({ f = "txn", value, node, mark, as, peers, direction = "" }: HistoryEvent): string {
+  const cut = Array.isArray(peers) && `${PARTITIONS[direction] ?? "from"} ${peers.join(", ")}`;
+  if (f !== "txn") return [f, node, cut, mark, as].filter(Boolean).join(" ");
   return value!.map(([kind, key, operand]) =>
     kind === "append"
       ? `append(${key}, ${operand})`
@@ -50,6 +57,28 @@ const OUTCOMES: Readonly<Record<string, HistoryBar["outcome"]>> = {
   failed: "failed",
   fail: "failed",
 };
+
+/**
+ * Joins the concurrent requests of one fault, such as a power cut on all nodes, into one span. They
+ * would otherwise cover each other, and crowd out the earlier faults.
+ */
+function withJoinedFaults(spans: readonly Span[]): Span[] {
+  const kindOf = ({ event }: Span) => `${event.type} ${textOf({ ...event, node: "" })}`;
+  const joined: Span[] = [];
+  for (const span of spans) {
+    const previous = joined.at(-1);
+    const isJoined = previous?.event.node && span.event.node && isFault(span) &&
+      span.first < previous.last && kindOf(span) === kindOf(previous);
+    if (!isJoined) {
+      joined.push({ ...span });
+      continue;
+    }
+    previous.last = Math.max(previous.last, span.last);
+    previous.line = Math.max(previous.line, span.line);
+    previous.event = { ...span.event, node: `${previous.event.node}, ${span.event.node}` };
+  }
+  return joined;
+}
 
 /**
  * The operations that an anomaly cites, their neighbours, and the faults before them. Without an
@@ -69,7 +98,7 @@ function spansAround(anomaly: Anomaly | undefined, spans: readonly Span[]): Span
 }
 
 function viewOf(anomaly: Anomaly | undefined, all: readonly Span[]): HistoryView {
-  const spans = spansAround(anomaly, all);
+  const spans = spansAround(anomaly, withJoinedFaults(all));
   const events = [...new Set(spans.flatMap(({ first, last }) => [first, last]))].sort((a, b) =>
     a - b
   );

@@ -24,6 +24,27 @@ Deno.test("the web explorer trims a long client history to the anomaly, its cont
   assertEquals(view!.gaps.map(({ events }) => events), [96, 96]);
 });
 
+Deno.test("the web explorer shows a fault on several nodes as one bar, and a partition with its sides", () => {
+  const on = (nodes: string[], f: string, details = {}) =>
+    ["invoke", "ok"].flatMap((type) =>
+      nodes.map((node) => ({ type, process: node, f, node, ...details }))
+    );
+  const [view] = overviewOf([
+    ...on(["a", "b", "c"], "cut-power"),
+    ...on(["a"], "restart"),
+    ...on(["b"], "restart"),
+    ...on(["a", "b"], "partition", { peers: ["c"], direction: "both" }),
+    ...on(["c"], "partition", { peers: ["a", "b"], direction: "in" }),
+  ]).views;
+  assertEquals(view!.bars.map(({ text }) => text), [
+    "cut-power a, b, c",
+    "restart a",
+    "restart b",
+    "partition a, b from c",
+    "partition c cannot receive from a, b",
+  ]);
+});
+
 Deno.test("the web explorer rejects a malformed client history, and the error gives the line", () => {
   assertThrows(() => overviewOf([...both(0, "txn", []), { type: "?" }]), Error, "h:3");
 });
