@@ -2,7 +2,7 @@ import { assert, assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { Ajv } from "ajv";
 import { temporaryFolder } from "../runtime/file_system.ts";
-import { resultOf } from "../testing/stores.ts";
+import { resultOf, runOf } from "../testing/stores.ts";
 import schema from "./protocol/adapter.schema.json" with { type: "json" };
 import { open } from "./adapters/model/mod.ts";
 import { CATCHES } from "./adapters/model/catches.ts";
@@ -11,9 +11,9 @@ import { selectScenarios } from "./scenarios/select.ts";
 import { Suite } from "./suite.ts";
 
 describe("the fault injector `drive` passes a correct simulated cluster, and catches planted bugs", () => {
-  it("the simulated cluster passes every named scenario except backtrack-forward, which is skipped", async () => {
+  it("the simulated cluster passes every named scenario that applies, and skips backtrack-forward", async () => {
     await using suite = await Suite.open(open({}), { seed: 1 });
-    for (const scenario of NAMED) {
+    for (const scenario of NAMED.filter((one) => !suite.whySkipped(one))) {
       const { verdict } = await suite.test(scenario, { plan: { seed: 1, steps: scenario.steps! } });
       assertEquals(
         verdict,
@@ -21,6 +21,31 @@ describe("the fault injector `drive` passes a correct simulated cluster, and cat
         scenario.name,
       );
     }
+  });
+
+  it("the simulated cluster skips only the scenarios with disk faults or damaged files", async () => {
+    await using suite = await Suite.open(open({}), { seed: 1, damageFiles: true });
+    assertEquals(
+      selectScenarios().filter((one) => suite.whySkipped(one)),
+      selectScenarios(["disk-faults", "damaged-files"]),
+    );
+  });
+
+  it("a partition of the simulated cluster stops a writer's commits, in either direction", async () => {
+    const { failover: _, ...withoutFailover } = open({});
+    for (const fault of ["partition", "block-in", "block-out", "bridge"]) {
+      const { history } = await runOf(withoutFailover, `commit 2; ${fault} writer; wait 300`);
+      const began = history.findLastIndex(({ f }) => f === "partition");
+      const during = history.slice(began, history.findIndex(({ f }) => f === "heal"));
+      const pinned = during.filter(({ node }) => node === history[began]!.node);
+      assert(pinned.some(({ f }) => f === "txn"), fault);
+      assertEquals(pinned.filter(({ f, type }) => f === "txn" && type === "ok"), [], fault);
+    }
+  });
+
+  it("a power cut on all nodes of the simulated cluster also kills its writer", async () => {
+    const { exercised } = await runOf(open({}), "commit 2; cut-power all");
+    assert(exercised.includes("failover"));
   });
 
   it("the simulated cluster recovers a long log after a writer crash while an AZ is down", async () => {
@@ -38,7 +63,9 @@ describe("the fault injector `drive` passes a correct simulated cluster, and cat
       seen.add(op);
       return (handler as (fields: object) => unknown)(fields);
     }]);
-    for (const name of ["clone-backtracks", "old-writer-returns", "disks-wiped"]) {
+    for (
+      const name of ["clone-backtracks", "old-writer-returns", "disks-wiped", "partial-partition"]
+    ) {
       await resultOf(Object.fromEntries(spied), name);
     }
     assert(seen.size >= 13 && !isLine({ id: 1, op: "crash" }), [...seen].join());

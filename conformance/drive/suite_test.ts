@@ -36,7 +36,8 @@ describe("a fault scenario passes only if the fault was injected and the store k
 
   it("a scenario reports a mechanism, such as failover, as passed only if a run exercised it", async () => {
     const ok = () => ({ outcome: "ok", node: "a" }) as const;
-    const refusing = { ...majorityStore(), mark: ok, backtrack: failing };
+    const backtrack = () => ({ outcome: "unsupported" }) as const;
+    const refusing = { ...majorityStore(), mark: ok, backtrack };
     assertEquals((await resultOf(refusing, "random-backtracks")).verdict, "unknown");
     const { verdict, mechanisms } = await resultOf(
       { ...majorityStore(), writer: ok },

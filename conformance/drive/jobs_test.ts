@@ -1,0 +1,101 @@
+import { assertEquals, assertRejects } from "@std/assert";
+import { describe, it } from "@std/testing/bdd";
+import { temporaryFolder } from "../runtime/file_system.ts";
+import { majorityStore } from "../testing/stores.ts";
+import { runScenarios } from "./jobs.ts";
+import { AdapterError, type Hello } from "./protocol/protocol.ts";
+import type { Scenario } from "./scenarios/scenario.ts";
+
+const OPTIONS = { seed: 1, seconds: 0 };
+
+const scenarioOf = (step: string): Scenario => ({
+  name: step,
+  summary: "",
+  mechanisms: [],
+  steps: [step],
+});
+
+/**
+ * A shell adapter that stores nothing, and runs shell code before it answers a crash or a
+ * pause. Each instance adds a line to the file `log` in `folder` when it starts and when it ends.
+ */
+function program(folder: string, jobs: number, onCrash: string, onPause: string): string[] {
+  const hello: Hello = {
+    name: "shell",
+    nodes: [{ name: "a", az: "a" }],
+    capabilities: ["crash", "restart", "pause", "heal"],
+    tolerates: { down: "none", wiped: "none" },
+    clients: 1,
+    transactionSize: 1,
+    recoverySeconds: 30,
+    jobs,
+  };
+  const script = `cd "$1"; echo start >>log
+    while read -r line; do
+      id=\${line#*:}; id=\${id%%,*}; reads=
+      case $line in
+        *hello*) echo '${JSON.stringify({ id: 1, ...hello })}'; continue;;
+        *'"read"'*) reads='[]';;
+        *'"op":"crash"'*) ${onCrash};;
+        *'"op":"pause"'*) ${onPause};;
+      esac
+      echo "{\\"id\\":$id,\\"outcome\\":\\"ok\\",\\"reads\\":[$reads]}"
+    done
+    echo end >>log`;
+  return ["sh", "-c", script, "sh", folder];
+}
+
+const logOf = (folder: string) => Deno.readTextFileSync(`${folder}/log`).trim().split("\n").sort();
+
+describe("`drive` runs scenarios side by side, each on an instance of the adapter", () => {
+  const scenarios = ["crash all", "pause all", "clone v1 v2", "wait 0"].map(scenarioOf);
+  const names = scenarios.map(({ name }) => name);
+
+  it("results are reported in the order of the scenarios, even if the first ends last", async () => {
+    await using folder = await temporaryFolder();
+    const adapter = program(folder.path, 2, "until [ -e go ]; do sleep 0.02; done", ":");
+    const reported: string[] = [];
+    const { results } = await runScenarios(adapter, scenarios, {
+      ...OPTIONS,
+      // The first scenario cannot go on until another instance has reached the last one.
+      onProgress(name) {
+        if (name === "wait 0") Deno.writeTextFileSync(`${folder.path}/go`, "");
+      },
+      onResult: ({ name }) => reported.push(name),
+    });
+    assertEquals([reported, results.map(({ name }) => name)], [names, names]);
+    assertEquals(logOf(folder.path), ["end", "end", "start", "start"]);
+  });
+
+  it("`--jobs` overrides the adapter, and no instance starts for a skipped scenario", async () => {
+    await using folder = await temporaryFolder();
+    await runScenarios(program(folder.path, 1, ":", ":"), scenarios.slice(1), {
+      ...OPTIONS,
+      jobs: 8,
+    });
+    assertEquals(logOf(folder.path), ["end", "end", "start", "start"]);
+  });
+
+  it("an error of one instance of the adapter stops the others, and is the error reported", async () => {
+    await using folder = await temporaryFolder();
+    const onPause = "until [ -e go ]; do sleep 0.02; done; exit 7";
+    const adapter = program(folder.path, 2, "touch go; continue", onPause);
+    await assertRejects(
+      () => runScenarios(adapter, scenarios, OPTIONS),
+      AdapterError,
+      "exit code 7",
+    );
+    assertEquals(logOf(folder.path), ["end", "start", "start"]);
+  });
+
+  it("an adapter object has only one instance, whatever `--jobs` says", async () => {
+    const store = majorityStore();
+    let hellos = 0;
+    const hello = () => {
+      hellos++;
+      return store.hello();
+    };
+    await runScenarios({ ...store, hello }, scenarios, { ...OPTIONS, jobs: 4 });
+    assertEquals(hellos, 1);
+  });
+});

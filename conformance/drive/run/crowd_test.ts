@@ -1,0 +1,62 @@
+import { assertEquals } from "@std/assert";
+import { describe, it } from "@std/testing/bdd";
+import { setImmediate } from "node:timers/promises";
+import { majorityStore, runOf } from "../../testing/stores.ts";
+import type { Adapter } from "../protocol/protocol.ts";
+import { Crowd } from "./crowd.ts";
+
+/**
+ * The rules that a store violates if it commits nothing until `readyAt`, while another run is at work
+ * until `aloneAt`. The store may take 2000 to recover. Unit: milliseconds.
+ */
+async function rulesOfSlowStore(readyAt: number, aloneAt: number): Promise<string[]> {
+  let now = 0;
+  const crowd = new Crowd(() => now);
+  const other = await crowd.enter();
+  using seat = await crowd.enter();
+  const store = majorityStore();
+  const slow: Adapter = {
+    ...store,
+    tick({ ms }) {
+      if (now === aloneAt) other[Symbol.dispose]();
+      now += ms;
+      return { outcome: "ok" };
+    },
+    transact: (request) => now < readyAt ? { outcome: "failed" } : store.transact(request),
+  };
+  const { violated } = await runOf(slow, "commit 1", seat);
+  return violated.map(({ id }) => id);
+}
+
+describe("the load of runs side by side does not count as a stall of the store", () => {
+  it("a store that is slow beside another run gets its full time to recover once it is alone", async () => {
+    assertEquals(await rulesOfSlowStore(7500, 6000), []);
+  });
+
+  it("a store that is still stuck after its time to recover alone has stalled", async () => {
+    assertEquals(await rulesOfSlowStore(9000, 6000), ["store-makes-progress"]);
+    assertEquals(await rulesOfSlowStore(3000, 0), ["store-makes-progress"]);
+  });
+
+  it("no run starts while another run waits alone for its store", async () => {
+    const crowd = new Crowd();
+    const waiting = await crowd.enter();
+    waiting.claim();
+    const next = crowd.enter().then(() => "started");
+    assertEquals(await Promise.race([next, setImmediate("held back")]), "held back");
+    waiting[Symbol.dispose]();
+    assertEquals(await next, "started");
+  });
+
+  it("two runs that both wait for their stores do not wait for each other", async () => {
+    let now = 1;
+    const crowd = new Crowd(() => now);
+    using first = await crowd.enter();
+    using second = await crowd.enter();
+    first.claim();
+    now = 2;
+    second.claim();
+    now = 9;
+    assertEquals([first.claim(), second.claim()], [2, 1]);
+  });
+});
