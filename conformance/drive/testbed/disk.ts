@@ -4,6 +4,7 @@
  * @module
  */
 import { mkdirSync, rmSync, statfsSync, writeFileSync } from "node:fs";
+import { dirname } from "node:path";
 import { backingFileOf, shutDown } from "./shutdown.ts";
 import { StrictDevice } from "./strict_device.ts";
 import { shell, until } from "./system.ts";
@@ -41,7 +42,7 @@ export class Folder implements Disk {
 
   async load(template?: string): Promise<void> {
     await this.close();
-    mkdirSync(`${this.dir}/..`, { recursive: true });
+    mkdirSync(dirname(this.dir), { recursive: true });
     if (template === undefined) mkdirSync(this.dir, { recursive: true, mode: 0o700 });
     else await shell('cp -Rp "$1" "$2"', `${this.#home}/${template}`, this.dir);
     if (this.#owner !== undefined) await shell('chown -R "$1" "$2"', `${this.#owner}`, this.dir);
