@@ -6,21 +6,18 @@ import { assertEquals } from "@std/assert";
 import { assertCaught, assertPasses, resultsOf } from "../../../testing/adapters.ts";
 import { MISCONFIGURATIONS } from "./mod.ts";
 
-/** Together these send every request of the adapter, and inject every fault that is on by default. */
+/** With the next test, these send every request, and inject every fault that is on by default. */
 const SAMPLE = [
-  "replica-reads",
   "old-writer-returns",
   "paused-writer-wakes",
-  "backtrack-with-a-node-down",
   "writer-in-the-minority",
   "partial-partition",
   "writer-cannot-send",
-  "power-cut-under-load",
   "power-cut-after-mark",
   "power-cut-after-restore",
   "power-cut-after-repair",
   "disk-full",
-  "sync-fails",
+  "sync-fails-then-restart-and-power-cut",
 ];
 
 Deno.test("PostgreSQL passes a sample of the fault scenarios when it is configured safely", (t) =>
