@@ -4,10 +4,9 @@
  *
  * @module
  */
-import type { ShippedAdapters } from "./mod.ts";
 
 /** The shipped embedded stores by name. */
-export const EMBEDDED: ShippedAdapters = {
+export const EMBEDDED = {
   sqlite: {
     summary: "An embedded SQLite in WAL mode, with backups; needs nothing installed",
     load: () => import("./sqlite/mod.ts"),

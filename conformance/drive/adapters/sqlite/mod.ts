@@ -7,7 +7,7 @@
 import { closeSync, fsyncSync, openSync, readdirSync, rmSync } from "node:fs";
 import { backup, DatabaseSync } from "node:sqlite";
 import type { ListOperation } from "../../protocol/protocol.ts";
-import { defineStore, type Reads, type StoreDefinition } from "../../testbed/store.ts";
+import { defineStore, type Reads, Rejected, type StoreDefinition } from "../../testbed/store.ts";
 
 /** The unsafe settings that `--misconfig` can select. */
 export const MISCONFIGURATIONS: Readonly<Record<string, string>> = {
@@ -119,8 +119,17 @@ class Volumes {
     this.#syncFolder();
   }
 
+  /** Throws a {@link Rejected} if the backup cannot be read, so that a lost mark is a failure. */
   #openMark(volume: string, mark: string): DatabaseSync {
-    return new DatabaseSync(this.#path(volume, mark), { readOnly: true });
+    let database: DatabaseSync | undefined;
+    try {
+      database = new DatabaseSync(this.#path(volume, mark), { readOnly: true });
+      database.exec("SELECT count(*) FROM lists");
+      return database;
+    } catch (error) {
+      database?.close();
+      throw new Rejected(`cannot read the backup of ${mark}: ${(error as Error).message}`);
+    }
   }
 
   #path(...names: readonly string[]): string {
