@@ -201,7 +201,8 @@ export class Connection implements AsyncDisposable {
   }
 
   #assertPatient(request: Request, waited: number): void {
-    const limit = 2 * this.store.recoverySeconds;
+    // A reset may install a store, start it and create its tables, each as slowly as it recovers.
+    const limit = (request.op === "reset" ? 6 : 2) * this.store.recoverySeconds;
     if (waited <= limit * 1000) return;
     this.#onFault(
       `hangs: it has not answered this request in ${limit} s; flush after each reply, and ` +
