@@ -71,7 +71,9 @@ function chains(name: string, fault: string, what: string): Scenario[] {
       `${name}-then-restart-and-power-cut`,
       [ORDER],
       `The commits of processes that restart after ${what} survive a power cut.`,
-      `commit 5; ${fault} all; commit 5; crash all; heal all; ${end}`,
+      // The fault begins between commits. If it hits the file system's journal in the middle of
+      // one, the machine must restart, and that empties the cache.
+      `clients 0; commit 5; ${fault} all; clients 4; commit 5; crash all; heal all; ${end}`,
     ),
   ];
 }
