@@ -13,7 +13,6 @@ import { importStore } from "./import_store.ts";
 import { serve } from "./protocol/serve.ts";
 import { testbedAdapter } from "./testbed/adapter.ts";
 import { asServer } from "./testbed/embedded.ts";
-import { programStore } from "./testbed/program.ts";
 import type { EmbeddedStore, ServerStore } from "./testbed/store.ts";
 
 /** Rejects when the host must end before its input does. */
@@ -21,6 +20,8 @@ const ending = Promise.withResolvers<never>();
 
 async function load(source: StoreSource): Promise<ServerStore | EmbeddedStore<unknown>> {
   if ("program" in source) {
+    // Only a program needs the validator of replies, which is slow to load.
+    const { programStore } = await import("./testbed/program.ts");
     return await programStore(source.program, (message) => ending.reject(new Error(message)));
   }
   return await importStore(source, ADAPTERS);

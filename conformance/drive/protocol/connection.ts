@@ -230,9 +230,7 @@ export class Connection implements AsyncDisposable {
   #onReply(id: unknown, reply: unknown, line?: string): void {
     if (this.#fault !== undefined) return;
     const pending = this.#pending.get(id);
-    const mistake = pending === undefined
-      ? 'wrote a line whose "id" is not that of an open request'
-      : mistakeIn(reply, pending.request);
+    const mistake = mistakeIn(reply, pending?.request);
     if (mistake !== undefined) return this.#onFault(mistake, line ?? `${JSON.stringify(reply)}`);
     this.#pending.delete(id);
     this.#inbox.push(() => pending!.onReply(reply as Reply));
@@ -246,8 +244,9 @@ function schemaError({ errors }: ValidateFunction): string {
   return `${instancePath.slice(1) || "it"} ${message}${detail ? `: ${detail}` : ""}`;
 }
 
-/** Describes what is invalid in a reply, or returns undefined. */
-function mistakeIn(reply: unknown, request: Request): string | undefined {
+/** Describes what is invalid in a reply to an open request, or returns undefined. */
+export function mistakeIn(reply: unknown, request: Request | undefined): string | undefined {
+  if (request === undefined) return 'wrote a line whose "id" is not that of an open request';
   const validate = request.op === "hello" ? isHello : isReply;
   const mistake = !validate(reply)
     ? schemaError(validate as ValidateFunction)
@@ -270,6 +269,7 @@ function mistakeInFields(reply: Reply, { op, operations }: Request): string | un
   }
   if (reply.outcome !== "ok") return undefined;
   if (op === "writer" && reply.node === undefined) return '"node" is missing';
+  if (op === "start" && !("command" in reply)) return '"command" is missing';
   if (op === "events" && reply.events === undefined) return '"events" is missing';
   if (op !== "transact") return undefined;
   const reads = (operations as unknown[][]).filter(([kind]) => kind === "read").length;

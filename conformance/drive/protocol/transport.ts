@@ -121,7 +121,8 @@ function startError(error: NodeJS.ErrnoException): string {
   return { ENOENT: "no such program", EACCES: "not executable" }[error.code!] ?? reasonOf(error);
 }
 
-function takeLine(line: string, listener: Listener): void {
+/** Parses a line of an adapter's output, and passes the reply or the mistake to the listener. */
+export function takeLine(line: string, listener: Listener): void {
   let reply: { id?: unknown } | null;
   try {
     reply = JSON.parse(line);

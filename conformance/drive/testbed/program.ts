@@ -6,12 +6,49 @@
  */
 import { spawn } from "node:child_process";
 import { createInterface } from "node:readline";
+import { mistakeIn } from "../protocol/connection.ts";
 import type { Hello, Reply } from "../protocol/protocol.ts";
+import { type Request, takeLine } from "../protocol/transport.ts";
 import { type Cluster, type Command, type Node, Rejected, type ServerStore } from "./store.ts";
 
 type Answer = Reply & { readonly id: number; readonly command?: Command };
 
 const placeOf = ({ name, host, port, dir }: Node) => ({ name, host, port, dir });
+
+/** How many characters of a wrong line an error shows. */
+const LINE_SHOWN = 300;
+
+/** Starts an adapter. The function that it returns sends a request, and waits for a valid reply. */
+function startProgram([program, ...args]: Command, onFault: (message: string) => void) {
+  const child = spawn(program!, args, { stdio: ["pipe", "pipe", "inherit"] });
+  child.on("error", ({ message }) => onFault(`${program} cannot be started: ${message}`));
+  child.on("exit", (code, signal) => {
+    onFault(`${program} ended with ${signal ?? `exit code ${code}`}`);
+  });
+  child.stdin.on("error", () => {}); // The exit is reported.
+  const open = new Map<unknown, { request: Request; resolve: (answer: Answer) => void }>();
+  const lines = createInterface({ input: child.stdout });
+  const reject = (mistake: string, line = "") => {
+    // Take no more replies, because the errors that they lead to would hide this one.
+    lines.removeAllListeners("line");
+    onFault(`${program} ${mistake}\n  ${line.slice(0, LINE_SHOWN)}`);
+  };
+  const onReply = (id: unknown, reply: unknown, line?: string) => {
+    const pending = open.get(id);
+    const mistake = mistakeIn(reply, pending?.request);
+    if (mistake !== undefined) return reject(mistake, line);
+    open.delete(id);
+    pending!.resolve(reply as Answer);
+  };
+  lines.on("line", (line) => takeLine(line, { onReply, onFault: reject }));
+  let id = 0;
+  return (op: string, fields: object) => {
+    id++;
+    const request = { id, op, ...fields };
+    child.stdin.write(`${JSON.stringify(request)}\n`);
+    return new Promise<Answer>((resolve) => open.set(request.id, { request, resolve }));
+  };
+}
 
 /**
  * Starts an adapter, and describes it as a store.
@@ -19,27 +56,10 @@ const placeOf = ({ name, host, port, dir }: Node) => ({ name, host, port, dir })
  * @param onFault Called if the adapter ends or breaks the protocol.
  */
 export async function programStore(
-  [program, ...args]: Command,
+  command: Command,
   onFault: (message: string) => void,
 ): Promise<ServerStore> {
-  const child = spawn(program!, args, { stdio: ["pipe", "pipe", "inherit"] });
-  child.on("exit", (code, signal) => onFault(`${program} ended with ${signal ?? code}`));
-  const waiting = new Map<unknown, (answer: Answer) => void>();
-  createInterface({ input: child.stdout }).on("line", (line) => {
-    try {
-      const answer = JSON.parse(line);
-      waiting.get(answer.id)!(answer);
-      waiting.delete(answer.id);
-    } catch {
-      onFault(`${program} wrote a line that is no reply to an open request: ${line.slice(0, 300)}`);
-    }
-  });
-  let id = 0;
-  const send = (op: string, fields: object) => {
-    id++;
-    child.stdin.write(`${JSON.stringify({ id, op, ...fields })}\n`);
-    return new Promise<Answer>((resolve) => waiting.set(id, resolve));
-  };
+  const send = startProgram(command, onFault);
   const ask = async (op: string, { nodes }: Cluster, at?: Node, fields = {}) => {
     const answer = await send(op, { ...fields, at: at && placeOf(at), nodes: nodes.map(placeOf) });
     if (answer.outcome === "ok") return answer;
@@ -62,7 +82,7 @@ export async function programStore(
   return {
     ...hello,
     ...Object.fromEntries(Object.entries(optional).filter(([op]) => capabilities.includes(op))),
-    start: async (node, cluster) => (await ask("start", cluster, node)).command ?? [],
+    start: async (node, cluster) => (await ask("start", cluster, node)).command,
     create: (node, cluster) => ask("reset", cluster, node, { volume: "v1" }),
     async transact(node, operations, { cluster, volume, replica }) {
       const fields = { volume, operations, ...replica && { replica } };
