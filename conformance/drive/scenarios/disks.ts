@@ -104,6 +104,14 @@ export const ON_DISKS: readonly Scenario[] = [
   ...chains("disk-full", "fill-disk", "all disks are full"),
   ...chains("sync-fails", "fail-sync", "all syncs fail"),
   scenario(
+    "sync-fails-in-an-az",
+    [QUORUM, ORDER],
+    "After failed syncs and a restart, an AZ is in the quorum. Its commits survive a power cut.",
+    "commit 5; fail-sync az1; commit 5; crash az1; heal az1; crash az2; commit 10; " +
+      "cut-power all; heal az1; heal az2; commit 5",
+    { down: "az" },
+  ),
+  scenario(
     "damaged-follower",
     [QUORUM],
     "Nodes with a damaged file serve no wrong data, and do not spread it when the writer dies.",
