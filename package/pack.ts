@@ -38,6 +38,7 @@ const npmManifest = {
     }]),
   ),
   dependencies: versionsOf(
+    "@nats-io/transport-node",
     "ajv",
     "elkjs",
     "esbuild",

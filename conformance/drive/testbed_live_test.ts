@@ -170,7 +170,9 @@ Deno.test("as an ordinary user, etcd passes crashes and partitions, and power cu
     const places = { CLONE: fileURLToPath(ROOT), DENO: Deno.execPath(), CACHE: denoDir };
     const only = "writer-crashes,old-writer-returns,partial-partition,power-cut-under-load";
     const script = ["--mount", "sh", "-ec", AS_USER, folder, "drive", "etcd", "--only", only];
-    const { success, stdout, stderr } = await runToEnd("unshare", script, { env: { ...Deno.env.toObject(), ...places } });
+    const { success, stdout, stderr } = await runToEnd("unshare", script, {
+      env: { ...Deno.env.toObject(), ...places },
+    });
     assert(success, stdout + stderr);
     assertEquals(
       stdout.match(/^ {2}(passed|skipped)/gm)?.join(""),

@@ -34,6 +34,10 @@ export const ADAPTERS: ShippedAdapters = {
     summary: "Three etcd members (Debian's etcd-server)",
     load: () => import("./etcd/mod.ts"),
   },
+  nats: {
+    summary: "A NATS JetStream stream on three servers (nats-server 2.10 or newer)",
+    load: () => import("./nats/mod.ts"),
+  },
   ...EMBEDDED,
   qcow2: {
     summary: "Disk images with overlays and snapshots (Debian's qemu-utils)",

@@ -1,0 +1,80 @@
+/**
+ * NATS JetStream on the testbed: one stream on three servers in three availability zones. The
+ * stream's leader is the writer.
+ *
+ * @module
+ */
+import { writeFileSync } from "node:fs";
+import { runToEnd } from "../../../runtime/processes.ts";
+import { AdapterError } from "../../protocol/protocol.ts";
+import { defineStore, type Node, type StoreDefinition } from "../../testbed/store.ts";
+import { createStream, leaderOf, stepDown, transact } from "./client.ts";
+
+/** The unsafe settings that `--misconfig` can select. */
+export const MISCONFIGURATIONS: Readonly<Record<string, string>> = {
+  "default-sync": "Without `sync_interval: always`, a server syncs only every two minutes.",
+  "memory-stream": "The stream is kept in memory, so it is lost when all servers stop.",
+};
+
+/** `findings/nats_loses_messages_acknowledged_after_a_failed_sync.sh` shows this loss. */
+const AFTER_FAILED_SYNC =
+  "After a failed sync, a restarted server reads its Raft log from the kernel's cache, and appends " +
+  "after an entry that never reaches the disk. After a power cut it lacks messages that it has " +
+  "acknowledged, and can elect a leader without them.";
+
+/** Defines the store. Throws an {@link AdapterError} if nats-server is missing or too old. */
+export async function open({ misconfig }: { misconfig?: string }): Promise<StoreDefinition> {
+  const version = await serverVersion();
+  const syncsAlways = misconfig !== "default-sync";
+  const storage = misconfig === "memory-stream" ? "memory" : "file";
+  return defineStore({
+    name: `NATS ${version}`,
+    nodes: 3,
+    // NATS reports a wiped server as current too early, so the end of a repair cannot be known.
+    tolerates: { down: "az", wiped: "none" },
+    knownFailures: {
+      "sync-fails-in-an-az": AFTER_FAILED_SYNC,
+      "random-disk-faults": AFTER_FAILED_SYNC,
+    },
+    transactionSize: 1,
+    // An election begins after 4 to 9 s without a leader, and no setting shortens that.
+    recoverySeconds: 40,
+    install: (node, { nodes }) =>
+      writeFileSync(`${node.dir}/nats.conf`, configuration(node, nodes, syncsAlways)),
+    start: () => ["nats-server", "--config", "nats.conf"],
+    create: (node) => createStream(node, storage),
+    transact: (node, [operation]) => transact(node, operation!),
+    writer: (node) =>
+      leaderOf(node).catch(async (error) => {
+        // Create a lost stream again, as an application would. Reads then show what was lost.
+        if (error.message === "stream not found") await createStream(node, storage);
+        throw error;
+      }),
+    failover: ({ nodes }) => stepDown(nodes.find((node) => node.isHealthy) ?? nodes[0]!),
+  });
+}
+
+/** Returns the version of nats-server, which must have `sync_interval`. */
+async function serverVersion(): Promise<string> {
+  const version = /v(\d\S*)/.exec((await runToEnd("nats-server", ["--version"])).stdout)?.[1];
+  if (version && version.localeCompare("2.10", "en", { numeric: true }) >= 0) return version;
+  throw new AdapterError(
+    `found ${version ? `nats-server ${version}` : "no nats-server"}: install version 2.10 or ` +
+      "newer (on Debian 13: apt-get install nats-server)",
+  );
+}
+
+function configuration(node: Node, nodes: readonly Node[], syncsAlways: boolean): string {
+  const routeTo = ({ host, port }: Node) => `${host}:${port + 1}`;
+  return JSON.stringify({
+    server_name: node.name,
+    listen: `${node.host}:${node.port}`,
+    jetstream: { store_dir: node.dir, ...syncsAlways && { sync_interval: "always" } },
+    cluster: {
+      name: "redoubt",
+      listen: routeTo(node),
+      // A server counts its routes to learn the size of a new cluster, so they include its own.
+      routes: nodes.map((peer) => `nats://${routeTo(peer)}`),
+    },
+  });
+}
