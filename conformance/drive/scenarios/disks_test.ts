@@ -65,6 +65,7 @@ describe("the disk-fault scenarios let a store reject commits or give up, but no
     assertEquals(Object.keys(await notPassed({ onDiskFault: "builds-on-it" }, "disk-faults")), [
       "disk-full-then-restart-and-power-cut",
       "sync-fails-then-restart-and-power-cut",
+      "sync-fails-in-an-az",
     ]);
   });
 
