@@ -122,7 +122,7 @@ function verdictWord(verdict: DriveVerdict, style: Style): string {
 
 function detailOf({ failure, reason, runs, commits }: ReportedScenario): string {
   const size = `${runs > 1 ? `${countOf(runs, "run")}, ` : ""}${countOf(commits, "commit")}`;
-  return printable(failure?.rules[0] ?? reason ?? size);
+  return printable(failure?.rules[0] ?? reason?.split("\n")[0] ?? size);
 }
 
 /** One scenario in one line. */

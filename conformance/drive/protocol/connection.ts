@@ -64,6 +64,11 @@ interface Pending {
 /** A connection to an adapter that has answered `hello`. */
 export class Connection implements AsyncDisposable {
   store = { ...HELLO_DEFAULTS, capabilities: [] } as unknown as Store;
+  /**
+   * Called before the adapter is accused of hanging. Holds other runs back, and returns when one
+   * last loaded the machine. Unit: milliseconds of real time.
+   */
+  claimMachine: () => number = () => -Infinity;
   readonly #transport: Transport;
   readonly #signal: AbortSignal | undefined;
   /** The unanswered requests, in the order of their ids. */
@@ -204,6 +209,7 @@ export class Connection implements AsyncDisposable {
     // A reset may install a store, start it and create its tables, each as slowly as it recovers.
     const limit = (request.op === "reset" ? 6 : 2) * this.store.recoverySeconds;
     if (waited <= limit * 1000) return;
+    if (performance.now() - this.claimMachine() <= limit * 1000) return;
     this.#onFault(
       `hangs: it has not answered this request in ${limit} s; flush after each reply, and ` +
         'answer "unknown" if the store does not respond',

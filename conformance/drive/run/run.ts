@@ -56,6 +56,7 @@ export class Run {
    */
   async execute(connection: Connection, wantsEvents: boolean, seat: Seat = ALONE): Promise<void> {
     const { seed, steps } = this.plan;
+    connection.claimMachine = () => seat.claim();
     const events = wantsEvents && connection.can("events");
     const reset = await connection.call("reset", {
       volume: FIRST_VOLUME,
