@@ -14,6 +14,7 @@ async function assertEnds(broken: string, how: string, lastLine: string, shown =
   await inTempFolder(async (folder) => {
     await Deno.mkdir(`${folder}/.ci`);
     await Deno.copyFile(new URL("../run", import.meta.url), `${folder}/.ci/run`);
+    await Deno.writeTextFile(`${folder}/.ci/nats_server`, '#!/bin/sh\nmkdir "$1"', { mode: 0o755 });
     for (const name of ["npx", "apt-get", "micromamba", "parallel"]) {
       await Deno.writeTextFile(`${folder}/${name}`, STAND_IN, { mode: 0o755 });
     }
