@@ -20,5 +20,5 @@ const ours = theirs.replace("power-loss", "all-nodes-crash");
 const usages = await measure([
   [HERE, ["drive", "etcd", "--only", ours]],
   [other, ["drive", "etcd", "--only", theirs]],
-], 2);
+], 1);
 console.log(`drive etcd, ${scenarios.length} scenarios: ${formatUsages(usages)}`);

@@ -7,7 +7,8 @@
 import { Console } from "node:console";
 import process from "node:process";
 import { stripVTControlCharacters } from "node:util";
-import { ADAPTERS } from "./adapters/mod.ts";
+import { EMBEDDED } from "./adapters/embedded.ts";
+import { SERVERS } from "./adapters/servers.ts";
 import type { HostTask, StoreSource } from "./host_task.ts";
 import { importStore } from "./import_store.ts";
 import { serve } from "./protocol/serve.ts";
@@ -24,7 +25,7 @@ async function load(source: StoreSource): Promise<ServerStore | EmbeddedStore<un
     const { programStore } = await import("./testbed/program.ts");
     return await programStore(source.program, (message) => ending.reject(new Error(message)));
   }
-  return await importStore(source, ADAPTERS);
+  return await importStore(source, { ...EMBEDDED, ...SERVERS });
 }
 
 async function perform(task: HostTask, write: (text: string) => void): Promise<void> {

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { ShippedAdapters } from "./adapters/mod.ts";
+import type { ShippedAdapters } from "./adapters/shipped.ts";
 import type { StoreModule } from "./host_task.ts";
 import { isStoreDefinition, type StoreDefinition } from "./testbed/store.ts";
 

@@ -4,9 +4,10 @@
  *
  * @module
  */
+import type { ShippedAdapters } from "./shipped.ts";
 
 /** The shipped embedded stores by name. */
-export const EMBEDDED = {
+export const EMBEDDED: ShippedAdapters = {
   sqlite: {
     summary: "An embedded SQLite in WAL mode, with backups; needs nothing installed",
     load: () => import("./sqlite/mod.ts"),

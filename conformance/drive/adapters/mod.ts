@@ -4,21 +4,9 @@
  * @module
  */
 import type { Adapter } from "../protocol/protocol.ts";
-import type { Eventually, StoreDefinition } from "../testbed/store.ts";
 import { EMBEDDED } from "./embedded.ts";
-
-/** What the module of an adapter exports. */
-export interface AdapterModule {
-  /** Unsafe settings by name, each in one sentence. The suite must catch every one. */
-  readonly MISCONFIGURATIONS: Readonly<Record<string, string>>;
-  /** Makes the adapter or defines the store, safe or with one of the misconfigurations. */
-  readonly open: (options: { misconfig?: string }) => Eventually<Adapter | StoreDefinition>;
-}
-
-/** Adapters by name, each with a summary. */
-export type ShippedAdapters = Readonly<
-  Record<string, { readonly summary: string; readonly load: () => Promise<AdapterModule> }>
->;
+import { SERVERS } from "./servers.ts";
+import type { ShippedAdapters } from "./shipped.ts";
 
 /** All adapters that ship. */
 export const ADAPTERS: ShippedAdapters = {
@@ -26,19 +14,8 @@ export const ADAPTERS: ShippedAdapters = {
     summary: "The simulated cluster of the model, in virtual time; needs nothing installed",
     load: () => import("./model/mod.ts"),
   },
-  postgres: {
-    summary: "Six PostgreSQL servers with quorum commit and backups (Debian's postgresql)",
-    load: () => import("./postgres/mod.ts"),
-  },
-  etcd: {
-    summary: "Three etcd members (Debian's etcd-server)",
-    load: () => import("./etcd/mod.ts"),
-  },
-  nats: {
-    summary: "A NATS JetStream stream on three servers (nats-server 2.10 or newer)",
-    load: () => import("./nats/mod.ts"),
-  },
   ...EMBEDDED,
+  ...SERVERS,
   qcow2: {
     summary: "Disk images with overlays and snapshots (Debian's qemu-utils)",
     load: () => import("./qcow2.ts"),

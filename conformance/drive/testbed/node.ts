@@ -16,7 +16,7 @@ import type { Machine } from "./testbed.ts";
 
 /** How long `start` waits for a server that neither listens on its port nor exits. */
 const START_MS = 2000;
-const POLL_MS = 10;
+const POLL_MS = 20;
 
 /** How many lines of a node's log an error quotes, and how many characters of each. */
 const LOG_LINES = 6;

@@ -58,7 +58,7 @@ export async function shell(script: string, ...args: readonly string[]): Promise
   return stdout;
 }
 
-const POLL_MS = 2;
+const POLL_MS = 4;
 const KERNEL_SECONDS = 30;
 
 /** Waits for the kernel; `what` completes "the testbed waited for ...". */

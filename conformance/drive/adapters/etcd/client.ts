@@ -6,8 +6,8 @@
  *
  * @module
  */
-import { type IncomingMessage, request } from "node:http";
-import { json } from "node:stream/consumers";
+import { Buffer } from "node:buffer";
+import { connect } from "node:net";
 import type { ListOperation } from "../../protocol/protocol.ts";
 import type { Cluster, Node, Reads } from "../../testbed/store.ts";
 
@@ -39,16 +39,27 @@ export async function call<Answer>(
   body = {},
   signal = AbortSignal.timeout(CALL_MS),
 ): Promise<Answer> {
-  // Avoid `fetch`, which may use the user's HTTP proxy. Avoid keep-alive too: Deno resends an
-  // aborted request on a reused connection, and etcd would put the key twice.
-  const response = await new Promise<IncomingMessage>((resolve, reject) => {
-    request(`http://${host}:${port}/v3/${path}`, { method: "POST", agent: false, signal }, resolve)
-      .on("error", () => reject(new Error(signal.aborted ? "time-out" : "no connection")))
-      .end(JSON.stringify(body));
+  const text = JSON.stringify(body);
+  const request = `POST /v3/${path} HTTP/1.0\r\nContent-Length: ${text.length}\r\n\r\n${text}`;
+  const [head = "", answer] = (await exchange(host, port, request, signal)).split("\r\n\r\n");
+  if (!answer) throw new Error(signal.aborted ? "time-out" : "no connection");
+  if (!/^\S+ 200 /.test(head)) throw new Error(JSON.parse(answer).message);
+  return JSON.parse(answer);
+}
+
+/**
+ * Sends a request on a new connection, and returns all that arrives. Deno's HTTP clients may send a
+ * request again when a connection breaks, and etcd would then put the key twice.
+ */
+function exchange(host: string, port: number, request: string, signal: AbortSignal) {
+  return new Promise<string>((resolve) => {
+    const chunks: Buffer[] = [];
+    const socket = connect({ host, port, signal })
+      .on("data", (chunk: Buffer) => chunks.push(chunk))
+      .on("error", () => resolve(""))
+      .on("close", () => resolve(Buffer.concat(chunks).toString()));
+    socket.write(request);
   });
-  const answer = await json(response);
-  if (response.statusCode !== 200) throw new Error((answer as Error).message);
-  return answer as Answer;
 }
 
 /** Returns the first healthy member that reports being the leader. */
