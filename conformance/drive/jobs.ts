@@ -39,7 +39,7 @@ export async function runScenarios(
   const applicable = scenarios.filter((one) => first.whySkipped(one) === undefined);
   const seconds = secondsOfEach(applicable, options.seconds);
   const jobs = "hello" in subject ? 1 : Math.min(options.jobs ?? store.jobs, applicable.length);
-  const queue = scenarios.entries();
+  const queue = (jobs > 1 ? longFirst(scenarios) : [...scenarios.entries()]).values();
   const results: ScenarioResult[] = [];
   let reported = 0;
   const work = async (opening: Suite | Promise<Suite>) => {
@@ -55,4 +55,16 @@ export async function runScenarios(
   );
   failure.signal.throwIfAborted();
   return { store, results };
+}
+
+/** The number of steps from which a schedule counts as long. */
+const LONG_SCHEDULE = 16;
+
+/**
+ * Moves the long schedules to the front, with their indexes, so that none runs alone at the end. The
+ * others keep their order, in which their results are due.
+ */
+function longFirst(scenarios: readonly Scenario[]): [number, Scenario][] {
+  const isLong = ({ steps = [] }: Scenario) => steps.length >= LONG_SCHEDULE;
+  return [...scenarios.entries()].sort(([, a], [, b]) => Number(isLong(b)) - Number(isLong(a)));
 }

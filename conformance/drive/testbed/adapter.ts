@@ -21,12 +21,15 @@ import { type Eventually, Rejected, type ServerStore } from "./store.ts";
 import { Testbed, type TestbedOptions, unavailableFaults } from "./testbed.ts";
 
 /** Runs wait most of the time, so each core can serve this many nodes, in at most four runs. */
-const NODES_PER_CORE = 12;
+const NODES_PER_CORE = 9;
 const RUNS_PER_CORE = 4;
 /** More runs than this gain little, and each holds the images of its disks in memory. */
 const MAX_RUNS = 16;
 
 const RETRY_MS = 25;
+
+/** The least time between two searches for the writer that failed transactions cause. */
+const LOOKUP_MS = 100;
 
 /** Makes the adapter. The testbed is built by the first `reset`. */
 export function testbedAdapter(store: ServerStore, options: TestbedOptions): Adapter {
@@ -112,7 +115,7 @@ class Driver {
   #testbed: Promise<Testbed> | undefined;
   /** The node that was last seen as the writer. */
   #writer: TestbedNode | undefined;
-  #lookup: Promise<void> | undefined;
+  #isLooking = false;
   /** The store's operator does one thing at a time. */
   #actions: Promise<unknown> = Promise.resolve();
   #turn = 0;
@@ -204,31 +207,32 @@ class Driver {
 
   /** Answers with the last known writer while the store names none. */
   async writer(): Promise<Reply> {
-    await this.#lookup;
-    await this.#findWriter();
+    await this.#askForWriter();
     const [only] = this.cluster.nodes.length === 1 ? this.cluster.nodes : [];
     const node = this.#writer ?? only;
     return node ? { outcome: "ok", node: node.name } : { outcome: "failed", error: "no writer" };
   }
 
-  /** Asks one node who the writer is, unless such a question is open. Never rejects. */
-  #findWriter(): Promise<void> {
+  /** Asks one node who the writer is. Never rejects. */
+  async #askForWriter(): Promise<void> {
     const { cluster } = this;
-    const ask = async () => {
-      const limit = this.#limits.transaction;
-      const name = await within(limit, () => this.#store.writer?.(this.#anyNode(), cluster));
-      const node = cluster.nodes.find((one) => one.name === name);
-      if (node !== undefined && cluster === this.cluster) this.#writer = node;
-    };
-    this.#lookup ??= ask().catch(() => {}).finally(() => {
-      this.#lookup = undefined;
-    });
-    return this.#lookup;
+    const ask = () => this.#store.writer?.(this.#anyNode(), cluster);
+    const name = await within(this.#limits.transaction, ask).catch(() => undefined);
+    const node = cluster.nodes.find((one) => one.name === name);
+    if (node !== undefined && cluster === this.cluster) this.#writer = node;
+  }
+
+  /** Looks for the writer in the background, after a transaction has failed. */
+  async #findWriter(): Promise<void> {
+    if (this.#isLooking) return;
+    this.#isLooking = true;
+    await Promise.all([this.#askForWriter(), sleep(LOOKUP_MS)]);
+    this.#isLooking = false;
   }
 
   async failOver(): Promise<Reply> {
     const reply = await this.act((cluster) => this.#store.failover!(cluster));
-    await this.writer();
+    if (reply.outcome !== "failed") await this.#askForWriter();
     return reply;
   }
 

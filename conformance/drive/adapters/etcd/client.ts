@@ -31,6 +31,7 @@ interface Transaction {
 }
 
 const CALL_MS = 1000;
+const STATUS_MS = 300;
 
 /** Asks a member. Rejects unless the call succeeds before the signal, by default in a second. */
 export async function call<Answer>(
@@ -54,10 +55,14 @@ export async function call<Answer>(
 function exchange(host: string, port: number, request: string, signal: AbortSignal) {
   return new Promise<string>((resolve) => {
     const chunks: Buffer[] = [];
-    const socket = connect({ host, port, signal })
+    const socket = connect({ host, port })
       .on("data", (chunk: Buffer) => chunks.push(chunk))
       .on("error", () => resolve(""))
       .on("close", () => resolve(Buffer.concat(chunks).toString()));
+    signal.addEventListener("abort", () => {
+      resolve("");
+      socket.destroy();
+    });
     socket.write(request);
   });
 }
@@ -65,7 +70,9 @@ function exchange(host: string, port: number, request: string, signal: AbortSign
 /** Returns the first healthy member that reports being the leader. */
 export function leaderOf({ nodes }: Cluster): Promise<Node> {
   const claims = nodes.filter((node) => node.isHealthy).map(async (node) => {
-    const { leader, header } = await call<Status>(node, "maintenance/status");
+    // A member that has restarted without a majority answers nothing.
+    const signal = AbortSignal.timeout(STATUS_MS);
+    const { leader, header } = await call<Status>(node, "maintenance/status", {}, signal);
     return leader === header.member_id ? node : Promise.reject();
   });
   return Promise.any(claims).catch(() => Promise.reject(new Error("there is no leader")));
