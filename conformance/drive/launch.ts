@@ -15,8 +15,14 @@ import type { FileSystem } from "./testbed/disk.ts";
 import type { Command, StoreDefinition } from "./testbed/store.ts";
 import { type Isolation, missingTools, NAMESPACE_TOOLS } from "./testbed/system.ts";
 
-/** When process 1 of a PID namespace ends, the kernel ends all that the testbed has made. */
-const UNSHARE = "unshare --mount --net --pid --fork --kill-child --mount-proc".split(" ");
+/**
+ * When `drive` dies, so does process 1 of the PID namespace, even if the store's client is blocked.
+ * The kernel then ends all that the testbed has made.
+ */
+const UNSHARE =
+  "setpriv --pdeathsig=KILL unshare --mount --net --pid --fork --kill-child --mount-proc".split(
+    " ",
+  );
 
 /** Process 1 is a shell, because it must reap orphans. The testbed has no route to a proxy. */
 const INIT = ["sh", "-c", 'NO_PROXY="*" no_proxy="*" "$@"; exit $?', "init"];

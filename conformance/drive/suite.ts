@@ -7,6 +7,7 @@ import { mkdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { Random } from "../../checker/mod.ts";
 import type { FileReport } from "../check/report.ts";
+import { unknownName } from "../cli/command.ts";
 import { temporaryFolder } from "../runtime/file_system.ts";
 import type { StoreSource } from "./host_task.ts";
 import { testbedCommand } from "./launch.ts";
@@ -19,6 +20,7 @@ import { AdapterError } from "./protocol/protocol.ts";
 import { draw, schedulesOf } from "./scenarios/random.ts";
 import { type Plan, Run } from "./run/run.ts";
 import { type Mechanism, type Scenario, whySkipped } from "./scenarios/scenario.ts";
+import { SCENARIOS } from "./scenarios/select.ts";
 import { type Shrunk, shrunk } from "./shrink.ts";
 
 /** The default total duration of the random scenarios. Unit: seconds. */
@@ -153,7 +155,11 @@ export class Suite implements AsyncDisposable {
     try {
       const connection = await Connection.open(group.target, options.signal);
       if (!options.damageFiles) connection.withhold("damage", "off unless --damage-files is given");
-      return new Suite(connection, options, scratch, group);
+      const names = SCENARIOS.map(({ name }) => name);
+      const wrong = Object.keys(connection.store.knownFailures).find((one) => !names.includes(one));
+      if (wrong === undefined) return new Suite(connection, options, scratch, group);
+      await connection[Symbol.asyncDispose]();
+      throw new AdapterError(`in knownFailures, ${unknownName("scenario", wrong, names).message}`);
     } catch (error) {
       await scratch[Symbol.asyncDispose]();
       throw error;

@@ -106,3 +106,8 @@ it("`scenarioSteps` turns passing, skipped and failing scenarios into matching t
     "No scenario",
   );
 });
+
+it("a misspelt scenario among a store's known failures is rejected, with a suggestion", async () => {
+  const store = majorityStore({ knownFailures: { "az-dwon": "a typo" } });
+  await assertRejects(() => resultOf(store, "az-down"), Error, "did you mean az-down");
+});

@@ -1,6 +1,6 @@
 /** Tests the testbed on the real kernel. Needs root, so only `deno task test:live` runs it. */
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
-import { closeSync, mkdirSync, openSync } from "node:fs";
+import { closeSync, existsSync, mkdirSync, openSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { ROOT } from "../cli/installation.ts";
 import { runToEnd } from "../runtime/processes.ts";
@@ -77,7 +77,7 @@ Deno.test("a partition of the testbed drops exactly the packets in the direction
   }
 });
 
-Deno.test("a store on the testbed does not run as root, with namespaces or without", async () => {
+Deno.test("a store on the testbed is `nobody` and cannot tune the kernel, with namespaces or without", async () => {
   const command = await probeCommand();
   const plain = command.slice(command.indexOf(Deno.execPath()))
     .map((word) => word.replace('"isolation":"root"', '"isolation":"none"'));
@@ -88,7 +88,7 @@ Deno.test("a store on the testbed does not run as root, with namespaces or witho
       await bed.ask(fault, { node: "n1" });
       await bed.ask(remedy, { node: "n1" });
     }
-    assertEquals((await bed.read(PROBES.user)).reads, [[65534]]);
+    assertEquals((await bed.read(PROBES.user)).reads, [[65534, 0]]);
   }
 });
 
@@ -157,6 +157,18 @@ for (const victim of ["`drive`", "`drive` and its testbed"]) {
     await until("the testbed to vanish", async () => (await tracesOf(temp.folder)).length === 0);
   });
 }
+
+Deno.test("the testbed ends after SIGKILL of `drive` even if the store's client is blocked", async () => {
+  await using temp = await emptyTempFolder();
+  const probes = new URL("testbed/testing/probe.ts", import.meta.url);
+  Deno.writeTextFileSync(`${temp.folder}/store.ts`, `export { blocking } from "${probes}";`);
+  const args = ["run", "-A", CLI, "drive", `${temp.folder}/store.ts`, "--only", "all-nodes-crash"];
+  const drive = new Deno.Command(Deno.execPath(), { args, cwd: temp.folder }).spawn();
+  await until("the client to block", () => existsSync(`${temp.folder}/blocked`));
+  drive.kill("SIGKILL");
+  await drive.status;
+  await until("the testbed to vanish", async () => (await tracesOf(temp.folder)).length === 0);
+});
 
 /** Shows the clone, Deno and its cache in the folder `$0`, and runs a command there as `nobody`. */
 const AS_USER = `cd "$0"; chmod 777 .; mkdir clone cache; touch deno

@@ -36,6 +36,7 @@ const FILES: Readonly<Record<string, string>> = {
     include: ["test"],
   }),
   "run.trace": Deno.readTextFileSync("docs/examples/first_broken.trace"),
+  "src/store.mts": Deno.readTextFileSync("docs/examples/log_file_store.ts"),
   "src/own.ts": Deno.readTextFileSync("docs/examples/own_invariants.ts"),
   "test/own.mts": Deno.readTextFileSync("docs/examples/own_invariants.ts"),
   "test/types.mts": `
@@ -202,4 +203,14 @@ async function testHeavyCommands(t: Deno.TestContext, sh: Shell): Promise<void> 
       await sh(`${NPX} drive postgres --only writer-crashes`);
     },
   );
+  for (const redoubt of [NPX, DENO_RUN]) {
+    await t.step(
+      `\`${redoubt} drive\` catches a user's embedded store that never syncs`,
+      async () => {
+        const line =
+          `${redoubt} drive src/store.mts --only power-cut-after-first-commit --seconds 0`;
+        assertStringIncludes(await sh(line, 1), "commit-is-never-lost");
+      },
+    );
+  }
 }

@@ -39,7 +39,7 @@ function unlessGone<T>(action: () => T): T | undefined {
 
 /**
  * The processes in a node's network namespace, daemons included. Each program has a user namespace
- * in which it is `nobody` without capabilities, but can read what the testbed's user can.
+ * in which it is `nobody` without capabilities, but has the file access of the testbed's user.
  */
 export class NamespaceProcesses implements Processes {
   readonly #namespace: string;

@@ -21,6 +21,7 @@ export const PATH = `${process.env.PATH}:/usr/sbin:/sbin`;
 const PACKAGES = {
   unshare: "util-linux",
   nsenter: "util-linux",
+  setpriv: "util-linux",
   mount: "mount",
   ip: "iproute2",
   nft: "nftables",
@@ -35,7 +36,7 @@ const PACKAGES = {
 export type Tool = keyof typeof PACKAGES;
 
 /** The programs without which the testbed makes no namespaces. */
-export const NAMESPACE_TOOLS: readonly Tool[] = ["unshare", "nsenter", "mount", "ip"];
+export const NAMESPACE_TOOLS: readonly Tool[] = ["unshare", "nsenter", "setpriv", "mount", "ip"];
 
 /** Names the programs that are not installed, with their packages; undefined if all are. */
 export function missingTools(tools: readonly Tool[], path = PATH): string | undefined {

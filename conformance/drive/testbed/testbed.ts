@@ -84,9 +84,14 @@ export class Testbed {
     }
     // Only `devices` is shared, with the namespaces that nbdfuse runs in.
     const script = `mount -t tmpfs testbed "$1"; mkdir "$1/disks" "$1/devices"
-      mount -t tmpfs testbed "$1/disks"; mount -t tmpfs --make-shared testbed "$1/devices"
-      mount -t tmpfs testbed /dev/shm`;
+      mount -t tmpfs testbed "$1/disks"; mount -t tmpfs --make-shared testbed "$1/devices"`;
     await shell(script, home);
+    // Killed servers leave their shared memory behind.
+    if (!home.startsWith("/dev/shm/")) await shell("mount -t tmpfs testbed /dev/shm");
+    // Outside its user namespace the store has root's id, which would let it tune the kernel.
+    if (options.isolation === "root") {
+      await shell("mount --bind -o ro /proc/sys /proc/sys; mount --bind -o ro /sys /sys");
+    }
     return new Testbed(options, home, await Network.create(home));
   }
 

@@ -32,7 +32,8 @@ export async function open({ misconfig }: { misconfig?: string }): Promise<Store
     nodes: 3,
     // NATS reports a wiped server as current too early, so the end of a repair cannot be known.
     tolerates: { down: "az", wiped: "none" },
-    knownFailures: {
+    // An unsafe setting loses commits for its own reason, which must not pass as the known one.
+    knownFailures: misconfig ? {} : {
       "sync-fails-in-an-az": AFTER_FAILED_SYNC,
       "random-disk-faults": AFTER_FAILED_SYNC,
     },

@@ -24,7 +24,8 @@ export function open({ misconfig }: { misconfig?: string }): StoreDefinition {
   const synchronous = misconfig === "synchronous-normal" ? "NORMAL" : "FULL";
   return defineStore({
     name: `SQLite ${version()}`,
-    knownFailures: {
+    // An unsafe setting loses commits for its own reason, which must not pass as the known one.
+    knownFailures: misconfig ? {} : {
       "sync-fails-then-restart-and-power-cut": AFTER_FAILED_SYNC,
       "random-disk-faults": AFTER_FAILED_SYNC,
     },

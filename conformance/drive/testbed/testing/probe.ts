@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { execSync } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
 import { sleep } from "../../../runtime/processes.ts";
 import { type Cluster, defineStore, type Node, type StoreDefinition } from "../store.ts";
@@ -58,7 +59,7 @@ export const probe: StoreDefinition = defineStore({
     const [, key] = operations[0]!;
     if (key === PROBES.packets) return [await packets(cluster)];
     const scripts: Record<number, string> = {
-      [PROBES.user]: "id -u",
+      [PROBES.user]: "id -u; [ -w /proc/sys/vm/swappiness ] && echo 1 || echo 0",
       [PROBES.write]: WRITE,
       [PROBES.files]: FILES,
     };
@@ -71,4 +72,14 @@ export const unstartable: StoreDefinition = defineStore({
   name: "unstartable",
   start: () => ["sh", "-c", "echo no licence >&2; exit 7"],
   transact: () => [],
+});
+
+/** A store whose client blocks its process for a minute, and says so in the working folder. */
+export const blocking: StoreDefinition = defineStore({
+  name: "blocking",
+  start: () => ["sleep", "60"],
+  transact() {
+    execSync("touch blocked; sleep 60");
+    return [];
+  },
 });
