@@ -9,6 +9,7 @@ import { EMBEDDED } from "./adapters/embedded.ts";
 import type { EmbedTask } from "./host_task.ts";
 import { importStore } from "./import_store.ts";
 import { serveEmbedded } from "./testbed/embedded.ts";
+import { messageOf } from "./testbed/errors.ts";
 import type { EmbeddedStore } from "./testbed/store.ts";
 
 const { source, place }: EmbedTask = JSON.parse(process.argv.at(-1)!);
@@ -17,6 +18,6 @@ try {
   await serveEmbedded(store as EmbeddedStore<unknown>, place);
 } catch (error) {
   // An error report quotes only the last lines of the log, which a stack trace would fill.
-  console.error(`the store did not open: ${(error as Error)?.message ?? error}`);
+  console.error(`the store did not open: ${messageOf(error)}`);
   process.exit(1);
 }

@@ -60,9 +60,9 @@ export class Claims {
       given: [
         faults ? `out of service: ${faults}` : "every node is in service",
         ...faults ? [`the store claims to commit with "${tolerates.down}" down`] : [],
-        ...error ? [`the last error: ${error}`] : [],
+        ...error ? `the last error: ${error}`.split("\n").map((line) => line.trim()) : [],
       ],
-      so: ["the store is stuck, or needs a higher recoverySeconds in its hello"],
+      so: ["the store no longer opens, is stuck, or needs a higher recoverySeconds"],
     });
   }
 

@@ -16,6 +16,7 @@ import {
 } from "../protocol/protocol.ts";
 import { nodesOf, TestbedCluster } from "./cluster.ts";
 import type { LoopDisk } from "./disk.ts";
+import { messageOf } from "./errors.ts";
 import type { TestbedNode } from "./node.ts";
 import { type Eventually, Rejected, type ServerStore } from "./store.ts";
 import { Testbed, type TestbedOptions, unavailableFaults } from "./testbed.ts";
@@ -275,12 +276,6 @@ async function replyTo(work: () => unknown): Promise<Reply> {
     const isRejected = (error as Error)?.name === Rejected.name;
     return { outcome: isRejected ? "failed" : "unknown", error: messageOf(error) };
   }
-}
-
-function messageOf(error: unknown): string {
-  if (!(error instanceof Error)) return String(error);
-  const cause = error.cause === undefined ? "" : `: ${messageOf(error.cause)}`;
-  return `${error.message || error.name}${cause}`;
 }
 
 /** Rejects, and aborts the signal, if the work takes more than `ms` milliseconds. */

@@ -8,6 +8,7 @@ import { once } from "node:events";
 import { connect, createServer } from "node:net";
 import { createInterface } from "node:readline";
 import { text } from "node:stream/consumers";
+import { messageOf } from "./errors.ts";
 import {
   type Cluster,
   type Command,
@@ -72,7 +73,8 @@ export async function serveEmbedded(store: EmbeddedStore<unknown>, place: Place)
       const result = await Reflect.apply(store[method]!, store, [database, ...args]);
       return method === "transact" ? { reads: result } : {};
     } catch (error) {
-      const { name = "Error", message = String(error) } = Object(error);
+      const { name = "Error" } = Object(error);
+      const message = messageOf(error);
       console.error(`${line}: ${message}`);
       return { error: { name, message } };
     }

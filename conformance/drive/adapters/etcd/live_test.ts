@@ -11,9 +11,10 @@ Deno.test("etcd loses commits when --force-new-cluster is used on a lagging memb
     "commit-is-never-lost",
   ));
 
-Deno.test("etcd with --unsafe-no-fsync loses commits in a power cut", () =>
+Deno.test("etcd with --unsafe-no-fsync loses its commits or its members in a power cut", () =>
   assertCaught(
     { shipped: "etcd", misconfig: "no-fsync" },
-    ["power-cut-under-load", "power-cut-after-first-commit"],
+    "power-cut-under-load",
     "commit-is-never-lost",
+    "store-makes-progress",
   ));
