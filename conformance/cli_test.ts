@@ -126,7 +126,7 @@ describe("`check`, run as a process, copes with pipes, bad paths and missing per
         const [file, why] of [
           ["", "the name of a trace is empty"],
           [`${folder}/a`, "its symbolic links form a loop"],
-          [`${folder}/deep.jsonl`, "Expected a text"],
+          [`${folder}/deep.jsonl`, "deep.jsonl:2:"],
           ["no\x1b[31m file", "there is no file no\u241b[31m file"],
         ] as const
       ) {

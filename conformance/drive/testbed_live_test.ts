@@ -14,7 +14,7 @@ import type { FileSystem } from "./testbed/disk.ts";
 import { factsAbout, whyUnsafe } from "./testbed/shutdown.ts";
 import { until } from "./testbed/system.ts";
 import { checked, unchecked } from "./testbed/testing/mirrors.ts";
-import { probe, PROBES } from "./testbed/testing/probe.ts";
+import { lingering, probe, PROBES } from "./testbed/testing/probe.ts";
 
 const CLI = fileURLToPath(new URL("conformance/cli.ts", ROOT));
 
@@ -59,6 +59,11 @@ for (const fileSystem of ["ext4", "xfs"] as const) {
     assertEquals((await bed.read(PROBES.write)).outcome, "ok");
   });
 }
+
+Deno.test("a power cut waits for a file that is still open on the node's disk", async () => {
+  await using bed = await openProbe(await testbedCommand(await sourceOf(lingering)));
+  await bed.ask("cut-power", { node: "n1" });
+});
 
 Deno.test("a partition of the testbed drops exactly the packets in the directions that it names", async () => {
   await using bed = await openProbe(await probeCommand());

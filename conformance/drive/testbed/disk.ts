@@ -88,6 +88,8 @@ export class LoopDisk implements Disk {
   /** The loop device as `MAJOR:MINOR`, while the disk is mounted. */
   #loop: string | undefined;
   #strict: StrictDevice | undefined;
+  /** The power cut that is under way. */
+  #cut: Promise<void> | undefined;
 
   constructor(site: DiskSite, name: string) {
     this.#site = site;
@@ -119,7 +121,15 @@ export class LoopDisk implements Disk {
   }
 
   /** Loses all that was not synced, and leaves the disk unmounted. No process may be using it. */
-  async cutPower(): Promise<void> {
+  cutPower(): Promise<void> {
+    // The testbed may close during a cut.
+    this.#cut ??= this.#cutOnce().finally(() => {
+      this.#cut = undefined;
+    });
+    return this.#cut;
+  }
+
+  async #cutOnce(): Promise<void> {
     if (this.#loop === undefined) return;
     if (this.#strict) await this.#strict.unplug();
     else await shutDown({ ...this.#site, mountPoint: this.#mountPoint, image: this.#image });
@@ -142,7 +152,9 @@ export class LoopDisk implements Disk {
   async #unmount(): Promise<void> {
     const loop = this.#loop!;
     const file = backingFileOf(loop);
-    await shell('umount "$1"', this.#mountPoint);
+    // A process that was ending by itself has left its node, but may hold files for a moment.
+    const isUnmounted = () => shell('umount "$1"', this.#mountPoint).then(() => true, () => false);
+    await until(`${this.#mountPoint} to be free`, isUnmounted);
     this.#loop = undefined;
     // While the loop device exists, mounting its file again could revive the old file system.
     await until("a loop device to detach", () => !file || backingFileOf(loop) !== file);

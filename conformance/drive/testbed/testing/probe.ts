@@ -5,7 +5,7 @@
  * @module
  */
 import { execSync } from "node:child_process";
-import { readFileSync, writeFileSync } from "node:fs";
+import { closeSync, openSync, readFileSync, writeFileSync } from "node:fs";
 import { sleep } from "../../../runtime/processes.ts";
 import { type Cluster, defineStore, type Node, type StoreDefinition } from "../store.ts";
 
@@ -64,6 +64,16 @@ export const probe: StoreDefinition = defineStore({
       [PROBES.files]: FILES,
     };
     return [await numbersFrom(node, scripts[key] ?? ":")];
+  },
+});
+
+/** A store whose client keeps a file of the node open for a second after each transaction. */
+export const lingering: StoreDefinition = defineStore({
+  name: "lingering",
+  start: () => ["sleep", "60"],
+  transact({ dir }) {
+    setTimeout(closeSync, 1000, openSync(dir, "r"));
+    return [[]];
   },
 });
 
