@@ -1,0 +1,3 @@
+import { loadSlowTests } from "../load_tests.ts";
+
+await loadSlowTests("conformance");

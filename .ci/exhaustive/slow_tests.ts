@@ -1,5 +1,0 @@
-import { loadSlowTests } from "../load_tests.ts";
-
-for (const folder of ["checker", "model", "traces", "spec", "conformance"]) {
-  await loadSlowTests(folder);
-}
