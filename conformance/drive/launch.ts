@@ -47,7 +47,7 @@ export async function testbedCommand(
 ): Promise<Command> {
   const command = commandOf("host");
   if (ROOT.protocol !== "file:") await download();
-  if ("url" in source) await assertLoads(source, command);
+  await assertLoads(source, command);
   const isolation = await bestIsolation();
   const outerNamespace = (await runToEnd("readlink", ["/proc/self/ns/mnt"])).stdout.trim();
   const options = { isolation, outerNamespace, fileSystem, isRoot: process.getuid?.() === 0 };
@@ -61,11 +61,13 @@ async function download(): Promise<void> {
   await runToEnd(process.execPath, args, { timeout: LOAD_MS });
 }
 
-async function assertLoads(source: StoreSource & { url: string }, [program, ...args]: Command) {
+/** Loads a store once outside the testbed, where Deno can download the packages that it needs. */
+async function assertLoads(source: StoreSource, [program, ...args]: Command) {
   const task = JSON.stringify({ job: "load", source } satisfies HostTask);
   const { success, stderr } = await runToEnd(program!, [...args, task], { timeout: LOAD_MS });
   if (success) return;
-  throw new AdapterError(`cannot load ${fileURLToPath(source.url)}: ${stderr.trim()}`);
+  const name = "url" in source ? fileURLToPath(source.url) : "the store";
+  throw new AdapterError(`cannot load ${name}: ${stderr.trim()}`);
 }
 
 async function bestIsolation(): Promise<Isolation> {

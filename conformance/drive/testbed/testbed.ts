@@ -50,8 +50,8 @@ export function unavailableFaults(options: TestbedOptions): Record<string, strin
   const hasLoops = isolation === "root" && existsSync("/dev/loop-control");
   const disks = namespaces ??
     (hasLoops ? missingTools([`mkfs.${fileSystem}`, "xfs_io"]) : lacking("loop devices"));
-  const fuse = existsSync("/dev/fuse") ? missingTools(["nbdkit", "nbdfuse"]) : "needs /dev/fuse";
-  const syncs = disks ?? fuse;
+  const syncs = disks ??
+    (existsSync("/dev/fuse") ? missingTools(["nbdkit", "nbdfuse"]) : "needs /dev/fuse");
   return {
     ...network && { isolate: network, partition: network },
     ...disks && { "cut-power": disks, "fill-disk": disks },
