@@ -102,7 +102,7 @@ export interface Quirks {
    * - `builds-on-it`: a process that restarts next trusts the cache, so its log has a hole.
    */
   readonly onDiskFault?: "gives-up" | "builds-on-it";
-  /** What a node with a damaged file does on its start. By default it mends the file. */
+  /** What a node with a damaged file does on its start. By default it fixes the file. */
   readonly onDamage?: "refuses" | "blocks-commits" | "spreads-it";
 }
 
