@@ -6,9 +6,11 @@
 import {
   type Anomaly,
   checkHistory,
+  DEFAULT_LEVEL,
+  EventReader,
   History,
   HistoryError,
-  readEvents,
+  type Level,
   RULES,
   type RuleVerdict,
 } from "../../spec/history/mod.ts";
@@ -22,75 +24,107 @@ import {
 } from "./report.ts";
 import type { InvariantSelection } from "./selection.ts";
 
-/** The size limit of a history, below V8's maximum string length. Unit: characters. */
-const MAX_BYTES = 500_000_000;
+/** The size of a piece of text. The garbage collector frees small strings sooner. */
+const PIECE_BYTES = 16_384;
 
 /**
- * Checks a history in JSON or EDN, optionally gzipped. Parse errors are returned in the report.
+ * Checks a history in JSON or EDN, optionally gzipped. If a line cannot be read, the report says
+ * why, and has the violations that the rest of the file could not undo.
  *
+ * @param onProgress Called now and then with the number of events so far.
  * @throws {UsageError} If the options select invariants, which apply only to traces.
  */
 export async function checkHistoryBytes(
   bytes: ReadableStream<Uint8Array>,
-  { file = "history", only, except, invariants = [] }: InvariantSelection & {
+  { file = "history", consistency, only, except, invariants = [] }: InvariantSelection & {
     readonly file?: string;
+    readonly consistency?: Level | undefined;
   },
+  onProgress?: (events: number) => void,
 ): Promise<FileReport> {
   if (only || except || invariants.length > 0) {
     await bytes.cancel();
     throw new UsageError(`${file} is a client history; invariants can be chosen only for a trace`);
   }
   const history = new History();
+  const reader = new EventReader((event, line) => history.add(event, line));
   try {
-    readEvents(await textOf(bytes), (event, line) => history.add(event, line));
+    for await (const text of textOf(bytes, reader)) {
+      reader.write(text);
+      onProgress?.(history.events);
+    }
+    reader.close();
+    return historyReport(history, file, consistency);
   } catch (error) {
     if (!(error instanceof HistoryError)) throw error;
     const { line } = error;
-    const report = { file, triggered: false, events: 0, invariants: [] };
     const message = `${file}:${line}: ${error.message}`;
-    return { ...report, verdict: "unreadable", error: { message, line }, isHistory: true };
+    return { ...cutOffReport(history, file, consistency), error: { message, line } };
   }
-  return historyReport(history, file);
 }
 
-async function textOf(bytes: ReadableStream<Uint8Array>): Promise<string> {
-  const decoder = new TextDecoder();
-  let text = "";
+/** The violations in the readable part of a history. The other rules get no verdict. */
+function cutOffReport(history: History, file: string, level: Level | undefined): FileReport {
+  const report = { file, isHistory: true } as const;
+  history.isCutOff = true;
   try {
-    for await (const chunk of inflated(bytes)) {
-      text += decoder.decode(chunk, { stream: true });
-      if (text.length > MAX_BYTES) throw new Error("a history may have 500 MB at most");
+    const { events, invariants: all } = historyReport(history, file, level);
+    const invariants = all.filter(({ violation }) => violation !== undefined);
+    if (invariants.length > 0) {
+      return { ...report, verdict: "violated", triggered: true, events, invariants };
     }
   } catch (error) {
-    throw new HistoryError(text.split("\n").length, `cannot read on: ${reasonOf(error)}`);
+    if (!(error instanceof HistoryError)) throw error;
   }
-  return text;
+  return { ...report, verdict: "unreadable", triggered: false, events: 0, invariants: [] };
 }
 
-/** Checks a parsed history and builds its report. */
-export function historyReport(history: History, file: string): FileReport {
-  const verdicts = checkHistory(history);
-  const anomalies = verdicts.flatMap(({ anomaly }) => anomaly ?? []);
-  const invariants = verdicts.map((verdict) => ruleReport(verdict, anomalies));
+/** The text of a file in pieces. An error of the file is placed on the reader's last line. */
+async function* textOf(bytes: ReadableStream<Uint8Array>, reader: EventReader) {
+  const decoder = new TextDecoder();
+  try {
+    for await (const chunk of inflated(bytes)) {
+      for (let at = 0; at < chunk.length; at += PIECE_BYTES) {
+        yield decoder.decode(chunk.subarray(at, at + PIECE_BYTES), { stream: true });
+      }
+    }
+  } catch (error) {
+    throw new HistoryError(reader.lastLine, `cannot read on: ${reasonOf(error)}`);
+  }
+}
+
+/**
+ * Checks a parsed history and builds its report.
+ *
+ * @throws {HistoryError} If a value is appended to a key twice.
+ */
+export function historyReport(
+  history: History,
+  file: string,
+  level: Level = DEFAULT_LEVEL,
+): FileReport {
+  const { verdicts, passesAt, unread } = checkHistory(history, level);
+  const violated = verdicts.filter(({ anomaly }) => anomaly);
+  const invariants = verdicts.map((verdict) => ruleReport(verdict, violated.indexOf(verdict)));
   const triggered = verdicts.some(({ verdict }) => verdict !== "not-applicable");
-  const { unknown } = history.transactions;
+  const { transactions: { unknown }, uninvoked } = history;
   return {
     file,
     verdict: triggered ? worstOf(invariants) : "unknown",
     triggered,
     isHistory: true,
     events: history.events,
+    consistency: { level, passesAt, ...uninvoked > 0 && { uninvoked } },
+    ...unread > 0 && { unread },
     ...unknown > 0 && { unpromised: { unknown, async: 0 } },
     invariants,
   };
 }
 
 function ruleReport(
-  { rule, verdict, checks, violations, anomaly }: RuleVerdict,
-  anomalies: readonly Anomaly[],
+  { rule, verdict, checks, violations, anomaly, doubt }: RuleVerdict,
+  rank: number,
 ): InvariantReport {
-  const isUnknown = verdict === "unknown";
-  const reason = "after this anomaly there is no commit order to check against";
   return {
     id: rule,
     code: rule,
@@ -98,9 +132,9 @@ function ruleReport(
     verdict,
     checks,
     violations,
-    unknowns: isUnknown ? checks : 0,
-    ...anomaly && { violation: violationOf(anomaly, anomalies.indexOf(anomaly)) },
-    ...isUnknown && { undecided: { line: anomalies[0]!.operations.at(-1)!.line, reason } },
+    unknowns: doubt ? 1 : 0,
+    ...anomaly && { violation: violationOf(anomaly, rank) },
+    ...doubt && { undecided: doubt },
   };
 }
 

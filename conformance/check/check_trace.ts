@@ -3,20 +3,23 @@
  *
  * @module
  */
+import { type Level, LEVELS } from "../../spec/history/mod.ts";
 import { type Invariant, Monitor, type Verdict } from "../../spec/mod.ts";
 import {
   type EventOf,
-  locate,
   type Located,
   print,
+  readText,
   readTrace,
   TraceError,
   type TraceEvent,
   TraceValidator,
 } from "../../traces/mod.ts";
 import { isSystemError } from "../cli/command.ts";
+import type { InputTrace } from "./inputs.ts";
 import { RecentLines } from "./recent_lines.ts";
 import {
+  type FileError,
   type FileReport,
   type InvariantReport,
   type Report,
@@ -45,10 +48,16 @@ export interface CheckOptions extends InvariantSelection {
    * 100,000.
    */
   readonly retain?: number;
+  /** For a client history, the level that its store promises. Default: `strict-serializable`. */
+  readonly consistency?: Level | undefined;
 }
 
+/** The options of a check, and what the source of the trace knows about its order. */
+type InputOptions = CheckOptions & Pick<InputTrace, "hasWholePast">;
+
 /**
- * Checks one trace. If the trace cannot be read, the report says where and why.
+ * Checks one trace. If a line cannot be read, the report says where and why, and has the violations
+ * before that line.
  *
  * @example A commit that was acknowledged too early
  * ```ts
@@ -89,6 +98,7 @@ const OPTIONS: readonly (keyof CheckOptions)[] = [
   "invariants",
   "allowUnknown",
   "retain",
+  "consistency",
   "file",
 ];
 
@@ -101,9 +111,12 @@ export function assertOptions(options: CheckOptions): void {
   if (unknown !== undefined) {
     throw new TypeError(`There is no option "${unknown}"; the options are ${OPTIONS.join(", ")}`);
   }
-  const { invariants = [], retain = 1 } = options;
+  const { invariants = [], retain = 1, consistency } = options;
   if (!Array.isArray(invariants)) throw new TypeError('The option "invariants" must be an array');
   if (!(retain >= 0)) throw new TypeError('The option "retain" must be a number, and not negative');
+  if (consistency !== undefined && !LEVELS.includes(consistency)) {
+    throw new TypeError(`The option "consistency" must be one of ${LEVELS.join(", ")}`);
+  }
   selectInvariants(options);
 }
 
@@ -116,20 +129,21 @@ function isTraceSource(source: unknown): source is TraceSource {
 /** Checks a file that contains a trace or a client history. See `checkBatches` for `onProgress`. */
 export async function checkBytes(
   source: ReadableStream<Uint8Array>,
-  options: CheckOptions,
+  options: InputOptions,
   onProgress?: (events: number) => void,
 ): Promise<FileReport> {
   const { file = "trace" } = options;
   const { bytes, isHistory } = await sniffed(source);
   if (!isHistory) return await checkBatches(readTrace(bytes, { file }), options, onProgress);
-  return await (await import("./check_history.ts")).checkHistoryBytes(bytes, options);
+  const { checkHistoryBytes } = await import("./check_history.ts");
+  return await checkHistoryBytes(bytes, options, onProgress);
 }
 
 async function* traceBatches(
   source: Exclude<TraceSource, ReadableStream>,
   file: string,
 ): AsyncGenerator<Located[]> {
-  if (typeof source === "string") yield locate(source, file);
+  if (typeof source === "string") yield* readText(source, { file });
   else {
     let line = 0;
     for await (const event of source) {
@@ -163,7 +177,7 @@ function locateEvent(event: TraceEvent, line: number): Located {
  */
 export async function checkBatches(
   batches: AsyncIterable<readonly Located[]>,
-  options: CheckOptions,
+  options: InputOptions,
   onProgress?: (events: number, isViolated: boolean) => void,
 ): Promise<FileReport> {
   const { file = "trace" } = options;
@@ -181,7 +195,10 @@ export async function checkBatches(
     validator.finish();
     return (check ?? new TraceCheck(undefined, { ...options, file })).finish();
   } catch (error) {
-    return unreadableReport(file, error);
+    const reason = fileErrorOf(file, error);
+    const unreadable = { verdict: "unreadable", triggered: false, events: 0 } as const;
+    const report = check?.stop(options.hasWholePast) ?? { file, ...unreadable, invariants: [] };
+    return { ...report, error: reason };
   }
 }
 
@@ -224,7 +241,19 @@ class TraceCheck {
   }
 
   finish(): FileReport {
-    const verdicts = this.#monitor.finish();
+    return this.#report(this.#monitor.finish());
+  }
+
+  /**
+   * Reports the violations before a line that cannot be read, if there are any. The other
+   * invariants get no verdict, since the rest of the trace may violate them.
+   */
+  stop(hasWholePast: InputOptions["hasWholePast"]): FileReport | undefined {
+    const violated = this.#monitor.stop(hasWholePast);
+    return violated.length > 0 ? this.#report(violated) : undefined;
+  }
+
+  #report(verdicts: readonly Verdict[]): FileReport {
     this.#collectViolations();
     const invariants = verdicts.map((verdict) => this.#reportOn(verdict));
     const worst = worstOf(invariants);
@@ -261,23 +290,39 @@ class TraceCheck {
   }
 }
 
-/** Builds the report for an unreadable trace. Rethrows errors that the trace did not cause. */
-function unreadableReport(file: string, error: unknown): FileReport {
-  const report = {
-    file,
-    verdict: "unreadable",
-    triggered: false,
-    events: 0,
-    invariants: [],
-  } as const;
+/** Says why a trace cannot be read. Rethrows errors that the trace did not cause. */
+function fileErrorOf(file: string, error: unknown): FileError {
   if (error instanceof TraceError) {
     const { message, line, column } = error;
-    return { ...report, error: { message, line, column } };
+    return { message, line, column };
   }
-  if (isSystemError(error)) {
-    return { ...report, error: { message: `cannot read ${file}: ${error.message}` } };
-  }
+  if (isSystemError(error)) return { message: `cannot read ${file}: ${error.message}` };
   throw error;
+}
+
+/**
+ * The lines before the first that makes a trace invalid or ambiguous: with wall clocks, before it
+ * in time. A monitor takes them without an error.
+ */
+export function acceptedLines(lines: readonly Located[]): readonly Located[] {
+  const validator = new TraceValidator("trace");
+  const monitor = new Monitor([]);
+  try {
+    for (const located of lines) {
+      validator.take(located);
+      monitor.take(located);
+    }
+    monitor.finish();
+    return lines;
+  } catch (error) {
+    if (!(error instanceof TraceError)) throw error;
+    const header = lines[0]!.event;
+    const isWall = header.kind === "trace" && header.clock === "wall";
+    const time = isWall ? lines.find(({ line }) => line === error.line)?.event.t : undefined;
+    const isBefore = ({ line, event: { t } }: Located) =>
+      time === undefined || t === undefined || t === time ? line < error.line : t < time;
+    return acceptedLines(lines.filter(isBefore));
+  }
 }
 
 /** Does a line write an LSN as PostgreSQL does, such as `0/15232A8`? */

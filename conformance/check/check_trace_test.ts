@@ -32,7 +32,7 @@ store seg=c1 lsn=1
 commit-acked txn=t1 scn=1
 `;
 
-describe("`checkTrace` reports the verdict of each invariant on a trace, and locates violations", () => {
+describe("`checkTrace` says which invariants hold in a trace (a log of storage events), and where one fails", () => {
   it("`checkTrace` gives the same report for a trace as text, bytes, gzip or parsed events", async () => {
     const only = ["C1", "C2"];
     const bytes = () => ReadableStream.from([new TextEncoder().encode(tooEarly)]);
@@ -46,7 +46,7 @@ describe("`checkTrace` reports the verdict of each invariant on a trace, and loc
     assertEquals((await checkTrace(json, { only })).totals, expected.totals);
   });
 
-  it("a trace report includes the header fields, the violating line and the lines around it", async () => {
+  it("the report on a checked trace quotes its header fields, the violating line and the lines around it", async () => {
     const more = "# a comment\nstore seg=c2 lsn=1\ncommit-acked txn=t2 scn=7\n";
     const { system, clock, events, invariants: [c2] } = await fileOf(tooEarly + more, {
       only: ["C2"],
@@ -58,7 +58,7 @@ describe("`checkTrace` reports the verdict of each invariant on a trace, and loc
     assertEquals(violatedIn(await fileOf(tooEarly))[0]!.violation!.after, []);
   });
 
-  it("a report on a long wall-clock trace still includes the lines around the violation", async () => {
+  it("the report on a long trace with wall-clock timestamps still quotes the lines around a violation", async () => {
     const lines = Array.from({ length: 50_000 }, (_, i) => `vdl lsn=0 t=${i}`)
       .with(25_000, "commit-acked txn=t1 scn=1 t=25000");
     const start =
@@ -68,7 +68,7 @@ describe("`checkTrace` reports the verdict of each invariant on a trace, and loc
     assertEquals([...before, ...after].map(({ line }) => line), [25_002, 25_003, 25_005]);
   });
 
-  it("a report on a wall-clock trace orders violations by timestamp, not by line number", async () => {
+  it("the report on a trace with wall-clock timestamps orders violations by time, not by line number", async () => {
     const file = await fileOf(`trace version=2 clock=wall error=1
 declares kinds=write,vdl,commit-acked
 write lsn=1 pg=p prev=0 txn=t1 cpl commit t=10
@@ -79,7 +79,7 @@ commit-acked txn=t1 scn=1 t=20
     assertEquals([lines[0], lines.at(-1)], [5, 4]);
   });
 
-  it("without `store` events, durability is reported as not checked, or as unknown if requested", async () => {
+  it("the trace checker says that durability was not checked if a trace does not record disk writes", async () => {
     const trace = tooEarly.replace(/store,|^store .*\n/gm, "");
     const file = await fileOf(trace);
     assertEquals(file.verdict, "holds");
@@ -97,14 +97,14 @@ commit-acked txn=t1 scn=1 t=20
 
   it("a trace with a syntax error is reported as unreadable, with the error's position and no checks", async () => {
     const { verdict, files: [file], totals } = await checkTrace(
-      `${tooEarly}store seg=a1 lsn=one\n`,
+      tooEarly.replace("commit-acked txn", "store seg=a1 lsn=one\n$&"),
     );
     assertEquals([verdict, file!.events, file!.invariants], ["unreadable", 0, []]);
-    assertEquals([file!.error!.line, file!.error!.column], [10, 18]);
+    assertEquals([file!.error!.line, file!.error!.column], [9, 18]);
     assertEquals(totals.checks + totals.violated, 0);
   });
 
-  it("a commit's quorum check is unknown if the `retain` limit has pruned its record", async () => {
+  it("a commit's quorum check gives 'unknown' if the trace checker dropped its record to save memory", async () => {
     const writes = Array.from(
       { length: 9 },
       (_, i) => `write lsn=${i + 2} pg=p0 prev=${i + 1} cpl\n`,
@@ -114,7 +114,7 @@ commit-acked txn=t1 scn=1 t=20
     assertEquals((await fileOf(trace, { only: ["C2"], retain: 2 })).verdict, "unknown");
   });
 
-  it("randomly generated traces of a correct quorum log violate no invariant", async () => {
+  it("randomly generated traces of a correct quorum-replicated log violate no invariant", async () => {
     for (let seed = 0; seed < 10; seed++) {
       assertEquals((await checkTrace(quorumLog({ seed, events: 400 }))).verdict, "holds");
     }
@@ -125,23 +125,23 @@ commit-acked txn=t1 scn=1 t=20
   });
 });
 
-describe("the invariants to check can be selected by name or code, and a wrong name is rejected", () => {
+describe("the user can choose which invariants to check on a trace, and an unknown name is rejected", () => {
   const codes = (choice: InvariantSelection) => selectInvariants(choice).map(({ code }) => code);
 
-  it("invariants can be selected by name, code or code prefix, and come in catalogue order", () => {
+  it("invariants to check can be chosen by name, short ID or ID prefix, and come back in a fixed order", () => {
     assertEquals(codes({ only: ["c2", "ack-waits-for-vdl"] }), ["C1", "C2"]);
     assertEquals(codes({ only: ["d1"], except: ["D1b"] }).slice(0, 2), ["D1a", "D1c"]);
     assertEquals(codes({ only: ["L1"] }).filter((code) => /\d\d/.test(code)), []);
     assertEquals(codes({ except: ["C2"] }).length, invariants.length - 1);
   });
 
-  it("invariants of non-Aurora designs are selected only if the trace says `profile=neighbours`", () => {
+  it("invariants for databases other than Aurora are checked only if the trace's header opts in to them", () => {
     const [header] = parse("trace version=2 clock=order profile=neighbours\n");
     const theirs = selectInvariants({}, header as EventOf<"trace">).map(({ code }) => code);
     assertEquals([theirs.includes("X2"), codes({}).includes("X2")], [true, false]);
   });
 
-  it("selecting invariants fails for an unknown name in `only` or `except`, or if none remains", () => {
+  it("choosing which invariants to check fails if a name is unknown, or if all of them are excluded", () => {
     assertThrows(() => codes({ only: ["C99"] }), UsageError, "there is no invariant C99");
     const near = "did you mean ack-waits-for-vdl?";
     assertThrows(() => codes({ except: ["ack-waits-for-vld"] }), UsageError, near);

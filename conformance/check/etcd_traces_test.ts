@@ -33,7 +33,7 @@ async function checkEtcdRecording(
   const elections = eventsOf(events, "recovery");
 
   await t.step(
-    "the etcd trace contains elections, unknown commits and a member replacement",
+    "the recorded etcd run contains elections, commits of unknown outcome and a member replacement",
     () => {
       assert(elections.length > 1 && eventsOf(events, "commit-unknown").length > 0);
       assertEquals(elections.filter(({ responders }) => responders!.length < majority), []);
@@ -55,7 +55,7 @@ async function checkEtcdRecording(
   );
 
   await t.step(
-    "an etcd acknowledgement is valid just after its quorum, and a violation just before",
+    "the trace checker accepts an etcd commit acknowledged just after a quorum has it, but not before",
     async () => {
       const ack = acks[Math.floor(acks.length / 2)]!;
       const others = events.filter((event) => event !== ack);
@@ -69,7 +69,7 @@ async function checkEtcdRecording(
   );
 
   await t.step(
-    "the monitor detects a new etcd leader that lacks an acknowledged entry",
+    "the trace checker detects a new etcd leader that lacks an acknowledged entry",
     async () => {
       const at = events.indexOf(elections.at(-1)!);
       const { txn } = eventsOf(events.slice(0, at), "commit-acked").at(-1)!;
@@ -80,7 +80,7 @@ async function checkEtcdRecording(
   );
 
   await t.step(
-    "the monitor detects an etcd read that returns no value, or another key's value",
+    "the trace checker detects an etcd read that returns no value, or another key's value",
     async () => {
       const [read, other] = eventsOf(events, "read");
       const missing = { ...read!, value: "" };
@@ -95,12 +95,12 @@ const shipped = (name: string) =>
   parse(Deno.readTextFileSync(new URL(`../../traces/etcd/${name}.trace`, import.meta.url)));
 
 for (const [name, size] of [["three_members", 3], ["five_members", 5]] as const) {
-  Deno.test(`the monitor accepts a trace of ${size} etcd members, and detects injected faults`, async (t) => {
+  Deno.test(`the trace checker accepts a real run of ${size} etcd members, and detects errors edited into it`, async (t) => {
     const events = shipped(name);
     await checkEtcdRecording(t, events, size);
 
     await t.step(
-      "the monitor detects an acknowledged etcd entry that an old leader truncates",
+      "the trace checker detects an acknowledged etcd entry that an old leader truncates",
       async () => {
         const { to: scn, term } = eventsOf(events, "truncate").at(-1)!;
         const txn = eventsOf(events, "write").find((each) =>
@@ -120,7 +120,7 @@ for (const [name, size] of [["three_members", 3], ["five_members", 5]] as const)
   });
 }
 
-Deno.test("the monitor traces lost etcd keys to --force-new-cluster on a lagging member", async () => {
+Deno.test("the trace checker attributes lost etcd keys to --force-new-cluster on a lagging member", async () => {
   const events = shipped("forced_new_cluster");
   assertEquals(await firstViolation(events, "D1c"), eventsOf(events, "group")[1]);
   assertEquals(await firstViolation(events, "D1a"), eventsOf(events, "recovery")[1]);

@@ -10,7 +10,7 @@ const verdictsOf = (trace: string) =>
   verdictsOn(trace, invariantsFor(parse(trace)[0] as EventOf<"trace">));
 
 describe("every invariant has a unique name, a statement, a source and two example traces", () => {
-  it("no two invariants share a name or a code", () => {
+  it("no two invariants share a name or a short ID", () => {
     assertEquals(new Set(allInvariants.map(({ id }) => id)).size, allInvariants.length);
     assertEquals(new Set(allInvariants.map(({ code }) => code)).size, allInvariants.length);
   });
@@ -20,7 +20,7 @@ describe("every invariant has a unique name, a statement, a source and two examp
     assertEquals([[...satisfying.keys()], [...violating.keys()]], [names, names]);
   });
 
-  it("every invariant is stated in one sentence and names its source", () => {
+  it("every invariant is described in one sentence and cites the source that it comes from", () => {
     for (const { code, id, statement, source } of allInvariants) {
       assert(
         /^[A-Z].*[^.]\.$/.test(statement) && !statement.includes(". "),
@@ -35,18 +35,18 @@ describe("every invariant has a unique name, a statement, a source and two examp
 for (const invariant of allInvariants) {
   const name = `${invariant.id} (${invariant.code})`;
   const { validTrace, violatingTrace } = examplesOf(invariant);
-  describe(`${name} holds on its satisfying example trace, and fails on its violating one`, () => {
-    it(`${name} holds on its satisfying example, which violates no invariant`, () => {
+  describe(`the invariant ${name} holds on its good example trace, and fails on its bad one`, () => {
+    it(`the good example trace of the invariant ${name} satisfies it, and violates no other`, () => {
       const verdicts = verdictsOf(validTrace);
       assertEquals(verdicts.flatMap(({ found }) => found?.invariant.code ?? []), []);
       assertEquals(verdicts.find((one) => one.invariant === invariant)!.verdict, "holds");
     });
 
-    it(`${name} can be violated by changing one line of its satisfying example`, () => {
+    it(`changing one line of its good example trace is enough to violate the invariant ${name}`, () => {
       assertEquals(unbreakable(parse(validTrace), [invariant]), []);
     });
 
-    it(`${name} is violated on the last line of its violating example, not earlier`, () => {
+    it(`the bad example trace of the invariant ${name} violates it on the last line, not earlier`, () => {
       const last = locate(violatingTrace).at(-1)!.line;
       const all = verdictsOf(violatingTrace).flatMap(({ found }) => found ?? []);
       assertEquals(all.filter(({ line }) => line < last).map((one) => one.invariant.code), []);

@@ -4,6 +4,7 @@
  * @module
  */
 import { stat } from "node:fs/promises";
+import type { Located } from "../../traces/mod.ts";
 import { UsageError } from "../cli/command.ts";
 import { redoubt } from "../cli/installation.ts";
 import { type Io, printable } from "../cli/terminal.ts";
@@ -21,6 +22,8 @@ export interface InputTrace {
   readonly open: () => Promise<ReadableStream<Uint8Array>>;
   /** For a merged trace: maps the lines in its report back to the source files. */
   readonly placed?: (report: FileReport) => FileReport;
+  /** For a merged trace with an unreadable log: was every line that may precede this one read? */
+  readonly hasWholePast?: ((line: Located) => boolean) | undefined;
 }
 
 /** The name of a merged trace in reports. */

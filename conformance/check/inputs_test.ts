@@ -25,7 +25,7 @@ Deno.test("the search for traces rejects a missing path and a folder without tra
   await assertRejects(() => names(`${root}/.ci/std-assert`), UsageError, "holds no trace");
 });
 
-Deno.test("the trace name - stands for standard input", async () => {
+Deno.test("the file name `-` on the command line means that the trace is read from standard input", async () => {
   const [source] = await findTraces(["-"], capturedIo({ stdin: "end\n" }).io);
   assertEquals(source!.name, "standard input");
   assertEquals(await new Response(await source!.open()).text(), "end\n");

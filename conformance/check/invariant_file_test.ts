@@ -39,7 +39,7 @@ describe("a user-defined invariant is checked against a trace like a built-in on
     });
   }
 
-  it("a custom invariant runs beside the built-in ones, and fails the check if it is unknown", async () => {
+  it("a user-defined invariant is checked with the built-in ones, and fails a test if it is undecided", async () => {
     const { code, out } = await runCli("check", GOOD, "--invariants", EXAMPLE);
     assertMatch(out, /holds +commit-reaches-zone-c +1 check\n\n +holds +\d\d invariants/);
     assertEquals(code, 0);
@@ -54,7 +54,7 @@ describe("a user-defined invariant is checked against a trace like a built-in on
   });
 });
 
-describe("`check --invariants` explains a mistake in a user's module, and exits with 3", () => {
+describe("`check --invariants` explains a mistake in the user's file of custom invariants, and exits with 3", () => {
   const defined = (id: string, checks: string) =>
     `defineInvariant({ id: "${id}", statement: "" }, { ${checks} })`;
   for (

@@ -28,6 +28,7 @@ export function mergedTrace(
   warn: (note: string) => void,
 ): InputTrace {
   const logs: NodeLog[] = [];
+  let clockError = 0n;
   async function* text(): AsyncGenerator<string> {
     const shared = sharedFolder(sources.map(({ name }) => name)).length;
     const surveyed = await Array.fromAsync(sources, async (source) => {
@@ -35,16 +36,21 @@ export function mergedTrace(
       return { batches, survey: await surveyOf(source.name.slice(shared), await batches()) };
     });
     const { header, notes } = commonHeader(surveyed.map(({ survey }) => survey));
+    clockError = header[0].error!;
     notes.forEach((note) => warn(note));
     for (const [at, { batches, survey }] of surveyed.entries()) {
       logs.push(new NodeLog(sources[at]!.name, survey, await batches()));
     }
-    yield* mergedText(logs, header);
+    yield* mergedText(logs, header, clockError);
   }
   return {
     name: MERGED,
     open: () => Promise.resolve(streamOf(text()).pipeThrough(new TextEncoderStream())),
     placed: (report) => withOrigins(report, logs),
+    hasWholePast: ({ line, event: { t = 0n } }) =>
+      logs.every((log) =>
+        !log.error || t + clockError < log.time || log.placeOf(line) !== undefined
+      ),
   };
 }
 
@@ -63,6 +69,11 @@ function withOrigins({ error, ...report }: FileReport, logs: readonly NodeLog[])
     ...undecided &&
       { undecided: placed({ ...undecided, reason: replaced(undecided.reason, LINE_IN_REASON) }) },
   }));
+  const unread = logs.find(({ stoppedAt }) => stoppedAt && stoppedAt === error?.line)?.error;
+  if (unread !== undefined) {
+    const { message, line, column } = unread;
+    return { ...report, invariants, error: { message, line, column } };
+  }
   const message = error && replaced(error.message, RegExp(`^${MERGED}:(\\d+):\\d+`));
   return { ...report, invariants, ...message && { error: { ...error, message } } };
 }
@@ -107,10 +118,11 @@ const LINES_AT_ONCE = 1000;
 async function* mergedText(
   logs: readonly NodeLog[],
   header: readonly TraceEvent[],
+  clockError: bigint,
 ): AsyncGenerator<string> {
   try {
     let lines = await headerLines(logs, header);
-    for await (const line of linesInOrder(logs, lines.length)) {
+    for await (const line of linesInOrder(logs, lines.length, clockError)) {
       lines.push(line);
       if (lines.length < LINES_AT_ONCE) continue;
       yield `${lines.join("\n")}\n`;
@@ -122,12 +134,27 @@ async function* mergedText(
   }
 }
 
-/** Yields the events of all logs in time order. `count` is the number of header lines. */
-async function* linesInOrder(logs: readonly NodeLog[], count: number): AsyncGenerator<string> {
+/**
+ * Yields the events of all logs in time order. `count` is the number of header lines. If a log has
+ * an unreadable line, the events that may precede it are followed by an unreadable line too: an
+ * error of the stream would discard the lines that are still in its buffers.
+ */
+async function* linesInOrder(
+  logs: readonly NodeLog[],
+  count: number,
+  clockError: bigint,
+): AsyncGenerator<string> {
   for (let log = earliest(logs); log !== undefined; log = earliest(logs)) {
+    const now = log.time;
+    if (logs.some(({ error, time }) => error && time + clockError < now)) break;
     count++;
     yield log.line(count);
     await log.next();
+  }
+  const unreadable = logs.find(({ error }) => error);
+  if (unreadable !== undefined) {
+    unreadable.stoppedAt = count + 1;
+    return yield "unreadable";
   }
   // Emit `end` only if every log has one. Otherwise messages may still be in flight.
   if (logs.some(({ end }) => end === undefined)) return;
@@ -152,6 +179,10 @@ class NodeLog {
   end: number | undefined;
   /** The highest timestamp read so far. */
   time = -1n;
+  /** Why the log cannot be read beyond `time`. */
+  error: TraceError | undefined;
+  /** The line of the merged trace that stands for `error`. */
+  stoppedAt: number | undefined;
   readonly file: string;
   /** Parallel arrays that map line numbers in the merged trace to line numbers in this log. */
   readonly #merged: number[] = [];
@@ -172,7 +203,7 @@ class NodeLog {
   /** Advances `head` to the next line. */
   async next(): Promise<void> {
     while (this.#at === this.#batch.length) {
-      const { value, done } = await this.#batches.next();
+      const { value, done } = await this.#nextBatch();
       if (done) {
         this.head = undefined;
         return;
@@ -188,6 +219,16 @@ class NodeLog {
       return await this.next();
     }
     if (event.t !== undefined && event.t > this.time) this.time = event.t;
+  }
+
+  async #nextBatch(): Promise<IteratorResult<readonly Located[]>> {
+    try {
+      return await this.#batches.next();
+    } catch (error) {
+      if (!(error instanceof TraceError)) throw error;
+      this.error = error;
+      return { done: true, value: undefined };
+    }
   }
 
   /** Formats `head` as line `number` of the merged trace, with its node and its source location. */

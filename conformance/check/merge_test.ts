@@ -44,7 +44,7 @@ describe("the logs of several nodes merge into one trace in timestamp order", ()
     assertStringIncludes(await new Response(await trace.open()).text(), "clock=wall");
   });
 
-  it("a merged trace has one header, notes each line's source, and has `end` only if every log does", async () => {
+  it("merging node logs gives one header, each line's origin, and an end marker only if all logs have one", async () => {
     const [trace, declares] = header("store") as [string, string];
     const store = "store seg=a lsn=0/1F t=1";
     const toy = "trace version=2 clock=wall error=30 system=toy";
@@ -67,7 +67,7 @@ describe("the logs of several nodes merge into one trace in timestamp order", ()
     assertEquals(open.at(-1), "store seg=a lsn=0/1F by=a t=1  # a.trace:3");
   });
 
-  it("a merged trace declares an event kind as complete only if every member's log declares it", async () => {
+  it("merged node logs claim to record every event of a type only for the nodes whose own logs claim it", async () => {
     const lines = await merged({ a: [...header("store", "scl"), GROUP], b: header("store") });
     assertEquals(lines[1], "declares kinds=store except=c polled=scl");
   });
@@ -81,7 +81,7 @@ describe("the logs of several nodes merge into one trace in timestamp order", ()
   });
 });
 
-describe("`check` merges the node logs of one run, and reports missing or conflicting evidence", () => {
+describe("`check` merges the per-node logs of one run, and reports logs that are missing or conflict", () => {
   const logs = {
     a: [...header("store"), GROUP, "store seg=a lsn=1 t=200"],
     b: [...header("store"), GROUP, "store seg=b lsn=1 t=200"],
@@ -114,7 +114,7 @@ describe("`check` merges the node logs of one run, and reports missing or confli
   const codeOf = async (some: Readonly<Record<string, readonly string[]>>) =>
     (await check(some, "--merge", "--only", "C2")).code;
 
-  it("`check --merge` reports unknown, with the lines involved, if clocks cannot order two events", async () => {
+  it("`check --merge` reports 'unknown', with the log lines, if timestamps cannot order two events", async () => {
     assertEquals(await Array.fromAsync([479, 500, 521].map(storedAt), codeOf), [0, 2, 1]);
     const logical = [499, 500, 501].map((t) => withClock("clock=logical", storedAt(t)));
     assertEquals(await Array.fromAsync(logical, codeOf), [0, 2, 1]);
@@ -158,7 +158,7 @@ describe("`check` merges the node logs of one run, and reports missing or confli
     assertEquals([twoRuns.code, twoRuns.out], [3, ""]);
   });
 
-  it("`check` asks for --merge if two logs of one group both acknowledge the same commit", async () => {
+  it("`check` does not merge node logs without --merge if two of them acknowledge the same commit", async () => {
     const log = (...lines: string[]) => [...header("store", "commit-acked"), GROUP, ...lines];
     const answer = "commit-acked txn=t1 scn=1 t=500";
     const a = log("store seg=a lsn=1 t=1", answer);
@@ -166,7 +166,7 @@ describe("`check` merges the node logs of one run, and reports missing or confli
     assertStringIncludes(err, "--merge checks them as one run");
   });
 
-  it("`check` merges node logs automatically despite a repeated LSN if the logs use leader terms", async () => {
+  it("`check` merges node logs automatically despite a repeated LSN if they carry Raft-style term numbers", async () => {
     const withTerms = Object.entries({ ...logs, next: logs.w })
       .map((
         [node, [first, ...lines]],
@@ -210,7 +210,7 @@ describe("`check` merges the node logs of one run, and reports missing or confli
     assertEquals((await check(rotated, "--merge", "--only", "L8")).code, 0);
   });
 
-  it("merging accepts a node log that begins with a membership change", async () => {
+  it("node logs can be merged even if one begins with a change of the replica set's members", async () => {
     const change = GROUP.replace("a,b,c", "a,b,d");
     for (const own of [[GROUP, `${change} t=5`], [`${change} t=5`]]) {
       const lines = await merged({ admin: [...header("vdl"), ...own], b: logs.b });
@@ -228,13 +228,13 @@ describe("`check` merges the node logs of one run, and reports missing or confli
     assertMatch(out, /^ {2}> .*\.\.\..* {2}# client\.trace:3$/m);
   });
 
-  it("`check --merge` gives the source file and line of a violation in the header", async () => {
+  it("`check --merge` names the original log file and line for a violation in a log's header lines", async () => {
     const weak = [...header("vdl"), GROUP.replace("write=2", "write=1")];
     const { out } = await check({ a: header("vdl"), b: weak, c: weak }, "--merge");
     assertMatch(out, /^ {2}logs\/b\.trace:3$/m);
   });
 
-  it("`check --merge` names the log that has a syntax error or a conflicting group definition", async () => {
+  it("`check --merge` names the node log that has a syntax error or disagrees about the replica set", async () => {
     const typo = await check({ ...logs, b: [...header("store"), "stoer seg=b lsn=1"] }, "--merge");
     assertStringIncludes(typo.err, "error: logs/b.trace:3:1\n");
     const unknown = await check(

@@ -9,6 +9,7 @@ import {
   type EventOf,
   HEADER_KINDS,
   type Located,
+  TraceError,
   type TraceEvent,
 } from "../../traces/mod.ts";
 import { UsageError } from "../cli/command.ts";
@@ -50,7 +51,7 @@ export async function surveyOf(name: string, batches: Batches): Promise<Survey> 
   const members = new Set<string>();
   const owners = new Set([node, name.split(/[/.]/)[0]!]);
   const log: Survey = { shownAs: printable(name), node, hasEvents: false, members, owners };
-  for await (const batch of batches) {
+  for await (const batch of untilUnreadable(batches, () => log.hasEvents)) {
     for (const located of batch) {
       const { event } = located;
       if (event.kind === "trace") log.header = event;
@@ -69,12 +70,23 @@ export async function surveyOf(name: string, batches: Batches): Promise<Survey> 
   return log;
 }
 
+/** Ends at an unreadable line if events precede it. The merge reports that line in its turn. */
+async function* untilUnreadable(batches: Batches, hasEvents: () => boolean): Batches {
+  try {
+    yield* batches;
+  } catch (error) {
+    if (!(error instanceof TraceError && hasEvents())) throw error;
+  }
+}
+
 /**
  * The `trace` and `declares` lines of the merged trace, and notes on what not all logs record.
  *
  * @throws {UsageError} If the times of the logs cannot be compared.
  */
-export function commonHeader(logs: readonly Survey[]): { header: TraceEvent[]; notes: string[] } {
+export function commonHeader(
+  logs: readonly Survey[],
+): { header: [EventOf<"trace">, TraceEvent]; notes: string[] } {
   const headers = logs.flatMap(({ header }) => header ?? []);
   const { system } = headers.find(({ system }) => system !== undefined) ?? {};
   const { profile } = headers.find(({ profile }) => profile !== undefined) ?? {};

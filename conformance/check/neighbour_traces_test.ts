@@ -112,7 +112,7 @@ for (const [name, [mutantName, path]] of Object.entries(RUNS)) {
   });
 }
 
-it("docs/neighbours.md lists every trace event kind of the non-Aurora designs", async () => {
+it("docs/neighbours.md lists every type of trace event used by the models of databases other than Aurora", async () => {
   const page = await Deno.readTextFile(new URL("../../docs/neighbours.md", import.meta.url));
   const withoutPadding = (text: string) => text.replace(/[ -]+/g, "").trim();
   assertStringIncludes(withoutPadding(page), withoutPadding(neighbourKindsTable()));

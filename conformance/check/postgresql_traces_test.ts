@@ -19,7 +19,7 @@ function isSynchronousAck(event: TraceEvent): event is EventOf<"commit-acked"> {
   return event.kind === "commit-acked" && !event.async;
 }
 
-Deno.test("the monitor detects a PostgreSQL commit acknowledged before 4 of 6 servers have it", async () => {
+Deno.test("the trace checker detects a PostgreSQL commit acknowledged before 4 of 6 servers have it", async () => {
   const events = parse(await textOf("quorum_commit_4_of_6"));
   const acks = events.filter(isSynchronousAck);
   const ack = acks[Math.floor(acks.length / 2)]!;
@@ -32,7 +32,7 @@ Deno.test("the monitor detects a PostgreSQL commit acknowledged before 4 of 6 se
   assertEquals((await violations(early)).get("C2"), fourth + 1);
 });
 
-Deno.test("the monitor detects a PostgreSQL WAL record whose back link skips an acknowledged record", async () => {
+Deno.test("the trace checker detects a PostgreSQL WAL record whose back link skips an acknowledged record", async () => {
   const events = parse(await textOf("first_4"));
   const ack = events.find(isSynchronousAck)!;
   const before = events.slice(0, events.indexOf(ack) + 1);
@@ -42,12 +42,12 @@ Deno.test("the monitor detects a PostgreSQL WAL record whose back link skips an 
   assert((await violations([...before, skipping])).has("L7a"));
 });
 
-Deno.test("PostgreSQL's local commits violate the quorum invariant unless they are marked `async`", async () => {
+Deno.test("PostgreSQL commits that wait for no standby violate the quorum rule unless marked as asynchronous", async () => {
   const events = parse((await textOf("commit_local")).replaceAll(" async ", " "));
   assert((await violations(events)).has("C2"));
 });
 
-Deno.test("the monitor detects a new PostgreSQL timeline that lacks the last acknowledged commit", async () => {
+Deno.test("the trace checker detects a new PostgreSQL timeline that lacks the last acknowledged commit", async () => {
   const events = parse(await textOf("furthest_promoted"));
   const recovery = events.find((event) => event.kind === "recovery")!;
   const before = events.slice(0, events.indexOf(recovery));
@@ -57,7 +57,7 @@ Deno.test("the monitor detects a new PostgreSQL timeline that lacks the last ack
   assert((await violations([...before, { ...recovery, from: prev }])).has("D1a"));
 });
 
-Deno.test("PostgreSQL standby reports from the old timeline do not count as a quorum in the new one", async () => {
+Deno.test("after a PostgreSQL failover, standby positions from the old timeline do not count towards a quorum", async () => {
   const events = parse(await textOf("furthest_promoted"));
   const promotion = events.findIndex(({ kind }) => kind === "recovery");
   const unreported = events.filter(({ kind }, at) => at < promotion || kind !== "scl");

@@ -24,12 +24,12 @@ const rows = Array.from(
 );
 
 for (const { run, verdict } of rows) {
-  Deno.test(`the recorded run ${run} gets the verdict listed in docs/recorded_systems.md`, async () => {
+  Deno.test(`checking the logs of the real-system run ${run} gives the verdict in docs/recorded_systems.md`, async () => {
     assertEquals(await verdictOf(await traceOf(run)), verdict);
   });
 }
 
-Deno.test("every recorded run has one row in docs/recorded_systems.md", () => {
+Deno.test("every stored recording of a real database has one row in docs/recorded_systems.md", () => {
   const runs = ["traces/", "docs/examples/"].flatMap(list)
     .filter((path) => path.endsWith("/") && !WRITTEN_BY_HAND.includes(path))
     .flatMap((system) => {
@@ -124,12 +124,12 @@ describe("checking imported Redis logs shows whether a failover lost an acknowle
     assertEquals(await check("redis", stale, waitForTwo), "");
   });
 
-  it("the quorum verdict on Redis logs is unknown if no sample shows the write on a replica", async () => {
+  it("checking Redis logs for a write quorum gives 'unknown' if no poll saw the write on a replica", async () => {
     const early: Edit = [/orders/, /(order:7,\d+,1),\d+/, "$1,461"];
     assertMatch(await check("redis", furthest, [early]), /^unknown C2/);
   });
 
-  it("Redis logs violate acked-commit-survives (D1a) if the new primary lacks an acknowledged write", async () => {
+  it("checking Redis logs reports a lost commit if the new primary lacks an acknowledged write", async () => {
     const behind: Edit = [/redis2/, /second_repl_offset:\d+/, "second_repl_offset:600"];
     assertMatch(await check("redis", furthest, [behind]), /^violated D1a: order:8 /m);
   });
@@ -155,7 +155,7 @@ describe("checking imported ZooKeeper logs shows whether an acknowledged write w
     assertEquals(await checkElection(wiped, snapshot), "");
   });
 
-  it("the quorum verdict on ZooKeeper logs is unknown if only one server has an acknowledged write", async () => {
+  it("checking ZooKeeper logs for a write quorum gives 'unknown' if only one server shows the write", async () => {
     assertMatch(await checkElection([/zk[12]/, /.* zxid 0x200000003 .*\n/, ""]), /^unknown C2/);
   });
 

@@ -47,7 +47,7 @@ const STORIES: Readonly<Record<string, readonly string[]>> = {
 };
 
 describe("every example trace of a correct run passes, and exercises the invariants it illustrates", () => {
-  it("every trace in traces/conforming has a list of the invariants that it must trigger", async () => {
+  it("every example trace of a correct run has a list of the invariants that it must exercise", async () => {
     const found = await Array.fromAsync(Deno.readDir(conformingFolder), ({ name }) => name);
     assertEquals(found.sort(), Object.keys(STORIES).map((name) => `${name}.trace`));
   });
@@ -72,11 +72,11 @@ describe("every example trace of a correct run passes, and exercises the invaria
 
 const casesFolder = new URL("../../traces/cases/", import.meta.url);
 
-describe("each trace of a real system or bug report gets the verdict that its file states", () => {
+describe("checking each trace of a real system or bug report gives the verdict written in the trace file", () => {
   for (const { name } of Deno.readDirSync(casesFolder)) {
     const text = Deno.readTextFileSync(new URL(name, casesFolder));
     const [, expected] = /^# Verdict: (\w+)$/m.exec(text)!;
-    it(`the monitor's verdict on the real-world case traces/cases/${name} is "${expected}"`, async () => {
+    it(`the trace checker's verdict on the real-world case traces/cases/${name} is "${expected}"`, async () => {
       const { verdict } = await checkTrace(text);
       assertEquals(verdict, expected === "rejected" ? "unreadable" : expected);
     });
@@ -85,7 +85,7 @@ describe("each trace of a real system or bug report gets the verdict that its fi
 
 const tracesFolder = new URL("../../traces/", import.meta.url);
 
-Deno.test("the `conforms` trace assertion explains the earliest violation first, and names a missing file", async () => {
+Deno.test("the test assertion `conforms(trace)` reports the earliest violation first, and names a missing file", async () => {
   const { message } = await assertRejects(
     () => conforms("docs/examples/first_broken.trace"),
     Error,
@@ -105,7 +105,7 @@ Deno.test("the `conforms` trace assertion rejects a misspelled option", async ()
   await assertRejects(asked, TypeError, 'no option "stict"');
 });
 
-Deno.test("`invariantSteps` names each test step with its invariant's check count, or 'not triggered'", async () => {
+Deno.test("`invariantSteps` makes a test step for each invariant, named with how often the trace exercised it", async () => {
   const file = new URL("conforming/first_commit.trace", tracesFolder);
   assertEquals((await invariantSteps(file, { only: ["C1", "D1c"] })).map(({ name }) => name), [
     "ack-waits-for-vdl (C1): 1 check",

@@ -4,6 +4,7 @@
  *
  * @module
  */
+import type { Level } from "../../spec/history/mod.ts";
 import type { Clock } from "../../traces/mod.ts";
 
 /**
@@ -104,6 +105,16 @@ export interface UnpromisedCommits {
   readonly async: number;
 }
 
+/** The consistency of a client history. */
+export interface Consistency {
+  /** The level at which the history was checked. */
+  readonly level: Level;
+  /** Of that level and the weaker ones, those at which no rule is violated. */
+  readonly passesAt: readonly Level[];
+  /** The number of operations without an invocation, which real time orders after nothing. */
+  readonly uninvoked?: number;
+}
+
 /** The result for one trace. */
 export interface FileReport {
   /** The name that the user gave, or `standard input`. */
@@ -116,15 +127,19 @@ export interface FileReport {
   readonly isHistory?: true;
   /** How many events were checked. */
   readonly events: number;
+  /** For a client history, its consistency levels. */
+  readonly consistency?: Consistency;
+  /** For a client history, the acknowledged commits that no read has shown, if there are any. */
+  readonly unread?: number;
   /** Counts of the commits without a durability promise; absent if there are none. */
   readonly unpromised?: UnpromisedCommits;
   /** The `system` of the header. */
   readonly system?: string;
   /** The `clock` of the header. */
   readonly clock?: Clock;
-  /** The result for each invariant; empty if the trace cannot be read. */
+  /** The result for each invariant; only the violated ones if there is an `error`. */
   readonly invariants: readonly InvariantReport[];
-  /** Why the trace cannot be read. */
+  /** Why the trace cannot be read to its end. The verdict is `violated` or `unreadable`. */
   readonly error?: FileError;
 }
 

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { RULES } from "../../spec/history/mod.ts";
 import {
   allInvariants,
   type Check,
@@ -123,6 +124,12 @@ export function namedIn<T extends { readonly id: string; readonly code: string }
         .some((known) => known.toLowerCase() === name.toLowerCase())
     );
     if (found.length > 0) return found;
+    if (what === "invariant" && Object.hasOwn(RULES, name)) {
+      throw new UsageError(
+        `${name} is a rule of client histories, and only invariants of traces can be chosen; ` +
+          "choose the rules of a history with --consistency",
+      );
+    }
     const near = name.length > 3 ? suggestion(name.toLowerCase(), all.map(({ id }) => id)) : "";
     throw new UsageError(`there is no ${what} ${name}${near || hint}`);
   });

@@ -11,7 +11,7 @@ import type { InputTrace } from "./inputs.ts";
 const HEAD_BYTES = 4096;
 
 const TRACE = /^(\s|#.*\n)*(trace |\{[^\n]*"kind"\s*:\s*"trace")/;
-const HISTORY = /[{,\s](:type\s+:invoke|:process\s|"process"\s*:)/;
+const HISTORY = /[{,\s](:type\s+:(invoke|ok)|:process\s|"process"\s*:|"type"\s*:\s*"invoke")/;
 
 /** Is this text the beginning of a client history? */
 export function beginsHistory(head: string): boolean {

@@ -14,7 +14,7 @@ async function checkWith(folder: string, source: string): Promise<Deno.CommandOu
   return await new Deno.Command(Deno.execPath(), { args }).output();
 }
 
-it("output and late errors of a module of invariants do not change the report of `check`", () =>
+it("prints and late errors from a user's file of custom invariants do not change the report of `check`", () =>
   inTempFolder(async (folder) => {
     const { code, stdout, stderr } = await checkWith(
       folder,
@@ -27,7 +27,7 @@ it("output and late errors of a module of invariants do not change the report of
     assertStringIncludes(await new Response(stderr).text(), "has failed: late");
   }));
 
-it("`check` exits with 3 if a module of invariants calls exit(0) while it loads", () =>
+it("`check` exits with 3 if a user's file of custom invariants calls exit(0) while it loads", () =>
   inTempFolder(async (folder) => assertEquals((await checkWith(folder, "Deno.exit(0)")).code, 3)));
 
 it("the import of a user's module times out if its top-level await takes too long", () =>

@@ -1,156 +1,81 @@
 /**
- * Anomalies in client histories: the rule that each violates, and an explanation in few operations.
+ * The anomalies that one list shows: the rule that each violates, and its explanation.
  *
  * @module
  */
+import {
+  cited,
+  type Finding,
+  type Focus,
+  listText,
+  nameOf,
+  readerOf,
+  readText,
+  ruleAmong,
+  type Sighting,
+} from "./citation.ts";
 import type { Scalar } from "./event.ts";
-import type { Edge } from "./graph.ts";
-import type { InconsistentRead } from "./history.ts";
-import type { RuleName } from "./rules.ts";
-import { type Branch, commonLength, type List, type Operation, type Read } from "./tree.ts";
+import type { List, Read } from "./list.ts";
+import { type Branch, commonLength, type Operation, type Operations } from "./operations.ts";
 
-/** An operation that an explanation cites. A transaction is named `T` plus its line number. */
-export interface CitedOperation {
-  /** The line on which the operation ends, or on which it begins if it never ends. */
-  readonly line: number;
-  /** The operation in short: `T12 ok on v1: append(3, 17) read(4) = [9]`. */
-  readonly text: string;
-}
-
-/** A violation of a rule. */
-export interface Anomaly {
-  /** The rule that is violated. */
-  readonly rule: RuleName;
-  /** The name of the anomaly in the literature, such as `G-single`, or else a short description. */
+/** The explanation of an anomaly that concerns one value in one read. */
+interface Argument {
   readonly name: string;
-  /** What is wrong, in one sentence. */
   readonly why: string;
-  /** The operations involved, in line order. The last operation completes the anomaly. */
-  readonly operations: readonly CitedOperation[];
-  /** The facts that the argument uses. */
-  readonly given: readonly string[];
-  /** The consequences of the given facts. */
-  readonly so: readonly string[];
+  /** The facts besides the read itself. */
+  readonly given?: readonly string[];
+  readonly so: string;
+  /** Further values of the key whose transactions are cited. */
+  readonly others?: readonly Scalar[];
 }
 
-/** An anomaly whose explanation is built only if the anomaly is reported. */
-export interface Finding {
-  readonly rule: RuleName;
-  /**
-   * How hard the anomaly is to follow. For each rule, the finding with the lowest cost is reported.
-   */
-  readonly cost: number;
-  readonly explain: () => Omit<Anomaly, "rule">;
+function ofValue([list, read, value]: Sighting, rule: Finding["rule"], argue: () => Argument) {
+  const explain = () => {
+    const { name, why, given = [], so, others = [] } = argue();
+    const values = [value, ...others];
+    const writers = values.flatMap((one) => list.writers.get(one)?.by ?? []);
+    const operations = cited([...writers, readerOf(read)], focusOn(list, values));
+    return { name, why, operations, given: [...given, readText(list, read, values)], so: [so] };
+  };
+  return { rule, cost: readerOf(read).line, explain } satisfies Finding;
 }
 
-/** The maximum number of list elements to print. Longer lists are abbreviated. */
-const MAX_SHOWN = 8;
-
-function listText(values: readonly Scalar[]): string {
-  const shown = values.length <= MAX_SHOWN ? values : [values[0], "...", ...values.slice(-5)];
-  return `[${shown.join(", ")}]`;
-}
-
-function nameOf({ kind, label, line }: Operation): string {
-  return kind === "mark" ? `mark ${label}` : kind === "clone" ? `clone ${label}` : `T${line}`;
-}
-
-function operationText(operation: Operation): string {
-  const { kind, branch, steps, outcome } = operation;
-  if (kind === "mark" || kind === "clone") return `${nameOf(operation)} of ${branch.volume}`;
-  const used = new Set<Read>();
-  const parts = steps.map(([kind, key, value]) => {
-    if (kind === "append") return `append(${key}, ${value})`;
-    const list = branch.list(key);
-    const read = list.reads.find((read) => read.by === operation && !used.has(read));
-    if (read !== undefined) used.add(read);
-    return `read(${key})${read ? ` = ${listText(list.valuesOf(read))}` : ""}`;
-  });
-  const place = `${kind === "replica read" ? "a replica of " : ""}${branch.volume}`;
-  return `${nameOf(operation)} ${outcome} on ${place}: ${parts.join(" ")}`;
-}
-
-/** The transaction that made a read or, for a fork point, whose read reveals the state there. */
-function readerOf(read: Read): Operation {
-  return read.shownBy ? readerOf(read.shownBy) : read.by;
-}
-
-/** Cites the operations, together with the backtracks and restores that separate them. */
-function cited(operations: readonly Operation[]): CitedOperation[] {
-  const lines = new Map(operations.map((one) => [one.line, operationText(one)]));
-  for (const { branch: { origin, volume } } of operations) {
-    if (!origin || operations.every(({ line }) => line > origin.line)) continue;
-    lines.set(origin.fork.line, operationText(origin.fork));
-    if (origin.kind === "clone") continue;
-    lines.set(origin.line, `${origin.kind} of ${volume} to ${nameOf(origin.fork)}`);
-  }
-  return [...lines].sort(([a], [b]) => a - b).map(([line, text]) => ({ line, text }));
-}
-
-function readText(list: List, read: Read): string {
-  const values = listText(list.valuesOf(read));
-  if (!read.shownBy) return `${nameOf(read.by)} read key ${list.key} as ${values}`;
-  const reader = nameOf(readerOf(read));
-  return `${reader} shows that ${nameOf(read.by)} has key ${list.key} as ${values}`;
+function focusOn({ key }: List, values: readonly Scalar[]): Focus[] {
+  return values.map((value) => [key, value]);
 }
 
 function appendText({ key, writers }: List, value: Scalar): string {
-  return `${nameOf(writers.get(value)!)} appended ${value} to key ${key}`;
+  return `${nameOf(writers.get(value)!.by)} appended ${value} to key ${key}`;
 }
 
-/**
- * The rule that is violated if a branch does not start with, or keep, the state of its fork point.
- */
-function ruleOfOrigin({ origin }: Branch): RuleName {
-  return origin!.kind === "clone" ? "clone-keeps-fork-state" : "backtrack-restores-mark";
+/** Anomaly: a read contains a value that no transaction appended to its key. */
+export function garbageIn(operations: Operations): (sighting: Sighting) => Finding {
+  return (sighting) => ({
+    isVoidedBy: "later append",
+    ...ofValue(sighting, "values-appear-once", () => {
+      const [{ key }, , value] = sighting;
+      const elsewhere = onlyAppendOf(operations, value);
+      return {
+        name: "garbage read",
+        why: `${JSON.stringify(value)} was never appended to key ${key}`,
+        given: elsewhere ? [elsewhere] : [],
+        so: `the store has ${elsewhere ? "filed a value under a wrong key" : "invented a value"}`,
+      };
+    }),
+  });
 }
 
-/**
- * The rule to blame for an anomaly among operations; `undefined` unless they span a fork or include
- * a replica read.
- */
-function ruleAmong(operations: readonly Operation[]): RuleName | undefined {
-  const { branch } = operations.reduce((a, b) =>
-    (b.branch.origin?.line ?? 0) > (a.branch.origin?.line ?? 0) ? b : a
-  );
-  if (operations.some((other) => branch.descendsFrom(other.branch))) return ruleOfOrigin(branch);
-  return operations.some(({ kind }) => kind === "replica read")
-    ? "replica-shows-a-prefix"
-    : undefined;
-}
-
-/** Builds the finding for an anomaly that concerns one value in one read. */
-function ofValue(
-  [list, read, value]: Sighting,
-  rule: RuleName,
-  argument: () => { name: string; why: string; given?: string; so: string },
-): Finding {
-  const explain = () => {
-    const { name, why, given, so } = argument();
-    const writer = list.writers.get(value);
-    const operations = cited([...writer ? [writer] : [], readerOf(read)]);
-    return {
-      name,
-      why,
-      operations,
-      given: [...given ? [given] : [], readText(list, read)],
-      so: [so],
-    };
-  };
-  return { rule, cost: readerOf(read).line, explain };
-}
-
-/** A value that a read contains or lacks, with the read and its list. */
-export type Sighting = readonly [list: List, read: Read, value: Scalar];
-
-/** Anomaly: a read contains a value that no transaction appended. */
-export function garbage(sighting: Sighting): Finding {
-  const [{ key }, , value] = sighting;
-  return ofValue(sighting, "values-appear-once", () => ({
-    name: "garbage read",
-    why: `${JSON.stringify(value)} was never appended to key ${key}`,
-    so: "the store has invented a value, or has filed it under a wrong key",
-  }));
+/** Says where a value was appended, if exactly one step of the history appends it. */
+function onlyAppendOf(operations: Operations, value: Scalar): string | undefined {
+  const { steps } = operations;
+  const found = [];
+  for (let step = 0; step < steps.size && found.length < 2; step++) {
+    if (steps.appended(step) === value) found.push(step);
+  }
+  if (found.length !== 1) return undefined;
+  const { key, branch } = steps.list(found[0]!);
+  const writer = nameOf(operations.get(steps.operation(found[0]!)));
+  return `${value} belongs to key ${key}: ${writer} appended it there, on ${branch.volume}`;
 }
 
 /** Anomaly: a read contains a value twice. */
@@ -159,7 +84,7 @@ export function duplicate(sighting: Sighting): Finding {
   return ofValue(sighting, "values-appear-once", () => ({
     name: "duplicate write",
     why: `key ${list.key} has ${value} twice`,
-    given: `${appendText(list, value)} once`,
+    given: [`${appendText(list, value)} once`],
     so: "the append was applied more than once",
   }));
 }
@@ -170,66 +95,120 @@ export function abortedRead(sighting: Sighting): Finding {
   return ofValue(sighting, "failed-never-appears", () => ({
     name: "G1a (aborted read)",
     why: `${value} is visible, though its transaction failed`,
-    given: `${appendText(list, value)}, and failed`,
+    given: [`${appendText(list, value)}, and failed`],
     so: "the transaction took effect; an outcome that is not certain must be reported as unknown",
   }));
 }
 
-/** Anomaly: a read contains two values of one transaction in the wrong order. */
+/** Anomaly: a read has a value, but not before it the value that its transaction appended before. */
 export function reordered(sighting: Sighting): Finding {
-  const [list, , value] = sighting;
-  return ofValue(sighting, "transactions-are-atomic", () => ({
-    name: "reordered appends",
-    why: `${value} stands behind a value that its transaction appended later`,
-    so: `the appends of ${nameOf(list.writers.get(value)!)} were applied out of order`,
-  }));
+  const [list, read, value] = sighting;
+  return ofValue(sighting, "transactions-are-atomic", () => {
+    const { by, previous } = list.writers.get(value)!;
+    const isThere = list.valuesOf(read).includes(previous!.value);
+    return {
+      name: isThere ? "reordered appends" : "missing append",
+      why: `${value} does not follow ${previous!.value}, which its transaction appended first`,
+      so: `the appends of ${nameOf(by)} were applied ${isThere ? "out of order" : "in part"}`,
+      others: [previous!.value],
+    };
+  });
+}
+
+/** Anomaly: a read ends between two appends of another transaction. */
+export function intermediateRead(sighting: Sighting): Finding {
+  const [list, read, value] = sighting;
+  const { by } = list.writers.get(value)!;
+  const rule = ruleAmong([by, read.by]) ?? "transactions-are-atomic";
+  return ofValue(sighting, rule, () => {
+    const next = list.writers.values().find(({ previous }) => previous?.value === value)!;
+    return {
+      name: "G1b (intermediate read)",
+      why: `${value} is visible without ${next.value}, which its transaction appended next`,
+      so: `a state in the middle of ${nameOf(by)} is visible`,
+      others: [next.value],
+    };
+  });
+}
+
+/** The backtrack or restore that separates a branch from a commit; undefined if a clone does. */
+function undoing(branch: Branch, commit: Operation): Branch["origin"] {
+  let last = branch;
+  // The way to `branch` leaves the commit's branch, or an ancestor of that branch, at `last`.
+  while (
+    last.parent && last.parent !== commit.branch && !commit.branch.departureFrom(last.parent)
+  ) last = last.parent;
+  const isAncestor = last.parent === undefined || commit.branch.departureFrom(branch);
+  if (isAncestor || last.origin!.kind === "clone") return undefined;
+  return last.parent!.volume === commit.branch.volume ? last.origin : undefined;
 }
 
 /** Anomaly: a read contains a value that was appended on another branch, after the fork point. */
 export function foreign(sighting: Sighting): Finding {
   const [list, , value] = sighting;
-  const { volume, origin } = list.branch;
-  const other = list.writers.get(value)!.branch;
-  const isUndone = other.volume === volume || origin?.kind !== "clone" && origin !== undefined &&
-      other.volume === origin.fork.branch.volume;
-  return ofValue(sighting, isUndone ? "backtrack-restores-mark" : "clones-are-isolated", () => ({
-    name: isUndone ? "undone commit" : "leak between volumes",
-    why: `${volume} shows ${value}, which belongs to another branch`,
-    given: `${appendText(list, value)} on ${other.volume}`,
+  const { volume } = list.branch;
+  const { by } = list.writers.get(value)!;
+  const origin = undoing(list.branch, by);
+  const source = origin === undefined
+    ? `belongs to ${by.branch.volume}`
+    : `was undone by the ${origin.kind} at line ${origin.line}`;
+  return ofValue(sighting, origin ? "backtrack-restores-mark" : "clones-are-isolated", () => ({
+    name: origin ? "undone commit" : "leak between volumes",
+    why: `${volume} shows ${value}, which ${source}`,
+    given: [`${appendText(list, value)} on ${by.branch.volume}`],
     so: `${value} is neither inherited by this branch of ${volume} nor appended on it`,
   }));
 }
 
 /**
- * Anomaly: the last read of a list lacks an acknowledged value. Cites the first read to miss it.
+ * Anomaly: the last read of a list lacks an acknowledged value for good. Cites the first read to
+ * miss it. The loss of an inherited value is blamed on the start of the branch.
+ *
+ * @param successor A value that was appended to the list later, in place of the lost value.
  */
-export function lost([list, last, value]: Sighting): Finding {
-  const writer = list.writers.get(value)!;
-  const hasValue = (read: Read) => list.valuesOf(read).includes(value);
+export function lost([list, last, value]: Sighting, successor?: Scalar): Finding {
+  const { branch, key } = list;
+  const writer = list.writers.get(value)!.by;
+  const fork = branch.departureFrom(writer.branch)?.fork;
+  const origin = fork && branch.origin;
+  const rule = origin ? ruleAmong([origin.fork, last.by])! : "commit-is-never-lost";
   const explain = () => {
-    const later = list.reads.filter(({ by }) =>
-      by.kind === "transaction" && by.began > writer.ended
-    );
-    const read = later[later.findLastIndex(hasValue) + 1] ?? last;
-    return ofValue([list, read, value], "commit-is-never-lost", () => ({
+    const later = list.reads.filter(({ by }) => by.kind === "transaction" && writer.precedes(by));
+    const first = later[later.findLastIndex((read) => list.valuesOf(read).includes(value)) + 1];
+    const read = first ?? last;
+    const evidence = successor === undefined
+      ? "the last read of the key lacks it"
+      : `the list went on without it, up to ${successor}`;
+    const deadline = nameOf(fork ?? read.by);
+    return ofValue([list, read, value], rule, () => ({
       name: "lost commit",
-      why: `${value} is missing from key ${list.key}`,
-      given: `${appendText(list, value)}, and was acknowledged before ${nameOf(read.by)} began`,
-      so: `the commit of ${nameOf(writer)} is lost: the last read of the key lacks it`,
+      why: origin
+        ? `the ${origin.kind} at line ${origin.line} has lost ${value} from key ${key}`
+        : `${value} is missing from key ${key}`,
+      given: [`${appendText(list, value)}, and was acknowledged before ${deadline} began`],
+      so: `the commit of ${nameOf(writer)} is lost${
+        origin ? ` on ${branch.volume}` : ""
+      }: ${evidence}`,
     })).explain();
   };
-  return { rule: "commit-is-never-lost", cost: writer.line, explain };
+  const cost = origin ? last.by.line : writer.line;
+  return { rule, cost, explain, ...successor === undefined && { isVoidedBy: "later read" } };
 }
 
 /** Anomaly: a read disagrees with the appends of its own transaction. */
-export function inconsistent({ list, read, own }: InconsistentRead): Finding {
-  const explain = () => ({
-    name: "internal inconsistency",
-    why: `the read of key ${list.key} does not fit the appends of its own transaction`,
-    operations: cited([read.by]),
-    given: [`${nameOf(read.by)} had appended ${listText(own)} until then`, readText(list, read)],
-    so: ["the list must end with those values, and have none that the transaction appends later"],
-  });
+export function inconsistent(list: List, read: Read): Finding {
+  const explain = () => {
+    const all = list.appends.filter(({ by }) => by.id === read.by.id);
+    const values = all.map(({ value }) => value);
+    const own = listText(values.slice(0, all.indexOf(read.own!) + 1));
+    return {
+      name: "internal inconsistency",
+      why: `the read of key ${list.key} does not fit the appends of its own transaction`,
+      operations: cited([read.by], focusOn(list, values)),
+      given: [`${nameOf(read.by)} had appended ${own} until then`, readText(list, read, values)],
+      so: ["the list must end with those values, and have none that the transaction appends later"],
+    };
+  };
   return { rule: "transactions-are-atomic", cost: read.by.line, explain };
 }
 
@@ -239,70 +218,18 @@ export function incompatible(list: List, read: Read): Finding {
   const other = list.reads.find(({ diverging, length }) => !diverging && length > at)!;
   const values = [list.longest[at]!, read.diverging![at]!];
   const readers = [other, read].flatMap((one) => [one.by, readerOf(one)]);
-  const writers = values.flatMap((value) => list.writers.get(value) ?? []);
+  const writers = values.map((value) => list.writers.get(value)!.by);
   const explain = () => ({
     name: "incompatible order",
     why: `key ${list.key} has two different orders`,
-    operations: cited(readers),
-    given: [readText(list, other), readText(list, read)],
+    operations: cited(readers, focusOn(list, values)),
+    given: [
+      ...values.map((value, i) => `${appendText(list, value)} on ${writers[i]!.branch.volume}`),
+      readText(list, other, values),
+      readText(list, read, values),
+    ],
     so: [`position ${at + 1} holds both ${values.join(" and ")}, but a list only grows at its end`],
   });
-  const rule = ruleAmong([...readers, ...writers]) ?? "writer-is-strictly-serializable";
+  const rule = ruleAmong([...readers, ...writers]) ?? "level";
   return { rule, cost: readerOf(read).line, explain };
-}
-
-/** The read and the value that show a dependency between a reader and a writer. */
-function evidenceOf({ from, to, kind, list }: Edge): Sighting | undefined {
-  if (kind !== "wr" && kind !== "rw") return undefined;
-  const [reader, writer] = kind === "wr" ? [to, from] : [from, to];
-  const written = writer.steps.flatMap((step) =>
-    step[0] === "append" && step[1] === list!.key ? step[2] : []
-  );
-  for (const read of list!.reads.filter(({ by }) => by === reader)) {
-    const values = list!.valuesOf(read);
-    const value = written.find((value) => values.includes(value) === (kind === "wr"));
-    if (value !== undefined) return [list!, read, value];
-  }
-}
-
-function edgeText(edge: Edge): string {
-  const from = nameOf(edge.from);
-  const to = nameOf(edge.to);
-  const order = `${from} is before ${to} (${edge.kind}):`;
-  if (edge.kind === "realtime") return `${order} ${from} ended before ${to} began`;
-  if (edge.kind === "ww") return `${order} key ${edge.list!.key} has the value of ${from} first`;
-  const [list, read, value] = evidenceOf(edge)!;
-  const holding = edge.kind === "wr" ? `with ${value} of ${from}` : `without ${value} of ${to}`;
-  return `${order} ${readText(list, read)}, ${holding}`;
-}
-
-/** Adya's name of a cycle, as Elle extends it with real time. */
-function nameOfCycle(cycle: readonly Edge[]): string {
-  const count = (wanted: Edge["kind"]) => cycle.filter(({ kind }) => kind === wanted).length;
-  const name = count("rw") > 1 ? "G2-item" : count("rw") ? "G-single" : count("wr") ? "G1c" : "G0";
-  return count("realtime") > 0 ? `${name}-realtime` : name;
-}
-
-/** Anomaly: the dependency graph has a cycle. */
-export function cyclic(cycle: readonly Edge[]): Finding {
-  const shownBy = cycle.flatMap((edge) => evidenceOf(edge)?.slice(1, 2) ?? []) as Read[];
-  const operations = [...cycle.map(({ from }) => from), ...shownBy.map(readerOf)];
-  const kinds = cycle.map(({ kind }) => kind).sort().join(" ");
-  const isFractured = kinds === "rw wr";
-  let rule = ruleAmong(operations) ??
-    (isFractured ? "transactions-are-atomic" : "writer-is-strictly-serializable");
-  if (rule === "clone-keeps-fork-state" && kinds === "realtime wr") rule = "clones-are-isolated";
-  const name = !isFractured
-    ? nameOfCycle(cycle)
-    : cycle[0]!.list === cycle[1]!.list && shownBy[0] === shownBy[1]
-    ? "G1b (intermediate read)"
-    : "G-single (fractured read)";
-  const explain = () => ({
-    name,
-    why: `${cycle.map(({ from }) => nameOf(from)).join(", ")} fit no order`,
-    operations: cited(operations),
-    given: cycle.map(edgeText),
-    so: [`${nameOf(cycle[0]!.from)} would come before itself`],
-  });
-  return { rule, cost: cycle.length * 2 ** 32 + cycle[0]!.from.line, explain };
 }

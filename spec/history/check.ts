@@ -1,29 +1,45 @@
 /**
- * Checks a client history by value. Every value is unique, so the longest read of a list gives the
- * order of its appends, and the check takes linear time. Source: Kingsbury and Alvaro, "Elle",
- * VLDB 2020, sections 3 and 4.
+ * Checks a client history by value, in nearly linear time: first each list alone, then the
+ * dependencies between transactions.
  *
  * @module
  */
-import * as anomalies from "./anomalies.ts";
-import type { Scalar } from "./event.ts";
-import type { Graph } from "./graph.ts";
+import type { Anomaly, Finding } from "./citation.ts";
+import { cyclic } from "./cycles.ts";
+import { Dependencies } from "./dependencies.ts";
+import { type Doubt, Durability, type Fate } from "./durability.ts";
+import { Graph } from "./graph.ts";
 import type { History } from "./history.ts";
-import { type RuleName, RULES } from "./rules.ts";
-import type { List, Operation, Read } from "./tree.ts";
+import { allowsStaleReads, DEFAULT_LEVEL, type Level, LEVELS } from "./levels.ts";
+import { type List, listsOf } from "./list.ts";
+import type { Operation } from "./operations.ts";
+import { RULE_OF_LEVEL, type RuleName, rulesAt } from "./rules.ts";
+import { orderedLists } from "./values.ts";
 
 /** The verdict on one rule. */
 export interface RuleVerdict {
   /** The name of the rule. */
   readonly rule: RuleName;
-  /** `unknown` if the rule needs a commit order and another rule is violated. */
+  /** The verdict. */
   readonly verdict: "holds" | "violated" | "unknown" | "not-applicable";
   /** How many values or reads the rule was checked on. */
   readonly checks: number;
   /** How many anomalies were found. A store with one bug usually shows many. */
   readonly violations: number;
   /** The anomaly that is easiest to follow. */
-  readonly anomaly?: anomalies.Anomaly;
+  readonly anomaly?: Anomaly;
+  /** Why the verdict is unknown. */
+  readonly doubt?: Doubt;
+}
+
+/** The result of {@link checkHistory}. */
+export interface HistoryResult {
+  /** The verdicts on the rules of the level, in the order of `RULES`. */
+  readonly verdicts: readonly RuleVerdict[];
+  /** Of the declared level and the weaker levels, those at which no rule is violated. */
+  readonly passesAt: readonly Level[];
+  /** The number of acknowledged commits of which no read has returned a value. */
+  readonly unread: number;
 }
 
 /** The rules that need no commit order. */
@@ -33,184 +49,164 @@ const LOCAL_RULES: readonly RuleName[] = [
   "commit-is-never-lost",
 ];
 
-/** The verdicts on a history, in the order of {@link RULES}. No events may be added afterwards. */
-export function checkHistory(history: History): RuleVerdict[] {
-  const check = new Check();
-  history.inconsistentReads.forEach((read) => check.report(anomalies.inconsistent(read)));
-  // Check children before their parents, because a branch adds reads to its parent.
-  const ordered = history.branches.toReversed()
-    .flatMap((branch) => [...branch.lists.values()].filter((list) => check.values(list)));
-  for (const list of ordered) linkDependencies(history.graph, list);
-  for (const cycle of history.graph.cycles()) check.report(anomalies.cyclic(cycle));
-  return check.verdicts();
+/**
+ * Checks a history at a consistency level.
+ *
+ * @throws {HistoryError} If a value is appended to a key twice.
+ */
+export function checkHistory(history: History, level: Level = DEFAULT_LEVEL): HistoryResult {
+  const check = new Check(history, level);
+  const hasValidValues = check.values();
+  const levels = LEVELS.slice(LEVELS.indexOf(level));
+  const strongest = levels.findIndex((one) => check.order(one));
+  const passesAt = hasValidValues && strongest >= 0 ? levels.slice(strongest) : [];
+  return { verdicts: check.verdicts(), passesAt, unread: check.unread() };
 }
 
-/** The checks that look at one list at a time, and the tally of all checks. */
+/** The checks of one history, and their tally. */
 class Check {
-  readonly #findings = new Map<RuleName, { best: anomalies.Finding; count: number }>();
-  readonly #checks = Object.fromEntries(Object.keys(RULES).map((rule) => [rule, 0])) as Record<
-    RuleName,
-    number
-  >;
+  readonly #history: History;
+  readonly #level: Level;
+  readonly #findings = new Map<RuleName, { best: Finding; count: number }>();
+  readonly #checks = new Map<RuleName, number>();
+  #doubt: Doubt | undefined;
+  readonly #durability: Durability;
+  readonly #graph = new Graph();
+  /** Whether the graph of a level is acyclic, once it has been searched. */
+  readonly #isAcyclic = new Map<Level, boolean>();
 
-  report(finding: anomalies.Finding): void {
-    const { best = finding, count = 0 } = this.#findings.get(finding.rule) ?? {};
-    this.#findings.set(finding.rule, {
+  constructor(history: History, level: Level) {
+    this.#history = history;
+    this.#level = level;
+    this.#durability = new Durability(history, level);
+  }
+
+  /** Could the unread rest of a history that is cut off make a finding void? */
+  #mayBeVoid({ isVoidedBy }: Finding): boolean {
+    const { isCutOff, uninvoked } = this.#history;
+    if (!isCutOff || isVoidedBy === undefined) return false;
+    // Real time forbids a read of a later append.
+    return isVoidedBy === "later read" || uninvoked > 0 || allowsStaleReads(this.#level);
+  }
+
+  /** @param weight How much the finding adds to the number of violations. */
+  #report(finding: Finding, weight = 1): void {
+    if (this.#mayBeVoid(finding)) return;
+    const rule = finding.rule === "level" ? RULE_OF_LEVEL[this.#level] : finding.rule;
+    const { best = finding, count = 0 } = this.#findings.get(rule) ?? {};
+    this.#findings.set(rule, {
       best: finding.cost < best.cost ? finding : best,
-      count: count + 1,
+      count: Math.max(1, count + weight),
     });
+  }
+
+  #count(rule: RuleName, checks: number): void {
+    this.#checks.set(rule, (this.#checks.get(rule) ?? 0) + checks);
+  }
+
+  /** Checks each list alone. Returns true if no rule is violated. */
+  values(): boolean {
+    const { operations, sessions } = this.#history;
+    for (const key of operations.steps.keys.keys()) {
+      const lists = listsOf(operations, key);
+      // Stale reads matter only to the order, so any level finds the same invalid values.
+      orderedLists(operations, lists, DEFAULT_LEVEL, (finding) => this.#report(finding));
+      for (const list of lists.values()) {
+        this.#tally(list);
+        this.#durability.note(list);
+      }
+    }
+    for (const key of operations.steps.keys.keys()) {
+      this.#durability.check(listsOf(operations, key), (fate) => this.#takeFate(fate));
+    }
+    for (const { reads } of sessions.values()) {
+      this.#count("replica-never-goes-back", reads.length - 1);
+    }
+    return this.#findings.size === 0;
+  }
+
+  #takeFate(fate: Fate): void {
+    const rule = "commit-is-never-lost";
+    if (fate === "kept" || "lost" in fate && fate.lost.rule === rule) this.#count(rule, 1);
+    if (fate === "kept") return;
+    if ("lost" in fate) this.#report(fate.lost);
+    else if (fate.doubt.line < (this.#doubt?.line ?? Infinity)) this.#doubt = fate.doubt;
+  }
+
+  /** Counts the checks that a list triggers. */
+  #tally({ branch, reads, longest }: List): void {
+    this.#count("values-appear-once", longest.length);
+    this.#count("failed-never-appears", longest.length);
+    let onWriter = 0;
+    let onReplica = 0;
+    for (const { by, length } of reads) {
+      if (by.kind === "transaction" && length > 0) onWriter++;
+      if (by.kind === "replica read" && length > 0 && by.branch === branch) onReplica++;
+      if (by.kind === "clone") this.#count("clones-are-isolated", 1);
+    }
+    this.#count(RULE_OF_LEVEL[this.#level], onWriter);
+    this.#count("transactions-are-atomic", onWriter + onReplica);
+    this.#count("replica-shows-a-prefix", onReplica);
+    if (branch.origin === undefined) return;
+    const isClone = branch.origin.kind === "clone";
+    this.#count(isClone ? "clone-keeps-fork-state" : "backtrack-restores-mark", reads.length);
+  }
+
+  /** Checks the order of the operations at a level, after `values`. Returns true if one exists. */
+  order(level: Level): boolean {
+    if (!this.#isAcyclic.has(level)) this.#isAcyclic.set(level, this.#search(level));
+    const needsCommitOrder = level === "serializable" && this.#history.hasSnapshots;
+    return this.#isAcyclic.get(level)! && (!needsCommitOrder || this.order("snapshot-isolation"));
+  }
+
+  #search(level: Level): boolean {
+    const history = this.#history;
+    const { operations } = history;
+    const isCommitted = (one: Operation) =>
+      one.outcome === "ok" || one.outcome === "unknown" && this.#durability.isShown(one);
+    const dependencies = new Dependencies(history, level, this.#graph, isCommitted);
+    for (const key of operations.steps.keys.keys()) {
+      const lists = listsOf(operations, key);
+      for (const list of orderedLists(operations, lists, level)) dependencies.add(list);
+    }
+    const cycles = dependencies.cycles();
+    // A weaker level mostly finds the same anomalies again.
+    const weight = level === this.#level ? 1 : 0;
+    for (const cycle of cycles) this.#report(cyclic(history, cycle, level), weight);
+    return cycles.length === 0;
+  }
+
+  unread(): number {
+    const { operations } = this.#history;
+    let count = 0;
+    for (let id = 0; id < operations.now; id++) {
+      const operation = operations.get(id);
+      const isCommit = operation.outcome === "ok" && !operation.isReadOnly;
+      if (isCommit && !this.#durability.isShown(operation)) count++;
+    }
+    return count;
   }
 
   verdicts(): RuleVerdict[] {
-    return (Object.keys(RULES) as RuleName[]).map((rule) => {
+    const rules = rulesAt(this.#level);
+    const anomalies = rules.map((rule) => {
       const found = this.#findings.get(rule);
-      const checks = this.#checks[rule];
-      if (found !== undefined) {
-        const anomaly = { rule, ...found.best.explain() };
-        return { rule, verdict: "violated", checks, violations: found.count, anomaly };
-      }
-      const isDecided = this.#findings.size === 0 || LOCAL_RULES.includes(rule);
-      const verdict = checks === 0 ? "not-applicable" : isDecided ? "holds" : "unknown";
-      return { rule, verdict, checks, violations: 0 };
+      return found && { rule, ...found.best.explain() };
+    });
+    const first = anomalies.find(Boolean);
+    const noOrder = first && {
+      line: first.operations.at(-1)!.line,
+      reason: "after this anomaly there is no commit order to check against",
+    };
+    return rules.map((rule, i) => {
+      const checks = this.#checks.get(rule) ?? 0;
+      const violations = this.#findings.get(rule)?.count ?? 0;
+      const anomaly = anomalies[i];
+      if (anomaly !== undefined) return { rule, verdict: "violated", checks, violations, anomaly };
+      const needsOrder = checks > 0 && !LOCAL_RULES.includes(rule);
+      const doubt = rule === "commit-is-never-lost" ? this.#doubt : needsOrder && noOrder;
+      if (doubt) return { rule, verdict: "unknown", checks, violations, doubt };
+      return { rule, verdict: checks === 0 ? "not-applicable" : "holds", checks, violations };
     });
   }
-
-  /**
-   * Checks the values of a list. Returns true if all are valid and the reads agree on their order.
-   */
-  values(list: List): boolean {
-    const { longestRead, reads } = list;
-    if (longestRead === undefined) return false;
-    this.#count(list);
-    this.#survival(list);
-    const diverging = reads.filter((read) => read.diverging);
-    const isValid = [longestRead, ...diverging].map((read) => this.#valuesOf(list, read));
-    if (isValid.includes(false)) return false;
-    for (const read of diverging) this.report(anomalies.incompatible(list, read));
-    if (diverging.length === 0) passInheritedValuesUp(list);
-    return diverging.length === 0;
-  }
-
-  #count({ branch: { origin }, reads, longest }: List): void {
-    const checks = this.#checks;
-    checks["values-appear-once"] += longest.length;
-    checks["failed-never-appears"] += longest.length;
-    let onWriter = 0;
-    let onReplica = 0;
-    for (const { by: { kind }, length, shownBy } of reads) {
-      if (kind === "transaction" && length > 0) onWriter++;
-      if (kind === "replica read" && length > 0) onReplica++;
-      if (shownBy && kind === "clone") checks["clones-are-isolated"]++;
-    }
-    checks["writer-is-strictly-serializable"] += onWriter;
-    checks["transactions-are-atomic"] += onWriter + onReplica;
-    checks["replica-shows-a-prefix"] += onReplica;
-    if (origin === undefined) return;
-    const rule = origin.kind === "clone" ? "clone-keeps-fork-state" : "backtrack-restores-mark";
-    checks[rule] += reads.length;
-  }
-
-  /**
-   * Checks that the last read on the writer has every value that was acknowledged before it began.
-   */
-  #survival(list: List): void {
-    let last: Read | undefined;
-    for (const read of list.reads) {
-      if (read.by.kind === "transaction" && read.by.began > (last?.by.began ?? 0)) last = read;
-    }
-    if (last === undefined) return;
-    const present = new Set(list.valuesOf(last));
-    for (const value of list.appended) {
-      if (list.writers.get(value)!.ended > last.by.began) continue;
-      this.#checks["commit-is-never-lost"]++;
-      if (!present.has(value)) this.report(anomalies.lost([list, last, value]));
-    }
-  }
-
-  /**
-   * Checks that a read has the inherited values first, then the branch's own, each exactly once.
-   */
-  #valuesOf(list: List, read: Read): boolean {
-    const values = read.diverging ?? list.longest;
-    const seen = new Set<Scalar>();
-    let previous: Operation | undefined;
-    return values.every((value, i) => {
-      const writer = list.writers.get(value);
-      const isInherited = writer?.branch !== list.branch;
-      const anomaly = writer === undefined
-        ? anomalies.garbage
-        : seen.has(value)
-        ? anomalies.duplicate
-        : writer.outcome === "failed"
-        ? anomalies.abortedRead
-        : isInherited &&
-            (previous?.branch === list.branch || !list.branch.descendsFrom(writer.branch))
-        ? anomalies.foreign
-        : writer === previous && !appendsInOrder(writer, list.key, values[i - 1]!, value)
-        ? anomalies.reordered
-        : undefined;
-      if (anomaly === undefined) {
-        seen.add(value);
-        previous = writer;
-        writer!.isCommitted = true;
-        return true;
-      }
-      const first = read.diverging
-        ? read
-        : list.reads.find((one) => !one.diverging && one.length > i);
-      this.report(anomaly([list, first!, value]));
-      return false;
-    });
-  }
-}
-
-function appendsInOrder({ steps }: Operation, key: Scalar, first: Scalar, second: Scalar): boolean {
-  const indexOf = (value: Scalar) =>
-    steps.findIndex((step) => step[0] === "append" && step[1] === key && step[2] === value);
-  return indexOf(first) < indexOf(second);
-}
-
-/** Records the values that a branch inherits as a read by its fork point on the parent branch. */
-function passInheritedValuesUp({ branch, key, longest, longestRead, reads, writers }: List): void {
-  if (branch.origin === undefined) return;
-  const own = longest.findIndex((value) => writers.get(value)!.branch === branch);
-  const inherited = own < 0 ? longest : longest.slice(0, own);
-  const whole = reads.find(({ by, length, isPartial }) =>
-    length > inherited.length ||
-    length === inherited.length && by.kind !== "replica read" && !isPartial
-  );
-  branch.parent!.list(key).observe(branch.origin.fork, inherited, whole ?? longestRead, !whole);
-}
-
-/** Adds the edges that the order of a list and its reads imply. */
-function linkDependencies(graph: Graph, list: List): void {
-  const order = list.longest.map((value) => list.writers.get(value)!.id);
-  for (let i = 1; i < order.length; i++) graph.link(order[i - 1]!, order[i]!, "ww", list);
-  const end = linkUnreadAppends(graph, list);
-  if (end !== undefined && order.length > 0) graph.link(order.at(-1)!, end, "ww", list);
-  for (const { by: { id }, length, isPartial } of list.reads) {
-    if (length > 0) graph.link(order[length - 1]!, id, "wr", list);
-    const next = length < order.length ? order[length] : end;
-    if (next !== undefined && !isPartial) graph.link(id, next, "rw", list);
-  }
-}
-
-/**
- * Orders the committed appends that no read returned after the longest read, and returns a node
- * that precedes them all. If a transaction made such an append and also read or ended the longest
- * list, that transaction is used as the node, since a junction would create a false cycle.
- */
-function linkUnreadAppends(graph: Graph, list: List): number | undefined {
-  const { longest, writers, reads, appended } = list;
-  const shown = new Set(longest);
-  const unread = new Set(
-    appended.filter((value) => !shown.has(value)).map((value) => writers.get(value)!)
-      .filter(({ isCommitted }) => isCommitted),
-  );
-  if (unread.size === 0) return undefined;
-  const reader = reads.find(({ by, length }) => length === longest.length && unread.has(by))?.by;
-  const first = reader ?? writers.get(longest.at(-1)!);
-  const end = first !== undefined && unread.has(first) ? first.id : graph.add();
-  for (const { id } of unread) graph.link(end, id, reader ? "rw" : "ww", list);
-  return end;
 }

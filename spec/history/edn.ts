@@ -1,140 +1,293 @@
 /**
- * Reads the events of a history from EDN or JSON: one event a line, or one list of events. The
- * library `edn-data` is not used, because it drops and changes values without an error.
+ * Reads the events of a history from EDN or JSON, piece by piece: one event a line, or one list of
+ * events. The library `edn-data` is not used, because it drops and changes values without an error.
  *
  * @module
  */
 import { HistoryError, type HistoryEvent } from "./event.ts";
 
-/** Matches whitespace, commas, comments, and the colon after a JSON key. */
-const SPACE = /(?:[\s,]+|;.*|(?<="\s*):)*/y;
-const STRING = /"(?:[^"\\]+|\\.)*"/y;
-const WORD = /\\.[^\s,()[\]{}";]*|[^\s,()[\]{}";]+/y;
-const CLOSERS: Readonly<Record<string, string>> = { "[": "]", "(": ")", "{": "}" };
+/** Takes an event, and the line that it begins on. */
+export type EventSink = (event: HistoryEvent, line: number) => void;
+
+const STRING = /"[^"\\]*(?:\\[^][^"\\]*)*"/y;
+const NUMBER = /^[+-]?\d+(\.\d*)?(e[+-]?\d+)?[NM]?$/i;
 const CONSTANTS = new Map([["nil", null], ["null", null], ["true", true], ["false", false]]);
 
 /** The nesting limit. No event is this deep, and deeper values could overflow the stack. */
 const MAX_DEPTH = 200;
+/** The most digits whose number is exact when it is computed digit by digit. */
+const EXACT_DIGITS = 15;
+/** A power of two. */
+const KNOWN_WORDS = 1024;
+
+const code = (character: string) => character.charCodeAt(0);
+const END = -1;
+const NEWLINE = code("\n");
+const SPACE = code(" ");
+const COMMA = code(",");
+const COLON = code(":");
+const SEMICOLON = code(";");
+const QUOTE = code('"');
+const ZERO = code("0");
+const NINE = code("9");
+const OPEN_MAP = code("{");
+const CLOSE_MAP = code("}");
+const OPEN_VECTOR = code("[");
+const CLOSE_VECTOR = code("]");
+const OPEN_LIST = code("(");
+const CLOSE_LIST = code(")");
+const BYTE_ORDER_MARK = 0xfeff;
+
+/** For each ASCII code, 1 if the character ends a word. */
+const ENDS_WORD = Uint8Array.from(
+  { length: 128 },
+  (_, i) => Number(i <= SPACE || ',()[]{}";'.includes(String.fromCharCode(i))),
+);
+
+/** Thrown where the text so far ends inside an event, which is read again with more text. */
+const INCOMPLETE = Symbol("incomplete");
 
 /**
- * Calls `take` with each event and the line that it begins on. Keywords become strings, and tags
- * such as `#jepsen.history.Op` are left out.
+ * Reads a whole text. Keywords become strings, and tags such as `#jepsen.history.Op` are left out.
  *
  * @throws {HistoryError} If the text is neither EDN nor JSON, or is cut off.
  */
-export function readEvents(text: string, take: (event: HistoryEvent, line: number) => void): void {
-  const reader = new Reader(text);
-  const first = reader.peek();
-  const isList = first === "[" || first === "(";
-  const closer = isList ? CLOSERS[first]! : "";
-  if (isList) reader.next();
-  while (reader.peek() !== closer) {
-    const line = reader.line;
-    take((reader.jsonLine() ?? reader.value(0)) as HistoryEvent, line);
-  }
-  reader.next();
-  if (reader.peek() !== "") throw reader.error("expected nothing after the list of events");
+export function readEvents(text: string, take: EventSink): void {
+  const reader = new EventReader(take);
+  reader.write(text);
+  reader.close();
 }
 
-class Reader {
-  readonly #text: string;
+/** Reads a text in pieces as {@link readEvents} does, and keeps only its unfinished event. */
+export class EventReader {
+  readonly #take: EventSink;
+  /** The text that has not been read. */
+  #pieces: string[] = [];
+  #text = "";
   #at = 0;
   #line = 1;
-  #lineEnd: number;
+  /** The index of the next line break that `#jsonLine` has looked up, or the length of the text. */
+  #lineEnd = -1;
+  /** How much more text to wait for. The text doubles, so a huge event is read only a few times. */
+  #wanted = 0;
+  #isClosed = false;
+  /** The character that ends the events: `END`, or the closer of their list. */
+  #closer: number | undefined;
+  #hasEnded = false;
+  /** Recent words by their hash. A string that is used again is faster as a key of an object. */
+  readonly #words: string[] = Array(KNOWN_WORDS).fill("");
 
-  constructor(text: string) {
-    this.#text = text;
-    this.#lineEnd = this.#endOfLine(0);
+  constructor(take: EventSink) {
+    this.#take = take;
   }
 
-  #endOfLine(from: number): number {
-    const end = this.#text.indexOf("\n", from);
-    return end < 0 ? this.#text.length : end;
+  /** The line on which the text so far ends. */
+  get lastLine(): number {
+    return this.#line + this.#pieces.join("").split("\n").length - 1;
   }
 
-  /** The line of the current position, from 1. */
-  get line(): number {
-    while (this.#lineEnd < this.#at && this.#lineEnd < this.#text.length) {
-      this.#line++;
-      this.#lineEnd = this.#endOfLine(this.#lineEnd + 1);
-    }
-    return this.#line;
+  /** Takes the next piece of the text. Throws a {@link HistoryError} if it is malformed. */
+  write(text: string): void {
+    this.#pieces.push(text);
+    this.#wanted -= text.length;
+    if (this.#wanted <= 0) this.#readEvents();
   }
 
-  error(message: string): HistoryError {
-    return new HistoryError(this.line, message);
+  /** Ends the text. Throws a {@link HistoryError} if it is cut off. */
+  close(): void {
+    this.#isClosed = true;
+    this.#readEvents();
   }
 
-  #match(pattern: RegExp): string | undefined {
-    pattern.lastIndex = this.#at;
-    const found = pattern.exec(this.#text)?.[0];
-    this.#at += found?.length ?? 0;
-    return found;
-  }
-
-  /** The first character of the next token; empty at the end. */
-  peek(): string {
-    if (this.#text[this.#at] !== "{") this.#match(SPACE);
-    return this.#text[this.#at] ?? "";
-  }
-
-  /** Skips one character. */
-  next(): void {
-    this.#at++;
-  }
-
-  /** Parses the rest of the line as one JSON object, if possible. Much faster than `value`. */
-  jsonLine(): unknown {
-    if (!this.#text.startsWith('{"', this.#at) || this.#text[this.#lineEnd - 1] !== "}") return;
+  #readEvents(): void {
+    this.#text = this.#pieces.join("");
+    let at = 0;
+    let line = this.#line;
     try {
-      const value = JSON.parse(this.#text.slice(this.#at, this.#lineEnd));
-      this.#at = this.#lineEnd + 1;
+      while (this.#readNext()) {
+        at = this.#at;
+        line = this.#line;
+      }
+    } catch (error) {
+      if (error !== INCOMPLETE) throw error;
+    }
+    this.#pieces = [this.#text.slice(at)];
+    this.#at = 0;
+    this.#line = line;
+    this.#lineEnd = -1;
+    this.#wanted = this.#text.length - at;
+  }
+
+  /** Reads an event, or a bracket of the list of events. Returns false at the end. */
+  #readNext(): boolean {
+    const next = this.#peek();
+    if (this.#hasEnded) {
+      if (next !== END) throw this.#error("expected nothing after the list of events");
+      return false;
+    }
+    if (this.#closer === undefined) {
+      this.#closer = next === OPEN_MAP ? END : closerOf(next) ?? END;
+      if (this.#closer !== END) this.#at++;
+    } else if (next === this.#closer) {
+      this.#hasEnded = true;
+      this.#at++;
+    } else {
+      const line = this.#line;
+      this.#take((this.#jsonLine() ?? this.#value(0)) as HistoryEvent, line);
+    }
+    return true;
+  }
+
+  #error(message: string): HistoryError {
+    return new HistoryError(this.#line, message);
+  }
+
+  /** Called at the end of the text so far. */
+  #expectNoMore(): void {
+    if (!this.#isClosed) throw INCOMPLETE;
+  }
+
+  /** Skips whitespace, commas and comments, and returns the code of the next character. */
+  #peek(): number {
+    const text = this.#text;
+    let isComment = false;
+    for (let at = this.#at; at < text.length; at++) {
+      const next = text.charCodeAt(at);
+      if (next === NEWLINE) {
+        this.#line++;
+        isComment = false;
+      } else if (next === SEMICOLON) isComment = true;
+      else if (next > SPACE && next !== COMMA && next !== BYTE_ORDER_MARK && !isComment) {
+        this.#at = at;
+        return next;
+      }
+    }
+    this.#expectNoMore();
+    this.#at = text.length;
+    return END;
+  }
+
+  /** Parses the rest of the line as one JSON object, if possible. Much faster than `#value`. */
+  #jsonLine(): unknown {
+    const text = this.#text;
+    if (text.charCodeAt(this.#at + 1) !== QUOTE || this.#lineEnd > this.#at) return undefined;
+    const found = text.indexOf("\n", this.#at);
+    this.#lineEnd = found < 0 ? text.length : found;
+    if (text.charCodeAt(this.#lineEnd - 1) !== CLOSE_MAP) return undefined;
+    try {
+      const value = JSON.parse(text.slice(this.#at, this.#lineEnd));
+      this.#at = this.#lineEnd;
       return value;
     } catch {
-      return undefined; // `value` reads several objects on a line, and locates an error.
+      return undefined; // `#value` reads several objects on a line, and locates an error.
     }
   }
 
-  value(depth: number): unknown {
-    const first = this.peek();
-    if (first === "") throw this.error("the history ends in the middle of a value: is it cut off?");
-    if (depth > MAX_DEPTH) throw this.error(`a value is nested more than ${MAX_DEPTH} deep`);
-    if (first in CLOSERS) return this.#collection(depth);
-    if (first === '"') return this.#string();
-    const word = this.#match(WORD);
-    if (word === undefined) throw this.error(`unexpected ${first}`);
+  /** @param first The code of the value's first character, at the current position. */
+  #value(depth: number, first = this.#peek()): unknown {
+    if (first >= ZERO && first <= NINE) return this.#number();
+    if (first === COLON) return this.#word(this.#at + 1);
+    if (first === QUOTE) return this.#string();
+    if (first === END) {
+      throw this.#error("the history ends in the middle of a value: is it cut off?");
+    }
+    if (depth > MAX_DEPTH) throw this.#error(`a value is nested more than ${MAX_DEPTH} deep`);
+    if (first === OPEN_MAP) return this.#map(depth);
+    return closerOf(first) === undefined ? this.#symbol(depth) : this.#items(depth);
+  }
+
+  /** Reads a word that is no keyword and no plain integer. */
+  #symbol(depth: number): unknown {
+    if (ENDS_WORD[this.#peek()] === 1) throw this.#error(`unexpected ${this.#text[this.#at]}`);
+    const word = this.#word(this.#at);
+    if (CONSTANTS.has(word)) return CONSTANTS.get(word);
     if (word === "#") return this.#items(depth); // a set
-    if (word.startsWith("#_")) throw this.error("expected a value, not #_");
-    if (/^#[^#]/.test(word)) return this.value(depth + 1);
-    if (/^[+-]?\d+(\.\d*)?(e[+-]?\d+)?[NM]?$/i.test(word)) return parseFloat(word);
-    return CONSTANTS.has(word) ? CONSTANTS.get(word) : word.replace(/^:/, "");
+    if (word.startsWith("#_")) throw this.#error("expected a value, not #_");
+    if (/^#[^#]/.test(word)) return this.#value(depth + 1);
+    return NUMBER.test(word) ? parseFloat(word) : word;
+  }
+
+  #word(from: number): string {
+    const text = this.#text;
+    // A character literal, such as \; or \newline, may begin with any character.
+    let at = text[from] === "\\" ? from + 2 : from;
+    let hash = 0;
+    for (; at < text.length; at++) {
+      const next = text.charCodeAt(at);
+      if (next < ENDS_WORD.length && ENDS_WORD[next] === 1) break;
+      hash = (31 * hash + next) & (KNOWN_WORDS - 1);
+    }
+    if (at >= text.length) this.#expectNoMore();
+    this.#at = at;
+    const known = this.#words[hash]!;
+    if (known.length === at - from && text.startsWith(known, from)) return known;
+    this.#words[hash] = text.slice(from, at);
+    return this.#words[hash]!;
+  }
+
+  #number(): unknown {
+    const text = this.#text;
+    let value = 0;
+    for (let at = this.#at; at < text.length && at <= this.#at + EXACT_DIGITS; at++) {
+      const next = text.charCodeAt(at);
+      if (ENDS_WORD[next] === 1) {
+        this.#at = at;
+        return value;
+      }
+      if (next < ZERO || next > NINE) break;
+      value = 10 * value + next - ZERO;
+    }
+    return this.#symbol(0);
   }
 
   #string(): string {
-    const literal = this.#match(STRING);
-    if (literal === undefined) throw this.error("a string does not end: is the history cut off?");
+    STRING.lastIndex = this.#at;
+    const literal = STRING.exec(this.#text)?.[0];
+    if (literal === undefined) {
+      this.#expectNoMore();
+      throw this.#error("a string does not end: is the history cut off?");
+    }
+    this.#at += literal.length;
     try {
       return JSON.parse(literal);
     } catch {
-      return literal.slice(1, -1); // EDN allows line breaks in a string.
+      // EDN allows line breaks in a string.
+      this.#line += literal.split("\n").length - 1;
+      return literal.slice(1, -1);
     }
   }
 
   #items(depth: number): unknown[] {
-    const closer = CLOSERS[this.peek()];
-    if (closer === undefined) throw this.error("expected { after #");
+    const closer = closerOf(this.#peek());
+    if (closer === undefined) throw this.#error("expected { after #");
     const items = [];
-    this.next();
-    while (this.peek() !== closer) items.push(this.value(depth + 1));
-    this.next();
+    this.#at++;
+    for (let next = this.#peek(); next !== closer; next = this.#peek()) {
+      items.push(this.#value(depth + 1, next));
+    }
+    this.#at++;
     return items;
   }
 
-  #collection(depth: number): unknown {
-    const isMap = this.peek() === "{";
-    const items = this.#items(depth);
-    if (!isMap) return items;
-    if (items.length % 2 > 0) throw this.error("a map has a key without a value");
-    return Object.fromEntries(items.flatMap((key, i) => i % 2 ? [] : [[`${key}`, items[i + 1]]]));
+  #map(depth: number): Record<string, unknown> {
+    const map: Record<string, unknown> = {};
+    this.#at++;
+    for (let next = this.#peek(); next !== CLOSE_MAP; next = this.#peek()) {
+      const key = `${this.#value(depth + 1, next)}`;
+      // JSON has a colon after a key. In EDN, the colon would begin a keyword.
+      if (next === QUOTE && this.#peek() === COLON) this.#at++;
+      const first = this.#peek();
+      if (first === CLOSE_MAP) throw this.#error("a map has a key without a value");
+      const value = this.#value(depth + 1, first);
+      if (key !== "__proto__") map[key] = value;
+    }
+    this.#at++;
+    return map;
   }
+}
+
+function closerOf(opener: number): number | undefined {
+  if (opener === OPEN_VECTOR) return CLOSE_VECTOR;
+  if (opener === OPEN_LIST) return CLOSE_LIST;
+  return opener === OPEN_MAP ? CLOSE_MAP : undefined;
 }

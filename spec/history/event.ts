@@ -22,9 +22,12 @@ export type Outcome = "ok" | "failed" | "unknown";
 export interface HistoryEvent {
   /** `fail` and `info` are Jepsen's words for `failed` and `unknown`. */
   readonly type: "invoke" | Outcome | "fail" | "info";
-  /** The client or operator. A process runs one operation at a time. */
-  readonly process: Scalar;
-  /** `txn` (the default), `mark`, `backtrack`, `clone`, `delete`, or one of the {@link FAULTS}. */
+  /** The client or operator. A process runs one operation at a time. Default: 0. */
+  readonly process?: Scalar;
+  /**
+   * `mark`, `backtrack`, `clone`, `delete`, or a fault such as `crash`. A transaction is known by
+   * its `value`, whatever this field says.
+   */
   readonly f?: string;
   /** The operations of a transaction. */
   readonly value?: readonly Step[];
@@ -36,7 +39,7 @@ export interface HistoryEvent {
   readonly mark?: string;
   /** The name of a new clone. */
   readonly as?: string;
-  /** The target of a fault or of a transaction. It is not checked. */
+  /** The target of a fault, or the node that ran a transaction. */
   readonly node?: string;
   /** The nodes from which a partition separates `node`. They are not checked. */
   readonly peers?: readonly string[];
@@ -52,7 +55,7 @@ export interface HistoryEvent {
 export const FIRST_VOLUME = "v1";
 
 /** The fault operations, which must not change anything that a client can see. */
-export const FAULTS: readonly string[] = [
+const FAULTS: readonly string[] = [
   "crash",
   "cut-power",
   "wipe",
@@ -66,6 +69,28 @@ export const FAULTS: readonly string[] = [
   "heal",
   "failover",
 ];
+
+/** The operations that are no transactions. */
+export const OPERATOR_VERBS: readonly string[] = [
+  "mark",
+  "backtrack",
+  "clone",
+  "delete",
+  ...FAULTS,
+];
+
+/** Is this the name of a fault, or of its remedy? */
+export function isFault(verb: string): boolean {
+  return FAULTS.includes(verb);
+}
+
+/** What an event does: `txn` for a transaction, and otherwise its `f`. */
+export function verbOf({ f, value }: HistoryEvent): string {
+  if (!Array.isArray(value)) return f ?? "txn";
+  if (value.length === 0 && !OPERATOR_VERBS.includes(f!)) return "txn";
+  const kind = Array.isArray(value[0]) && value[0][0];
+  return kind === "append" || kind === "read" || kind === "r" ? "txn" : f ?? "txn";
+}
 
 /** The error for a malformed or ambiguous history. */
 export class HistoryError extends Error {

@@ -1,182 +1,203 @@
 /**
- * The dependency graph: an edge says that one operation must come before another. A history is
- * strictly serializable exactly if the graph has no cycle. Sources: Adya, "Weak Consistency", 1999,
- * section 3.1; Kingsbury and Alvaro, "Elle", VLDB 2020, section 4.
+ * A directed graph with labelled edges, and the search for its short cycles.
  *
  * @module
  */
-import type { List, Operation } from "./tree.ts";
+import { Column } from "./column.ts";
 
-/**
- * Why operation A precedes B: B overwrote A's write (`ww`), B read A's write (`wr`), B wrote what A
- * did not read (`rw`), or B began after A ended (`realtime`).
- */
-export type Dependency = "ww" | "wr" | "rw" | "realtime";
-
-/** One edge of a cycle. */
-export interface Edge {
-  readonly from: Operation;
-  readonly to: Operation;
-  readonly kind: Dependency;
-  /** The list that shows the dependency; absent for real time. */
-  readonly list: List | undefined;
+/** An edge of a cycle. */
+export interface Link {
+  readonly from: number;
+  readonly label: number;
 }
 
+/** The label of an edge that adds nothing to the length of a cycle. Other labels are 1 to 7. */
+export const FREE = 0;
+
+const LABELS = 8;
 const NONE = -1;
 
-const DEPENDENCIES: readonly Dependency[] = ["ww", "wr", "rw", "realtime"];
-
-/** A list of integers outside the heap, which the garbage collector neither scans nor copies. */
-class Integers {
-  items = new Int32Array(1024);
-  length = 0;
-
-  /** Appends an integer, and returns its index. */
-  push(item: number): number {
-    if (this.length === this.items.length) {
-      this.items = new Int32Array(this.items.buffer.transfer(2 * this.items.byteLength));
-    }
-    this.items[this.length] = item;
-    this.length++;
-    return this.length - 1;
-  }
-}
-
-/** Limits on the search for short cycles: the components searched, and the start nodes in each. */
+/** Limits on the search for short cycles. They decide which cycles are shown, not whether any is. */
 const MAX_COMPONENTS = 40;
 const MAX_STARTS = 25;
+const MAX_VISITS = 1_000_000;
 
-/**
- * The dependency graph. Nodes are operations and junctions. A junction, such as a point in time,
- * orders many operations before many others with a linear number of edges.
- */
+/** A strongly connected component with more than one node. */
+interface Component {
+  /** The mark that its nodes have in `#lowest`. */
+  readonly mark: number;
+  readonly firstNode: number;
+  readonly size: number;
+}
+
+/** A graph whose nodes are numbered from 0. Its memory is used again after {@link reset}. */
 export class Graph {
-  readonly #operations: (Operation | undefined)[] = [];
-  /**
-   * Adjacency lists: each node's latest outgoing edge, and for each edge the node's previous edge.
-   */
-  readonly #latest = new Integers();
-  readonly #previous = new Integers();
-  readonly #targets = new Integers();
-  /**
-   * For each edge: four times the index of its list in `#lists`, plus the index of its dependency.
-   */
-  readonly #reasons = new Integers();
-  readonly #lists: (List | undefined)[] = [undefined];
+  /** Adjacency lists: each node's latest edge, and for each edge the node's previous edge. */
+  readonly #latest = new Column();
+  readonly #previous = new Column();
+  /** For each edge: its target times `LABELS`, plus its label. */
+  readonly #targets = new Column();
+  /** Tarjan's low link of each node, and then the mark of its component. */
+  readonly #lowest = new Column();
+  /** When a search for a cycle has reached each node, and from which node. */
+  readonly #reached = new Column();
+  readonly #parents = new Column();
+  readonly #stack = new Column();
+  readonly #waiting = new Column();
+  /** The number of nodes that all searches have reached. */
+  #visits = 0;
 
-  /** The id of the next node. */
-  get size(): number {
-    return this.#latest.length;
+  /** Replaces the graph by one without edges. */
+  reset(nodes: number): void {
+    this.#latest.reset(nodes, NONE);
+    this.#previous.reset();
+    this.#targets.reset();
   }
 
-  /** Adds a node for an operation, or a junction if none is given. Returns the id of the node. */
-  add(operation?: Operation): number {
-    this.#operations.push(operation);
+  /** Adds a node, and returns its number. */
+  add(): number {
     return this.#latest.push(NONE);
   }
 
-  /** Adds an edge, unless it would be a loop. */
-  link(from: number, to: number, kind: Dependency, list?: List): void {
-    if (from === to) return;
-    this.#previous.push(this.#latest.items[from]!);
-    this.#latest.items[from] = this.#targets.push(to);
-    if (list !== this.#lists.at(-1)) this.#lists.push(list);
-    this.#reasons.push(4 * (this.#lists.length - 1) + DEPENDENCIES.indexOf(kind));
+  /** Adds an edge. Of two cycles of one length, the search prefers that with later edges. */
+  link(from: number, to: number, label: number): void {
+    this.#previous.push(this.#latest.get(from));
+    this.#latest.set(from, this.#targets.push(to * LABELS + label));
   }
 
-  /** One short cycle from each strongly connected component, up to `MAX_COMPONENTS`. */
-  cycles(): Edge[][] {
-    const components = this.#components().map((nodes) => nodes.sort((a, b) => a - b));
-    return components.sort((a, b) => a[0]! - b[0]!).slice(0, MAX_COMPONENTS).map((nodes) => {
-      const component = new Set(nodes);
-      return nodes.filter((node) => this.#operations[node]).slice(0, MAX_STARTS)
-        .map((start) => this.#shortestCycle(start, component))
-        .reduce((best, cycle) => cycle.length < best.length ? cycle : best);
-    });
+  /** One short cycle from each of the first strongly connected components. */
+  cycles(): Link[][] {
+    const components = this.#components().sort((a, b) => a.firstNode - b.firstNode);
+    if (components.length === 0) return [];
+    this.#reached.reset(this.#latest.length);
+    this.#parents.reset(this.#latest.length);
+    return components.slice(0, MAX_COMPONENTS).map((component) => this.#shortCycle(component));
   }
 
-  /** The components of more than one node, by Tarjan's algorithm with an explicit stack. */
-  #components(): number[][] {
-    const { size } = this;
-    const order = new Int32Array(size);
-    const lowest = new Int32Array(size);
-    const unvisited = this.#latest.items.slice(0, size);
-    const path: number[] = [];
-    const open: number[] = [];
-    const found: number[][] = [];
-    let count = 0;
-    const enter = (node: number) => {
-      count++;
-      order[node] = count;
-      lowest[node] = count;
-      path.push(node);
-      open.push(node);
-    };
+  #target(edge: number): number {
+    return Math.floor(this.#targets.get(edge) / LABELS);
+  }
+
+  #label(edge: number): number {
+    return this.#targets.get(edge) % LABELS;
+  }
+
+  /** Tarjan's algorithm. The stack has each node of the path, its index, and its next edge. */
+  #components(): Component[] {
+    const size = this.#latest.length;
+    const stack = this.#stack;
+    const found: Component[] = [];
+    this.#lowest.reset(size);
+    this.#waiting.reset();
+    this.#visits = 0;
+    stack.reset();
     // Most edges lead to later nodes, so starting from the last node keeps the stack shallow.
     for (let root = size - 1; root >= 0; root--) {
-      if (order[root] === 0) enter(root);
-      while (path.length > 0) {
-        const node = path[path.length - 1]!;
-        const edge = unvisited[node]!;
-        if (edge !== NONE) {
-          const target = this.#targets.items[edge]!;
-          if (order[target] === 0) enter(target);
-          else {
-            lowest[node] = Math.min(lowest[node]!, lowest[target]!);
-            unvisited[node] = this.#previous.items[edge]!;
-          }
-          continue;
-        }
-        path.pop();
-        if (lowest[node] !== order[node]) continue;
-        if (open[open.length - 1] === node) {
-          open.pop();
-          lowest[node] = size + 1;
-        } else {
-          found.push(open.splice(open.lastIndexOf(node)));
-          for (const member of found.at(-1)!) lowest[member] = size + 1;
-        }
+      if (this.#lowest.get(root) === 0) this.#enter(root);
+      while (stack.length > 0) {
+        if (this.#descend()) continue;
+        const index = stack.pop();
+        const node = stack.pop();
+        if (this.#lowest.get(node) !== index) continue;
+        const component = this.#close(node, size + 1 + node);
+        if (component.size > 1) found.push(component);
       }
     }
     return found;
   }
 
-  /**
-   * Finds a shortest cycle by breadth-first search. A path through junctions counts as one edge.
-   */
-  #shortestCycle(start: number, component: ReadonlySet<number>): Edge[] {
-    const reachedBy = new Map<number, Edge>();
-    const passed = new Set<number>();
-    const queue = [start];
-    for (let i = 0; !reachedBy.has(start); i++) {
-      const from = this.#operations[queue[i]!]!;
-      for (const edge of this.#edgesFrom(from.id)) {
-        const targets = [this.#targets.items[edge]!];
-        for (const target of targets) {
-          if (!component.has(target) || passed.has(target)) continue;
-          passed.add(target);
-          const to = this.#operations[target];
-          if (to === undefined) {
-            for (const next of this.#edgesFrom(target)) targets.push(this.#targets.items[next]!);
-            continue;
-          }
-          const reason = this.#reasons.items[edge]!;
-          const kind = DEPENDENCIES[reason % 4]!;
-          const list = this.#lists[Math.floor(reason / 4)];
-          reachedBy.set(target, { from, to, kind, list });
-          queue.push(target);
-        }
-      }
-    }
-    const cycle = [reachedBy.get(start)!];
-    while (cycle[0]!.from.id !== start) cycle.unshift(reachedBy.get(cycle[0]!.from.id)!);
-    return cycle;
+  #enter(node: number): void {
+    this.#visits++;
+    this.#lowest.set(node, this.#visits);
+    this.#waiting.push(node);
+    this.#stack.push(node);
+    this.#stack.push(this.#visits);
+    this.#stack.push(this.#latest.get(node));
   }
 
-  /** The edges that leave a node, newest first: a cycle then prefers data edges to real time. */
-  *#edgesFrom(node: number): Iterable<number> {
-    for (let edge = this.#latest.items[node]!; edge !== NONE; edge = this.#previous.items[edge]!) {
-      yield edge;
+  /** Takes the next edge off the stack and follows it and the rest. Returns true at a new node. */
+  #descend(): boolean {
+    const stack = this.#stack;
+    const node = stack.get(stack.length - 3);
+    for (let edge = stack.pop(); edge !== NONE; edge = this.#previous.get(edge)) {
+      const target = this.#target(edge);
+      const lowest = this.#lowest.get(target);
+      if (lowest === 0) {
+        stack.push(edge);
+        this.#enter(target);
+        return true;
+      }
+      if (lowest < this.#lowest.get(node)) this.#lowest.set(node, lowest);
+    }
+    return false;
+  }
+
+  /** Marks the component whose root is `root`. A mark is greater than every low link. */
+  #close(root: number, mark: number): Component {
+    let firstNode = root;
+    let size = 0;
+    let node;
+    do {
+      node = this.#waiting.pop();
+      this.#lowest.set(node, mark);
+      firstNode = Math.min(firstNode, node);
+      size++;
+    } while (node !== root);
+    return { mark, firstNode, size };
+  }
+
+  /** The shortest of the cycles through the first nodes of a component. */
+  #shortCycle({ mark, firstNode, size }: Component): Link[] {
+    const lengthOf = (cycle: Link[]) => cycle.filter(({ label }) => label !== FREE).length;
+    const limit = this.#visits + MAX_VISITS;
+    let best = this.#shortestCycle(firstNode, mark);
+    let start = firstNode;
+    for (let left = Math.min(size, MAX_STARTS) - 1; left > 0; left--) {
+      if (this.#visits > limit || lengthOf(best) <= 2) break;
+      do start++; while (this.#lowest.get(start) !== mark);
+      const cycle = this.#shortestCycle(start, mark);
+      if (lengthOf(cycle) < lengthOf(best)) best = cycle;
+    }
+    return best;
+  }
+
+  /** Breadth-first search within a component, from a node back to that node. */
+  #shortestCycle(start: number, mark: number): Link[] {
+    const queue = this.#waiting;
+    const began = this.#visits;
+    const isNew = (node: number) =>
+      this.#lowest.get(node) === mark && this.#reached.get(node) <= began;
+    queue.reset();
+    this.#spread(start, isNew, true);
+    queue.push(start);
+    for (let i = 0; isNew(start); i++) this.#spread(queue.get(i), isNew, false);
+    const cycle: Link[] = [];
+    let to = start;
+    do {
+      const from = this.#parents.get(to);
+      let edge = this.#latest.get(from);
+      while (this.#target(edge) !== to) edge = this.#previous.get(edge);
+      cycle.push({ from, label: this.#label(edge) });
+      to = from;
+    } while (to !== start);
+    return cycle.reverse();
+  }
+
+  /** Queues the new nodes behind the free or the other edges of a node, and behind free edges. */
+  #spread(source: number, isNew: (node: number) => boolean, isFree: boolean): void {
+    const stack = this.#stack;
+    stack.reset(1, source);
+    for (let wantsFree = isFree; stack.length > 0; wantsFree = true) {
+      const node = stack.pop();
+      for (let edge = this.#latest.get(node); edge !== NONE; edge = this.#previous.get(edge)) {
+        const target = this.#target(edge);
+        if ((this.#label(edge) === FREE) !== wantsFree || !isNew(target)) continue;
+        this.#visits++;
+        this.#reached.set(target, this.#visits);
+        this.#parents.set(target, node);
+        this.#waiting.push(target);
+        stack.push(target);
+      }
     }
   }
 }

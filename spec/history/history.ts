@@ -1,22 +1,25 @@
 /**
- * Builds the branch tree of a history, and the real-time order of its operations, from its events.
+ * Builds the operations and the branch tree of a history from its events.
  *
  * @module
  */
+import { nearest } from "../../traces/mod.ts";
 import {
-  FAULTS,
   FIRST_VOLUME,
   HistoryError,
   type HistoryEvent,
+  isFault,
   isScalar,
+  OPERATOR_VERBS,
   OTHER_WORKLOADS,
   type Outcome,
   type Scalar,
   type Step,
   stepsOf,
+  verbOf,
 } from "./event.ts";
-import { Graph } from "./graph.ts";
-import { Branch, type List, type Operation, type Read } from "./tree.ts";
+import { Faults } from "./faults.ts";
+import { Branch, type Operation, Operations, type Origin } from "./operations.ts";
 
 const OUTCOMES: ReadonlyMap<unknown, Outcome> = new Map([
   ["ok", "ok"],
@@ -26,40 +29,48 @@ const OUTCOMES: ReadonlyMap<unknown, Outcome> = new Map([
   ["info", "unknown"],
 ]);
 
-/** An operation in progress, with the handler for the event that completes it. */
+/** Takes the event that completes an operation. */
+type Completion = (outcome: Outcome, line: number, event: HistoryEvent) => void;
+
+/** An operation in progress. */
 interface Pending {
-  readonly f: string;
+  readonly verb: string;
   readonly line: number;
-  readonly operation?: Operation;
-  readonly end?: (outcome: Outcome, line: number) => void;
+  readonly end: Completion;
 }
 
-/** A read that disagrees with the appends of its own transaction. */
-export interface InconsistentRead {
-  readonly list: List;
-  readonly read: Read;
-  /** What the transaction had appended to the list before the read. */
-  readonly own: readonly Scalar[];
+/** The reads that one named replica answered on one branch, between two of its faults. */
+export interface ReplicaSession {
+  readonly node: string;
+  /** The ids of the operations, in the order in which they ended. */
+  readonly reads: number[];
 }
 
 /** A client history, built event by event. Pass it to `checkHistory` for the verdicts. */
 export class History {
-  /** The branches, each after its parent. */
-  readonly branches: Branch[] = [new Branch(FIRST_VOLUME)];
-  /** The operations, with their real-time order. */
-  readonly graph: Graph = new Graph();
-  /** The reads that disagree with their own transaction. */
-  readonly inconsistentReads: InconsistentRead[] = [];
+  readonly operations: Operations = new Operations();
+  readonly faults: Faults = new Faults();
+  readonly sessions: Map<string, ReplicaSession> = new Map();
   /** The number of transactions with each outcome. An unfinished transaction counts as unknown. */
   readonly transactions: Record<Outcome, number> = { ok: 0, failed: 0, unknown: 0 };
+  /** The number of operations without an invocation. Nothing is known to precede them. */
+  uninvoked = 0;
   /** How many events were added. */
   events = 0;
+  /** True if the history has a replica read or a second branch. */
+  hasSnapshots = false;
+  /** Set this if the rest cannot be read. An anomaly that the rest could undo is then not reported. */
+  isCutOff = false;
+  #lastLine = 0;
   /** The branch of each volume, or why the volume cannot be used. */
-  readonly #volumes = new Map<string, Branch | string>([[FIRST_VOLUME, this.branches[0]!]]);
+  readonly #volumes = new Map<string, Branch | string>();
   readonly #marks = new Map<unknown, Operation>();
-  readonly #pending = new Map<Scalar, Pending>();
-  /** The graph node for the current time, which follows every completed operation. */
-  #now = this.graph.add();
+  /** Entries are never deleted: the tables that a map then discards would fill the old heap. */
+  readonly #pending = new Map<Scalar, Pending | undefined>();
+
+  constructor() {
+    this.#addBranch(FIRST_VOLUME);
+  }
 
   /**
    * Adds the next event.
@@ -68,39 +79,49 @@ export class History {
    */
   add(event: HistoryEvent, line: number): void {
     this.events++;
-    if (typeof event !== "object" || event === null || !isScalar(event.process)) {
+    if (line === this.#lastLine) this.operations.hasSharedLines = true;
+    this.#lastLine = line;
+    if (typeof event !== "object" || event === null || !isScalar(event.process ?? 0)) {
       throw new HistoryError(line, 'expected an event with "type" and "process"');
     }
-    const { type, process, f = "txn" } = event;
-    if (process === "nemesis") return;
+    const { type, process = 0 } = event;
+    if (process === "nemesis") return this.faults.addNemesis(this.#now);
     const pending = this.#pending.get(process);
+    const verb = verbOf(event);
+    if (type === "invoke" && pending === undefined) {
+      this.#pending.set(process, { verb, line, end: this.#begin(verb, event, line) });
+      return;
+    }
     if (type === "invoke") {
-      if (pending === undefined) {
-        this.#pending.set(process, this.#begin(event, line));
-        return;
-      }
-      const found =
-        `process ${process} begins an operation before that of line ${pending.line} ends`;
-      throw new HistoryError(line, found);
+      const found = `process ${process} begins an operation before that of line ${pending!.line}`;
+      throw new HistoryError(line, `${found} ends`);
     }
     const outcome = OUTCOMES.get(type);
     if (outcome === undefined) {
       throw new HistoryError(line, `"type" is invoke, ok, failed or unknown, not ${type}`);
     }
-    if (pending?.f !== f) throw new HistoryError(line, `process ${process} has begun no ${f}`);
-    this.#pending.delete(process);
-    if (f === "txn") this.#endTransaction(pending.operation!, outcome, event, line);
-    else pending.end?.(outcome, line);
+    if (pending !== undefined && pending.verb !== verb && namesItsOperation(event)) {
+      const begun = `the ${pending.verb} of line ${pending.line}`;
+      throw new HistoryError(line, `process ${process} ends a ${verb}, but has begun ${begun}`);
+    }
+    this.#pending.set(process, undefined);
+    const end = pending?.end ?? this.#begin(verb, event, line);
+    end(outcome, line, event);
   }
 
-  #begin(event: HistoryEvent, line: number): Pending {
-    const { f = "txn" } = event;
-    if (f === "txn") return { f, line, operation: this.#beginTransaction(event, line) };
-    if (f === "mark") return { f, line, end: this.#beginMark(event, line) };
-    if (f === "backtrack") return { f, line, end: this.#beginBacktrack(event, line) };
-    if (f === "clone") return { f, line, end: this.#beginClone(event, line) };
-    if (f === "delete" || FAULTS.includes(f)) return { f, line };
-    throw new HistoryError(line, `"${f}" is not a transaction: ${OTHER_WORKLOADS}`);
+  get #now(): number {
+    return this.operations.now;
+  }
+
+  #begin(verb: string, event: HistoryEvent, line: number): Completion {
+    if (verb === "txn") return this.#beginTransaction(event, line);
+    if (verb === "mark") return this.#beginMark(event, line);
+    if (verb === "backtrack") return this.#beginBacktrack(event, line);
+    if (verb === "clone") return this.#beginClone(event, line);
+    if (verb === "delete") return this.#beginDeletion(event);
+    if (!isFault(verb)) return beginIdle(verb, event, line);
+    const end = this.faults.begin(event, this.#now);
+    return (outcome) => end(outcome, this.#now);
   }
 
   #branchOf({ volume = FIRST_VOLUME }: HistoryEvent, line: number): Branch {
@@ -110,116 +131,65 @@ export class History {
     throw new HistoryError(line, `the state of volume ${volume} is not known: ${branch}`);
   }
 
-  /**
-   * Creates an operation. A replica may lag, so its reads are not ordered after completed
-   * operations.
-   */
-  #operation(kind: Operation["kind"], event: HistoryEvent, line: number): Operation {
-    const isFork = kind === "mark" || kind === "clone";
-    const operation: Operation = {
-      id: this.graph.size,
-      kind,
-      branch: this.#branchOf(event, line),
-      steps: isFork ? [] : stepsOf(event, line),
-      label: isFork ? (kind === "mark" ? event.mark : event.as) : undefined,
-      began: this.events,
-      ended: Infinity,
-      line,
-      outcome: "unknown",
-      isCommitted: false,
-    };
-    this.graph.add(operation);
-    if (kind !== "replica read") this.graph.link(this.#now, operation.id, "realtime");
-    return operation;
+  #operation(
+    kind: Operation["kind"],
+    event: HistoryEvent,
+    line: number,
+    steps: readonly Step[] = [],
+  ): Operation {
+    const branch = this.#branchOf(event, line);
+    const label = kind === "mark" ? event.mark : kind === "clone" ? event.as : undefined;
+    const isInvoked = event.type === "invoke";
+    if (!isInvoked) this.uninvoked++;
+    return this.operations.begin({ kind, branch, steps, label, line, isInvoked });
   }
 
-  /** Orders an operation before all operations that begin from now on. */
-  #takesEffect(operation: Operation): void {
-    operation.ended = Math.min(operation.ended, this.events);
-    operation.isCommitted = true;
-    if (this.#now !== this.graph.size - 1) {
-      const next = this.graph.add();
-      this.graph.link(this.#now, next, "realtime");
-      this.#now = next;
+  #beginTransaction(invocation: HistoryEvent, began: number): Completion {
+    const invoked = stepsOf(invocation, began);
+    const kind = invocation.replica ? "replica read" : "transaction";
+    const transaction = this.#operation(kind, invocation, began, invoked);
+    if (invocation.replica && !transaction.isReadOnly) {
+      throw new HistoryError(began, "a transaction on a replica cannot append");
     }
-    this.graph.link(operation.id, this.#now, "realtime");
-  }
-
-  #beginTransaction(event: HistoryEvent, line: number): Operation {
-    const transaction = this.#operation(
-      event.replica ? "replica read" : "transaction",
-      event,
-      line,
-    );
+    this.hasSnapshots ||= kind === "replica read";
     this.transactions.unknown++;
-    for (const step of transaction.steps) {
-      if (step[0] !== "append") continue;
-      const [, key, value] = step;
-      if (event.replica) throw new HistoryError(line, "a transaction on a replica cannot append");
-      const { writers, appended } = transaction.branch.list(key);
-      if (writers.has(value)) {
-        const found = `${value} is appended to key ${key} on line ${writers.get(value)!.line} too`;
-        throw new HistoryError(line, `${found}; the values of a key must be unique`);
+    return (outcome, line, event) => {
+      const steps = outcome === "ok" ? stepsOf(event, line) : invoked;
+      if (!areSame(steps, invoked)) {
+        throw new HistoryError(line, `these operations were not invoked on line ${began}`);
       }
-      writers.set(value, transaction);
-      appended.push(value);
-    }
-    return transaction;
+      this.transactions.unknown--;
+      this.transactions[outcome]++;
+      this.operations.end(transaction, outcome, line);
+      if (outcome === "ok") this.#acknowledge(transaction, steps, event.node ?? invocation.node);
+    };
   }
 
-  #endTransaction(transaction: Operation, outcome: Outcome, event: HistoryEvent, line: number) {
-    this.transactions.unknown--;
-    this.transactions[outcome]++;
-    if (outcome === "ok") {
-      const steps = stepsOf(event, line);
-      if (!areSame(steps, transaction.steps)) {
-        throw new HistoryError(
-          line,
-          `these operations were not invoked on line ${transaction.line}`,
-        );
+  #acknowledge(transaction: Operation, steps: readonly Step[], node: string | undefined): void {
+    const { id, kind, branch, firstStep } = transaction;
+    steps.forEach((step, i) => {
+      if (step[0] === "append") branch.lastCommit = this.#now;
+      else {
+        this.operations.steps.answer(firstStep + i, step[2] ?? []);
+        if (kind === "transaction" && id > branch.lastRead) branch.lastRead = id;
       }
-      for (let i = 0; i < steps.length; i++) this.#read(transaction, steps, i);
-      this.#takesEffect(transaction);
-    }
-    transaction.outcome = outcome;
-    transaction.line = line;
+    });
+    if (kind !== "replica read" || node === undefined) return;
+    const since = this.faults.healthySince(node);
+    if (since > id) return;
+    const name = `${branch.index} ${since} ${node}`;
+    if (!this.sessions.has(name)) this.sessions.set(name, { node, reads: [] });
+    this.sessions.get(name)!.reads.push(id);
   }
 
-  /**
-   * Records step `index` if it is a read. The read is inconsistent unless it ends with the
-   * transaction's earlier appends and has none of its later appends.
-   */
-  #read(transaction: Operation, steps: readonly Step[], index: number): void {
-    const step = steps[index]!;
-    if (step[0] === "append") return;
-    const list = transaction.branch.list(step[1]);
-    const values = step[2] ?? [];
-    const read = list.observe(transaction, values);
-    const own: Scalar[] = [];
-    let isConsistent = true;
-    for (let i = 0; i < steps.length; i++) {
-      const other = steps[i]!;
-      if (other[0] !== "append" || other[1] !== list.key) continue;
-      if (i < index) own.push(other[2]);
-      else isConsistent &&= !values.includes(other[2]);
-    }
-    if (isConsistent && own.every((value, i) => values.at(i - own.length) === value)) return;
-    this.inconsistentReads.push({ list, read, own });
-  }
-
-  #forkEnds(fork: Operation, outcome: Outcome, line: number): void {
-    Object.assign(fork, { outcome, line });
-    if (outcome === "ok") this.#takesEffect(fork);
-  }
-
-  #beginMark(event: HistoryEvent, line: number) {
+  #beginMark(event: HistoryEvent, line: number): Completion {
     const earlier = this.#marks.get(event.mark);
     if (typeof event.mark !== "string" || earlier && earlier.outcome !== "failed") {
       throw new HistoryError(line, 'a mark needs a new name in "mark"');
     }
     const mark = this.#operation("mark", event, line);
     this.#marks.set(event.mark, mark);
-    return (outcome: Outcome, line: number) => this.#forkEnds(mark, outcome, line);
+    return (outcome, line) => this.operations.end(mark, outcome, line);
   }
 
   #markOf({ mark: name, volume = FIRST_VOLUME }: HistoryEvent, line: number): Operation {
@@ -231,18 +201,30 @@ export class History {
   /**
    * Begins a backtrack. Open transactions stay on the old branch, and none may begin until it ends.
    */
-  #beginBacktrack(event: HistoryEvent, began: number) {
+  #beginBacktrack(event: HistoryEvent, began: number): Completion {
     const fork = this.#markOf(event, began);
     const { volume } = fork.branch;
     const before = this.#volumes.get(volume)!;
+    const retire = this.#beginDeletion(event);
     this.#volumes.set(volume, `the backtrack of line ${began} has not succeeded or failed`);
-    return (outcome: Outcome, line: number) => {
+    return (outcome, line) => {
+      retire(outcome, line, event);
       if (outcome === "failed") this.#volumes.set(volume, before);
-      if (outcome === "ok") this.#addBranch(new Branch(volume, { fork, kind: "backtrack", line }));
+      if (outcome === "ok") this.#addBranch(volume, { fork, kind: "backtrack", line });
     };
   }
 
-  #beginClone(event: HistoryEvent, began: number) {
+  /** Begins an operation that discards the current branch of a volume, unless it fails. */
+  #beginDeletion({ volume = FIRST_VOLUME }: HistoryEvent): Completion {
+    const branch = this.#volumes.get(volume);
+    if (!(branch instanceof Branch) || !branch.isCurrent) return () => {};
+    branch.retired = this.#now;
+    return (outcome) => {
+      if (outcome === "failed") branch.retired = Infinity;
+    };
+  }
+
+  #beginClone(event: HistoryEvent, began: number): Completion {
     const { as: volume, mark } = event;
     if (typeof volume !== "string" || this.#volumes.has(volume)) {
       throw new HistoryError(began, 'a clone needs the name of a new volume in "as"');
@@ -252,17 +234,45 @@ export class History {
       ? this.#operation(kind, event, began)
       : this.#markOf(event, began);
     this.#volumes.set(volume, `the clone of line ${began} has not succeeded`);
-    return (outcome: Outcome, line: number) => {
-      if (kind === "clone") this.#forkEnds(fork, outcome, line);
+    return (outcome, line) => {
+      if (kind === "clone") this.operations.end(fork, outcome, line);
       if (outcome === "failed") this.#volumes.delete(volume);
-      if (outcome === "ok") this.#addBranch(new Branch(volume, { fork, kind, line }));
+      if (outcome === "ok") this.#addBranch(volume, { fork, kind, line });
     };
   }
 
-  #addBranch(branch: Branch): void {
-    this.branches.push(branch);
-    this.#volumes.set(branch.volume, branch);
+  #addBranch(volume: string, origin?: Origin): void {
+    const { branches } = this.operations;
+    branches.push(new Branch(branches.length, volume, origin));
+    this.#volumes.set(volume, branches.at(-1)!);
+    this.hasSnapshots ||= origin !== undefined;
   }
+}
+
+/** Jepsen may drop the value of a transaction from its completion, and keep only an arbitrary `f`. */
+function namesItsOperation({ f, value }: HistoryEvent): boolean {
+  return value === undefined ? OPERATOR_VERBS.includes(f!) : value !== null;
+}
+
+/**
+ * Begins an operation of another name that has no value and no target, such as Jepsen's `init`.
+ *
+ * @throws {HistoryError} If it may be a misspelled operation, or one of another workload.
+ */
+function beginIdle(
+  verb: string,
+  { value, mark, as, node }: HistoryEvent,
+  began: number,
+): Completion {
+  const meant = value === undefined ? nearest(String(verb), OPERATOR_VERBS) : undefined;
+  const errorOn = (line: number) => {
+    const advice = meant === undefined ? `: ${OTHER_WORKLOADS}` : `; did you mean "${meant}"?`;
+    return new HistoryError(line, `"${verb}" is not a transaction or a known operation${advice}`);
+  };
+  if ((value ?? mark ?? as ?? node ?? meant) !== undefined) throw errorOn(began);
+  return (outcome, line, { value }) => {
+    if (outcome === "ok" && value !== undefined && value !== null) throw errorOn(line);
+  };
 }
 
 /** Are these the same operations, apart from the lists that were read? */

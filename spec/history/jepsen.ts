@@ -21,7 +21,7 @@ export function* toJepsen(events: Iterable<HistoryEvent>): Iterable<string> {
   const running = new Set<Scalar>();
   let index = 0;
   let isOnFirstBranch = true;
-  for (const { type, process, f = "txn", value, volume, replica, node, time = 0 } of events) {
+  for (const { type, process = 0, f = "txn", value, volume, replica, node, time = 0 } of events) {
     const isOnFirstVolume = (volume ?? FIRST_VOLUME) === FIRST_VOLUME;
     if (f === "backtrack" && isOnFirstVolume) isOnFirstBranch = false;
     const isIncluded = type === "invoke"

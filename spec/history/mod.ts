@@ -4,10 +4,18 @@
  *
  * @module
  */
-export type { Anomaly, CitedOperation } from "./anomalies.ts";
-export { checkHistory, type RuleVerdict } from "./check.ts";
-export { readEvents } from "./edn.ts";
-export { FIRST_VOLUME, HistoryError, type HistoryEvent, type Scalar, type Step } from "./event.ts";
+export { checkHistory, type HistoryResult, type RuleVerdict } from "./check.ts";
+export type { Anomaly, CitedOperation } from "./citation.ts";
+export { EventReader, readEvents } from "./edn.ts";
+export {
+  FIRST_VOLUME,
+  HistoryError,
+  type HistoryEvent,
+  type Scalar,
+  type Step,
+  verbOf,
+} from "./event.ts";
 export { History } from "./history.ts";
 export { toJepsen } from "./jepsen.ts";
-export { type Rule, type RuleName, RULES } from "./rules.ts";
+export { DEFAULT_LEVEL, type Level, LEVELS } from "./levels.ts";
+export { type Rule, RULE_OF_LEVEL, type RuleName, RULES } from "./rules.ts";

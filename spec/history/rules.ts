@@ -4,6 +4,8 @@
  * @module
  */
 
+import type { Level } from "./levels.ts";
+
 /** A rule of client histories. */
 export interface Rule {
   /** The rule in one sentence. */
@@ -40,12 +42,12 @@ export const RULES = {
     source: "Amazon Aurora User Guide, Cloning a volume",
   },
   "commit-is-never-lost": {
-    statement: "Every later read on the writer shows an acknowledged commit.",
+    statement: "An acknowledged commit stays in its lists, and the final reads show it.",
     source: `${AURORA}, section 4.2.2`,
   },
   "transactions-are-atomic": {
-    statement:
-      "A transaction sees its own appends, and of another transaction all appends or none.",
+    statement: "A transaction sees its own appends, and of another transaction all appends or " +
+      "none; at read committed, within each read.",
     source: `${ADYA}, section 3.2.2 (G1b)`,
   },
   "writer-is-strictly-serializable": {
@@ -53,11 +55,42 @@ export const RULES = {
       "beginning and its end.",
     source: `Herlihy and Wing, "Linearizability", 1990, section 3.3; ${ADYA}, section 3.2`,
   },
+  "writer-is-serializable": {
+    statement: "Transactions on the writer take effect one at a time, in some order.",
+    source: `${ADYA}, section 3.2.3 (PL-3)`,
+  },
+  "writer-has-snapshot-isolation": {
+    statement: "A transaction on the writer reads one committed state, and commits only if no " +
+      "other transaction has appended to the same key since.",
+    source: `Berenson et al., "A Critique of ANSI SQL Isolation Levels", 1995, section 4.2`,
+  },
+  "writer-is-read-committed": {
+    statement: "Appends take effect in commit order, and a read shows only earlier commits.",
+    source: `${ADYA}, section 3.2.2 (PL-2)`,
+  },
   "replica-shows-a-prefix": {
     statement: "A read on a replica shows a prefix of the one commit order.",
     source: `${AURORA}, section 4.2.4`,
+  },
+  "replica-never-goes-back": {
+    statement: "While a replica has no fault, each of its reads shows all that it showed before.",
+    source: `Terry et al., "Session Guarantees", PDIS 1994, section 3.2 (monotonic reads)`,
   },
 } as const satisfies Readonly<Record<string, Rule>>;
 
 /** The name of one of the {@link RULES}. */
 export type RuleName = keyof typeof RULES;
+
+/** The rule that each consistency level puts on the writer. All other rules hold at every level. */
+export const RULE_OF_LEVEL: Readonly<Record<Level, RuleName>> = {
+  "strict-serializable": "writer-is-strictly-serializable",
+  serializable: "writer-is-serializable",
+  "snapshot-isolation": "writer-has-snapshot-isolation",
+  "read-committed": "writer-is-read-committed",
+};
+
+/** The rules that are checked at a level, in the order of {@link RULES}. */
+export function rulesAt(level: Level): RuleName[] {
+  const others = Object.values(RULE_OF_LEVEL).filter((rule) => rule !== RULE_OF_LEVEL[level]);
+  return (Object.keys(RULES) as RuleName[]).filter((rule) => !others.includes(rule));
+}

@@ -1,0 +1,207 @@
+/**
+ * Checks that acknowledged commits survive, at every consistency level.
+ *
+ * A read that lacks a commit may be merely stale. The commit is lost only if the list has gone on
+ * without it, or if a *final read* lacks it: the last read of the key on the writer, in a read-only
+ * transaction that began after the last commit of its volume. Even a final read may be stale, so
+ * `Durability.#fateOf` asks for more evidence; docs/client_histories.md has the table.
+ *
+ * @module
+ */
+import * as anomalies from "./anomalies.ts";
+import type { Finding } from "./citation.ts";
+import type { Scalar } from "./event.ts";
+import type { Faults } from "./faults.ts";
+import type { History } from "./history.ts";
+import { allowsStaleReads, type Level } from "./levels.ts";
+import type { Append, List, Read } from "./list.ts";
+import type { Branch, Operation } from "./operations.ts";
+
+/** The first line on which a history cannot decide a rule, and what it would have to record. */
+export interface Doubt {
+  readonly line: number;
+  readonly reason: string;
+}
+
+/** What a history shows of the survival of one value, or of all values of a list. */
+export type Fate = "kept" | { readonly lost: Finding } | { readonly doubt: Doubt };
+
+/** The lists of one key. */
+type Lists = ReadonlyMap<Branch, List>;
+
+const isFinal = (reader: Operation) =>
+  reader.kind === "transaction" && reader.began >= reader.branch.lastCommit && reader.isReadOnly;
+
+/** What the reads of a list say about the values that its last read on the writer lacks. */
+interface Evidence {
+  readonly list: List;
+  readonly last: Read;
+  /** The values in the order of the list. */
+  readonly order: ReadonlySet<Scalar>;
+  /** The last append of the branch that is in `order`. */
+  readonly newest: Append | undefined;
+  /** For each value that the writer has had, the last time at which that is certain. */
+  readonly sightings: ReadonlyMap<Scalar, number>;
+  /** The values of the reads that ended after the last read began. */
+  readonly shownMeanwhile: ReadonlySet<Scalar>;
+  /** True if the last read repeats a final read. */
+  readonly isRepeated: boolean;
+}
+
+function evidenceOf(list: List, last: Read, lists: Lists): Evidence {
+  const order = new Set(last.diverging ?? list.longest);
+  const meanwhile = list.reads.reduce(
+    (longest, read) => read.length > longest.length && !read.by.precedes(last.by) ? read : longest,
+    last,
+  );
+  return {
+    list,
+    last,
+    order,
+    newest: list.appends.findLast(({ value }) => order.has(value)),
+    sightings: lastSightings(list, lists),
+    shownMeanwhile: new Set(list.valuesOf(meanwhile)),
+    isRepeated: list.reads.some(({ by }) => isFinal(by) && by.precedes(last.by)),
+  };
+}
+
+/** For each value, the time of the last read on the writer, or fork point, that has the value. */
+function lastSightings({ reads, longest, branch }: List, lists: Lists): Map<Scalar, number> {
+  const times = new Map<Scalar, number>();
+  const note = (values: readonly Scalar[], { id }: Operation) => {
+    for (const value of values) times.set(value, Math.max(id, times.get(value) ?? id));
+  };
+  let covered = 0;
+  for (const { by, diverging, length } of reads.toReversed()) {
+    if (by.kind !== "transaction") continue;
+    note(diverging ?? longest.slice(covered, length), by);
+    if (!diverging) covered = Math.max(covered, length);
+  }
+  for (const other of lists.values()) {
+    const fork = other.branch.departureFrom(branch)?.fork;
+    if (fork !== undefined) note(other.longest, fork);
+  }
+  return times;
+}
+
+/** The appends that a list must inherit: those acknowledged before the way to it left their branch. */
+function* inheritance({ branch }: List, lists: Lists): Iterable<Append> {
+  for (let { origin } = branch; origin !== undefined; origin = origin.fork.branch.origin) {
+    for (const append of lists.get(origin.fork.branch)!.appends) {
+      if (append.by.precedes(origin.fork)) yield append;
+    }
+  }
+}
+
+/** The survival of the commits of a history. Pass all lists to `note`, and then to `check`. */
+export class Durability {
+  readonly #faults: Faults;
+  readonly #level: Level;
+  /** For each transaction, 1 if a read has returned one of its values. */
+  readonly #isShown: Uint8Array;
+
+  constructor({ operations, faults }: History, level: Level) {
+    this.#level = level;
+    this.#faults = faults;
+    this.#isShown = new Uint8Array(operations.now);
+  }
+
+  /** Notes the commits that the reads of a list show. */
+  note({ longest, writers }: List): void {
+    for (const value of longest) {
+      const append = writers.get(value);
+      if (append !== undefined) this.#isShown[append.by.id] = 1;
+    }
+  }
+
+  /** Has a read returned a value of this transaction? */
+  isShown({ id }: Operation): boolean {
+    return this.#isShown[id] === 1;
+  }
+
+  /**
+   * Calls `take` with the fate of each acknowledged value that a later read of a key should show.
+   * An inherited value gets a fate only if the last read of a branch lacks it.
+   */
+  check(lists: Lists, take: (fate: Fate) => void): void {
+    for (const list of lists.values()) {
+      const last = list.reads.findLast(({ by }) => by.kind === "transaction");
+      const doubt = this.#failedLastRead(list, last);
+      if (doubt !== undefined) take({ doubt });
+      if (last !== undefined) this.#checkLastRead(list, last, lists, take);
+    }
+  }
+
+  #checkLastRead(list: List, last: Read, lists: Lists, take: (fate: Fate) => void): void {
+    const present = new Set(list.valuesOf(last));
+    const missing = [];
+    for (const append of list.appends) {
+      if (!append.by.precedes(last.by)) continue;
+      if (present.has(append.value)) take("kept");
+      else missing.push(append);
+    }
+    for (const append of inheritance(list, lists)) {
+      if (!present.has(append.value)) missing.push(append);
+    }
+    if (missing.length === 0) return;
+    const evidence = evidenceOf(list, last, lists);
+    for (const append of missing) take(this.#fateOf(append, evidence));
+  }
+
+  /**
+   * The doubt that remains if a list has an acknowledged value, and its final reads have failed, or
+   * a read of it has failed and the writer has answered no read since.
+   */
+  #failedLastRead(list: List, last: Read | undefined): Doubt | undefined {
+    const { unanswered, appends, branch, key, writers } = list;
+    if (!branch.isCurrent) return undefined;
+    const isMadeUpFor = (failed: Operation) => {
+      if (last === undefined || this.#faults.isBetween(last.by.id, failed.id)) return false;
+      if (isFinal(failed)) return last.by.began >= branch.lastCommit;
+      return appends.every(({ by }) =>
+        by.outcome !== "ok" || by.precedes(last.by) || this.isShown(by)
+      );
+    };
+    const failed = [
+      unanswered.findLast(isFinal),
+      unanswered.findLast(({ id }) => id > branch.lastRead),
+    ]
+      .find((one) => one !== undefined && !isMadeUpFor(one));
+    if (!failed || !writers.values().some(({ by }) => by.outcome === "ok")) return undefined;
+    const found = `the last reads of key ${key} on ${branch.volume} have no result`;
+    return { line: failed.line, reason: `${found}; read every key once the store is back` };
+  }
+
+  /** The fate of an acknowledged append that the last read of a list lacks. */
+  #fateOf(append: Append, evidence: Evidence): Fate {
+    const { by, value } = append;
+    const { list, last, order, newest, sightings, shownMeanwhile, isRepeated } = evidence;
+    const isInherited = by.branch !== list.branch;
+    if (!order.has(value) && newest !== undefined && by.precedes(newest.by)) {
+      return { lost: anomalies.lost([list, last, value], newest.value) };
+    }
+    const isSeen = order.has(value) || sightings.has(value);
+    const wasAtRisk = this.#wasAtRisk(append, evidence);
+    if (isSeen && !wasAtRisk) return "kept";
+    const isFresh = !allowsStaleReads(this.#level) && (isInherited || !this.isShown(by));
+    // A branch that was left may have had no final reads.
+    const neverArrived = isInherited && list.branch.isCurrent;
+    const isConclusive = wasAtRisk || isRepeated || isFresh || neverArrived;
+    if (isFinal(last.by) && isConclusive && !shownMeanwhile.has(value)) {
+      return { lost: anomalies.lost([list, last, value]) };
+    }
+    const found =
+      `the last read of key ${list.key} lacks ${value}: it is stale, or the value is lost`;
+    const advice = "at the end, read every key on the writer, and again until it has caught up";
+    return { doubt: { line: last.by.line, reason: `${found}; ${advice}` } };
+  }
+
+  /** Did a fault, or the end of a value's source, come between its last sighting and the last read? */
+  #wasAtRisk({ by, value }: Append, { list: { branch }, last, sightings }: Evidence): boolean {
+    const seen = sightings.get(value);
+    const fork = by.branch === branch ? undefined : branch.origin!.fork;
+    if (this.#faults.isBetween(seen ?? (fork ?? by).id, last.by.id)) return true;
+    const { retired } = by.branch;
+    return fork !== undefined && seen !== undefined && seen < retired && retired <= last.by.id;
+  }
+}
