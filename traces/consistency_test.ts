@@ -27,7 +27,7 @@ function rejection(text: string): string {
   return `${error.line}:${error.column} ${error.message.split("\n").at(-1)}`;
 }
 
-Deno.test("the trace validator accepts a `disk-loss` line that omits the volume of the segment", () => {
+Deno.test("the trace validator accepts a disk-loss event that does not say which volume the disk belongs to", () => {
   const group = "group pg=p members=z write=1/all read=1/all volume=v";
   follow(lines(group, "disk-loss node=z"));
   assertThrows(() => follow(lines(group, "disk-loss node=y")), TraceError);
@@ -41,7 +41,7 @@ const NEEDS_TERMS = "Expected no term in a trace without `terms`; " +
 /** Inconsistent lines, and their errors. */
 const REJECTED: readonly (readonly [why: string, line: string, says: string])[] = [
   [
-    "a `disks` line that names a disk twice",
+    "a list of disks that names one disk twice",
     "disks nodes=d,d quorum=2",
     "4:13 Expected each disk once only",
   ],
@@ -52,22 +52,22 @@ const REJECTED: readonly (readonly [why: string, line: string, says: string])[] 
     "4:22 Expected a quorum from 1 to 1",
   ],
   [
-    "a misspelt segment name",
+    "a misspelt name of a storage segment",
     "store seg=al lsn=1",
     '4:11 Expected a segment that a `group` line names; did you mean "a1"?',
   ],
   [
-    "a segment name in the wrong case",
+    "a storage segment's name in the wrong letter case",
     "receive seg=B1 lsn=1",
     '4:13 Expected a segment that a `group` line names; did you mean "b1"?',
   ],
   [
-    "gossip from an undeclared segment",
+    "a record received from a storage segment that the trace never declares",
     "gossip seg=a1 from=node-17 lsn=1",
     '4:20 Expected a segment that a `group` line names; none names "node-17"',
   ],
   [
-    "an undeclared segment among the responders of a recovery",
+    "a recovery that lists an answer from a storage segment that the trace never declares",
     "recovery vepoch=2 responders=a1,bi vcl=1 vdl=1 from=1 to=2",
     '4:33 Expected a segment that a `group` line names; did you mean "b1"?',
   ],
@@ -77,7 +77,7 @@ const REJECTED: readonly (readonly [why: string, line: string, says: string])[] 
     '4:16 Expected a segment that a `group` line names; none names "z"',
   ],
   [
-    "an undeclared segment in an `initial` line",
+    "an initial state for a storage segment that the trace never declares",
     "initial lsn=1 seg=al",
     '4:19 Expected a segment that a `group` line names; did you mean "a1"?',
   ],
@@ -88,14 +88,14 @@ const REJECTED: readonly (readonly [why: string, line: string, says: string])[] 
     "write lsn=1 pg=p0 prev=0 value=v",
     '4:33 Expected "page="; add the page that has this value',
   ],
-  ["a term if the header lacks `terms`", "store seg=a1 lsn=1 term=2", `4:25 ${NEEDS_TERMS}`],
+  ["a Raft term unless terms are enabled", "store seg=a1 lsn=1 term=2", `4:25 ${NEEDS_TERMS}`],
   [
-    "a predecessor's term if the header lacks `terms`",
+    "a previous record's leader term (as in Raft) if the header does not enable terms",
     "write lsn=1 pg=p0 prev=0 pterm=2",
     `4:32 ${NEEDS_TERMS}`,
   ],
   [
-    "a write to an undeclared protection group",
+    "a write to a shard that the trace never declares",
     "write lsn=1 pg=po prev=0",
     '4:16 Expected a group that a `group` line names; did you mean "p0"?',
   ],
@@ -105,7 +105,7 @@ const REJECTED: readonly (readonly [why: string, line: string, says: string])[] 
     '4:12 Expected an AZ that a `group` line names; did you mean "A"?',
   ],
   [
-    "a segment in a volume that declares no segments",
+    "an event of a storage segment in a volume for which the trace declares none",
     "store seg=a1 lsn=1 volume=v2",
     "4:11 Expected a segment that a `group` line of volume v2 names; no `group` line is of volume v2",
   ],
@@ -117,7 +117,7 @@ for (const [why, line, says] of REJECTED) {
   });
 }
 
-Deno.test("the trace validator reports the line and column of an undeclared segment in JSON Lines", () => {
+Deno.test("the trace validator reports the line and column of an undeclared storage segment in JSON Lines", () => {
   const text = locate(lines(GROUP, "store seg=al lsn=1"))
     .map(({ event }) => `${printJson(event)}\n`).join("");
   assertEquals(
@@ -126,15 +126,15 @@ Deno.test("the trace validator reports the line and column of an undeclared segm
   );
 });
 
-Deno.test("the trace validator accepts terms on records if the header has `terms`", () => {
+Deno.test("the trace validator accepts leader terms (as in Raft) on records if the trace header enables them", () => {
   follow(lines(GROUP, "write lsn=1 pg=p0 prev=0 term=2 pterm=1").replace("order", "order terms"));
 });
 
-Deno.test("the trace validator accepts events of a segment that is declared as a learner", () => {
+Deno.test("the trace validator accepts events of a storage segment that is declared as a non-voting member", () => {
   follow(lines(`${GROUP} learners=l1`, "store seg=l1 lsn=1"));
 });
 
-Deno.test("in a trace, a clone or restore inherits the segment names of its source, not the reverse", () => {
+Deno.test("in a trace, a clone or restore inherits the storage segment names of its source, not the reverse", () => {
   const body = [`${GROUP} volume=a`, "clone of=a as=b at=0", "restore of=b as=c at=0"];
   const own = "group pg=p9 members=z write=1/all read=1/all volume=c";
   const uses = ["write lsn=1 pg=p0 prev=0 volume=c", "store seg=a1 lsn=1 volume=c"];
@@ -145,7 +145,7 @@ Deno.test("in a trace, a clone or restore inherits the segment names of its sour
   );
 });
 
-Deno.test("the trace validator rejects an `initial` line after the first event of its volume", () => {
+Deno.test("the trace validator rejects a volume's initial state if it comes after that volume's first event", () => {
   const body = [GROUP, "initial lsn=0", "store seg=a1 lsn=1"];
   follow(lines(...body, "initial lsn=4 volume=v"));
   assertEquals(
@@ -154,12 +154,12 @@ Deno.test("the trace validator rejects an `initial` line after the first event o
   );
 });
 
-Deno.test("the trace validator accepts a segment that is declared later, or is no longer a member", () => {
+Deno.test("the trace validator accepts a storage segment that is declared later, or is no longer a member", () => {
   const next = "group pg=p0 members=a1@A,b1@B,d1@D write=2/all read=2/all";
   follow(lines(GROUP, "gossip seg=d1 from=c1 lsn=1", next, "store seg=c1 lsn=2", "az-down az=C"));
 });
 
-Deno.test("the trace validator keeps segment names separate for each volume, but shares AZ names", () => {
+Deno.test("the trace validator keeps storage segment names separate for each volume, but shares AZ names", () => {
   const body = [`${GROUP} volume=v1`, `${GROUP.replace("a1", "a9")} volume=v2`, "az-down az=A"];
   follow(lines(...body, "store seg=a1 lsn=1 volume=v1", "store seg=a9 lsn=1 volume=v2"));
   assertEquals(
@@ -172,20 +172,20 @@ Deno.test("the trace validator keeps segment names separate for each volume, but
   );
 });
 
-Deno.test("the trace validator accepts undeclared nodes, and any segment in a trace without groups", () => {
+Deno.test("the trace validator does not require declarations of database nodes, nor of storage if none is declared", () => {
   follow(lines(GROUP, "crash node=writer", "partition nodes=a1,w", 'x-fsync x-seg="a7"'));
   follow(lines(GROUP, "open instance=r1 role=replica", "read page=7 at=1 instance=r1"));
   follow(lines("store seg=a7 lsn=1"));
 });
 
-Deno.test("the trace validator fails before the end of a trace with over 1,000 undeclared names", () => {
+Deno.test("the trace validator fails early, without reading to the end, once over 1,000 names are undeclared", () => {
   const stores = Array.from({ length: 1001 }, (_, i) => `store seg=s${i} lsn=1`);
   const validator = new TraceValidator("t");
   const all = locate(lines(GROUP, ...stores));
   assertThrows(() => all.forEach((located) => validator.take(located)), TraceError, "t:4:11");
 });
 
-Deno.test("the trace validator rejects a page that is written to two protection groups of a volume", () => {
+Deno.test("the trace validator rejects a page that is written to two different shards of a volume", () => {
   const other = GROUP.replace("p0", "p1").replaceAll(/([abc])1@/g, "$12@");
   const write = (lsn: number, pg: string, page: string, rest = "") =>
     `write lsn=${lsn} pg=${pg} prev=0 page=${page}${rest}`;
@@ -198,7 +198,7 @@ Deno.test("the trace validator rejects a page that is written to two protection 
   follow(lines(write(1, "p0", "7", " volume=v1"), write(2, "p1", "7", " volume=v2")));
 });
 
-Deno.test("the trace validator accepts a write to an undeclared group only if the volume can grow", () => {
+Deno.test("the trace validator accepts a write to an undeclared shard only if the trace shows the volume can grow", () => {
   const grows = (...body: readonly string[]) =>
     [HEADER[0], `${HEADER[1]},geometry-epoch`, GROUP, ...body, ""].join("\n");
   const write = "write lsn=1 pg=p1 prev=0";
@@ -220,11 +220,11 @@ for (
     ["az-down az=A", "network"],
   ] as const
 ) {
-  it(`the trace line \`${line}\` counts as recorded by ${node}`, () =>
+  it(`the trace line \`${line}\` is attributed to "${node}" as the node that logged it`, () =>
     assertEquals(recorderOf(parseLine(line)!), node));
 }
 
-describe("a wall-clock trace needs plausible timestamps that stay within its declared clock error", () => {
+describe("a trace with wall-clock times needs plausible timestamps, within the clock skew that its header states", () => {
   const check = (error: string, ...lines: readonly string[]) => {
     const clocks = new TraceValidator("a.trace");
     const trace = ["trace version=1 clock=wall" + error, "declares kinds=vdl", ...lines, ""];
@@ -232,12 +232,12 @@ describe("a wall-clock trace needs plausible timestamps that stay within its dec
   };
   const back = ["vdl lsn=1 by=w t=200", "vdl lsn=1 by=w t=100"];
 
-  it("the trace validator lets a node's clock go back within the declared clock error", () => {
+  it("the trace validator lets a node's clock go back by up to the clock skew that the header states", () => {
     check(" error=100", ...back);
     check(" error=0", "vdl lsn=1 by=w t=200", "vdl lsn=1 by=w2 t=100");
   });
 
-  it("the trace validator rejects a wall-clock trace that declares no clock error", () => {
+  it("the trace validator rejects a trace with wall-clock times whose header states no maximum clock skew", () => {
     assertThrows(() => check("", ...back), TraceError, 'Expected "error=" with clock=wall; add');
   });
 
@@ -255,7 +255,7 @@ describe("a wall-clock trace needs plausible timestamps that stay within its dec
     assertThrows(() => check(" error=100", line), TraceError, "this seems to be nanoseconds");
   });
 
-  it("the trace validator rejects a clock that goes back by more than the declared error", () => {
+  it("the trace validator rejects a clock that goes back by more than the clock skew that the header states", () => {
     const { message } = assertThrows(() => check(" error=99", ...back), TraceError);
     assertEquals(message.split("\n"), [
       "a.trace:4:18",

@@ -161,7 +161,7 @@ function rejection(...lines: string[]): string {
   return `${error.line}:${error.column} ${error.message.split("\n").at(-1)}`;
 }
 
-Deno.test("the trace parser accepts a header, declarations, events and `end`, in this order", () => {
+Deno.test("the trace parser accepts a header, declarations, events and an end marker, in this order", () => {
   const lines = [
     "# note",
     "",
@@ -186,7 +186,7 @@ Deno.test("the trace parser accepts a header, declarations, events and `end`, in
   ]);
 });
 
-Deno.test("the trace parser accepts events declared as polled, and non-Aurora events if the header allows them", () => {
+Deno.test("the trace parser accepts sampled events and non-Aurora events when the header announces them", () => {
   const header = "trace version=2 clock=order profile=neighbours";
   const lines = [header, "declares kinds=decrypt polled=vdl", "vdl lsn=1", "decrypt key=k"];
   assertEquals(parse(lines.join("\n")).length, 4);
@@ -225,43 +225,43 @@ const REJECTED: readonly (readonly [why: string, lines: readonly string[], says:
     "1:15 Expected a version from 1 to 2; this reader does not know version 3",
   ],
   [
-    "an unknown event kind in `polled=`",
+    "an unknown name in the header's list of sampled event types",
     [TRACE, "declares kinds=scl polled=scl,sc"],
     '2:31 Expected an event kind; did you mean "scl"?',
   ],
   [
-    "another design's event kind in `declares` without profile=neighbours",
+    "a non-Aurora event type in the header unless the header enables such types",
     [TRACE, "declares kinds=vdl,vote"],
     `2:20 Expected an event kind; vote ${NEEDS_PROFILE}`,
   ],
   [
-    "another design's header line without profile=neighbours",
+    "a non-Aurora declaration line unless the header enables such lines",
     [TRACE, "disks nodes=d quorum=1"],
     `2:1 Expected an event kind; disks ${NEEDS_PROFILE}`,
   ],
   [
-    "profile=neighbours together with wall clocks",
+    "a header that combines non-Aurora event types with wall-clock times",
     ["trace version=2 clock=wall error=1 profile=neighbours"],
     "1:23 Expected clock=order; profile=neighbours supports no other clock",
   ],
   ["a second header", [TRACE, DECLARES, TRACE], "3:1 Expected one header: a file holds one trace"],
   [
-    "an event before the `declares` line",
+    "an event that comes before the header's list of recorded event types",
     [TRACE, "vdl lsn=1"],
     "2:1 Expected `declares kinds=...` before the first event; it lists the kinds that are recorded",
   ],
   [
-    "an unknown event kind in the `declares` line",
+    "an unknown name in the header's list of recorded event types",
     [TRACE, "declares kinds=vdl,vcd"],
     '2:20 Expected an event kind; did you mean "vcl"?',
   ],
   [
-    "a truncated event kind in the `declares` line",
+    "a cut-off name in the header's list of recorded event types",
     [TRACE, "declares kinds=vdl,declare"],
     '2:20 Expected an event kind; did you mean "declares"?',
   ],
   [
-    "an event whose kind is not declared",
+    "an event whose type the header does not list as recorded",
     [TRACE, DECLARES, "vdl lsn=1", " vcl lsn=1"],
     "4:2 Expected a kind of the `declares` line; add vcl to kinds=, or to polled= if some of its lines are missing",
   ],
@@ -271,12 +271,12 @@ const REJECTED: readonly (readonly [why: string, lines: readonly string[], says:
     "5:1 Expected nothing after `end`",
   ],
   [
-    "a `declares` line after an event",
+    "a list of recorded event types that comes after the first event",
     [TRACE, DECLARES, "vdl lsn=1", DECLARES],
     "4:1 Expected `declares` before the first event",
   ],
   [
-    "`sees`, an alias of `declares`, after an event",
+    "a list of recorded event types after the first event, also under its alias `sees`",
     [TRACE, DECLARES, "vdl lsn=1", " sees kinds=vdl"],
     "4:2 Expected `declares` before the first event",
   ],

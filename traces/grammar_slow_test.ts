@@ -46,7 +46,7 @@ function linesParsedByOhm(run: () => void): string[] {
   return lines;
 }
 
-Deno.test("the trace parser runs the full grammar only once for lines of the same shape", () => {
+Deno.test("the trace parser runs its slow, full grammar only once for lines that differ only in their values", () => {
   // The extra field gives the lines shapes that no other test has put into the cache.
   const fresh = shipped.replace(/^[a-z-]+/gm, "$& x-fresh=1");
   let events: TraceEvent[] = [];

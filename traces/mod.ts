@@ -27,7 +27,7 @@ export {
 export { fromJson, type JsonEvent, printJson, toJson } from "./json.ts";
 export { locate, type Located, parse, parseLine } from "./parse.ts";
 export { print, type PrintOptions } from "./print.ts";
-export { inflated, readTrace, type ReadTraceOptions } from "./read.ts";
+export { inflated, readText, readTrace, type ReadTraceOptions } from "./read.ts";
 export { Names } from "./names.ts";
 export { hexOf, LSN_MAX, lsnOf, printRule } from "./values.ts";
 export {

@@ -2,7 +2,7 @@ import fc from "fast-check";
 import { assertEquals, assertLess } from "@std/assert";
 import { Names } from "./names.ts";
 
-Deno.test("a compact name set stores 9,000 numbered names in fewer than 100 entries", () => {
+Deno.test("the compact set of names compresses 9,000 numbered names into fewer than 100 entries", () => {
   const names = new Names();
   for (let n = 0; n < 9000; n++) names.add(`client-${n % 3}/${Math.floor(n / 3) ^ 3}`);
   assertEquals(names.size, 9000);

@@ -18,7 +18,7 @@ const BYTES_MAX = 4 * LINE_MAX;
 /**
  * The events of a trace in batches, in file order. Throws a {@link TraceError} for a line that is
  * malformed or out of place, invalid UTF-8, damaged gzip, and a last line that may be truncated.
- * Errors of the source propagate. Batches before an error are valid; the source is cancelled when
+ * Errors of the source propagate. Every line before an error is yielded; the source is cancelled when
  * reading stops early.
  */
 export async function* readTrace(
@@ -28,8 +28,7 @@ export async function* readTrace(
   const lines = new Lines(options.file);
   try {
     for await (const block of blocks(inflated(source), BYTES_MAX)) {
-      const batch = taken(lines, block);
-      if (batch.length > 0) yield batch;
+      yield* batchOf((batch) => take(lines, block, batch));
     }
   } catch (error) {
     if (!isGzipError(error)) throw error;
@@ -39,15 +38,33 @@ export async function* readTrace(
   lines.finish();
 }
 
-function taken(lines: Lines, block: Block): Located[] {
+/** As {@link readTrace}, for a trace that is in memory. */
+export function readText(text: string, options: ReadTraceOptions): Generator<Located[]> {
+  const lines = new Lines(options.file);
+  return batchOf((batch) => {
+    take(lines, { lines: text.split("\n"), ended: true }, batch);
+    lines.finish();
+  });
+}
+
+/** Yields the lines that `fill` has read, also if it then throws. */
+function* batchOf(fill: (batch: Located[]) => void): Generator<Located[]> {
   const batch: Located[] = [];
+  try {
+    fill(batch);
+  } finally {
+    if (batch.length > 0) yield batch;
+  }
+}
+
+function take(lines: Lines, block: Block, batch: Located[]): void {
   for (let i = 0; i < block.lines.length; i++) {
     const line = block.lines[i]!;
     if (!block.ended && i === block.lines.length - 1) mustBeWhole(lines, line);
     const located = lines.take(line);
     if (located !== undefined) batch.push(located);
   }
-  if (block.bad === undefined) return batch;
+  if (block.bad === undefined) return;
   const { text, column } = block.bad;
   const hint = text.includes("\u0000") ? "it looks like UTF-16" : undefined;
   throw new TraceError(lines.next(text), { column, expected: "UTF-8", hint });
@@ -79,13 +96,44 @@ export async function* inflated(source: ReadableStream<Uint8Array>): AsyncGenera
     }
     const whole = followedBy(head, chunks);
     if (head[0] !== 0x1f || head[1] !== 0x8b) return yield* whole;
-    const [{ createGunzip }, { pipeline }] = await Promise.all([
-      import("node:zlib"),
-      import("node:stream"),
-    ]);
-    yield* pipeline(whole, createGunzip(), () => {});
+    yield* gunzipped(whole);
   } finally {
     await chunks.return?.();
+  }
+}
+
+/**
+ * Decompresses piece by piece, because a piped stream drops its buffered output on an error. The
+ * text before a cut is sound, and is yielded. The last text before any other error may be corrupt.
+ */
+async function* gunzipped(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+  const gunzip = (await import("node:zlib")).createGunzip();
+  const output: Uint8Array[] = [];
+  gunzip.on("data", (data) => output.push(data));
+  const closed = new Promise((resolve) => gunzip.on("error", resolve).on("close", resolve));
+  const write = (piece: Uint8Array) =>
+    new Promise((resolve) => {
+      gunzip.once("close", resolve);
+      gunzip.write(piece, () => {
+        gunzip.off("close", resolve);
+        resolve(undefined);
+      });
+    });
+  try {
+    for await (const chunk of chunks) {
+      for (let at = 0; at < chunk.length && !gunzip.destroyed; at += PIECE) {
+        if (output.reduce((sum, { length }) => sum + length, 0) >= PIECE) yield* output.splice(0);
+        await write(chunk.subarray(at, at + PIECE));
+      }
+      if (gunzip.destroyed) break;
+    }
+    gunzip.end();
+    await closed;
+    const error: NodeJS.ErrnoException | null = gunzip.errored;
+    if (error === null || error.code === "Z_BUF_ERROR") yield* output;
+    if (error !== null) throw error;
+  } finally {
+    gunzip.destroy();
   }
 }
 

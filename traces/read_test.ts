@@ -43,7 +43,7 @@ function rejection(bytes: Uint8Array<ArrayBuffer>, size = 1000): Promise<TraceEr
 
 const jsonl = parse(TEXT).map((event) => `${printJson(event)}\n`).join("");
 
-Deno.test("a streamed trace yields the same events wherever its chunks end", async () => {
+Deno.test("the trace reader yields the same events however its input stream is split into chunks", async () => {
   const law = fc.asyncProperty(
     fc.constantFrom(TEXT, jsonl),
     fc.integer({ min: 1, max: 40 }),
@@ -91,7 +91,7 @@ Deno.test("the trace reader rejects gzip data that is truncated, corrupt or foll
     damaged,
     joined([packed.slice(0, -9), packed]),
     joined([damaged, packed]),
-    joined([packed, packed.slice(0, -1)]),
+    joined([packed, (await gzipped(bytesOf("# more\n"))).slice(0, -1)]),
     joined([packed, bytesOf("vdl lsn=2\n")]),
   ];
   for (const bytes of wrong) {

@@ -18,7 +18,7 @@ Deno.test("the JSON Schema of traces (trace.schema.json) is up to date with the 
   assertEquals(file, schemaText(), OUT_OF_DATE);
 });
 
-Deno.test("the event kinds of other database designs are documented apart from those of storage", () => {
+Deno.test("non-Aurora trace events have their own table in the docs, and stay out of the main table and schema", () => {
   for (const kind of Object.keys(NEIGHBOUR_EVENTS)) {
     const row = `| \`${kind} `;
     assert(neighbourKindsTable().includes(row) && !kindsTable().includes(row), kind);

@@ -36,14 +36,14 @@ Deno.test("the trace parser reads LSNs up to 2^64-1 exactly, in decimal, hexadec
   assertEquals(print({ kind: "vdl", lsn: 0x15232a8n }, { lsn: "hex" }), "vdl lsn=0/15232A8");
 });
 
-Deno.test("the trace parser reads `sees` as an alias of `declares`, in text and in JSON", () => {
+Deno.test("the trace parser accepts the keyword `sees` as an alias of the keyword `declares`, in text and in JSON", () => {
   const event: TraceEvent = { kind: "declares", kinds: ["vdl"] };
   assertEquals(parseLine("sees kinds=vdl"), event);
   assertEquals(parseLine('{"kind":"sees","kinds":["vdl"]}'), event);
   assertEquals(print(event), "declares kinds=vdl");
 });
 
-Deno.test("a trace event's flag that is false is printed and parsed as an absent flag", () => {
+Deno.test("a boolean field of a trace event that is false is printed and parsed as if it were absent", () => {
   const write = { kind: "write", lsn: 1n, pg: "p0", prev: 0n } as const;
   assertEquals(print({ ...write, cpl: false }), print(write));
   assertEquals(fromJson({ ...toJson(write), cpl: false }), write);

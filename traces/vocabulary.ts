@@ -326,6 +326,7 @@ export const EVENTS = {
     lsn: ["lsn?", "The page LSN: the last record applied to the page that was read, or 0."],
     value: ["text?", "The value that was read, or its checksum. An unwritten page is empty."],
     vepoch: ["number?", "The volume epoch of the request."],
+    mepoch: ["number?", "The membership epoch of the request."],
   }],
 
   // Faults.
@@ -387,7 +388,10 @@ export const EVENTS = {
   ],
   start: [
     "An operation that takes time has started. A `recovery`, `open` or `backtrack` line ends it.",
-    { op: [["recovery", "failover", "backtrack"], "The operation."] },
+    {
+      op: [["recovery", "failover", "backtrack"], "The operation."],
+      keeps: ["lsn?", "For a backtrack: the commits up to this LSN will not be undone."],
+    },
   ],
   recovery: [
     "A recovery or election finished: the log continues from `from`, and the records above it are annulled.",
@@ -421,6 +425,10 @@ export const EVENTS = {
     role: [["writer", "replica"], "Its role."],
     vepoch: ["number?", "The volume epoch."],
   }],
+  close: [
+    "An instance closed the volume without a crash. It serves nobody until it opens it again.",
+    { instance: INSTANCE },
+  ],
   apply: ["A replica applied a record to a cached page.", { instance: INSTANCE, lsn: RECORD }],
   "commit-noted": [
     "A replica learned of a commit: the commit is visible in read views opened from now on.",

@@ -38,7 +38,7 @@ function eachEndpoint(facts: Facts, roles: readonly Route["role"][], check: Rout
   const { endpoints, instances } = facts;
   const checkWith = (route: Route, writer: string) =>
     unless(
-      () => or(instances.isFailingOver(), instances.isOut(writer)),
+      () => or(instances.isFailingOver(), instances.isGone(writer)),
       check(facts, route, writer),
     );
   const checkRoute = (route?: Route) => {

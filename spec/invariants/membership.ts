@@ -161,17 +161,21 @@ export const membersAreNotDiscarded = defineInvariant({
 export const segmentsRejectOlderMemberships = defineInvariant({
   id: "segments-reject-older-memberships",
   code: "M7",
-  statement: "A segment that has installed a membership epoch accepts no record from an older one.",
+  statement:
+    "A segment that has installed a membership epoch accepts no record or read from an older one.",
   source: "S18 §4.1",
 }, {
-  ...onEach(["receive", "store", "gossip", "baseline"], (facts, { seg, mepoch }) => {
-    if (mepoch === undefined) return undefined;
+  ...onEach(["receive", "store", "gossip", "baseline", "read"], (facts, { kind, seg, mepoch }) => {
+    if (seg === undefined || mepoch === undefined) return undefined;
     return given(facts.layout.membershipEpochOn(seg), (installed) => {
       if (installed === 0) return undefined;
+      const harm = kind === "read"
+        ? "the reader does not learn that the members have changed"
+        : "this record can reach a quorum of the old members, and the new ones never get it";
       return mepoch >= installed || violation("mepoch")`
         ${seg} accepts a request of membership epoch ${mepoch} after it installed ${installed}
         given: the change to epoch ${installed} has already counted the records of ${seg}
-        so: this record can reach a quorum of the old members, and the new ones never get it`;
+        so: ${harm}`;
     });
   }),
 });

@@ -6,6 +6,7 @@
 import { MAX_REPLICAS } from "../../model/basics.ts";
 import type { EventOf } from "../../traces/mod.ts";
 import {
+  all,
   and,
   contains,
   defineInvariant,
@@ -16,6 +17,7 @@ import {
   must,
   not,
   type Position,
+  some,
   Unknown,
   unless,
   violation,
@@ -225,13 +227,15 @@ export const replicasStayWithinTheLimit = defineInvariant({
 }, {
   open(facts, { instance, role }) {
     if (role !== "replica" || !facts.log.isAurora) return undefined;
-    const others = [...facts.instances.names()].filter((other) => other !== instance)
-      .map((other) => isReplica(facts, other)).filter(Boolean);
-    if (others.length < MAX_REPLICAS) return true;
+    const replicas = [...facts.instances.names()]
+      .filter((other) => other !== instance && isReplica(facts, other) !== false);
+    if (replicas.length < MAX_REPLICAS) return true;
     const finding = violation("instance")`
-      ${instance} opens the volume as replica number ${others.length + 1}
-      given: ${others.length} replicas have the volume open
+      ${instance} opens the volume as replica number ${replicas.length + 1}
+      given: ${replicas.length} replicas have the volume open
       so: the limit of ${MAX_REPLICAS} replicas is exceeded`;
-    return when(and(...others), () => unless(() => facts.instances.hasUnrecordedExit, finding));
+    const mayHaveLeft = () => some(replicas, (one) => facts.instances.mayHaveLeft(one));
+    const areReplicas = all(replicas, (one) => isReplica(facts, one));
+    return when(areReplicas, () => unless(mayHaveLeft, finding));
   },
 });

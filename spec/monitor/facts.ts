@@ -12,6 +12,7 @@ import { Epochs } from "./facts/epochs.ts";
 import { Endpoints } from "./facts/endpoints.ts";
 import { Faults } from "./facts/faults.ts";
 import { Groups } from "./facts/groups.ts";
+import { Holders } from "./facts/holders.ts";
 import { Instances } from "./facts/instances.ts";
 import { Layout } from "./facts/layout.ts";
 import { Lifecycle } from "./facts/lifecycle.ts";
@@ -35,6 +36,7 @@ import { Catalog, type Volume } from "./facts/catalog.ts";
 import { PhysicalPages } from "./facts/physical.ts";
 import { Past } from "./facts/past.ts";
 import { Backtracks } from "./facts/backtracks.ts";
+import { Writers } from "./facts/writers.ts";
 import type { Part, Parts, PartType } from "./part.ts";
 import type { Line } from "./volumes.ts";
 
@@ -62,6 +64,10 @@ export const PARTS = {
   durability: Durability,
   /** The acknowledged commits and announced points, which must survive. */
   promises: Promises,
+  /** The writers that come after a promise, and must keep it. */
+  writers: Writers,
+  /** The segments that hold a record now, and the copies that were lost. */
+  holders: Holders,
   /** The membership and geometry epochs, and the size of the volume. */
   layout: Layout,
   /** The acknowledgements that the writer may count. */

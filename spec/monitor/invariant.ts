@@ -5,7 +5,7 @@
  */
 import type { EventKind, EventOf, TraceEvent } from "../../traces/mod.ts";
 import type { Facts } from "./facts.ts";
-import type { Finding } from "./truth.ts";
+import type { Finding, Unknown } from "./truth.ts";
 
 /** The name and the statement of an invariant. */
 export interface InvariantStatement {
@@ -23,6 +23,8 @@ export interface InvariantStatement {
 export interface Invariant extends InvariantStatement {
   /** The check for each kind of event that triggers the invariant. */
   readonly checks: EventChecks;
+  /** What stays unknown if the trace stops here, because only a later line could decide it. */
+  readonly pending?: (facts: Facts) => Unknown | undefined;
 }
 
 /** A check for each kind of event: whether the event is allowed, given the facts before it. */
@@ -50,12 +52,14 @@ export interface InvariantDefinition {
  *
  * @param checks Each returns `true`, `false` or a violation, an unknown fact, or `undefined` if the
  * event does not trigger the invariant.
+ * @param pending See {@link Invariant.pending}.
  */
 export function defineInvariant(
   { id, code = id, statement, source = "" }: InvariantDefinition,
   checks: EventChecks,
+  pending?: Invariant["pending"],
 ): Invariant {
-  return { id, code, statement, source, checks };
+  return { id, code, statement, source, checks, ...pending && { pending } };
 }
 
 /** Uses one check for several kinds of events. */

@@ -89,6 +89,8 @@ class Tally {
   }
 }
 
+const UNREAD = new Unknown<never>("a line that could not be read may precede this line");
+
 const HEX_LSN = /\b(lsn|scn|at|from)(=|"\s*:\s*")[\da-f]+\//i;
 
 /** Checks invariants on the lines of one trace. */
@@ -109,6 +111,7 @@ export class Monitor {
   #index = 0;
   #isHex: boolean | undefined;
   #isTriggered = false;
+  #hasRejected = false;
 
   constructor(invariants: readonly Invariant[], options: MonitorOptions = {}) {
     this.#options = options;
@@ -143,7 +146,7 @@ export class Monitor {
       this.#clock.horizon = this.#index;
       this.#check(located, this.#process(located, orderedMoment(this.#index, located.line)));
     } catch (error) {
-      throw this.#located(error);
+      throw this.#reject(error);
     }
   }
 
@@ -156,9 +159,39 @@ export class Monitor {
     try {
       this.#schedule?.finish();
     } catch (error) {
-      throw this.#located(error);
+      throw this.#reject(error);
     }
-    return this.#tallies.map(({ verdict }) => verdict);
+    return this.#tallies.map(({ verdict }) => this.#withPending(verdict));
+  }
+
+  /** Makes a verdict unknown if its invariant waits for a line that the trace does not have. */
+  #withPending(verdict: Verdict): Verdict {
+    const { pending } = verdict.invariant;
+    if (!pending || verdict.verdict === "violated" || verdict.verdict === "unknown") return verdict;
+    const doubt = this.#volumes.all()
+      .map((volume) => this.#store.after(() => pending(this.#store.factsOf(volume))))
+      .find((one) => one !== undefined);
+    if (doubt === undefined) return verdict;
+    const undecided = { line: this.#current!.line, reason: doubt.unknown };
+    return { ...verdict, verdict: "unknown", unknowns: 1, undecided };
+  }
+
+  /**
+   * Ends a trace whose next line cannot be read, and returns the violated invariants that stand whatever the
+   * rest says. With wall clocks an unread line may precede a line whose checks are still due, so
+   * those checks take no kind of event as complete.
+   *
+   * @param hasWholePast Is it known that every line that may precede this one was read?
+   */
+  stop(hasWholePast: (line: Located) => boolean = () => false): Verdict[] {
+    try {
+      if (!this.#hasRejected) this.#schedule?.finish(hasWholePast);
+    } catch (error) {
+      if (!(error instanceof Ambiguity)) throw error;
+      this.#reject(error);
+    }
+    return this.#tallies.filter(({ found }) => found && this.violations.includes(found))
+      .map(({ verdict }) => verdict);
   }
 
   /** Queries the facts of a volume as of the moment after the last checked line. */
@@ -171,18 +204,32 @@ export class Monitor {
     this.#schedule = new Schedule(this.#options.file ?? "trace", this.#clock, {
       lacksCause: ({ event }) => this.#volumes.lacksCause(event),
       process: (located, at) => this.#process(located, at),
-      check: (located, line) => {
+      check: (located, line, hasWholePast) => {
+        this.#recording.unread = hasWholePast ? undefined : UNREAD;
         this.#check(located, line);
+        this.#recording.unread = undefined;
         // A concurrent line may have given the LSN a second record since the line was placed.
         if (this.#recording.hasTerms) this.#volumes.positionOf(line.event, line.volume);
       },
     });
   }
 
-  /** Turns an ambiguity into an error of the line that was being processed or checked. */
-  #located(error: unknown): unknown {
-    if (!(error instanceof Ambiguity)) return error;
+  /**
+   * Withdraws the violations that an error puts in doubt. Turns an ambiguity into an error of the
+   * line that was being processed or checked.
+   */
+  #reject(error: unknown): unknown {
+    this.#hasRejected = true;
+    if (!(error instanceof Ambiguity)) {
+      // The schedule rejects a line that comes too late: the earlier checks ran without that line.
+      this.violations.length = 0;
+      return error;
+    }
     const { line, text } = this.#current!;
+    const first = this.violations.findIndex((one) =>
+      one.line === line || one.line >= (error.since ?? Infinity)
+    );
+    if (first >= 0) this.violations.length = first;
     const file = this.#options.file ?? "trace";
     return errorAt({ line, text, file }, error.field, error.expected, error.message);
   }

@@ -13,30 +13,30 @@ function assertRejected(trace: string, line: number, remedy: string): void {
   assertEquals(error.line, line);
 }
 
-describe("the monitor rejects a trace in which an LSN could refer to several records", () => {
+describe("the trace checker rejects a trace in which an LSN could refer to several records", () => {
   const twoTerms = [commit(1, "term=1"), "write lsn=1 pg=p0 prev=0 cpl term=2"];
 
-  it("the monitor rejects a `store` without `term=` if two terms have written its LSN", () => {
+  it("a trace is rejected as ambiguous if two leaders wrote one LSN and a disk write does not say whose it is", () => {
     const trace = (term: string) =>
       traceOf("write,store; terms", THREE_COPIES, ...twoTerms, `store seg=a1 lsn=1 ${term}`);
     assertRejected(trace(""), 6, "`term=`");
     assertEquals(alarmsOn(trace("term=1")), []);
   });
 
-  it("the monitor rejects a term's first record without `pterm=` if its parent is ambiguous", () => {
+  it("a trace is rejected if a new leader's first log record could follow either of two records with one LSN", () => {
     const trace = (pterm: string) =>
       traceOf("write; terms", ...twoTerms, commit(2, `term=3 ${pterm}`));
     assertRejected(trace(""), 5, "`pterm=`");
     assertEquals(alarmsOn(trace("pterm=1")), []);
   });
 
-  it("a reused LSN without `terms` is rejected, or in Aurora violates lsns-increase (L1)", () => {
+  it("reusing an LSN is an error in a trace without leader terms, and an invariant violation in Aurora", () => {
     const lines = [commit(1), "recovery vepoch=2 from=0", "write lsn=1 pg=p0 prev=0 cpl"];
     assertRejected(traceOf("write,recovery", ...lines), 5, "`terms`");
     assertEquals(verdictOn("L1", traceOf("write,recovery; profile=aurora", ...lines)), "violated");
   });
 
-  it("the monitor rejects a new writer's first record without `vprev=` if there are two groups", () => {
+  it("a trace with two replica sets is rejected if a new writer's first record does not name its predecessor", () => {
     const lines = [
       TWO_GROUPS,
       "write lsn=1 pg=p1 prev=0 vepoch=1",
@@ -45,7 +45,7 @@ describe("the monitor rejects a trace in which an LSN could refer to several rec
     assertRejected(traceOf("write", ...lines), 6, "`vprev=`");
   });
 
-  it("the monitor rejects a `store` without `term=` if a second term writes its LSN concurrently", () => {
+  it("a trace is rejected if a disk write could be of either of two leaders' concurrent records with one LSN", () => {
     const lines = [
       THREE_COPIES,
       commit(1, "term=1 by=w1 t=0"),
@@ -55,7 +55,7 @@ describe("the monitor rejects a trace in which an LSN could refer to several rec
     assertRejected(traceOf("write,store; clock=wall error=10 terms", ...lines), 5, "`term=`");
   });
 
-  it("the monitor rejects a clone's write that reuses an inherited term and LSN", () => {
+  it("a trace is rejected if a clone writes a record with the same leader term and LSN as an inherited one", () => {
     const trace = (term: number) =>
       traceOf(
         "write,clone,start,backtrack; terms",
@@ -68,14 +68,14 @@ describe("the monitor rejects a trace in which an LSN could refer to several rec
     assertEquals(alarmsOn(trace(2)), []);
   });
 
-  it("the monitor rejects a version 1 write without `pterm=` if two terms have its parent LSN", () => {
+  it("a trace in format version 1 is rejected if a log record could follow either of two records with one LSN", () => {
     const lines = [...twoTerms, "store seg=a1 lsn=1 term=1", commit(2, "term=2")];
     const trace = traceOf("write,store; terms", THREE_COPIES, ...lines);
     assertRejected(trace.replace("version=2", "version=1"), 7, "`pterm=`");
   });
 });
 
-describe("the monitor allows for clock error when it orders events by wall-clock time", () => {
+describe("the trace checker allows for clock error when it orders events by wall-clock time", () => {
   const run = (error: number, ...more: string[]) =>
     traceOf(
       `write,store,ack,commit-acked; clock=wall error=${error}`,
@@ -86,20 +86,20 @@ describe("the monitor allows for clock error when it orders events by wall-clock
       "commit-acked txn=t1 scn=1 by=w t=200",
     );
 
-  it("a verdict is unknown if it depends on the order of events within the clock error", () => {
+  it('the trace checker reports "unknown" if the verdict depends on an event order hidden by clock error', () => {
     const verdicts = (t: number) =>
       [50, 150].map((error) => verdictOn("C2", run(error, `store seg=b1 lsn=1 t=${t}`)));
     assertEquals(verdicts(100), ["holds", "unknown"]);
     assertEquals(verdicts(300), ["violated", "unknown"]);
   });
 
-  it("a segment's ack proves an earlier store, unless wall clocks clearly contradict it", () => {
+  it("the trace checker assumes that a record was stored before its ack, unless timestamps clearly disagree", () => {
     const lines = ["store seg=b1 lsn=1 t=300", "ack seg=b1 lsn=1 scl=1 by=w t=190"];
     assertEquals(verdictOn("C2", run(150, ...lines)), "holds");
     assertEquals(verdictOn("C2", run(50, ...lines)), "violated");
   });
 
-  it("the monitor accepts a `store` timed before its `write`, within the clock error", () => {
+  it("the trace checker accepts a record stored before it was issued, if the gap is within the clock error", () => {
     const lines = ["store seg=a1 lsn=1 t=0", "store seg=b1 lsn=1 t=1", commit(1, "by=w t=9")];
     const trace = traceOf(
       "write,store,commit-acked; clock=wall error=10",
@@ -110,7 +110,7 @@ describe("the monitor allows for clock error when it orders events by wall-clock
     assertEquals([alarmsOn(trace), verdictOn("C2", trace)], [[], "holds"]);
   });
 
-  it("the monitor accepts a `store` timed between its writer's `open` and `write`", () => {
+  it("within the clock error, the trace checker accepts a record stored just before a new leader issued it", () => {
     const trace = traceOf(
       "write,store,open; clock=wall error=10 terms",
       THREE_COPIES,
@@ -135,7 +135,7 @@ describe("the monitor allows for clock error when it orders events by wall-clock
       ...lines,
     );
 
-  it("the monitor accepts a write timed just before the backtrack that starts its branch", () => {
+  it("the trace checker accepts a write that follows a rewind but, by clock error, is stamped just before it", () => {
     const trace = rewound(
       "write lsn=2 pg=p0 prev=1 page=x value=new cpl term=2 by=w t=195",
       "store seg=c1 lsn=2 term=2 t=192",
@@ -144,7 +144,7 @@ describe("the monitor allows for clock error when it orders events by wall-clock
     assertEquals([alarmsOn(trace), verdictOn("P1a", trace)], [[], "holds"]);
   });
 
-  it("segments may truncate acknowledged commits during a backtrack, but not below its target", () => {
+  it("storage may truncate acknowledged commits during a rewind (backtrack), but not below the rewind target", () => {
     const truncating = (from: number, t: number) =>
       rewound(
         ...["a1", "b1"].map((seg) => `truncate seg=${seg} vepoch=2 from=${from} to=2 t=${t}`),
@@ -153,14 +153,14 @@ describe("the monitor allows for clock error when it orders events by wall-clock
     assertEquals(verdictOn("D1c", truncating(0, 150)), "violated");
   });
 
-  it("the monitor rejects a wall-clock trace with a line 21,000 lines out of order", () => {
+  it("the trace checker rejects a timestamped trace in which a line is 21,000 lines out of order", () => {
     const lines = Array.from({ length: 21_000 }, (_, i) => `x-tick by=a t=${i + 10}`);
     const trace = traceOf("x-tick; clock=wall error=1", ...lines, "x-tick by=b t=0");
     assertRejected(trace, 21_003, "sort the file");
   });
 });
 
-describe("the monitor reports unknown if a verdict depends on records that it does not have", () => {
+describe("the trace checker reports unknown if a verdict depends on records that it does not have", () => {
   const commits = (from: number, to: number) =>
     Array.from({ length: to - from + 1 }, (_, i) => from + i).flatMap((lsn) => [
       commit(lsn, `page=${lsn === 1 ? "cold" : "hot"} value=v${lsn}`),
@@ -170,13 +170,13 @@ describe("the monitor reports unknown if a verdict depends on records that it do
     ]);
   const KINDS = "write,store,commit-acked,read";
 
-  it("durability in a trace that starts mid-log is unknown unless an `initial` line is given", () => {
+  it("durability is reported as unknown if a trace starts mid-log and does not give its starting LSN", () => {
     assertEquals(verdictOn("C2", traceOf(KINDS, THREE_COPIES, ...commits(5, 6))), "unknown");
     const trace = traceOf(KINDS, THREE_COPIES, "initial lsn=4", ...commits(5, 6));
     assertEquals(verdictOn("C2", trace), "holds");
   });
 
-  it("after pruning, a read of a current page is checked and a read of an old one is unknown", () => {
+  it('after dropping old records, the trace checker verifies reads of current pages; old ones are "unknown"', () => {
     const outcome = (read: string) =>
       verdictsOn(traceOf(KINDS, THREE_COPIES, ...commits(1, 30), read), invariants, { retain: 4 })
         .flatMap(({ verdict, undecided }) =>
@@ -188,21 +188,21 @@ describe("the monitor reports unknown if a verdict depends on records that it do
   });
 });
 
-describe("the monitor's verdicts reflect only what a trace records, in the trace's notation", () => {
+describe("the trace checker judges only what a trace records, and prints LSNs in the trace's own notation", () => {
   const trace = traceOf("write,commit-acked", commit(1), "commit-acked txn=t1");
   const durable = invariants.filter(({ code }) => code === "C2");
 
-  it("an invariant whose events are not declared is not applicable, or unknown if required", () => {
+  it('an invariant that needs events a trace does not record is skipped, or "unknown" if the user requires it', () => {
     assertEquals(verdictsOn(trace, durable)[0]!.verdict, "not-applicable");
     assertEquals(verdictsOn(trace, durable, { required: durable })[0]!.verdict, "unknown");
   });
 
-  it("a trace with only header lines does not count as triggering any invariant", () => {
+  it("the trace checker reports that no invariant was exercised by a trace that has only setup lines", () => {
     assertEquals(monitorAfter(traceOf("write", THREE_COPIES)).isTriggered, false);
     assertEquals(monitorAfter(trace).isTriggered, true);
   });
 
-  it("a violation prints LSNs in the trace's notation, such as 2/A", () => {
+  it("a violation report prints LSNs in the same notation as the input trace, such as 2/A", () => {
     const lines = ["write lsn=2/A pg=p0 prev=0 txn=t cpl commit", "commit-acked txn=t"];
     const [verdict] = verdictsOn(
       traceOf("write,store,commit-acked", THREE_COPIES, ...lines),

@@ -28,6 +28,8 @@ export class Ambiguity extends Error {
     /** What the line must contain to be unambiguous. */
     readonly expected: string,
     hint: string,
+    /** The line from which records may have been misplaced, if that is before the current line. */
+    readonly since?: number | undefined,
   ) {
     super(hint);
   }
@@ -101,6 +103,8 @@ export class Naming {
   /** The highest LSN that a line has named. Used only without terms, while the start is unknown. */
   #highestNamed: Lsn = 0n;
   #firstWritten: Lsn | undefined;
+  /** The line of the first record that was left out of the tree because of its LSN. */
+  #firstConflict: number | undefined;
 
   /** Creates a volume that the trace starts with, or a volume made from a position of `source`. */
   constructor(
@@ -202,7 +206,7 @@ export class Naming {
     if (this.start !== undefined) return;
     const hint = "the trace starts in the middle of the log, and more than one writer was active " +
       "by then: state the start, or start the trace while there is only one writer";
-    throw new Ambiguity(field, "an `initial` line in the header", hint);
+    throw new Ambiguity(field, "an `initial` line in the header", hint, 1);
   }
 
   #fitting(lsn: Lsn): Position[] {
@@ -258,10 +262,7 @@ export class Naming {
     const term = termOf(event);
     const latest = this.#latest;
     if (term !== undefined && term === latest.term) return latest;
-    if (term !== undefined && this.#byTerm.has(term)) {
-      const isClaimable = latest.term === undefined && term === this.#highestTerm;
-      return isClaimable ? latest : this.#byTerm.get(term)!;
-    }
+    if (term !== undefined && this.#byTerm.has(term)) return this.#writerIn(term)!;
     if (term !== undefined && term < this.#highestTerm) return this.first;
     if (event.by === undefined || latest.writer === event.by) return latest;
     const own = this.#byWriter.get(event.by);
@@ -275,6 +276,12 @@ export class Naming {
     const isUnopened = event.kind !== "write" && latest.isEmpty &&
       this.#context.recording.isComplete("open");
     return latest.writer !== undefined || isAnnulled || isUnopened ? own : latest;
+  }
+
+  /** The branch of the writer of a term. The writer of the highest term follows a backtrack. */
+  #writerIn(term: number): Branch | undefined {
+    const isClaimable = this.#latest.term === undefined && term === this.#highestTerm;
+    return isClaimable ? this.#latest : this.#byTerm.get(term);
   }
 
   /** The branch of a node that has written to the volume or opened it. */
@@ -341,7 +348,7 @@ export class Naming {
   openWriter({ instance, vepoch }: EventOf<"open">): Branch {
     const branch = vepoch === undefined
       ? this.#latest
-      : this.#byTerm.get(vepoch) ?? (this.#latest.isEmpty ? this.#claim(vepoch) : undefined);
+      : this.#writerIn(vepoch) ?? (this.#latest.isEmpty ? this.#claim(vepoch) : undefined);
     if (branch !== undefined) this.#setWriter(branch, instance);
     return branch ?? this.#latest;
   }
@@ -397,7 +404,10 @@ export class Naming {
     const groupParent = inGroup instanceof Unknown ? event.prev : inGroup?.lsn ?? 0n;
     const record = { branch, lsn, write: event, at: clock.now, groupParent };
     const earlierCommit = event.commit && txn !== undefined ? this.commits.get(txn) : undefined;
-    if (conflict !== undefined) return { record, parent, previous, conflict };
+    if (conflict !== undefined) {
+      this.#firstConflict ??= clock.now.line;
+      return { record, parent, previous, conflict };
+    }
     this.#add(record);
     return { record, parent, previous, earlierCommit };
   }
@@ -490,7 +500,12 @@ export class Naming {
     }
     const hint = "an earlier branch of the log has used this LSN or a higher one " +
       "(if a replaced writer wrote this record, name it with `vepoch=` or `by=`)";
-    throw new Ambiguity("lsn", "`terms` in the `trace` line, and `term=` on this line", hint);
+    throw new Ambiguity(
+      "lsn",
+      "`terms` in the `trace` line, and `term=` on this line",
+      hint,
+      this.#firstConflict,
+    );
   }
 
   #add(record: LogRecord): void {

@@ -21,6 +21,11 @@ export class Recording {
   hasWrites = false;
   /** Whether Aurora's own limits and policies apply. */
   isAurora = false;
+  /**
+   * Set while a line is checked that unread lines may precede. Then only `write` is complete,
+   * because a line is not checked without its record.
+   */
+  unread: Unknown<never> | undefined;
   /** The segments whose events are not recorded. */
   readonly unrecordedSegments: Set<string> = new Set();
   readonly #gaps = new Map<string, Unknown<never> | false>(
@@ -50,7 +55,7 @@ export class Recording {
       gap = undeclared(`\`${kind}\``);
       this.#gaps.set(kind, gap);
     }
-    return gap || undefined;
+    return gap || (kind === "write" ? undefined : this.unread);
   }
 
   /** Whether every event of this kind is recorded. */

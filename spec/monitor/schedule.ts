@@ -21,7 +21,7 @@ export interface Stages<T> {
   /** Applies a line to the facts. */
   process(line: Located, at: Moment): T;
   /** Checks the invariants on a processed line. */
-  check(line: Located, processed: T): void;
+  check(line: Located, processed: T, hasWholePast: boolean): void;
 }
 
 /** A line and its time. Not an object literal, which V8 would allocate in the old heap. */
@@ -53,6 +53,7 @@ export class Schedule<T> {
   #reached = -Infinity;
   #index = 0;
   #nodes = 0;
+  #hasWholePast = (_: Located) => true;
 
   constructor(
     private readonly file: string,
@@ -89,8 +90,14 @@ export class Schedule<T> {
     if (lines.length >= limit) this.#release(SORTED_WITHIN);
   }
 
-  /** Processes and checks all remaining lines. */
-  finish(): void {
+  /**
+   * Processes and checks the remaining lines.
+   *
+   * @param hasWholePast Was every line that may precede this one read? If not, a line whose cause
+   * is missing is left out with the later lines of its node, because the cause may be unread.
+   */
+  finish(hasWholePast = this.#hasWholePast): void {
+    this.#hasWholePast = hasWholePast;
     this.#release(0);
     this.#advanceTo(Infinity);
     while (this.#checked < this.#unchecked.length) this.#checkNext();
@@ -122,13 +129,15 @@ export class Schedule<T> {
     const { error } = this.clock;
     let unprocessed = t;
     while (this.#waiting.length > 0) {
-      const first = this.#waiting.reduce((a, b) => b[0]!.t < a[0]!.t ? b : a);
+      const due = this.#waiting.filter((lines) => this.#hasWholePast(lines[0]!.located));
+      if (due.length === 0) break;
+      const first = due.reduce((a, b) => b[0]!.t < a[0]!.t ? b : a);
       if (first[0]!.t + error >= t) {
         unprocessed = first[0]!.t;
         break;
       }
       // A waiting `write` may itself be the cause that the first line waits for.
-      const write = this.#waiting.find((lines) => lines[0]!.located.event.kind === "write");
+      const write = due.find((lines) => lines[0]!.located.event.kind === "write");
       this.#processNextOf(write ?? first);
       this.#resume();
     }
@@ -168,6 +177,6 @@ export class Schedule<T> {
     }
     // A line that waited for its cause is at most one clock error behind `reached`.
     this.clock.horizon = at.reached - 2 * this.clock.error;
-    this.stages.check(located, processed);
+    this.stages.check(located, processed, this.#hasWholePast(located));
   }
 }

@@ -1,4 +1,4 @@
-/** A small sample of `simulators_slow_test.ts`, with the same seeds. */
+/** A small sample of `spec/exhaustive/simulated_runs.ts`, with the same seeds. */
 import { testBranchingHistories } from "../testing/suites/branching_histories.ts";
 import { testCrashHistories } from "../testing/suites/crash_histories.ts";
 import { testSimulatedRuns } from "../testing/suites/simulated_runs.ts";

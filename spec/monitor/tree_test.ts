@@ -33,8 +33,8 @@ const trees = fc.array(fc.tuple(fc.nat(), fc.nat(3), fc.nat(2)), { minLength: 1,
 
 const seed = 2017;
 
-describe("the monitor's tree of log records finds a record's ancestors and a page's last change", () => {
-  it("the log tree finds the ancestors of a record, and a page's last change among them", () => {
+describe("the trace checker's tree of log records finds a record's ancestors and a page's last change", () => {
+  it("in a branching log, the trace checker finds a record's ancestors and a page's last change among them", () => {
     fc.assert(
       fc.property(trees, (paths) => {
         for (const [tip, path] of paths) {
@@ -59,7 +59,7 @@ describe("the monitor's tree of log records finds a record's ancestors and a pag
     );
   });
 
-  it("a pruned log tree finds a page's last change, or says unknown below the checkpoint", () => {
+  it('after dropping old log records, the trace checker finds a page\'s last change or says "unknown"', () => {
     fc.assert(
       fc.property(trees, fc.nat(), (paths, choice) => {
         const records = [...paths.keys()];
@@ -75,7 +75,7 @@ describe("the monitor's tree of log records finds a record's ancestors and a pag
   });
 });
 
-it("a record set contains exactly the records and prefixes that were added and not truncated", () => {
+it("the trace checker's set of stored log records holds exactly those that were added and not truncated", () => {
   fc.assert(
     fc.property(trees, fc.array(fc.tuple(fc.nat(), fc.nat(4))), (paths, steps) => {
       const records = [...paths.keys()];

@@ -37,6 +37,7 @@ const SUBJECTS: ReadonlyMap<string, string> = new Map(
     scn: "commit-acked commit-noted",
     from: "recovery",
     actual: "backtrack",
+    keeps: "start",
   }).flatMap(([field, kinds]) => kinds.split(" ").map((kind) => [kind, field])),
 );
 

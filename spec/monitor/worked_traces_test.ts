@@ -41,38 +41,38 @@ function recoveryIn(text: string): EventOf<"recovery"> {
   return parse(text).find((event) => event.kind === "recovery") as EventOf<"recovery">;
 }
 
-describe("a commit may be acknowledged only when earlier records of other groups are durable too", () => {
-  it("a record on three of six segments is not durable, even if a later record of another group is", () => {
+describe("a commit may be acknowledged only when earlier log records on other replica sets are durable too", () => {
+  it("a log record on three of six copies is not durable, even if a later one on another replica set is", () => {
     assertEquals(firstNotDurable(ordered, "store seg=c1 lsn=1"), 1n);
     assertEquals(firstNotDurable(ordered, "store seg=c1 lsn=1", "p1"), undefined);
   });
 
-  it("commits in two groups may be acknowledged once the earlier record also has a write quorum", () => {
+  it("commits on two replica sets may be acknowledged once the earlier log record also has a write quorum", () => {
     assertEquals(firstNotDurable(ordered), undefined);
     assertEquals(broken(ordered), []);
   });
 
-  it("ack-waits-for-vdl (C1) is violated if a commit waits only for its own group", () => {
+  it("acknowledging a commit is a violation while an earlier log record on another replica set is not durable", () => {
     const early = "pgcl pg=p1 lsn=2\ncommit-acked txn=t2 scn=2";
     assertEquals(broken(changed(ordered, "pgcl pg=p1 lsn=2", early))[0], "C1");
   });
 });
 
-describe("a recovery must cut an unfinished mini-transaction at VDL, and annul the records above", () => {
+describe("crash recovery must cut the log before a half-durable atomic write, and discard the records after it", () => {
   const { vcl, vdl, from, to } = recoveryIn(mtrCut);
 
-  it("a recovery may cut an unfinished mini-transaction at VDL and resume above the annulled range", () => {
+  it("crash recovery may discard a half-durable atomic write, and resume above the discarded LSN range", () => {
     assertEquals([vcl, vdl, from, to], [2n, 1n, 1n, 1n + 10n]);
     const lsns = parse(mtrCut).flatMap((event) => event.kind === "write" ? [event.lsn] : []);
     assertEquals(lsns.find((lsn) => lsn > 3n), 2n + 10n);
     assertEquals(broken(mtrCut), []);
   });
 
-  it("the monitor identifies which record of a mini-transaction was not yet durable at a crash", () => {
+  it("the trace checker identifies which log record of an atomic write was not yet durable at a crash", () => {
     assertEquals(firstNotDurable(mtrCut, "crash"), 3n);
   });
 
-  it("the monitor reports a violation if a recovery cuts the log above or below VDL", () => {
+  it("the trace checker reports a violation if crash recovery cuts the log above or below the durable point", () => {
     const at = (points: string, range: string) =>
       broken(changed(mtrCut, "vcl=2 vdl=1 from=1 to=11", `${points} ${range}`))[0];
     assertEquals(at("vcl=2 vdl=2", "from=2 to=12"), "R2");
@@ -80,11 +80,11 @@ describe("a recovery must cut an unfinished mini-transaction at VDL, and annul t
     assertMatch(at("vcl=2 vdl=0", "from=0 to=10")!, /D1|R7/);
   });
 
-  it("the monitor reports a recovery that annuls only written LSNs, not all the old writer may use", () => {
+  it("the trace checker flags a recovery that voids only written LSNs, not all that the old writer may use", () => {
     assertEquals(broken(changed(mtrCut, "from=1 to=11", "from=1 to=3"))[0], "R5");
   });
 
-  it("the monitor reports a late store of an annulled record, and the reuse of its LSN", () => {
+  it("the trace checker flags storing a log record that recovery discarded, and reusing that record's LSN", () => {
     const late = "fence seg=c1 vepoch=1 lsn=3\nstore seg=c1 lsn=3 vepoch=2";
     assertEquals(broken(changed(mtrCut, "fence seg=c1 vepoch=1 lsn=3", late))[0], "R1");
     const reused = mtrCut.replaceAll("lsn=12", "lsn=4").replaceAll("scl=12", "scl=4");
@@ -92,8 +92,8 @@ describe("a recovery must cut an unfinished mini-transaction at VDL, and annul t
   });
 });
 
-describe("a recovery may annul an unacknowledged commit, or keep it and make it durable", () => {
-  it("a recovery may keep an unacknowledged commit that one segment of its read quorum has", () => {
+describe("crash recovery may discard an unacknowledged commit, or keep it and make it durable", () => {
+  it("crash recovery may keep an unacknowledged commit that only one storage copy in its read quorum has", () => {
     const { vcl, vdl, from, to } = recoveryIn(kept);
     assertEquals([vcl, vdl, from, to], [3n, 3n, 3n, 13n]);
     assertEquals(firstNotDurable(kept, "crash"), 3n);
@@ -101,14 +101,14 @@ describe("a recovery may annul an unacknowledged commit, or keep it and make it 
     assertEquals(broken(kept), []);
   });
 
-  it("opened-volume-is-durable (D2) is violated if a recovered commit is not written back", () => {
+  it("it is a violation if crash recovery keeps a commit but reopens the database without making it durable", () => {
     const hasty = changed(kept, "gossip seg=b1 from=c1 lsn=3 vepoch=2\n", "")
       .replace("scl seg=b1 lsn=3\n", "").replace("gossip seg=a2 from=c1 lsn=3 vepoch=2\n", "")
       .replace("scl seg=a2 lsn=3\n", "");
     assertEquals(broken(hasty)[0], "D2");
   });
 
-  it("a recovery may annul an unacknowledged commit that its read quorum lacks", () => {
+  it("crash recovery may discard an unacknowledged commit that no copy in its read quorum has", () => {
     const deaf = kept.slice(0, kept.indexOf("# Written back"))
       .replace(
         "responders=a1,b1,c1 vcl=3 vdl=3 from=3 to=13",
@@ -118,13 +118,13 @@ describe("a recovery may annul an unacknowledged commit, or keep it and make it 
   });
 });
 
-describe("the monitor computes the consistency points of Figure 3 of the 2018 Aurora paper", () => {
-  it("the monitor finds PGCLs 103 and 104 in Figure 3 of the 2018 Aurora paper", () => {
+describe("the trace checker computes the durable log positions shown in Figure 3 of the 2018 Aurora paper", () => {
+  it("the trace checker finds the two replica sets durable up to LSNs 103 and 104, as in the 2018 Aurora paper", () => {
     assertEquals(["PG1", "PG2"].map((pg) => firstNotDurable(figure3, undefined, pg)), [105n, 106n]);
     assertEquals(broken(figure3), []);
   });
 
-  it("the monitor reports a violation if PGCL or VCL covers a record without a quorum (2018 paper, Fig. 3)", () => {
+  it("the trace checker flags a log position announced as durable that covers a record without a write quorum", () => {
     assertEquals(broken(changed(figure3, "vcl lsn=104", "vcl lsn=105"))[0], "L4");
     assertEquals(broken(changed(figure3, "pgcl pg=PG1 lsn=103", "pgcl pg=PG1 lsn=105"))[0], "L3");
   });

@@ -17,7 +17,7 @@ export function testProperties(percent: number): void {
   const runs = (all: number) => ({ seed: SEED, numRuns: all * percent / 100 });
 
   for (const kind of ALL_KINDS) {
-    Deno.test(`a random \`${kind}\` event is unchanged by printing and parsing, as text and as JSON`, () => {
+    Deno.test(`a random \`${kind}\` trace event is unchanged by printing and parsing, as text and as JSON`, () => {
       const law = fc.property(eventOfKind(kind), (event) => {
         assertEquals(parseLine(print(event)), event);
         assertEquals(parseLine(print(event, { lsn: "hex" })), event);
@@ -36,7 +36,7 @@ export function testProperties(percent: number): void {
     fc.assert(law, runs(300));
   });
 
-  Deno.test("the trace parser throws only a located TraceError on randomly corrupted lines", () => {
+  Deno.test("on randomly corrupted lines, the trace parser throws only syntax errors with a position, never crashes", () => {
     const written = anyEvent.chain((event) => fc.constantFrom(print(event), printJson(event)));
     const law = fc.property(written.chain(damaged), (line) => {
       try {

@@ -12,6 +12,7 @@ import {
   type Facts,
   type Finding,
   given,
+  isRecord,
   must,
   not,
   or,
@@ -138,17 +139,22 @@ export const readPointIsDurable = defineInvariant({
   clone: (facts, { of, as }) => checkBelowVdl(facts, "at", `${as} is cloned from ${of} at`),
 });
 
-/** A read through a view is skipped, because the view's read point is checked when it opens. */
+/**
+ * A read through a view is skipped, because the view's read point is checked when it opens. A
+ * transaction may see its own unfinished change in the cache.
+ */
 export const readPointIsConsistent = defineInvariant({
   id: "read-point-is-consistent",
   code: "P4c",
-  statement: "Views are opened, and segments are asked for pages, only as of a CPL.",
+  statement: "Views are opened, and pages are read, only as of a CPL.",
   source: SOURCE,
 }, {
   "read-view": (facts, { closed }) => closed ? undefined : checkCpl(facts),
   read(facts, read) {
-    if (read.seg === undefined) return undefined;
-    return unless(() => given(facts.readers.viewOf(read), Boolean), checkCpl(facts));
+    const { position } = facts.line;
+    const isOwn = !!position && isRecord(position) && read.seg === undefined &&
+      read.txn !== undefined && read.txn === position.write.txn;
+    return unless(() => isOwn || given(facts.readers.viewOf(read), Boolean), checkCpl(facts));
   },
 });
 

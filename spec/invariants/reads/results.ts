@@ -10,14 +10,15 @@ import {
   contains,
   defineInvariant,
   describePromise,
-  type EventChecks,
   type Facts,
   type Finding,
   given,
   isFalse,
   isRecord,
+  LEADERSHIP_KINDS,
   must,
   not,
+  onEach,
   or,
   type Position,
   type Promised,
@@ -30,7 +31,7 @@ import {
   type Version,
   violation,
 } from "../../monitor/mod.ts";
-import { checkKept, staysInTheLog } from "../shared/survival.ts";
+import { staysInTheLog } from "../shared/survival.ts";
 
 const SOURCE = "S17 §3.2, §4.2.3; S18 §3.1";
 
@@ -234,19 +235,6 @@ export const readsShowAConsistentPrefix = defineInvariant({
   },
 });
 
-/**
- * Skips the checks until a client has read a commit, which happens in few traces and in no model
- * state.
- */
-function onceSeen(checks: EventChecks): EventChecks {
-  return Object.fromEntries(
-    Object.entries(checks).map(([kind, check]) => [
-      kind,
-      (facts: Facts, event: never) => facts.seen.hasCommit ? check(facts, event) : undefined,
-    ]),
-  );
-}
-
 /** A commit that a client has read must survive, even if it was never acknowledged. */
 export const whatWasReadSurvives = defineInvariant({
   id: "what-was-read-survives",
@@ -255,10 +243,13 @@ export const whatWasReadSurvives = defineInvariant({
     "writer, unless a backtrack undoes it.",
   source: "S17 §4.2.3, §4.3 (derived)",
 }, {
-  ...onceSeen(staysInTheLog(({ seen }) => seen.commit, "read")),
+  // The guard saves time: few traces, and no model states, have a commit that a client has read.
+  ...onEach(
+    LEADERSHIP_KINDS,
+    (facts) => facts.seen.hasCommit ? staysInTheLog(facts, facts.seen.commit) : undefined,
+  ),
   read(facts, event) {
-    const position = facts.seen.commitOf(event);
-    return position &&
-      given(facts.promises.leader(), (leader) => checkKept(facts, leader, { position, event }));
+    const commit = facts.seen.commitOf(event);
+    return commit && staysInTheLog(facts, facts.seen.commit, commit);
   },
 });

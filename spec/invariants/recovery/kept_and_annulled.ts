@@ -15,14 +15,18 @@ import {
   type Finding,
   given,
   type GroupConfig,
+  LEADERSHIP_KINDS,
   listNames,
   must,
   not,
+  onEach,
   onlySegments,
   or,
+  type Position,
   some,
   text,
   Unknown,
+  unless,
   violation,
   when,
 } from "../../monitor/mod.ts";
@@ -127,7 +131,10 @@ export const announcedVdlSurvives = defineInvariant({
   code: "R7b",
   statement: "An announced VDL is in the log of every later writer, unless a backtrack undoes it.",
   source: "S18 §2.4, S17 §4.3 (derived)",
-}, staysInTheLog(({ promises }) => promises.announced, "vdl"));
+}, {
+  ...onEach(LEADERSHIP_KINDS, (facts) => staysInTheLog(facts, facts.promises.announced)),
+  vdl: (facts) => staysInTheLog(facts, facts.promises.announced, facts.line.position),
+});
 
 type Opening = (facts: Facts, recovery: Annulment, instance: string) => Finding;
 
@@ -155,17 +162,26 @@ export const openedVolumeIsDurable = defineInvariant({
   id: "opened-volume-is-durable",
   code: "D2",
   statement: "Before a writer opens the volume after a recovery that annulled a range, every " +
-    "record below that range has been durable on a write quorum.",
+    "record that it opens with has been durable on a write quorum.",
   source: "S18 §2.4, S17 §2.1, §4.3 (that it precedes the opening is derived)",
 }, onOpening(checkKeptIsDurable));
 
-function checkKeptIsDurable(facts: Facts, { branch, from }: Annulment, instance: string): Finding {
-  const first = facts.durability.firstNotDurable(branch.at(from));
+function checkKeptIsDurable(facts: Facts, _: Annulment, instance: string): Finding {
+  const finding = given(
+    facts.recoveries.kept(),
+    (end) => end && checkDurable(facts, end, instance),
+  );
+  // Until a backtrack ends, the trace does not say which records it keeps.
+  return unless(() => facts.promises.hasStartedRewinding, finding);
+}
+
+function checkDurable(facts: Facts, end: Position, instance: string): Finding {
+  const first = facts.durability.firstNotDurable(end);
   if (first instanceof Unknown) return facts.recoveries.unrecordedWriteBack ?? first;
   if (first === undefined) return true;
   const holders = onlySegments(facts.durability.holders(first));
   return violation("instance")`
-    ${instance} opens the volume at LSN ${from}, but ${holders} stored ${first.record}
+    ${instance} opens the volume at ${end}, but ${holders} stored ${first.record}
     given: the recovery kept ${first.record}, and did not write it back to a write quorum of ${first.pg}
     so: clients may read that record now, and the next recovery may not find it`;
 }

@@ -89,7 +89,11 @@ export const acknowledgedRecordIsDurable = defineInvariant({
   ack(facts, { seg, lsn }) {
     if (lsn <= facts.log.startLsn) return undefined;
     const record = facts.log.position(lsn);
-    return must(record.lsn === lsn && facts.disk(seg).stored(record), () =>
+    // An LSN that the log skips may name a record from before the start of the trace.
+    const isStored = record.lsn === lsn
+      ? facts.disk(seg).stored(record)
+      : given(facts.log.record(lsn), () => false);
+    return must(isStored, () =>
       violation("lsn")`
         ${seg} acknowledges LSN ${lsn}, which is not durable on it
         given: ${seg} has neither stored LSN ${lsn} nor fetched it from a peer

@@ -1,5 +1,5 @@
 import { THREE_COMMITS, THREE_TIMED_COMMITS } from "../../testing/example_lines.ts";
-import { testAlarms } from "../../testing/case_table.ts";
+import { testAlarms, testCases } from "../../testing/case_table.ts";
 
 const KINDS = "write,read,backtrack,rewindable,rolled-back";
 const AURORA = `${KINDS}; profile=aurora`;
@@ -24,16 +24,16 @@ testAlarms([
     "rolled-back txn=t4", "write lsn=6 pg=p0 prev=5 txn=t5 cpl commit", back(6, 3)],
   ["a backtrack to a target before the window ends at the window's start", "",
     KINDS, THREE_COMMITS, "rewindable at=2", back(0, 2)],
-  ["a backtrack stops below a target that a recovery annulled", "",
+  ["a backtrack stops below a target that a recovery discarded", "",
     `${KINDS},recovery`, THREE_COMMITS, "recovery vepoch=2 from=2 to=12", "rewindable at=0",
     back(12, 2)],
-  ["the recovery of a backtrack annuls its target", "B1 violated",
+  ["the recovery of a backtrack discards its target", "B1 violated",
     `${KINDS},start,recovery`, THREE_COMMITS, "start op=backtrack",
     "recovery vepoch=2 from=1 to=12", back(2, 1)],
   ["a backtrack returns to a branch that an earlier backtrack abandoned", "",
     KINDS, THREE_COMMITS, back(1), "write lsn=4 pg=p0 prev=1 page=x cpl", back(3),
     "read page=x at=3 lsn=3"],
-  ["a new term reuses an LSN range that a backtrack undid", "",
+  ["a new leader term reuses an LSN range that a backtrack undid", "",
     `${KINDS}; terms`, "write lsn=10 pg=p prev=0 cpl term=1",
     "write lsn=30 pg=p prev=10 cpl term=1", back(10), "write lsn=20 pg=p prev=10 cpl term=2"],
   ["Aurora reuses an LSN that a backtrack undid", "L1 violated",
@@ -56,4 +56,23 @@ testAlarms([
     "B3 violated",
     "begin,commit-acked,backtrack", "initial lsn=0", "begin txn=t1", back(0),
     "commit-acked txn=t1 scn=2"],
+]);
+
+const RECOVERED = [
+  "group pg=p members=a,b,c write=2/all read=2/all",
+  ...["write lsn=1 pg=p prev=0 cpl", "store seg=a lsn=1", "store seg=b lsn=1"],
+  ...["write lsn=2 pg=p prev=1 cpl", "store seg=a lsn=2", "start op=backtrack"],
+];
+const REOPENED = "open instance=w role=writer vepoch=2";
+
+// deno-fmt-ignore
+testCases("write,store,start,recovery,backtrack,open,promote", RECOVERED, [
+  ["D2", "holds", "a backtrack undoes the record that its recovery left on one segment",
+    "recovery vepoch=2 from=2 to=9", "backtrack actual=1", "promote instance=w"],
+  ["D2", "violated", "a backtrack keeps the record that its recovery left on one segment",
+    "recovery vepoch=2 from=2 to=9", "backtrack actual=2", REOPENED],
+  ["D2", "violated", "a backtrack goes forward past its recovery, to a record on one segment",
+    "recovery vepoch=2 from=1 to=9", "backtrack actual=2", REOPENED],
+  ["D2", "not-applicable", "the writer opens before the backtrack has said what it keeps",
+    "recovery vepoch=2 from=2 to=9", REOPENED, "backtrack actual=1"],
 ]);

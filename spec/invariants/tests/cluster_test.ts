@@ -88,16 +88,17 @@ testCases(`${KINDS}; profile=aurora`, [THREE_COPIES, ...RANKED], [
     "freeze node=r2", `${PROMOTE} asked`],
   ["E2", "violated", "a replica is promoted that a partition has cut off",
     "partition nodes=r2", PROMOTE],
-  ["E2", "not-applicable", "the promoted replica is partitioned together with a quorum of segments",
+  ["E2", "not-applicable", "the promoted replica is partitioned together with a quorum of storage segments",
     "partition nodes=r2,a1,b1", PROMOTE],
-  ["E2", "violated", "a replica in a preferred tier is passed over", "crash node=w", PROMOTE],
+  ["E2", "violated", "a replica in a preferred failover tier is passed over",
+    "crash node=w", PROMOTE],
   ["E2", "violated", "a larger replica in the same tier is passed over",
     "crash node=r1", START, "promote instance=r3"],
   ["E2", "holds", "the preferred replica is down and the next is promoted",
     "crash node=r1", START, PROMOTE],
   ["E2", "holds", "one of two replicas of equal tier and size is promoted",
     "instance name=r1 tier=1 size=16", START, PROMOTE],
-  ["E2", "holds", "an operator asks for a replica of a less preferred tier",
+  ["E2", "holds", "an operator asks for a replica of a less preferred failover tier",
     START, `${PROMOTE} asked`],
   ["E2", "violated", "a preferred replica that resumed before the writer crashed is passed over",
     "freeze node=r1", "thaw node=r1", "crash node=w", PROMOTE],
@@ -134,16 +135,36 @@ testCases(KINDS, [
   "write lsn=1 pg=p0 prev=0 page=p cpl",
   "write lsn=2 pg=p0 prev=1 page=p cpl",
 ], [
-  ["E4", "holds", "a replica keeps a cached page that the recovery did not annul",
+  ["E4", "holds", "a replica keeps a cached page that the recovery did not discard",
     RECOVERY, keeps("r1", 1)],
-  ["E4", "violated", "a replica keeps a cached page with an annulled record",
+  ["E4", "violated", "a replica keeps a cached page with a record discarded by recovery",
     RECOVERY, keeps("r1", 2)],
-  ["E4", "violated", "the new writer keeps a cached page with an annulled record",
+  ["E4", "violated", "the new writer keeps a cached page with a record discarded by recovery",
     RECOVERY, writes("w", 2), keeps("w", 2)],
-  ["E4", "not-applicable", "a page is kept in the cache before the recovery annuls its record",
+  ["E4", "not-applicable", "a page is kept in the cache before the recovery discards its record",
     keeps("w", 2), RECOVERY],
-  ["E4", "not-applicable", "the old writer keeps an annulled page while it is being replaced",
+  ["E4", "not-applicable", "the old writer keeps a page whose change recovery discarded while it is being replaced",
     RECOVERY, keeps("w", 2)],
-  ["E4", "not-applicable", "a replaced writer keeps an annulled page",
+  ["E4", "not-applicable", "a replaced writer keeps a page whose change recovery discarded",
     RECOVERY, writes("r1", 2), keeps("w", 2)],
+]);
+
+const TIERS = ["instance name=r0 tier=0", "instance name=r1 tier=1"];
+const FAILOVER = ["start op=failover", "promote instance=r1"];
+const WITHOUT_CLOSE = "kinds open,promote,start,crash,backtrack; profile=aurora";
+
+// deno-fmt-ignore
+testCases(`${KINDS},close,backtrack; profile=aurora`, [...TIERS, ...OPENED, reads("r0")], [
+  ["E2", "not-applicable", "a failover skips a better replica that has closed the volume",
+    "close instance=r0", ...FAILOVER],
+  ["E2", "violated", "a failover skips a better replica that has closed and reopened the volume",
+    "close instance=r0", reads("r0"), ...FAILOVER],
+  ["E2", "violated", "a failover skips a better replica that stayed open through a backtrack",
+    "backtrack actual=0", ...FAILOVER],
+  ["E2", "unknown", "a failover skips a better replica that a backtrack may have closed",
+    WITHOUT_CLOSE, "backtrack actual=0", ...FAILOVER],
+  ["E2", "violated", "a failover skips a better replica that has reopened after a backtrack",
+    WITHOUT_CLOSE, "backtrack actual=0", reads("r0"), ...FAILOVER],
+  ["E1", "not-applicable", "the writer endpoint has no target after the writer has closed the volume",
+    routes("writer"), "close instance=w"],
 ]);

@@ -122,12 +122,12 @@ function reachedFrom(status: string, reached: readonly string[] = [status]): rea
 /** Guards that are always false, and exist only for mutants to replace. */
 const NEVER = ["mayBeChanged", "mayBeDecrypted"];
 
-describe("the model's cluster has the statuses and status changes that the trace format allows", () => {
-  it("the model's cluster has exactly the statuses that the trace format defines", () => {
+describe("the modelled database cluster has the statuses and status changes that the trace format allows", () => {
+  it("the modelled database cluster has exactly the lifecycle statuses that the trace format defines", () => {
     assertEquals(statuses.toSorted(), CLUSTER_STATUSES.toSorted());
   });
 
-  it("the model's cluster reaches exactly the statuses that status-transition-is-valid allows", () => {
+  it("the modelled database cluster reaches exactly the statuses that the status-change invariant allows", () => {
     for (const before of statuses as ClusterStatus[]) {
       const told = statuses.filter((after) => mayStatusFollow(before, after as ClusterStatus));
       assertEquals(reachedFrom(before).toSorted(), told.toSorted(), before);
@@ -135,7 +135,7 @@ describe("the model's cluster has the statuses and status changes that the trace
   });
 });
 
-it("the model's instance has only statuses that the trace format defines", () => {
+it("a modelled database instance has only lifecycle statuses that the trace format defines", () => {
   const words: readonly string[] = INSTANCE_STATUSES;
   const own = Object.keys(instance.states).filter((name) => name !== "absent");
   assertEquals(own.filter((name) => !words.includes(name)), []);

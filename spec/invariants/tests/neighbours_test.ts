@@ -21,7 +21,7 @@ for (const text of cases.split("\n\n")) {
   });
 }
 
-Deno.test("a storage trace triggers no invariant of the neighbouring designs, such as a classic WAL", () => {
+Deno.test("invariants for other database designs, such as a classic WAL, do not apply to an Aurora-style trace", () => {
   const trace = traceOf("commit-acked,crash", "commit-acked txn=t1 scn=1", "crash node=w", "end");
   const verdicts = verdictsOn(trace, neighbourInvariants).map(({ verdict }) => verdict);
   assertEquals(new Set(verdicts), new Set(["not-applicable"]));

@@ -22,17 +22,26 @@ const CLONE = [write(1, "x=a", "volume=m"), "clone of=m as=c at=1", write(2, "x=
 
 // deno-fmt-ignore
 testCases(KINDS, [], [
-  ["P1a", "holds", "a read returns the version at its read point", ...LOG, "read page=x at=2 lsn=1 value=a", "read page=x at=9 value=c"],
+  ["P1a", "holds", "a read returns the version at its read LSN",
+    ...LOG, "read page=x at=2 lsn=1 value=a", "read page=x at=9 value=c"],
   ["P1a", "violated", "a read returns a value that was never written", ...LOG, "read page=x at=1 lsn=1 value=z"],
-  ["P1a", "violated", "a read returns a version older than its read point requires", ...LOG, "read page=x at=3 lsn=1"],
+  ["P1a", "violated", "a read returns a version older than its read LSN requires",
+    ...LOG, "read page=x at=3 lsn=1"],
   ["P1a", "violated", "a read returns the LSN of another page's record", ...LOG, "read page=x at=2 lsn=2"],
-  ["P1a", "holds", "a read view uses a cached page that is newer than its read point", ...LOG, "read page=x at=2 view=v lsn=3 value=a", "read page=x at=2 view=v lsn=3 value=c"],
-  ["P1a", "violated", "a read outside a view returns a page newer than its read point", ...LOG, "read page=x at=2 lsn=3 value=c"],
-  ["P1a", "violated", "a segment returns a page newer than the read point", ...LOG, "read page=x at=2 lsn=3 seg=a1"],
-  ["P1a", "violated", "a read returns a value newer than its read point, without an LSN", ...LOG, "read page=x at=2 value=c"],
-  ["P1a", "holds", "a transaction reads its own change above its read point", ...LOG, write(4, "x=d", "txn=t"), "read page=x at=3 value=d txn=t"],
-  ["P1a", "violated", "a read returns a value newer than the read point of its view", ...LOG, "read-view instance=r view=v at=2", "read page=x value=c instance=r view=v"],
-  ["P1a", "holds", "reads without a read point return any version of the page", ...LOG, "read page=x value=a", "read page=x lsn=3", 'read page=x value=""'],
+  ["P1a", "holds", "a read snapshot uses a cached page that is newer than its read LSN",
+    ...LOG, "read page=x at=2 view=v lsn=3 value=a", "read page=x at=2 view=v lsn=3 value=c"],
+  ["P1a", "violated", "a read outside a read snapshot returns a page newer than its read LSN",
+    ...LOG, "read page=x at=2 lsn=3 value=c"],
+  ["P1a", "violated", "a storage segment returns a page newer than the read LSN",
+    ...LOG, "read page=x at=2 lsn=3 seg=a1"],
+  ["P1a", "violated", "a read returns a value newer than its read LSN, without an LSN",
+    ...LOG, "read page=x at=2 value=c"],
+  ["P1a", "holds", "a transaction reads its own change above its read LSN",
+    ...LOG, write(4, "x=d", "txn=t"), "read page=x at=3 value=d txn=t"],
+  ["P1a", "violated", "a read returns a value newer than the read LSN of its read snapshot",
+    ...LOG, "read-view instance=r view=v at=2", "read page=x value=c instance=r view=v"],
+  ["P1a", "holds", "reads without a read LSN return any version of the page",
+    ...LOG, "read page=x value=a", "read page=x lsn=3", 'read page=x value=""'],
   ["P1a", "violated", "a read returns the value of another page", ...LOG, "read page=x value=b"],
   ["P1a", "violated", "a read returns the LSN of one version and the value of another", ...LOG, "read page=x lsn=3 value=a"],
   ["P1a", "violated", "a read finds a value in a page that was never written", ...LOG, "read page=z value=a"],
@@ -42,29 +51,38 @@ testCases(KINDS, [], [
   ["P1a", "holds", "a clone reads a value inherited from its source", ...CLONE, "read page=x value=a volume=c"],
   ["P1a", "violated", "a clone reads a later write of its source", ...CLONE, "read page=x value=b volume=c"],
   ["P1a", "violated", "a read returns a value that a backtrack undid", ...LOG, BACKTRACK, "read page=x value=c"],
-  ["P1a", "violated", "a read uses a read point that a backtrack undid", ...LOG, BACKTRACK, "read page=x at=3 lsn=3"],
+  ["P1a", "violated", "a read uses a read LSN that a backtrack undid",
+    ...LOG, BACKTRACK, "read page=x at=3 lsn=3"],
   ["P1a", "violated", "a replica returns a value that a backtrack undid", REPLICA, ...LOG, BACKTRACK, "read page=x value=c instance=r"],
   ["P1a", "holds", "a transaction that began before a backtrack reads an undone value", ...LOG, "begin txn=t", BACKTRACK, "read page=x value=c txn=t"],
   ["P1a", "unknown", "a transaction with no recorded `begin` reads a value that a backtrack undid", ...LOG, BACKTRACK, "read page=x value=c txn=t"],
-  ["P1a", "holds", "a view that was opened before a backtrack reads an undone value", ...LOG, "read-view instance=r view=v at=3", BACKTRACK, "read page=x value=c instance=r view=v"],
+  ["P1a", "holds", "a read snapshot that was opened before a backtrack reads an undone value",
+    ...LOG, "read-view instance=r view=v at=3", BACKTRACK, "read page=x value=c instance=r view=v"],
   ["P1a", "holds", "an undone value is read during a backtrack that may go forward", ...LOG, BACKTRACK, "start op=backtrack", "read page=x value=c"],
   ["P1a", "holds", "a read follows a backtrack to an abandoned branch", ...LOG, BACKTRACK, write(4, "x=d", "", 2), "backtrack actual=3", "read page=x value=c"],
-  ["P1a", "violated", "the new writer reads an annulled value", ...LOG, ...FAILOVER, "read page=x value=c instance=w2"],
-  ["P1a", "holds", "a replaced writer reads an annulled value", "open instance=w role=writer vepoch=1", ...LOG, ...FAILOVER, "read page=x value=c instance=w"],
-  ["P1a", "holds", "a lagging replica reads an annulled value", REPLICA, ...LOG, ...FAILOVER, "read page=x value=c instance=r"],
-  ["P1a", "violated", "a replica that opened after the recovery reads an annulled value", ...LOG, ...FAILOVER, REPLICA, "read page=x value=c instance=r"],
-  ["P1a", "violated", "a read after an election returns an annulled record and names its old term", `kinds ${KINDS}; terms`, ...LOG.map((line) => `${line} term=1`), FAILOVER[0]!, "read page=x at=3 lsn=3 term=1"],
+  ["P1a", "violated", "the new writer reads a value discarded by recovery",
+    ...LOG, ...FAILOVER, "read page=x value=c instance=w2"],
+  ["P1a", "holds", "a replaced writer reads a value discarded by recovery",
+    "open instance=w role=writer vepoch=1", ...LOG, ...FAILOVER, "read page=x value=c instance=w"],
+  ["P1a", "holds", "a lagging replica reads a value discarded by recovery",
+    REPLICA, ...LOG, ...FAILOVER, "read page=x value=c instance=r"],
+  ["P1a", "violated", "a replica that opened after the recovery reads a value discarded by recovery",
+    ...LOG, ...FAILOVER, REPLICA, "read page=x value=c instance=r"],
+  ["P1a", "violated", "a read after an election returns a record discarded by recovery and names its old leader term",
+    `kinds ${KINDS}; terms`, ...LOG.map((line) => `${line} term=1`), FAILOVER[0]!, "read page=x at=3 lsn=3 term=1"],
   ["P1a", "unknown", "a read records neither an LSN nor a value", ...LOG, "read page=x at=3"],
   ["P1a", "unknown", "a read returns a value, but the write records none", write(1, "x"), "read page=x value=a"],
   ["P1a", "unknown", "writes are not recorded", "kinds read", "read page=x at=1 lsn=1"],
   ["P1a", "unknown", "the recorded writes name no pages", "write lsn=1 pg=p0 prev=0 cpl", "read page=x at=1 lsn=0"],
   ["P1a", "unknown", "a read returns the LSN of a record that names no page", ...LOG, "write lsn=4 pg=p0 prev=3", "read page=x at=4 lsn=4"],
-  ["P1a", "unknown", "a read may return a version from before the trace", write(9, "x=a"), "read page=x value=old"],
+  ["P1a", "unknown", "a read may return a version from before the trace began",
+    write(9, "x=a"), "read page=x value=old"],
 ]);
 
 // deno-fmt-ignore
 testCases(KINDS, [], [
-  ["P1b", "violated", "reads of one version at two read points return different values", write(1, "x"), write(2, "y"), "read page=x at=1 value=a", "read page=x at=2 value=b"],
+  ["P1b", "violated", "reads of one version at two read LSNs return different values",
+    write(1, "x"), write(2, "y"), "read page=x at=1 value=a", "read page=x at=2 value=b"],
   ["P1b", "violated", "a clone and its source return different values for one version", write(1, "x", "volume=m"), "read page=x lsn=1 value=a volume=m", "clone of=m as=c at=1", "read page=x lsn=1 value=b volume=c"],
   ["P1b", "not-applicable", "two reads return different versions", write(1, "x"), write(2, "x"), "read page=x lsn=1 value=a", "read page=x lsn=2 value=b"],
 ]);
@@ -76,9 +94,11 @@ const ACK = "commit-acked txn=t2 scn=2";
 testCases(KINDS, [], [
   ["P1c", "holds", "a transaction misses a commit acknowledged after it began", ...ACKED, "begin txn=t", ACK, "read page=x value=a txn=t"],
   ["P1c", "violated", "a transaction misses a commit acknowledged before it began", ...ACKED, ACK, "begin txn=t", "read page=x value=a txn=t"],
-  ["P1c", "violated", "a transaction's read point is below a commit acknowledged before it began", ...ACKED, ACK, "begin txn=t", "read page=x at=1 lsn=1 txn=t"],
+  ["P1c", "violated", "a transaction's read LSN is below a commit acknowledged before it began",
+    ...ACKED, ACK, "begin txn=t", "read page=x at=1 lsn=1 txn=t"],
   ["P1c", "unknown", "a transaction with no recorded `begin` misses an acknowledged commit", ...ACKED, ACK, "read page=x value=a txn=t"],
-  ["P1c", "not-applicable", "a read outside a transaction asks for an old read point", ...ACKED, ACK, "read page=x at=1 lsn=1"],
+  ["P1c", "not-applicable", "a read outside a transaction asks for an old read LSN",
+    ...ACKED, ACK, "read page=x at=1 lsn=1"],
   ["P1c", "not-applicable", "a replica returns a stale value",
     REPLICA, ...ACKED, ACK, "read page=x value=a instance=r"],
   ["P1c", "unknown", "an instance whose role is not recorded returns a stale value",
@@ -89,7 +109,8 @@ testCases(KINDS, [], [
   ["P1c", "holds", "a read misses an acknowledged commit that a backtrack undid", ...ACKED, ACK, "backtrack actual=1", "read page=x value=a"],
   ["P1c", "violated", "a clone misses a commit inherited from its source", write(1, "x=a", "txn=t1 commit volume=m"), "clone of=m as=c at=1", 'read page=x value="" volume=c'],
   ["P1c", "violated", "a clone misses an inherited change in a log without commit records", ...CLONE, 'read page=x value="" volume=c'],
-  ["P1c", "violated", "the replica of a clone misses a change from below the fork", ...CLONE, `${REPLICA} volume=c`, 'read page=x value="" instance=r volume=c'],
+  ["P1c", "violated", "the replica of a clone misses a change from before the clone point",
+    ...CLONE, `${REPLICA} volume=c`, 'read page=x value="" instance=r volume=c'],
   ["P1c", "violated", "a read misses a change that a forward backtrack brought back", ...LOG, BACKTRACK, "backtrack actual=3", "read page=x value=a"],
   ["P1c", "unknown", "a read misses a commit acknowledged within the clock error", "kinds write,read,commit-acked; clock=wall error=10", `${ACKED[0]} t=1`, `${ACKED[1]} t=2`, `${ACK} t=100`, "read page=x value=a t=105"],
 ]);
@@ -101,7 +122,8 @@ const onReplica = (read: string, rest = "") =>
 testCases(KINDS, [], [
   ["P1d", "holds", "a replica returns newer versions as it catches up", REPLICA, ...LOG, onReplica("x=a"), onReplica('y=""'), onReplica("x=c"), onReplica("y=b")],
   ["P1d", "violated", "a replica returns an older version of a page after a newer one", REPLICA, ...LOG, onReplica("x=c"), onReplica("x=a")],
-  ["P1d", "violated", "a replica shows half of a mini-transaction", REPLICA, "write lsn=1 pg=p0 prev=0 page=x value=a", write(2, "y=b"), onReplica("x=a"), onReplica('y=""')],
+  ["P1d", "violated", "a replica shows half of a multi-record atomic write",
+    REPLICA, "write lsn=1 pg=p0 prev=0 page=x value=a", write(2, "y=b"), onReplica("x=a"), onReplica('y=""')],
   ["P1d", "not-applicable", "a replica returns an older version after a restart", REPLICA, ...LOG, onReplica("x=c"), "crash node=r", REPLICA, onReplica("x=a")],
   ["P1d", "unknown", "a replica returns an older version, and restarts are not recorded", "kinds write,read", ...LOG, onReplica("x=c"), onReplica("x=a")],
   ["P1d", "holds", "a replica returns an older version after a backtrack", REPLICA, ...LOG, onReplica("x=c"), BACKTRACK, onReplica("x=a")],
@@ -109,8 +131,10 @@ testCases(KINDS, [], [
   ["P1d", "not-applicable", "one transaction sees a later change and another misses an earlier one", ...LOG, onReplica("x=c", "txn=t"), onReplica('y=""', "txn=u")],
   ["P1d", "holds", "a value that was written twice fits the other reads as its older version", REPLICA, ...LOG, write(4, "x=a"), onReplica("x=a"), onReplica('y=""')],
   ["P1d", "violated", "a replica returns a rewritten value and then goes back to the value between", REPLICA, ...LOG, write(4, "x=a"), onReplica("x=c"), onReplica("x=a"), onReplica("x=c")],
-  ["P1d", "holds", "all reads of a view fit one read point", ...LOG, onReplica("x=a", "view=v"), onReplica("y=b", "view=v")],
-  ["P1d", "violated", "the reads of a view need two different read points", ...LOG, onReplica('y=""', "view=v"), onReplica("x=c", "view=v")],
+  ["P1d", "holds", "all reads of a read snapshot fit one read LSN",
+    ...LOG, onReplica("x=a", "view=v"), onReplica("y=b", "view=v")],
+  ["P1d", "violated", "the reads of a read snapshot need two different read LSNs",
+    ...LOG, onReplica('y=""', "view=v"), onReplica("x=c", "view=v")],
 ]);
 
 const READ = [...ACKED, "read page=x value=b"];
@@ -127,15 +151,19 @@ const DROP = "cache instance=w page=x lsn=3 result=dropped";
 
 // deno-fmt-ignore
 testCases("write,vdl,cache,recovery,open", [], [
-  ["P2", "not-applicable", "the evicted page has an annulled change", ...LOG, FAILOVER[0]!, DROP],
+  ["P2", "not-applicable", "the evicted page has a change discarded by recovery",
+    ...LOG, FAILOVER[0]!, DROP],
   ["P2", "not-applicable", "a replaced writer evicts the page", "open instance=w role=writer vepoch=1", ...LOG, FAILOVER[1]!, DROP],
-  ["P2", "unknown", "VDL may have covered the evicted page before the trace", write(9, "y=a"), DROP],
+  ["P2", "unknown", "the durable point (VDL) may have covered the evicted page before the trace began",
+    write(9, "y=a"), DROP],
 ]);
 
 // deno-fmt-ignore
 testCases("write,store,read", [], [
-  ["P3a", "violated", "the segment lacks an earlier record of another page", THREE_COPIES, ...LOG, "store seg=a1 lsn=1", "store seg=a1 lsn=3", "read page=x at=3 seg=a1"],
-  ["P3a", "holds", "the segment lacks only a record of another group", TWO_GROUPS, "write lsn=1 pg=p1 prev=0 page=x", "write lsn=2 pg=p2 prev=0", "store seg=a1 lsn=1", "read page=x at=2 seg=a1"],
+  ["P3a", "violated", "the storage segment lacks an earlier record of another page",
+    THREE_COPIES, ...LOG, "store seg=a1 lsn=1", "store seg=a1 lsn=3", "read page=x at=3 seg=a1"],
+  ["P3a", "holds", "the storage segment lacks only a record of another replica set",
+    TWO_GROUPS, "write lsn=1 pg=p1 prev=0 page=x", "write lsn=2 pg=p2 prev=0", "store seg=a1 lsn=1", "read page=x at=2 seg=a1"],
 ]);
 
 // deno-fmt-ignore
@@ -145,27 +173,33 @@ testCases("write,collect,clone,read", [], [
 
 // deno-fmt-ignore
 testCases("write,read", [], [
-  ["P4c", "violated", "the read point is inside a mini-transaction", "write lsn=1 pg=p0 prev=0 page=x", write(2, "y"), "read page=x at=1 seg=a1"],
+  ["P4c", "violated", "the read LSN is inside a multi-record atomic write",
+    "write lsn=1 pg=p0 prev=0 page=x", write(2, "y"), "read page=x at=1 seg=a1"],
 ]);
 
 // deno-fmt-ignore
 testCases("write,vdl,clone,backtrack", [...LOG, "vdl lsn=2"], [
-  ["P4b", "holds", "a clone is made at VDL", "clone of=m as=c at=2"],
-  ["P4b", "violated", "a clone is made above VDL", "clone of=m as=c at=3"],
+  ["P4b", "holds", "a clone is made at the durable point (VDL)", "clone of=m as=c at=2"],
+  ["P4b", "violated", "a clone is made above the durable point (VDL)", "clone of=m as=c at=3"],
 ]);
 
 const VIEW = "read-view instance=r view=v at=5";
 
 // deno-fmt-ignore
 testCases("pgmrpl,read-view,crash", [], [
-  ["P6a", "violated", "the PGMRPL for all instances passes an open read view", VIEW, "pgmrpl pg=p0 lsn=7"],
-  ["P6a", "holds", "the instance with the open view announces its own, lower PGMRPL", VIEW, "pgmrpl pg=p0 lsn=5 instance=r", "pgmrpl pg=p0 lsn=7"],
-  ["P6a", "holds", "PGMRPL passes a closed read view", VIEW, `${VIEW} closed`, "pgmrpl pg=p0 lsn=7 instance=r"],
-  ["P6a", "holds", "PGMRPL passes the read view of a crashed instance", VIEW, "crash node=r", "pgmrpl pg=p0 lsn=7"],
-  ["P6a", "violated", "an instance opens a read view below its PGMRPL", THREE_COPIES, "pgmrpl pg=p0 lsn=7 instance=r", VIEW],
+  ["P6a", "violated", "the oldest readable LSN (PGMRPL) for all instances passes an open read snapshot",
+    VIEW, "pgmrpl pg=p0 lsn=7"],
+  ["P6a", "holds", "the instance with the open read snapshot announces its own, lower oldest readable LSN (PGMRPL)",
+    VIEW, "pgmrpl pg=p0 lsn=5 instance=r", "pgmrpl pg=p0 lsn=7"],
+  ["P6a", "holds", "the oldest readable LSN (PGMRPL) passes a closed read snapshot",
+    VIEW, `${VIEW} closed`, "pgmrpl pg=p0 lsn=7 instance=r"],
+  ["P6a", "holds", "the oldest readable LSN (PGMRPL) passes the read snapshot of a crashed instance",
+    VIEW, "crash node=r", "pgmrpl pg=p0 lsn=7"],
+  ["P6a", "violated", "an instance opens a read snapshot below its oldest readable LSN (PGMRPL)",
+    THREE_COPIES, "pgmrpl pg=p0 lsn=7 instance=r", VIEW],
 ]);
 
-it("after pruning, the monitor checks reads of a page's latest version; older ones are unknown", () => {
+it("after dropping old records to save memory, the trace checker can verify only reads of current pages", () => {
   const log = [write(1, "y=b"), ...Array.from({ length: 30 }, (_, i) => write(i + 2, `x=v${i}`))];
   const asked = invariants.filter(({ code }) => code === "P1a");
   const verdictOf = (read: string) =>

@@ -195,7 +195,7 @@ function checkScl(facts: Facts, { seg, lsn }: EventOf<"scl">): Finding {
       availability.isChangingWriter(),
       facts.scl(seg).mayHaveFallen,
     );
-  return given(facts.scl(seg).recorded(), (last) => {
+  return given(facts.scl(seg).confirmed(), (last) => {
     return last && unless(() => mayFall(last), checkNotBelow(last.lsn, lsn, `The SCL of ${seg}`));
   });
 }

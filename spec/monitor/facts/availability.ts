@@ -18,13 +18,13 @@ import { type ClientRequest, Transactions } from "./transactions.ts";
 export class Availability extends Part {
   static readonly kinds = [
     ...["start", "promote", "volume-epoch", "recovery", "open", "backtrack"] as const,
-    ...["crash", "freeze", "partition"] as const,
+    ...["crash", "close", "freeze", "partition"] as const,
   ];
   readonly #isChangingWriter = this.timeline(false);
   /** The moment at which the current writer took over. */
   #since: Moment | undefined;
   #epoch = 0;
-  /** The nodes that were ever crashed, frozen or partitioned, each with its last crash, if any. */
+  /** The nodes that ever had a fault or closed the volume, each with its last crash or `close`. */
   readonly #faulty = new Map<string, Moment | undefined>();
 
   apply(event: EventOf<typeof Availability.kinds[number]>): void {
@@ -33,8 +33,8 @@ export class Availability extends Part {
       if (event.kind === "promote" || event.op !== "backtrack") this.#isChangingWriter.set(true);
     } else if (event.kind === "volume-epoch") {
       this.#epoch = Math.max(this.#epoch, event.vepoch);
-    } else if (event.kind === "crash") {
-      this.#faulty.set(event.node, clock.now);
+    } else if (event.kind === "crash" || event.kind === "close") {
+      this.#faulty.set(event.kind === "crash" ? event.node : event.instance, clock.now);
     } else if (event.kind === "freeze" || event.kind === "partition") {
       const nodes = event.kind === "freeze" ? [event.node] : event.nodes;
       for (const node of nodes) this.#faulty.set(node, this.#faulty.get(node));

@@ -6,30 +6,49 @@
 import type { TxnId } from "../../../model/basics.ts";
 import type { EventOf } from "../../../traces/mod.ts";
 import { Part } from "../part.ts";
-import { contains, type LogRecord, type Position } from "../tree.ts";
-import { derive, type Known, type Truth } from "../truth.ts";
+import { commonLsn, contains, type LogRecord, type Position } from "../tree.ts";
+import { derive, type Known, type Truth, Unknown } from "../truth.ts";
 import type { Line } from "../volumes.ts";
 import { Log } from "./log.ts";
+import { Past } from "./past.ts";
+import { type Promised, Promises, type Watermark } from "./promises.ts";
 
 /** The last backtrack, and the furthest position that a forward backtrack could return to. */
 type Backtrack = Readonly<{ line?: Line; furthest: Position }>;
 
+/** What a backtrack that is under way does to the acknowledged commits. */
+interface Unfinished {
+  /** The highest commit that the backtrack is known to keep. */
+  readonly kept: Promised | undefined;
+  /**
+   * The commits that it may keep, the highest of each branch: those acknowledged since its `start`
+   * line, and the earlier ones if that line does not say what it keeps.
+   */
+  readonly undecided: readonly Promised[];
+}
+
 /** The backtracks of a volume. Source: User Guide (Backtracking an Aurora DB cluster). */
 export class Backtracks extends Part {
-  static readonly kinds = ["write", "rolled-back", "start", "backtrack"] as const;
+  static readonly kinds = ["write", "rolled-back", "start", "backtrack", "commit-acked"] as const;
   readonly #isDeclared = this.context.recording.declares("backtrack");
   readonly #last = this.timeline<Backtrack | undefined>(undefined);
+  readonly #unfinished = this.timeline<Unfinished | undefined>(undefined);
   /** The transactions that have written a record and have not ended. */
   readonly #open = new Set<TxnId>();
   /** The commit records that were written while another transaction was open. */
   readonly #busy = new WeakSet<LogRecord>();
 
   apply(event: EventOf<typeof Backtracks.kinds[number]>, line: Line): void {
+    if (event.kind === "commit-acked") {
+      if (line.position && !event.async) this.#acknowledge({ position: line.position, event });
+      return;
+    }
     if (event.kind === "rolled-back") {
       this.#open.delete(event.txn);
       return;
     }
     if (event.kind === "start" && event.op === "backtrack") {
+      this.#start(line.position);
       const furthest = this.#furthest(this.context.volume.newest.latest.end, this.#last.latest);
       return this.#last.set({ ...this.#last.latest, furthest });
     }
@@ -37,6 +56,7 @@ export class Backtracks extends Part {
       const before = this.#furthest(this.context.volume.newest.preceding.end, this.#last.latest);
       const furthest = contains(before, line.position!) === true ? before : line.position!;
       this.#open.clear();
+      this.#unfinished.set(undefined);
       return this.#last.set({ line, furthest });
     }
     if (!this.#isDeclared || event.kind === "start") return;
@@ -45,6 +65,51 @@ export class Backtracks extends Part {
       else this.#open.add(event.txn);
     }
     if (event.commit && this.#open.size > 0) this.#busy.add(line.written!.record);
+  }
+
+  /** Without a stated point, a backtrack keeps at least the start of the backtrack window. */
+  #start(keeps: Position | undefined): void {
+    const earlier = this.#unfinished.latest;
+    const acked = earlier ? earlier.kept : this.part(Promises).acked.preceding;
+    const floor = keeps ?? this.part(Past).earliestRewindable();
+    const kept = acked && floor && !(floor instanceof Unknown)
+      ? this.#upTo(acked, floor)
+      : undefined;
+    const undecided = keeps ? [] : [...acked ? [acked] : [], ...earlier?.undecided ?? []];
+    this.#unfinished.set({ kept, undecided });
+  }
+
+  #acknowledge(commit: Promised): void {
+    const backtrack = this.#unfinished.latest;
+    const covers = (one: Promised, other: Promised) =>
+      contains(one.position, other.position) === true;
+    if (!backtrack || backtrack.undecided.some((one) => covers(one, commit))) return;
+    const others = backtrack.undecided.filter((one) => !covers(commit, one));
+    this.#unfinished.set({ ...backtrack, undecided: [...others, commit] });
+  }
+
+  /** The part of a promise that lies at or below a position: the last whole commit there. */
+  #upTo(acked: Promised, floor: Position): Promised | undefined {
+    const log = this.part(Log);
+    const { branch } = acked.position;
+    const common = branch.at(commonLsn(acked.position, floor));
+    const commit = log.lastCommit(common);
+    const position = commit instanceof Unknown ? common : commit;
+    if (position === undefined || position.lsn === 0n) return undefined;
+    const end = log.endOfMtr(position, branch) ?? position;
+    if (end.lsn > floor.lsn) return this.#upTo(acked, branch.at(position.lsn - 1n));
+    return { position, event: this.line.event };
+  }
+
+  /** The backtrack that has started and not ended, if there is one. */
+  unfinished(): Known<Unfinished | undefined> {
+    return this.#unfinished.get();
+  }
+
+  /** The highest commit that the unfinished backtrack is known to keep. */
+  get kept(): Watermark {
+    const get = () => derive(this.unfinished(), (backtrack) => backtrack?.kept);
+    return { get, preceding: undefined, least: undefined };
   }
 
   #furthest(tip: Position, last: Backtrack | undefined): Position {

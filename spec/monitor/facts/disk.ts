@@ -12,7 +12,7 @@ import { type RecordSet, runWith, truncated, withPrefix, withRecord } from "../r
 import { undeclared } from "../recording.ts";
 import type { Moment } from "../time.ts";
 import { contains, isRecord, NO_LIMIT, type Position, UNKNOWN_START } from "../tree.ts";
-import { given, type Truth, Unknown } from "../truth.ts";
+import { given, type Known, type Truth, Unknown } from "../truth.ts";
 import type { Line } from "../volumes.ts";
 import { Log } from "./log.ts";
 
@@ -32,7 +32,7 @@ const UNORDERED_REPORT = undeclared(
 export class Disk extends Part {
   static readonly kinds = [
     ...["initial", "store", "gossip", "baseline", "scl", "ack"] as const,
-    ...["truncate", "disk-loss", "discard"] as const,
+    ...["truncate", "disk-loss", "discard", "crash", "restart"] as const,
   ];
   static readonly keyOf = segmentOf;
 
@@ -45,9 +45,13 @@ export class Disk extends Part {
    * say.
    */
   readonly #acked = this.timeline<RecordSet>(undefined);
+  /** The records up to the SCL that the segment has reported. Kept only if `store` is undeclared. */
+  readonly #complete = this.timeline<RecordSet | "unreported">("unreported");
   readonly #drops = new WeakSet<Moment>();
   readonly #hasStores = this.context.recording.isComplete("store");
   #scl: Position | undefined;
+  /** Whether the segment has been down since it reported `#scl`. */
+  #wasDown = false;
   /** The first line from which the segment's complete contents are known. */
   #knownSince: Moment | undefined;
 
@@ -55,26 +59,29 @@ export class Disk extends Part {
     switch (event.kind) {
       case "initial":
         this.#knownSince ??= at;
-        return this.#add(withPrefix, position!);
+        return this.#addPrefix(position!);
       case "store":
       case "gossip":
         if (position!.lsn === event.lsn) this.#add(withRecord, position!);
         return;
       case "baseline":
-        return this.#add(withPrefix, position!);
+        return this.#addPrefix(position!);
       case "scl":
-        if (!this.#hasStores) this.#report(position!, at);
+        return this.#hasStores ? this.#compare(position!) : this.#report(position!, at);
+      case "crash":
+      case "restart":
+        this.#wasDown = true;
         return;
       case "ack":
         if (!this.#hasStores || at.node !== 0) this.#acknowledge(event.lsn, event.scl);
         return;
       case "truncate": {
         const to = this.context.recording.hasTerms ? NO_LIMIT : event.to;
-        return this.#drop(truncated(this.#now.latest, event.from, to));
+        return this.#drop((set) => truncated(set, event.from, to));
       }
       default:
         this.#knownSince ??= this.context.volume.start?.lsn === 0n ? at : undefined;
-        return this.#drop(undefined);
+        return this.#drop(() => undefined);
     }
   }
 
@@ -85,17 +92,40 @@ export class Disk extends Part {
     this.#ever.set(this.#ever.latest === now ? added : add(this.#ever.latest, position));
   }
 
-  #drop(rest: RecordSet): void {
+  #addPrefix(upto: Position): void {
+    this.#add(withPrefix, upto);
+    this.#completeUpTo(upto);
+  }
+
+  #completeUpTo(scl: Position): void {
+    if (this.#hasStores) return;
+    const complete = this.#complete.latest;
+    this.#complete.set(withPrefix(complete === "unreported" ? undefined : complete, scl));
+  }
+
+  #drop(rest: (set: RecordSet) => RecordSet): void {
+    const complete = this.#complete.latest;
     this.#drops.add(this.context.clock.now);
-    this.#now.set(rest);
+    this.#now.set(rest(this.#now.latest));
+    if (complete !== "unreported") this.#complete.set(rest(complete));
     this.#scl = undefined;
   }
 
   #report(scl: Position, at: Moment): void {
-    if (this.#scl !== undefined && contains(scl, this.#scl) === false) this.#drop(undefined);
+    if (this.#scl !== undefined && contains(scl, this.#scl) === false) this.#drop(() => undefined);
     this.#scl = scl;
     this.#knownSince ??= at;
-    this.#add(withPrefix, scl);
+    this.#addPrefix(scl);
+  }
+
+  /** A segment that returns with a lower SCL has lost records, unless a backtrack hides them. */
+  #compare(scl: Position): void {
+    const last = this.#scl;
+    const isLoss = this.#wasDown && last !== undefined && scl.lsn < last.lsn &&
+      !this.context.recording.declares("backtrack");
+    if (isLoss) this.#drop((set) => truncated(set, scl.lsn, last.lsn));
+    this.#scl = scl;
+    this.#wasDown = false;
   }
 
   #acknowledge(lsn: bigint, scl: bigint): void {
@@ -105,14 +135,27 @@ export class Disk extends Part {
       withPrefix(record.lsn === lsn ? withRecord(set, record) : set, log.position(scl));
     this.#acked.set(add(this.#acked.latest));
     if (!this.#hasStores) this.#now.set(add(this.#now.latest));
+    this.#completeUpTo(log.position(scl));
   }
 
   /** Is a record on the disk? */
   holds(record: Position): Truth {
-    return given(
-      this.#now.get(),
-      (set) => runWith(set, record) !== undefined || this.#absent(record, set),
-    );
+    return given(this.contents, (set) => this.holdsIn(set, record));
+  }
+
+  /** The records that lines have shown to be on the disk. */
+  get contents(): Known<RecordSet> {
+    return this.#now.get();
+  }
+
+  /** The recorded contents before and after the line that is being applied. */
+  get change(): { readonly before: RecordSet; readonly after: RecordSet } {
+    return { before: this.#now.preceding, after: this.#now.latest };
+  }
+
+  /** Was a record on the disk when its recorded contents were `set`? */
+  holdsIn(set: RecordSet, record: Position): Truth {
+    return runWith(set, record) !== undefined || this.#absent(record, set);
   }
 
   /** Has a record ever been on the disk? Losing it later does not change the answer. */
@@ -167,6 +210,7 @@ export class Disk extends Part {
   /** Whether the segment has a record although `set`, its recorded contents, lacks the record. */
   #absent(record: Position, set: RecordSet): Truth {
     const { recording, volume, clock, key } = this.context;
+    if (recording.unread) return recording.unread;
     if (recording.unrecordedSegments.has(key)) return new Unknown(`record the events of ${key}`);
     // Aurora's segments acknowledge a record before they sort it and raise their SCL (S17 §3.3).
     const isExact = this.#hasStores || recording.isComplete("scl") && !recording.isAurora;
@@ -184,9 +228,25 @@ export class Disk extends Part {
       if (isOnRun !== false) return isOnRun;
     }
     // An SCL does not show the records behind a gap. A log with terms has no gaps.
-    const mayBeBehindGap = !this.#hasStores && !recording.hasTerms && isRecord(record) &&
-      record.groupParent > 0n && !runWith(set, record.branch.at(record.groupParent));
+    const mayBeBehindGap = !this.#hasStores && !recording.hasTerms &&
+      !this.#reachesParentOf(record, set);
     return mayBeBehindGap && LOWER_BOUND;
+  }
+
+  /** Does the SCL cover the group's previous record, so that storing `record` would raise it? */
+  #reachesParentOf(record: Position, set: RecordSet): boolean {
+    const parent = record.branch.at(isRecord(record) ? record.groupParent : record.lsn - 1n);
+    return parent.lsn === 0n || !!runWith(set, parent) && this.#hasReported(parent);
+  }
+
+  /** Has the SCL certainly reached a position? A clone's segment starts from the source's SCL. */
+  #hasReported(position: Position): boolean {
+    const { volume: { source }, key } = this.context;
+    const covers = (set: RecordSet | "unreported") =>
+      set === "unreported"
+        ? !!source && this.partsOf(source).get(Disk, key).#hasReported(position)
+        : !!runWith(set, position);
+    return given(this.#complete.get(), covers) === true;
   }
 }
 

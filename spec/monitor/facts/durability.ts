@@ -9,10 +9,11 @@ import { Part } from "../part.ts";
 import { Prefix } from "../prefix.ts";
 import type { Moment } from "../time.ts";
 import { isRecord, type LogRecord, type Position } from "../tree.ts";
-import { given, type Known, some, type Truth, Unknown } from "../truth.ts";
+import { and, given, type Known, some, type Truth, Unknown } from "../truth.ts";
 import { decide, type GroupConfig } from "../group_config.ts";
 import { Disk, type Sense } from "./disk.ts";
 import { Groups } from "./groups.ts";
+import { type Has, Holders } from "./holders.ts";
 import { Log } from "./log.ts";
 import { Promises } from "./promises.ts";
 
@@ -22,7 +23,7 @@ export interface Shortfall {
   readonly pg: PgId;
 }
 
-type GroupTest = (group: GroupConfig, has: (segment: SegmentId) => Truth) => Truth;
+type GroupTest = (group: GroupConfig, has: Has) => Truth;
 
 const onWriteQuorum: GroupTest = (group, has) => group.writeQuorum(has);
 const beyondLosses: GroupTest = (group, has) => group.survivesToleratedLosses(has);
@@ -33,7 +34,8 @@ const onFullSegment: GroupTest = ({ segments, fullSegments }, has) =>
 export class Durability extends Part {
   static readonly kinds = [];
   readonly #durable = new Prefix(this.context, (record) => this.isDurable(record));
-  readonly #redundant = new Prefix(this.context, (record) => this.#passes(record, beyondLosses));
+  readonly #onQuorum = new Prefix(this.context, (one) => this.#passesAtOnce(one, onWriteQuorum));
+  readonly #redundant = new Prefix(this.context, (record) => this.#isRedundant(record));
   readonly #onFull = new Prefix(this.context, (record) => this.#passes(record, onFullSegment));
 
   apply(): void {}
@@ -57,6 +59,27 @@ export class Durability extends Part {
     return this.part(Groups).someSince(record.write.pg, record.at, (group) => test(group, has));
   }
 
+  /** Have the segments that held a record at one and the same time passed a test? */
+  #passesAtOnce(record: LogRecord, test: GroupTest): Truth {
+    const times = this.part(Holders).overTime(record);
+    const passes = (group: GroupConfig) => some(times, (has) => test(group, has));
+    return this.part(Groups).someSince(record.write.pg, record.at, passes);
+  }
+
+  /**
+   * Was a record safe from the tolerated losses, and has no truncation changed that? A disk that is
+   * lost later is one of those losses.
+   */
+  #isRedundant(record: LogRecord): Truth {
+    const left = this.part(Holders).afterTruncations(record);
+    return and(this.#passesAtOnce(record, beyondLosses), this.#suffice(left, record.write.pg));
+  }
+
+  /** Do the holders that losses have left, if there were any, survive the tolerated losses? */
+  #suffice(left: Has | undefined, pg: PgId): Truth {
+    return !left || given(this.part(Groups).get(pg), (group) => beyondLosses(group, left));
+  }
+
   /**
    * The first record up to a position, in one group or in all, that has never reached a write
    * quorum.
@@ -65,11 +88,27 @@ export class Durability extends Part {
     return this.#firstFailing(this.#durable, onWriteQuorum, upto, pg);
   }
 
+  /** The first record up to a position that a write quorum has never held at one time. */
+  firstWithoutQuorum(upto: Position): Known<Shortfall | undefined> {
+    return this.#firstFailing(this.#onQuorum, onWriteQuorum, upto);
+  }
+
   /**
-   * The first record up to a position that would not survive a loss that its group must tolerate.
+   * The first record up to a commit that would not survive a loss that its group must tolerate. The
+   * commit record itself needs its copies now, unless VDL reached it while it had them.
    */
-  firstAtRisk(upto: Position): Known<Shortfall | undefined> {
-    return this.#firstFailing(this.#redundant, beyondLosses, upto);
+  firstAtRisk(commit: Position): Known<Shortfall | undefined> {
+    const first = this.#firstFailing(this.#redundant, beyondLosses, commit);
+    const pg = isRecord(commit) ? commit.write.pg : this.#onlyGroup;
+    if (pg === undefined || first && !(first instanceof Unknown)) return first;
+    const isSafe = this.#suffice(this.part(Holders).afterLossesAboveVdl(commit), pg);
+    if (isSafe === false) return { record: commit, pg };
+    return isSafe === true ? first : isSafe as Unknown<never>;
+  }
+
+  get #onlyGroup(): PgId | undefined {
+    const [pg, ...others] = this.context.volume.groups;
+    return others.length === 0 ? pg : undefined;
   }
 
   /**
@@ -88,8 +127,8 @@ export class Durability extends Part {
     const { volume, recording } = this.context;
     const record = prefix.firstFailing(upto, only) as LogRecord | Unknown<never> | undefined;
     if (!(record instanceof Unknown)) return record && { record, pg: record.write.pg };
-    const [pg, ...others] = only === undefined ? volume.groups : [only];
-    if (pg === undefined || others.length > 0 || upto.branch.unlisted?.isUndeclared !== true) {
+    const pg = only ?? this.#onlyGroup;
+    if (pg === undefined || upto.branch.unlisted?.isUndeclared !== true) {
       return record;
     }
     // Without `write` lines, the positions of the segments can still decide for a single group.
@@ -104,11 +143,14 @@ export class Durability extends Part {
     return own === false ? { record: upto, pg } : own === true ? record : own as Unknown<never>;
   }
 
-  /** The group members that have certainly held a record. Used in the text of a violation. */
-  holders({ record, pg }: Shortfall): SegmentId[] {
+  /** The group members that have certainly held a record, or that pass `has`. For violation texts. */
+  holders(
+    { record, pg }: Shortfall,
+    has: Has = (segment) => this.part(Disk, segment).held(record),
+  ): SegmentId[] {
     const group = this.part(Groups).get(pg);
     const { segments = [] } = group instanceof Unknown ? group.candidates?.[0] ?? {} : group;
-    return segments.filter((segment) => this.part(Disk, segment).held(record) === true);
+    return segments.filter((segment) => has(segment) === true);
   }
 
   /**

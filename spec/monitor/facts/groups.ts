@@ -58,6 +58,11 @@ export class Groups extends Part {
     return [...new Set([...this.#inherited?.names() ?? [], ...this.#history.keys()])];
   }
 
+  /** The segments that any line has listed. */
+  segments(): SegmentId[] {
+    return [...new Set([...this.#inherited?.segments() ?? [], ...this.#homes.keys()])];
+  }
+
   /**
    * Checks every group, in the configuration that the line's instance knows, or else the current
    * one.

@@ -19,16 +19,21 @@ const NO_START = new Unknown(
   "an instance changed around the time of the failover: record `start op=failover`",
 );
 
+const NO_CLOSE = new Unknown("an instance may have closed the volume: record `close`");
+
 /** The statuses in which an instance serves nobody. */
 const IDLE_STATUS = /^(creating|deleting|deleted|failed|starting|stopped|stopping)$/;
 
 /** The instances of a volume. */
 export class Instances extends Part {
   static readonly kinds = [
-    ...["instance", "instance-status", "open", "promote", "start", "recovery"] as const,
+    ...["instance", "instance-status", "open", "close", "promote"] as const,
+    ...["start", "recovery", "backtrack"] as const,
     ...["crash", "restart", "freeze", "thaw", "az-down", "az-up", "partition", "heal"] as const,
   ];
   readonly #roles = this.table<Role>(["open"], "closed");
+  /** Whether a backtrack has interrupted each instance since the instance opened the volume. */
+  readonly #isInterrupted = this.table([], false);
   readonly #writer = this.timeline<string | undefined>(undefined);
   readonly #attributes = this.table<Partial<EventOf<"instance">>>([], {});
   /** When each instance last changed its attributes or status, or may have become reachable. */
@@ -39,6 +44,12 @@ export class Instances extends Part {
   #epoch = 0;
 
   apply(event: TraceEvent, line: Line): void {
+    if (event.kind === "backtrack" || event.kind === "start" && event.op === "backtrack") {
+      for (const name of this.names()) this.#isInterrupted.set(name, true);
+    }
+    if (event.kind === "open" || event.kind === "promote") {
+      this.#isInterrupted.set(event.instance, false);
+    }
     if (event.kind === "promote" || event.kind === "open" && event.role === "writer") {
       // A replica may open the volume for writing before its `promote` line.
       const isEarly = event.kind === "open" && this.#roles.latest(event.instance) === "replica";
@@ -47,6 +58,7 @@ export class Instances extends Part {
       return this.#takeOver(event.instance, event.kind === "open" ? event.vepoch : undefined);
     }
     if (event.kind === "open") this.#roles.set(event.instance, "replica");
+    if (event.kind === "close") this.#roles.set(event.instance, "closed");
     if (event.kind === "crash" && this.hasOpened(event.node)) this.#roles.set(event.node, "closed");
     if (event.kind === "instance") {
       this.#attributes.set(event.name, { ...this.#attributes.latest(event.name), ...event });
@@ -60,7 +72,7 @@ export class Instances extends Part {
   #leavesWriterOut(): boolean {
     const writer = this.#writer.latest;
     const { source } = this.context.parts;
-    return writer !== undefined && source.after(() => this.isOut(writer)) === true;
+    return writer !== undefined && source.after(() => this.isGone(writer)) === true;
   }
 
   #changedBy(event: TraceEvent): string[] {
@@ -97,9 +109,19 @@ export class Instances extends Part {
     return this.#roles.has(instance);
   }
 
-  /** Whether a replica may have crashed without the crash being recorded. */
-  get hasUnrecordedExit(): Known<boolean> {
-    return this.gap("crash") ?? false;
+  /**
+   * May an instance have closed the volume without a line? A backtrack closes all connections, and
+   * stores differ in whether their instances stay open (User Guide, Backtracking).
+   */
+  mayHaveClosed(instance: string): Truth {
+    const gap = this.gap("close");
+    if (gap === undefined || !gap.isUndeclared) return gap ?? false;
+    return this.#isInterrupted.recorded(instance) !== false && NO_CLOSE;
+  }
+
+  /** May an instance have crashed or closed the volume without a line? */
+  mayHaveLeft(instance: string): Truth {
+    return this.gap("crash") ?? this.mayHaveClosed(instance);
   }
 
   /** The role of an instance. */
@@ -127,6 +149,11 @@ export class Instances extends Part {
     );
   }
 
+  /** Is an instance that had opened the volume out, or has it closed the volume? */
+  isGone(instance: string): Truth {
+    return or(this.isOut(instance), this.roleOf(instance) === "closed");
+  }
+
   /** Has an instance opened the volume in one of these roles, and is it reachable and available? */
   isServing(instance: string, ...roles: Role[]): Truth {
     const lifecycle = this.part(Lifecycle);
@@ -134,6 +161,7 @@ export class Instances extends Part {
       given(this.roleOf(instance), (role) => roles.includes(role)),
       given(lifecycle.statusOf(instance), (status = "available") => status === "available"),
       not(this.isOut(instance)),
+      not(this.mayHaveClosed(instance)),
     );
   }
 

@@ -8,10 +8,11 @@ import type { Lsn, PgId } from "../../../model/basics.ts";
 import type { EventOf, TraceEvent } from "../../../traces/mod.ts";
 import { getOrAdd } from "../collections.ts";
 import { Part, segmentOf, type Table } from "../part.ts";
-import { type Branch, NO_LIMIT, type Position, UNKNOWN_START } from "../tree.ts";
+import { type Branch, isRecord, NO_LIMIT, type Position, UNKNOWN_START } from "../tree.ts";
 import { derive, type Known, type Truth, Unknown } from "../truth.ts";
 import type { Line } from "../volumes.ts";
 import { Groups } from "./groups.ts";
+import { Log } from "./log.ts";
 
 /** A line on which a writer announces a point. */
 export type Announcement = EventOf<"pgcl" | "vcl" | "vdl">;
@@ -61,20 +62,72 @@ export class Points extends Part {
 
 /** The SCL that one segment has announced. */
 export class Scl extends Part {
-  static readonly kinds = ["scl", "truncate", "crash", "restart", "disk-loss", "discard"] as const;
+  static readonly kinds = [
+    ...["scl", "ack", "truncate"] as const,
+    ...["crash", "restart", "disk-loss", "discard"] as const,
+  ];
   static readonly keyOf = segmentOf;
 
   readonly #scl = this.timeline<Position | undefined>(undefined);
 
-  apply(event: TraceEvent, { position }: Line): void {
-    const scl = this.#scl.latest;
-    if (event.kind === "scl") this.#scl.set({ branch: position!.branch, lsn: event.lsn });
-    else if (event.kind !== "truncate") this.#scl.set(undefined);
-    else if (scl && scl.lsn > event.from && (scl.lsn <= event.to || scl.branch.hasTerms)) {
-      const pg = this.part(Groups).homeOf(event.seg);
-      const kept = pg instanceof Unknown ? undefined : scl.branch.last("pg", pg, event.from);
-      this.#scl.set(kept instanceof Unknown ? undefined : kept);
+  /** The SCL that the segment had confirmed before it went down, until it announces the next. */
+  readonly #beforeCrash = this.timeline<Position | undefined>(undefined);
+  /** The highest SCL in an `ack`. Only a crash orders an `ack` before the next `scl` line. */
+  #acked: Position | undefined;
+  /** The index of the last line that dropped records, which an `ack` in flight may still name. */
+  #droppedAt = 0;
+
+  apply(event: TraceEvent, { position, at }: Line): void {
+    switch (event.kind) {
+      case "scl":
+        if (this.#beforeCrash.latest) this.#beforeCrash.set(undefined);
+        if (event.lsn < (this.#scl.latest?.lsn ?? 0n)) this.#forgetAcks(at.index);
+        return this.#scl.set({ branch: position!.branch, lsn: event.lsn });
+      case "ack":
+        if (event.scl > (this.#acked?.lsn ?? 0n)) this.#noteAck(this.part(Log).position(event.scl));
+        return;
+      case "crash":
+      case "restart": {
+        const confirmed = [this.#beforeCrash.latest, this.#scl.latest, this.#acked];
+        this.#beforeCrash.set(confirmed.reduce((a, b) => !a || b && b.lsn > a.lsn ? b : a));
+        this.#acked = undefined;
+        return this.#scl.set(undefined);
+      }
+      default:
+        this.#forgetAcks(at.index);
+        for (const scl of [this.#scl, this.#beforeCrash]) {
+          scl.set(event.kind === "truncate" ? this.#truncated(scl.latest, event) : undefined);
+        }
     }
+  }
+
+  #noteAck(scl: Position): void {
+    const isNewer = this.#droppedAt === 0 || isRecord(scl) && scl.at.index > this.#droppedAt;
+    if (isNewer) this.#acked = scl;
+  }
+
+  #forgetAcks(index: number): void {
+    this.#acked = undefined;
+    this.#droppedAt = index;
+  }
+
+  #truncated(
+    scl: Position | undefined,
+    { seg, from, to }: EventOf<"truncate">,
+  ): Position | undefined {
+    if (!scl || scl.lsn <= from || scl.lsn > to && !scl.branch.hasTerms) return scl;
+    const pg = this.part(Groups).homeOf(seg);
+    const kept = pg instanceof Unknown ? undefined : scl.branch.last("pg", pg, from);
+    return kept instanceof Unknown ? undefined : kept;
+  }
+
+  /**
+   * The SCL that the next one must reach. An SCL is durable, so it outlasts a crash, unless a lower
+   * SCL is the only way in which the trace can show that records were dropped.
+   */
+  confirmed(): Known<Position | undefined> {
+    if (this.gap("store") && this.gap("truncate", "disk-loss")) return this.#scl.get();
+    return derive(this.#scl.get(), (scl) => scl ?? this.#beforeCrash.get());
   }
 
   /**
@@ -90,8 +143,10 @@ export class Scl extends Part {
     return this.gap("scl") === undefined;
   }
 
-  /** Whether the SCL may have fallen because of an unrecorded crash or truncation. */
+  /** Whether the SCL may have fallen because of an unrecorded truncation or loss of the disk. */
   get mayHaveFallen(): Truth {
-    return this.gap("crash", "truncate") ?? false;
+    // A disk is lost only with a crash, unless the trace says otherwise.
+    const mayHaveCrashed = this.gap("crash") || this.#beforeCrash.get();
+    return this.gap("truncate") ?? (mayHaveCrashed && this.gap("disk-loss")) ?? false;
   }
 }

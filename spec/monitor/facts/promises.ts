@@ -9,7 +9,7 @@ import { Part } from "../part.ts";
 import { undeclared } from "../recording.ts";
 import type { Timeline } from "../time.ts";
 import { type Branch, contains, isRecord, type Position } from "../tree.ts";
-import { and, given, type Known, not, or, type Truth, Unknown } from "../truth.ts";
+import { given, type Known, not, or, type Truth, Unknown } from "../truth.ts";
 import { text } from "../violation.ts";
 import type { Line } from "../volumes.ts";
 import { Recoveries } from "./recoveries.ts";
@@ -33,6 +33,8 @@ export function describePromise({ position, event }: Promised): string {
       return text`VDL was announced at ${position}`;
     case "read":
       return text`a client has read page ${event.page} with ${position}`;
+    case "start":
+      return text`the backtrack keeps the commit at ${position}`;
     case "backtrack":
       return text`the volume was rewound to a state with ${position}`;
     default:
@@ -199,12 +201,6 @@ export class Promises extends Part {
     return hasForks ? this.#leader.mostAfter : NO_FORKS;
   }
 
-  /** Is a branch certainly newer than the leader, so that it has not taken over yet? */
-  isProposal({ rank }: Branch): boolean {
-    const leader = this.leader();
-    return !(leader instanceof Unknown) && rank > leader.rank;
-  }
-
   /** The newest branch that has certainly taken over. */
   get certainLeader(): Branch {
     return this.#leader.least;
@@ -216,11 +212,9 @@ export class Promises extends Part {
     return leader instanceof Unknown ? leader.candidates! : [leader];
   }
 
-  /** May the writer that a trace starts with be a candidate that never took over? */
-  mayBeCandidate(leader: Branch): Truth {
-    const isUnconfirmed = !this.#acked.mostAfter && !this.#announced.mostAfter;
-    return leader === this.context.volume.first && leader.hasTerms && isUnconfirmed &&
-      and(this.hasUnrecordedTakeover, this.unknownStart ?? false);
+  /** Whether a commit or a VDL may have been promised, up to and including the current line. */
+  get hasPromised(): boolean {
+    return this.#acked.mostAfter !== undefined || this.#announced.mostAfter !== undefined;
   }
 
   /** Whether a branch that is newer than the leader may have taken over unrecorded. */
@@ -233,7 +227,9 @@ export class Promises extends Part {
     const isUndone = (backtrack: Branch | undefined) =>
       backtrack !== undefined && backtrack.rank > position.branch.rank &&
       not(contains(backtrack.fork!, position));
-    return or(this.hasStartedRewinding, given(this.#lastBacktrack.get(), isUndone));
+    const { recording } = this.context;
+    const mayBeUnread = recording.declares("backtrack") && (recording.unread ?? false);
+    return or(this.hasStartedRewinding, given(this.#lastBacktrack.get(), isUndone), mayBeUnread);
   }
 
   /** Has a `start` line begun a backtrack that has not ended? */

@@ -6,14 +6,15 @@
 import { type Lsn, minLsn, type PgId } from "../../../model/basics.ts";
 import type { TraceEvent } from "../../../traces/mod.ts";
 import { Part } from "../part.ts";
-import { derive, type Known } from "../truth.ts";
+import { derive, type Known, Unknown } from "../truth.ts";
+import { Instances } from "./instances.ts";
 
 /** The instance key of a `pgmrpl` line that applies to all instances. */
 const ALL = "";
 
 /** The PGMRPL of each group and instance. */
 export class ReadPoints extends Part {
-  static readonly kinds = ["pgmrpl", "open", "promote", "crash", "backtrack"] as const;
+  static readonly kinds = ["pgmrpl", "open", "close", "promote", "crash", "backtrack"] as const;
   readonly #announced = this.table<Lsn | undefined>([], undefined);
   /** For each instance that has the volume open, the PGMRPL at the time of opening. */
   readonly #atOpen = this.table<Lsn | undefined>([], undefined);
@@ -36,9 +37,9 @@ export class ReadPoints extends Part {
         this.#replicas.delete(event.instance);
         return;
       case "crash":
-        if (!this.#instances.has(event.node)) return;
-        this.#isOpen.set(event.node, false);
-        return this.#reset(event.node);
+        return this.#close(event.node);
+      case "close":
+        return this.#close(event.instance);
       case "backtrack":
         return this.#instances.forEach((instance) => this.#reset(instance));
     }
@@ -58,6 +59,19 @@ export class ReadPoints extends Part {
     this.#isOpen.set(instance, true);
     if (isReplica) this.#replicas.add(instance);
     else this.#replicas.delete(instance);
+  }
+
+  #close(instance: string): void {
+    if (!this.#instances.has(instance)) return;
+    this.#isOpen.set(instance, false);
+    this.#reset(instance);
+  }
+
+  /** Does an instance have the volume open? */
+  #hasOpen(instance: string): Known<boolean> {
+    const isOpen = this.#isOpen.recorded(instance);
+    const doubt = isOpen === true && this.part(Instances).mayHaveClosed(instance);
+    return doubt instanceof Unknown ? new Unknown(doubt.unknown, [true, false]) : isOpen;
   }
 
   #reset(instance: string): void {
@@ -97,7 +111,7 @@ export class ReadPoints extends Part {
   pgmrpl(pg: PgId): Known<Lsn | undefined> {
     if (!this.#groups.has(pg)) return this.gap("pgmrpl") ?? this.unknownStart ?? 0n;
     const ifOpen = (one: string) =>
-      derive(this.#isOpen.recorded(one), (isOpen) => isOpen ? this.lowestOf(pg, one) : undefined);
+      derive(this.#hasOpen(one), (isOpen) => isOpen ? this.lowestOf(pg, one) : undefined);
     let lowest: Known<Lsn | undefined> = this.gap("pgmrpl");
     for (const instance of this.#instances) {
       const own = derive(

@@ -4,7 +4,7 @@
  * @module
  */
 import type { Lsn } from "../../../model/basics.ts";
-import type { EventOf, TraceEvent } from "../../../traces/mod.ts";
+import type { EventOf } from "../../../traces/mod.ts";
 import { Part } from "../part.ts";
 import { countWhile, getOrAdd } from "../collections.ts";
 import type { Moment } from "../time.ts";
@@ -27,18 +27,17 @@ export interface ReadView {
 
 const keyOf = (instance: string, view: string) => `${instance} ${view}`;
 
-/** The read views of all instances. A crash, restart or reopening closes an instance's views. */
+/** The read views of all instances. The views of an instance end when it stops or starts. */
 export class ReadViews extends Part {
-  static readonly kinds = ["read-view", "crash", "restart", "open", "backtrack"] as const;
+  static readonly kinds = ["read-view", "crash", "restart", "open", "close", "backtrack"] as const;
   readonly #byName = this.table<ReadView | undefined>([], undefined);
   /** For each instance: the views since the last backtrack that may be open, by read point. */
   readonly #sorted = new Map<string, ReadView[]>();
 
-  apply(event: TraceEvent, line: Line): void {
-    if (event.kind === "read-view") this.#take(event, line);
-    if (event.kind === "backtrack") this.#sorted.clear();
-    if (event.kind !== "crash" && event.kind !== "restart" && event.kind !== "open") return;
-    const instance = event.kind === "open" ? event.instance : event.node;
+  apply(event: EventOf<typeof ReadViews.kinds[number]>, line: Line): void {
+    if (event.kind === "read-view") return this.#take(event, line);
+    if (event.kind === "backtrack") return this.#sorted.clear();
+    const instance = "node" in event ? event.node : event.instance;
     // With wall clocks, the checks that are still pending need the views that were closed since.
     const views = this.context.clock.error > 0
       ? this.#sorted.get(instance) ?? []

@@ -9,7 +9,7 @@ import type { EventOf, TraceEvent } from "../../../traces/mod.ts";
 import { Part } from "../part.ts";
 import { countWhile } from "../collections.ts";
 import type { Moment } from "../time.ts";
-import { type Branch, contains, isRecord } from "../tree.ts";
+import { type Branch, contains, isRecord, type Position } from "../tree.ts";
 import { derive, type Known, type Unknown } from "../truth.ts";
 import type { Line } from "../volumes.ts";
 
@@ -37,10 +37,11 @@ export type EpochUse = EventOf<"recovery" | "open">;
 
 /** The recoveries of a volume. */
 export class Recoveries extends Part {
-  static readonly kinds = ["lal", "recovery", "open", "promote"] as const;
+  static readonly kinds = ["lal", "recovery", "open", "promote", "backtrack"] as const;
   readonly #annulments: Annulment[] = [];
   readonly #last = this.timeline<Annulment | undefined>(undefined);
   readonly #unopened = this.timeline<Annulment | undefined>(undefined);
+  readonly #kept = this.timeline<Position | undefined>(undefined);
   readonly #epoch = this.timeline(0);
   readonly #firstUses = new Map<string, Line>();
   #lal: Lsn | undefined;
@@ -48,6 +49,7 @@ export class Recoveries extends Part {
   apply(event: TraceEvent, line: Line): void {
     if (event.kind === "lal") this.#lal = event.records;
     else if (event.kind === "recovery") this.#recover(event, line);
+    else if (event.kind === "backtrack") this.#kept.set(line.position);
     else if (event.kind === "promote") this.#unopened.set(undefined);
     else if (event.kind === "open" && event.role === "writer") {
       if ((event.vepoch ?? Infinity) >= this.#epoch.latest) this.#unopened.set(undefined);
@@ -74,6 +76,7 @@ export class Recoveries extends Part {
     this.#annulments.push(annulment);
     this.#last.set(annulment);
     this.#unopened.set(annulment);
+    this.#kept.set(branch.at(from));
   }
 
   /** The LSN allocation limit, if the trace states it. */
@@ -116,6 +119,11 @@ export class Recoveries extends Part {
   /** The last recovery that annulled a range, unless a writer has opened the volume since. */
   unopened(): Known<Annulment | undefined> {
     return this.#unopened.get();
+  }
+
+  /** The end of the log that the next writer opens: that of the last annulment or backtrack. */
+  kept(): Known<Position | undefined> {
+    return this.#kept.get();
   }
 
   /** The end of the last annulled range if a writer may have started above it, and 0 otherwise. */

@@ -37,7 +37,8 @@ const NOT_OPENED = new Unknown<never>("record the line on which the replica open
 /** The facts about one replica. */
 export class Replica extends Part {
   static readonly kinds = [
-    ...["open", "crash", "replica-vdl", "apply", "commit-noted", "read", "cache"] as const,
+    ...["open", "close", "crash"] as const,
+    ...["replica-vdl", "apply", "commit-noted", "read", "cache"] as const,
   ];
 
   static keyOf(event: TraceEvent): string | undefined {
@@ -53,7 +54,9 @@ export class Replica extends Part {
   readonly #cache = this.timeline(this.table<CachedPage | undefined>([], undefined));
 
   apply(event: EventOf<typeof Replica.kinds[number]>, { position }: Line): void {
-    if (event.kind === "open" || event.kind === "crash") return this.#restart(event.kind);
+    if (event.kind === "open" || event.kind === "close" || event.kind === "crash") {
+      return this.#restart(event.kind);
+    }
     if (event.kind === "read" || event.kind === "cache") return this.#takePage(event);
     if (position === undefined) return;
     this.follow(position.branch);
@@ -70,7 +73,7 @@ export class Replica extends Part {
     if (page !== undefined) this.#keep(page, event.lsn, event.lsn, true);
   }
 
-  #restart(kind: "open" | "crash"): void {
+  #restart(kind: "open" | "close" | "crash"): void {
     this.#isOpened.set(kind === "open");
     for (const timeline of [this.#vdl, this.#applied, this.#noted]) timeline.set(undefined);
     this.#notedSingly.clear();
