@@ -18,9 +18,68 @@ export interface JobOptions extends SuiteOptions {
   readonly jobs?: number | undefined;
   /** Replaces the plans of the scenarios, to replay a run. */
   readonly plan?: Plan | undefined;
-  /** Receives the results in the order of the scenarios, as soon as each is due. */
+  /** True to stop after the first unexpected failure. */
+  readonly failFast?: boolean | undefined;
+  /** Receives what the store says about itself, before any scenario runs. */
+  readonly onStart?: (store: Store) => void;
+  /**
+   * Receives each result once, even if an error ends the suite: a failure as soon as it is shrunk,
+   * and the others in the order of the scenarios.
+   */
   readonly onResult?: (result: ScenarioResult) => void;
 }
+
+/** The results so far, by the index of their scenario. */
+class Results {
+  readonly #all: (ScenarioResult | undefined)[];
+  readonly #handedOver = new Set<number>();
+  readonly #onResult: JobOptions["onResult"];
+
+  constructor(length: number, onResult: JobOptions["onResult"]) {
+    this.#all = Array.from({ length });
+    this.#onResult = onResult;
+  }
+
+  /** Is a failure being shrunk? */
+  get isShrinking(): boolean {
+    return this.#all.some((one, i) => one?.verdict === "failed" && !this.#handedOver.has(i));
+  }
+
+  get hasFailure(): boolean {
+    return this.#all.some((one) => one?.verdict === "failed");
+  }
+
+  /** Notes a failure whose shrinking has not ended. */
+  note(index: number, failure: ScenarioResult): void {
+    this.#all[index] = failure;
+  }
+
+  /** Takes a final result, and hands over those that are due. */
+  add(index: number, result: ScenarioResult): void {
+    this.#all[index] = result;
+    for (const [i, one] of this.#all.entries()) {
+      if (one === undefined) break;
+      if (one.verdict !== "failed") this.#handOver(i);
+    }
+    if (result.verdict === "failed") this.#handOver(index);
+  }
+
+  /** Hands over the remaining results, and returns all. */
+  close(): ScenarioResult[] {
+    for (const i of this.#all.keys()) this.#handOver(i);
+    return this.#all.filter((one) => one !== undefined);
+  }
+
+  #handOver(index: number): void {
+    const result = this.#all[index];
+    if (result === undefined || this.#handedOver.has(index)) return;
+    this.#handedOver.add(index);
+    this.#onResult?.(result);
+  }
+}
+
+/** The reason for which `failFast` stops the scenarios that still run. */
+const FAILED_FAST = Symbol("failed fast");
 
 /**
  * Starts the adapter, runs the scenarios, and stops it. An adapter object has only one instance.
@@ -32,29 +91,34 @@ export async function runScenarios(
   scenarios: readonly Scenario[],
   options: JobOptions,
 ): Promise<{ readonly store: Store; readonly results: readonly ScenarioResult[] }> {
-  const failure = new AbortController();
-  const signal = AbortSignal.any([failure.signal, ...options.signal ? [options.signal] : []]);
-  const first = await Suite.open(subject, { ...options, signal });
+  const stop = new AbortController();
+  const signal = AbortSignal.any([stop.signal, ...options.signal ? [options.signal] : []]);
+  const results = new Results(scenarios.length, options.onResult);
+  const onFailure = (failure: ScenarioResult) => {
+    results.note(scenarios.findIndex(({ name }) => name === failure.name), failure);
+    options.onFailure?.(failure);
+  };
+  const first = await Suite.open(subject, { ...options, signal, onFailure });
   const { store } = first;
+  options.onStart?.(store);
   const applicable = scenarios.filter((one) => first.whySkipped(one) === undefined);
   const seconds = secondsOfEach(applicable, options.seconds);
   const jobs = "hello" in subject ? 1 : Math.min(options.jobs ?? store.jobs, applicable.length);
   const queue = (jobs > 1 ? longFirst(scenarios) : [...scenarios.entries()]).values();
-  const results: ScenarioResult[] = [];
-  let reported = 0;
   const work = async (opening: Suite | Promise<Suite>) => {
     await using suite = await opening;
     for (const [i, scenario] of queue) {
-      results[i] = await suite.test(scenario, { seconds, plan: options.plan });
-      for (; results[reported] !== undefined; reported++) options.onResult?.(results[reported]!);
+      results.add(i, await suite.test(scenario, { seconds, plan: options.plan }));
+      if (!options.failFast || !results.hasFailure) continue;
+      if (!results.isShrinking) stop.abort(FAILED_FAST);
+      break;
     }
   };
   const others = Array.from({ length: jobs - 1 }, () => first.openAnother());
-  await Promise.all(
-    [first, ...others].map((one) => work(one).catch((error) => failure.abort(error))),
-  );
-  failure.signal.throwIfAborted();
-  return { store, results };
+  await Promise.all([first, ...others].map((one) => work(one).catch((error) => stop.abort(error))));
+  const all = results.close();
+  if (stop.signal.reason !== FAILED_FAST) stop.signal.throwIfAborted();
+  return { store, results: all };
 }
 
 /** The number of steps from which a schedule counts as long. */

@@ -1,10 +1,13 @@
-import { assertEquals, assertRejects } from "@std/assert";
+import { assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
+import { capturedIo } from "../cli/terminal.ts";
 import { temporaryFolder } from "../runtime/file_system.ts";
-import { majorityStore } from "../testing/stores.ts";
+import { diskStore, majorityStore } from "../testing/stores.ts";
 import { runScenarios } from "./jobs.ts";
+import { printedProgress } from "./progress.ts";
 import { AdapterError, type Hello } from "./protocol/protocol.ts";
 import type { Scenario } from "./scenarios/scenario.ts";
+import { selectScenarios } from "./scenarios/select.ts";
 
 const OPTIONS = { seed: 1, seconds: 0 };
 
@@ -47,16 +50,23 @@ function program(folder: string, jobs: number, onCrash: string, onPause: string)
 
 const logOf = (folder: string) => Deno.readTextFileSync(`${folder}/log`).trim().split("\n").sort();
 
-describe("`drive` runs scenarios side by side, each on an instance of the adapter", () => {
+describe("the fault injector runs scenarios in parallel, each on its own instance of the database adapter", () => {
   const scenarios = ["crash all", "pause all", "clone v1 v2", "wait 0"].map(scenarioOf);
   const names = scenarios.map(({ name }) => name);
 
-  it("results are reported in the order of the scenarios, even if the first ends last", async () => {
+  it("results of parallel fault scenarios are reported in scenario order, even if the first ends last", async () => {
     await using folder = await temporaryFolder();
     const adapter = program(folder.path, 2, "until [ -e go ]; do sleep 0.02; done", ":");
     const reported: string[] = [];
     const { results } = await runScenarios(adapter, scenarios, {
       ...OPTIONS,
+      // An unexpected failure would not wait for its turn.
+      expected: names.flatMap((scenario) =>
+        ["commit-is-never-lost", "writer-is-strictly-serializable"].map((rule) => ({
+          scenario,
+          rule,
+        }))
+      ),
       // The first scenario cannot go on until another instance has reached the last one.
       onProgress(name) {
         if (name === "wait 0") Deno.writeTextFileSync(`${folder.path}/go`, "");
@@ -67,7 +77,7 @@ describe("`drive` runs scenarios side by side, each on an instance of the adapte
     assertEquals(logOf(folder.path), ["end", "end", "start", "start"]);
   });
 
-  it("`--jobs` overrides the adapter, and no instance starts for a skipped scenario", async () => {
+  it("`--jobs` overrides a database adapter's own parallelism, and a skipped scenario starts no instance", async () => {
     await using folder = await temporaryFolder();
     await runScenarios(program(folder.path, 1, ":", ":"), scenarios.slice(1), {
       ...OPTIONS,
@@ -76,7 +86,7 @@ describe("`drive` runs scenarios side by side, each on an instance of the adapte
     assertEquals(logOf(folder.path), ["end", "end", "start", "start"]);
   });
 
-  it("an error of one instance of the adapter stops the others, and is the error reported", async () => {
+  it("if one of several parallel database adapters fails, the others stop and its error is reported", async () => {
     await using folder = await temporaryFolder();
     const onPause = "until [ -e go ]; do sleep 0.02; done; exit 7";
     const adapter = program(folder.path, 2, "touch go; continue", onPause);
@@ -88,7 +98,7 @@ describe("`drive` runs scenarios side by side, each on an instance of the adapte
     assertEquals(logOf(folder.path), ["end", "start", "start"]);
   });
 
-  it("an adapter object has only one instance, whatever `--jobs` says", async () => {
+  it("an in-process database adapter is started only once, even if `--jobs` asks for parallel runs", async () => {
     const store = majorityStore();
     let hellos = 0;
     const hello = () => {
@@ -98,4 +108,26 @@ describe("`drive` runs scenarios side by side, each on an instance of the adapte
     await runScenarios({ ...store, hello }, scenarios, { ...OPTIONS, jobs: 4 });
     assertEquals(hellos, 1);
   });
+});
+
+it("a failed fault scenario is printed before it is minimized, and `--fail-fast` then stops the run", async () => {
+  const { io, written } = capturedIo();
+  const progress = printedProgress(io, 2, false, () => "");
+  const scenarios = selectScenarios(["power-cut-after-first-commit", "power-cut-after-restart"]);
+  const { results } = await runScenarios(diskStore({ unsynced: ["first-commit"] }), scenarios, {
+    ...OPTIONS,
+    ...progress,
+    shrinkSeconds: 0,
+    failFast: true,
+    onShrinking(text) {
+      assertMatch(
+        written.out,
+        /^ {2}FAILED +power-cut-after-first-commit +commit-is-never-lost\n$/,
+      );
+      progress.onShrinking(text);
+    },
+  });
+  assertEquals(results.map(({ verdict }) => verdict), ["failed"]);
+  assertMatch(written.err, /^shrinking power-cut-after-first-commit: 5 of 5 steps left, run 1\n/);
+  assertMatch(written.out, /VIOLATED[^]*Shrunk/);
 });

@@ -3,8 +3,10 @@
  *
  * @module
  */
+import { DEFAULT_LEVEL, type Level, RULES } from "../../spec/history/mod.ts";
 import { violatedIn } from "../check/report.ts";
 import { join } from "node:path";
+import { redoubt } from "../cli/installation.ts";
 import { titleOf, violationInTrace, violationLines } from "../reports/violation.ts";
 import type { TestCase } from "../reports/test_cases.ts";
 import {
@@ -14,34 +16,40 @@ import {
   type Page,
   PLAIN_PAGE,
   printable,
+  shellQuoted,
   type Style,
   textOf,
+  unwrappedRow,
 } from "../cli/terminal.ts";
 import { type Mechanism, MECHANISMS, type Scenario } from "./scenarios/scenario.ts";
 import type { Store } from "./protocol/connection.ts";
 import { NEEDS_ROOT } from "./protocol/protocol.ts";
 import { type Fault, FAULTS } from "./scenarios/faults.ts";
 import { whyUnavailable } from "./scenarios/schedule.ts";
+import { SCENARIOS } from "./scenarios/select.ts";
 import type { Shrunk } from "./shrink.ts";
-import type { Failure, ScenarioResult } from "./suite.ts";
+import { decisiveRules, type Failure, type ScenarioResult } from "./suite.ts";
 
-/** The verdict on a scenario. `expected` is a failure that the user or the store has announced. */
-export type DriveVerdict = ScenarioResult["verdict"] | "expected";
-
-/** A scenario in a report. */
-export type ReportedScenario = Omit<ScenarioResult, "verdict"> & { readonly verdict: DriveVerdict };
+/** The verdict on a scenario or a mechanism. */
+export type DriveVerdict = ScenarioResult["verdict"];
 
 /** What `drive --json` prints. */
 export interface DriveReport {
   readonly version: 1;
-  /** The name of the store. */
-  readonly store: string;
-  /** The worst verdict, or `unknown` if every scenario is skipped. */
-  readonly verdict: DriveVerdict;
+  /** The name of the store, unless the adapter did not start. */
+  readonly store?: string;
+  /** The level at which the histories were checked, unless the adapter did not start. */
+  readonly consistency?: Level;
+  /** The worst verdict; `unknown` if every scenario is skipped; `error` if there is an `error`. */
+  readonly verdict: DriveVerdict | "error";
+  /** The adapter's error that ended the suite. */
+  readonly error?: string;
+  /** The scenarios that have no result, because of an error or `--fail-fast`. */
+  readonly notRun: readonly string[];
   readonly mechanisms: readonly { readonly name: Mechanism; readonly verdict: DriveVerdict }[];
   /** Every kind of fault, so that a pass says what it is worth. */
   readonly faults: readonly ReportedFault[];
-  readonly scenarios: readonly ReportedScenario[];
+  readonly scenarios: readonly ScenarioResult[];
 }
 
 /** A kind of fault in a report. */
@@ -64,46 +72,62 @@ const VERDICTS: Readonly<Record<DriveVerdict, readonly [word: string, look: keyo
 
 const BY_SEVERITY = Object.keys(VERDICTS) as DriveVerdict[];
 
-function worstOf(scenarios: readonly ReportedScenario[]): DriveVerdict {
+function worstOf(scenarios: readonly ScenarioResult[]): DriveVerdict {
   return BY_SEVERITY.find((one) => scenarios.some(({ verdict }) => verdict === one)) ?? "skipped";
 }
 
-function testing(mechanism: Mechanism, scenarios: readonly ReportedScenario[]): ReportedScenario[] {
+function testing(mechanism: Mechanism, scenarios: readonly ScenarioResult[]): ScenarioResult[] {
   return scenarios.filter(({ mechanisms }) => mechanisms.includes(mechanism));
 }
 
-/** Changes a failed result to `expected` if the user or the store listed its scenario. */
-export function withExpectation(
-  result: ScenarioResult,
-  expected: readonly string[],
-): ReportedScenario {
-  const isExpected = result.verdict === "failed" &&
-    (expected.includes(result.name) || result.knownCause !== undefined);
-  return isExpected ? { ...result, verdict: "expected" } : result;
+/** What a suite has found so far. */
+export interface Findings {
+  /** Absent if the adapter did not start. */
+  readonly store?: Store | undefined;
+  readonly results: readonly ScenarioResult[];
+  /** The message of the adapter's error that ended the suite. */
+  readonly error?: string | undefined;
 }
 
 /**
- * The report on at least one scenario.
+ * The report on some scenarios.
  *
  * @param command The command line of the run, for the advice to repeat it as root.
  */
 export function driveReport(
-  scenarios: readonly ReportedScenario[],
-  store: Store,
+  selected: readonly Scenario[],
+  { store, results, error }: Findings,
   command: string,
 ): DriveReport {
+  const resultOf = ({ name }: Scenario) => results.find((one) => one.name === name);
+  const scenarios = withoutBystanders(selected.flatMap((one) => resultOf(one) ?? []));
   const worst = worstOf(scenarios);
   return {
     version: 1,
-    store: store.name,
-    verdict: worst === "skipped" ? "unknown" : worst,
+    ...store && { store: store.name, consistency: store.consistency },
+    verdict: error ? "error" : worst === "skipped" ? "unknown" : worst,
+    ...error && { error },
+    notRun: selected.filter((one) => !resultOf(one)).map(({ name }) => name),
     mechanisms: MECHANISMS.map((name) => ({ name, verdict: worstOf(testing(name, scenarios)) })),
-    faults: faultsOf(scenarios, store, command),
+    faults: store ? faultsOf(scenarios, store, command) : [],
     scenarios,
   };
 }
 
-function faultsOf(scenarios: readonly ReportedScenario[], store: Store, command: string) {
+/**
+ * A rule that the store violates without any fault or action needs no other mechanism, so in every
+ * scenario it counts against ordered commit alone.
+ */
+function withoutBystanders(results: readonly ScenarioResult[]): ScenarioResult[] {
+  const unprovoked = new Set(results.flatMap(({ failure }) => failure?.unprovoked ?? []));
+  return results.map((one) =>
+    one.failure && decisiveRules(one.failure).every((rule) => unprovoked.has(rule))
+      ? { ...one, mechanisms: ["ordered commit"] }
+      : one
+  );
+}
+
+function faultsOf(scenarios: readonly ScenarioResult[], store: Store, command: string) {
   const byTitle = Map.groupBy(Object.keys(FAULTS) as Fault[], (fault) => FAULTS[fault].title);
   return [...byTitle].map(([name, verbs]): ReportedFault => {
     const counts = scenarios.flatMap(({ faults }) => verbs.map((verb) => faults[verb] ?? 0));
@@ -120,13 +144,13 @@ function verdictWord(verdict: DriveVerdict, style: Style): string {
   return style[look](word.padEnd(8));
 }
 
-function detailOf({ failure, reason, runs, commits }: ReportedScenario): string {
+function detailOf({ failure, reason, runs, commits }: ScenarioResult): string {
   const size = `${runs > 1 ? `${countOf(runs, "run")}, ` : ""}${countOf(commits, "commit")}`;
   return printable(failure?.rules[0] ?? reason?.split("\n")[0] ?? size);
 }
 
 /** One scenario in one line. */
-export function scenarioLine(scenario: ReportedScenario, { style }: Page): string {
+export function scenarioLine(scenario: ScenarioResult, { style }: Page): string {
   const detail = style.faint(detailOf(scenario));
   return `  ${verdictWord(scenario.verdict, style)}  ${scenario.name.padEnd(37)}  ${detail}\n`;
 }
@@ -145,23 +169,28 @@ export function failureLines(
   page: Page,
   replayOf?: (folder: string) => string,
 ): string[] {
-  const { values, protocol, steps, seed, shrunk } = failure!;
-  const [harm, cause] = [values, protocol].map((report) =>
-    report &&
-    { file: { ...report, file: join(folder ?? "", report.file) }, all: violatedIn(report) }
-  );
-  const [explained, other] = harm!.all.length > 0 ? [harm!, cause] : [cause!];
-  const broken = other?.all.slice(0, 1).map((one) =>
+  const { rules: [rule, ...others], unexpected, values, protocol, steps, seed, shrunk } = failure!;
+  const isHarm = violatedIn(values).some(({ id }) => id === rule);
+  const { consistency, ...report } = isHarm ? values : protocol!;
+  // Only the rules of a history have levels, and can be checked again from the saved file.
+  const levels = Object.hasOwn(RULES, rule!) && consistency && { consistency };
+  const file = { ...report, ...levels, file: join(folder ?? "", report.file) };
+  const all = violatedIn(file);
+  const first = all.find(({ id }) => id === rule)!;
+  const causes = isHarm && protocol ? violatedIn(protocol).slice(0, 1) : [];
+  const broken = causes.map((one) =>
     `${titleOf(one)}: ${printable(one.violation!.why)} (${protocol!.file}:${one.violation!.line})`
   );
-  const [first, ...more] = explained.all;
-  const violation = violationInTrace(explained.file, first!, more);
-  return violationLines({
+  const excused = others.filter((id) => !unexpected.includes(id));
+  const also = all.filter((one) => one !== first && !excused.includes(one.id));
+  const violation = violationInTrace(file, first, also);
+  const lines = violationLines({
     ...violation,
     argument: [
       ...violation.argument,
-      ["Protocol", broken ?? []],
-      ["Clients", explained === cause ? "saw nothing wrong in this run" : []],
+      ["Expected", excused],
+      ["Protocol", broken],
+      ["Clients", values.verdict === "violated" ? [] : "saw nothing wrong in this run"],
     ],
     steps: [
       ["Schedule", `${steps.join("; ") || "no step"} (seed ${seed})`],
@@ -170,54 +199,57 @@ export function failureLines(
     ],
     replay: folder && replayOf?.(folder),
   }, page);
+  if (!folder || !replayOf || !levels) return lines;
+  return [...lines, unwrappedRow("Check", checkCommand(file.file, levels.consistency.level), page)];
+}
+
+function checkCommand(history: string, level: Level): string {
+  const option = level === DEFAULT_LEVEL ? "" : ` --consistency ${level}`;
+  return redoubt(`check ${shellQuoted(history)}${option}`);
 }
 
 /**
- * Formats the end of a report: one failure for each violated rule, the saved runs, and the table of
- * mechanisms.
+ * Formats the end of a report: the saved runs, the expected failures, and the table of mechanisms.
  *
- * @param expected The scenarios that the user expects to fail.
+ * @param expectFile The file of `--expect`, for which the missing lines are suggested.
  */
-export function driveReportText(
-  report: DriveReport,
-  expected: readonly string[],
-  replayOf: (folder: string) => string,
-  page: Page,
-): string {
-  const { scenarios } = report;
-  const failed = scenarios.filter(({ verdict }) => verdict === "failed");
-  const explained = [...Map.groupBy(failed, ({ failure }) => failure!.rules[0]).values()].map((
-    [first],
-  ) => first!);
-  const fixed = scenarios.filter(({ name, verdict }) =>
-    verdict === "passed" && expected.includes(name)
-  );
-  const kept = scenarios.filter((one) => !explained.includes(one)).flatMap(({ folder }) =>
-    folder ?? []
-  );
+export function driveReportText(report: DriveReport, page: Page, expectFile?: string): string {
+  const { scenarios, notRun } = report;
+  const kept = scenarios.flatMap(({ folder }) => folder ? `  ${folder}` : []);
   return [
-    ...explained.flatMap((one) => ["", ...failureLines(one, page, replayOf)]),
-    ...kept.length > 0
-      ? ["", `${explained.length > 0 ? "Other runs" : "Runs"} that are kept:`]
-      : [],
-    ...kept.map((folder) => `  ${folder}`),
-    ...knownLines(scenarios, page),
-    ...fixed.length > 0
-      ? ["", `Expected to fail, but passed: ${fixed.map(({ name }) => name)}`]
+    ...kept.length > 0 ? ["", "Runs that are kept:", ...kept] : [],
+    ...expectedLines(scenarios, page),
+    ...expectFile === undefined ? [] : linesToExpect(scenarios, expectFile),
+    ...notRun.length > 0
+      ? ["", `Stopped early: ${countOf(notRun.length, "scenario")} not run.`]
       : [],
     "",
     `${tableText(report, page)}\n${faultsText(report, page)}`,
   ].join("\n");
 }
 
-/** Formats the failures that the store has announced, by cause. */
-function knownLines(scenarios: readonly ReportedScenario[], page: Page): string[] {
-  const known = Map.groupBy(scenarios.filter((one) => one.knownCause), (one) => one.knownCause!);
-  return [...known].flatMap(([cause, all]) => [
-    "",
-    ...labelled("Expected", all.map(({ name }) => name).join(", "), page, "unsure"),
-    ...labelled("Cause", printable(cause), page),
-  ]);
+/** Formats the expected failures that happened, by cause, and those that did not. */
+function expectedLines(scenarios: readonly ScenarioResult[], page: Page): string[] {
+  const all = scenarios.flatMap(({ expected }) => expected ?? []);
+  const named = (some: typeof all) => some.map(({ scenario, rule }) => `${scenario}: ${rule}`);
+  const byCause = Map.groupBy(all.filter(({ happened }) => happened), ({ cause }) => cause);
+  const absent = all.filter(({ happened }) => !happened);
+  return [
+    ...[...byCause].flatMap(([cause, some]) => [
+      "",
+      ...labelled("Expected", named(some), page, "unsure"),
+      ...labelled("Cause", cause ? printable(cause) : [], page),
+    ]),
+    ...absent.length > 0 ? ["", "Expected to fail, but did not; either fixed or rare:"] : [],
+    ...named(absent).map((text) => `  ${text}`),
+  ];
+}
+
+function linesToExpect(scenarios: readonly ScenarioResult[], file: string): string[] {
+  const lines = scenarios.filter(({ verdict }) => verdict === "failed")
+    .map(({ name, failure }) => `  ${name} ${failure!.unexpected.join(" ")}`);
+  if (lines.length === 0) return [];
+  return ["", `Not expected. To accept a known bug, add its line to ${printable(file)}:`, ...lines];
 }
 
 /** A space at which a line is not wrapped. */
@@ -247,29 +279,40 @@ export function scenarioText({ name, mechanisms, summary, steps }: Scenario, pag
   ]);
 }
 
+function whyNoVerdict(mechanism: Mechanism, results: readonly ScenarioResult[]): string {
+  const own = SCENARIOS.filter(({ mechanisms }) => mechanisms.includes(mechanism));
+  return own.some((scenario) => results.some(({ name }) => name === scenario.name))
+    ? "its scenarios did not use it, or failed for another cause"
+    : "none of its scenarios has run";
+}
+
 /** The table of mechanism against verdict. */
-export function tableText({ store, mechanisms, scenarios }: DriveReport, { style }: Page): string {
+function tableText(report: DriveReport, { style }: Page): string {
+  const { store = "", consistency, mechanisms, scenarios } = report;
   const rows = mechanisms.map(({ name, verdict }) => {
     const own = testing(name, scenarios);
     const counts = BY_SEVERITY.flatMap((wanted) => {
       const { length } = own.filter(({ verdict }) => verdict === wanted);
       return length === 0 ? [] : `${length} ${wanted === "expected" ? "expected to fail" : wanted}`;
     });
-    const detail = counts.join(", ") || "no scenario has exercised it";
+    const detail = counts.join(", ") || whyNoVerdict(name, scenarios);
     return `  ${name.padEnd(14)}  ${verdictWord(verdict, style)}  ${style.faint(detail)}\n`;
   });
   const sum = (field: "runs" | "commits") => scenarios.reduce((all, one) => all + one[field], 0);
   const size = `${countOf(sum("runs"), "run")}, ${countOf(sum("commits"), "commit")}`;
-  return `${style.strong(printable(store))}  ${size}\n${rows.join("")}`;
+  return `${style.strong(printable(store))}  ${consistency}, ${size}\n${rows.join("")}`;
 }
 
 /** A scenario as a test case. The verdicts `failed` and `unknown` fail the test case. */
 export function testCaseOf(
-  scenario: ReportedScenario,
+  scenario: ScenarioResult,
   replayOf?: (folder: string) => string,
 ): TestCase {
   const { store: file, name, verdict, commits: checks, failure } = scenario;
-  const message = verdict === "passed" ? "" : `${verdict}: ${detailOf(scenario)}`;
+  const note = verdict === "passed" && scenario.expected
+    ? ", although it was expected to fail"
+    : "";
+  const message = `${verdict}: ${detailOf(scenario)}${note}`;
   const isFailure = verdict === "failed" || verdict === "unknown";
   return {
     file,
@@ -280,4 +323,17 @@ export function testCaseOf(
     type: failure ? "violated" : verdict === "passed" ? "holds" : "unknown",
     text: failure ? failureLines(scenario, PLAIN_PAGE, replayOf) : [message],
   };
+}
+
+/** A report as test cases: its scenarios, also those that did not run, and the adapter's error. */
+export function testCasesOf(report: DriveReport, replayOf: (folder: string) => string): TestCase[] {
+  const { store: file = "adapter", scenarios, notRun, error } = report;
+  const caseOf = (name: string, outcome: "skipped" | "error", text: string[]): TestCase => (
+    { file, name, outcome, type: "unknown", checks: 0, message: text[0]!, text }
+  );
+  return [
+    ...scenarios.map((one) => testCaseOf(one, replayOf)),
+    ...notRun.map((name) => caseOf(name, "skipped", ["not run: the suite stopped early"])),
+    ...error ? [caseOf("the adapter works", "error", error.split("\n").map(printable))] : [],
+  ];
 }

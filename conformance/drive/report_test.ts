@@ -1,28 +1,33 @@
-import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
+import { assert, assertEquals, assertMatch } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { PLAIN_PAGE } from "../cli/terminal.ts";
 import { diskStore } from "../testing/stores.ts";
+import { snapshotStore } from "../testing/weak_stores.ts";
 import { runScenarios } from "./jobs.ts";
 import { type Adapter, NEEDS_ROOT } from "./protocol/protocol.ts";
-import { driveReport, driveReportText, testCaseOf, withExpectation } from "./report.ts";
+import { driveReport, driveReportText, failureLines, testCaseOf } from "./report.ts";
 import { selectScenarios } from "./scenarios/select.ts";
 
 async function reportOn(adapter: Adapter, ...names: string[]) {
   const options = { seed: 1, seconds: 0 };
-  const { store, results } = await runScenarios(adapter, selectScenarios(names), options);
-  const report = driveReport(results.map((one) => withExpectation(one, [])), store, "drive mine");
+  const scenarios = selectScenarios(names);
+  const report = driveReport(
+    scenarios,
+    await runScenarios(adapter, scenarios, options),
+    "drive mine",
+  );
   const fault = (title: string) => report.faults.find(({ name }) => name === title);
-  return { report, fault, text: driveReportText(report, [], () => "", PLAIN_PAGE) };
+  return { report, fault, text: driveReportText(report, PLAIN_PAGE) };
 }
 
-describe("the report of `drive` says which faults happened, and why the others did not", () => {
-  it("the report counts each fault, and both directions of a one-way partition together", async () => {
+describe("the fault-injection report says which faults were injected, and why the others were not", () => {
+  it("the fault-injection report counts faults by type, with one-way partitions in either direction as one", async () => {
     const names = ["power-cut-under-load", "writer-cannot-send", "writer-cannot-receive"];
     const { text } = await reportOn(diskStore(), ...names);
     assertMatch(text, /^ {2}Faults +power cut 2, one-way partition 2$/m);
   });
 
-  it("the report gives the reason for each fault that was not tested", async () => {
+  it("the fault-injection report gives the reason for each type of fault that was not tested", async () => {
     const hello = { survivesPowerCuts: false, unavailable: { isolate: "needs nft" } };
     const { text } = await reportOn(diskStore({}, hello), "node-down", "power-cut-under-load");
     assertEquals(text.slice(text.indexOf("  Faults")).trimEnd().split("\n"), [
@@ -36,7 +41,7 @@ describe("the report of `drive` says which faults happened, and why the others d
     ]);
   });
 
-  it("the faults that need root share one line, with the command that would run them", async () => {
+  it("the fault-injection report lists faults that need root on one line, with the command to run them", async () => {
     const unavailable = { "cut-power": NEEDS_ROOT, "fill-disk": NEEDS_ROOT };
     const { "cut-power": _cut, "fill-disk": _fill, ...store } = diskStore({}, { unavailable });
     const { text } = await reportOn(store, "node-down");
@@ -45,7 +50,7 @@ describe("the report of `drive` says which faults happened, and why the others d
     ]);
   });
 
-  it("a power cut that the adapter does not confirm is never shown as passed", async () => {
+  it("a power-cut test is never reported as passed unless the database adapter confirms the power cut", async () => {
     const cases = [
       ["unsupported", "power-cut-after-creation"],
       ["unknown", "power-cut-after-creation"],
@@ -60,28 +65,68 @@ describe("the report of `drive` says which faults happened, and why the others d
   });
 });
 
-describe("the report of `drive` tells a failure that the store announces from a new one", () => {
-  const knownFailures = { "power-cut-after-mark": "It does not sync its marks." };
+it("a rule that a database violates without any fault is not blamed on its rewinds or clones", async () => {
+  const store = snapshotStore({ consistency: "serializable" });
+  const { report, text } = await reportOn(store, "concurrent-commits", "backtrack", "clones");
+  const failed = report.mechanisms.filter(({ verdict }) => verdict === "failed");
+  assertEquals(failed.map(({ name }) => name), ["ordered commit"]);
+  assertMatch(text, /backtrack +passed/);
+});
+
+describe("the fault-injection report distinguishes a database's known failures from new ones", () => {
+  const knownFailures = [
+    {
+      scenario: "power-cut-after-mark",
+      rule: "store-makes-progress",
+      cause: "It does not sync its marks.",
+    },
+  ];
   const store = () => diskStore({ unsynced: ["mark", "first-commit"] }, { knownFailures });
 
-  it("a known failure is shown with its cause, and neither passes nor fails the run", async () => {
+  it("a fault scenario listed as a known failure is reported as 'expected', with its cause", async () => {
     const { report, text } = await reportOn(store(), "power-cut-after-mark", "node-down");
     assertEquals(report.verdict, "expected");
-    assertMatch(text, /Expected +power-cut-after-mark\n +Cause +It does not sync its marks\./);
+    assertMatch(
+      text,
+      /Expected +power-cut-after-mark: store-makes-progress\n +Cause +It does not sync its marks\./,
+    );
     assertEquals(report.scenarios.map((one) => testCaseOf(one).outcome), ["passed", "skipped"]);
   });
 
-  it("another failure of the same store fails the run, and is shown with its schedule", async () => {
-    const { report, text } = await reportOn(
+  it("an unexpected failure fails a fault-injection run even if the database also has known failures", async () => {
+    const { report } = await reportOn(
       store(),
       "power-cut-after-mark",
       "power-cut-after-first-commit",
     );
     assertEquals(report.verdict, "failed");
-    assertStringIncludes(text, "clients 0; commit 1; cut-power all");
   });
 
-  it("the JSON report has the faults that happened, and the cause of a known failure", async () => {
+  it("a new failure marks the rules that are known to fail, and suggests a line for the others", async () => {
+    const knownFailures = [{ scenario: "concurrent-commits", rule: "writer-is-serializable" }];
+    const store = snapshotStore({ consistency: "serializable", knownFailures }, 50);
+    const { report } = await reportOn(store, "concurrent-commits");
+    const lines = failureLines(report.scenarios[0]!, PLAIN_PAGE);
+    assert(lines.includes("  Expected  writer-is-serializable"), lines.join("\n"));
+    assertMatch(
+      driveReportText(report, PLAIN_PAGE, "known.txt"),
+      /to known.txt:\n {2}concurrent-commits commit-is-never-lost\n/,
+    );
+  });
+
+  it("a known failure that does not happen is reported, and the run still passes", async () => {
+    const { report, text } = await reportOn(
+      diskStore({}, { knownFailures }),
+      "power-cut-after-mark",
+    );
+    assertEquals(report.verdict, "passed");
+    assertMatch(
+      text,
+      /Expected to fail, but did not.*\n +power-cut-after-mark: store-makes-progress/,
+    );
+  });
+
+  it("the JSON fault-injection report lists the injected faults, and the cause of a known failure", async () => {
     const { report } = await reportOn(store(), "power-cut-after-mark");
     const { faults, scenarios: [scenario] } = JSON.parse(JSON.stringify(report));
     assertEquals(faults.slice(0, 2), [
@@ -89,6 +134,6 @@ describe("the report of `drive` tells a failure that the store announces from a 
       { name: "power cut", count: 1 },
     ]);
     assertEquals(scenario.faults, { "cut-power": 1 });
-    assertEquals(scenario.knownCause, knownFailures["power-cut-after-mark"]);
+    assertEquals(scenario.expected, [{ ...knownFailures[0], happened: true }]);
   });
 });

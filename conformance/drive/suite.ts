@@ -7,8 +7,9 @@ import { mkdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { Random } from "../../checker/mod.ts";
 import type { FileReport } from "../check/report.ts";
-import { unknownName } from "../cli/command.ts";
+import { countOf } from "../cli/terminal.ts";
 import { temporaryFolder } from "../runtime/file_system.ts";
+import { mistakeIn } from "./expectations.ts";
 import type { StoreSource } from "./host_task.ts";
 import { testbedCommand } from "./launch.ts";
 import { ALONE, Crowd } from "./run/crowd.ts";
@@ -16,12 +17,13 @@ import type { Fault } from "./scenarios/faults.ts";
 import type { FileSystem } from "./testbed/disk.ts";
 import { Connection, type Store, type Target } from "./protocol/connection.ts";
 import { keepRun } from "./run/folder.ts";
-import { AdapterError } from "./protocol/protocol.ts";
+import { AdapterError, type ExpectedFailure } from "./protocol/protocol.ts";
 import { draw, schedulesOf } from "./scenarios/random.ts";
 import { type Plan, Run } from "./run/run.ts";
 import { type Mechanism, type Scenario, whySkipped } from "./scenarios/scenario.ts";
-import { SCENARIOS } from "./scenarios/select.ts";
 import { type Shrunk, shrunk } from "./shrink.ts";
+import { Tally } from "./tally.ts";
+import { blamed, type RunVerdict, testable, verdictOf } from "./verdict.ts";
 
 /** The default total duration of the random scenarios. Unit: seconds. */
 export const DEFAULT_SECONDS = 30;
@@ -30,6 +32,9 @@ export const DEFAULT_SECONDS = 30;
 const ATTEMPTS = 3;
 /** How many seeds a random scenario tries while its verdict is unknown. */
 const RANDOM_ATTEMPTS = 12;
+
+/** Of the verdicts on the runs of a scenario, the one that comes first here stands. */
+const PRECEDENCE: readonly RunVerdict["verdict"][] = ["passed", "skipped", "unknown"];
 
 /** How scenarios are run. */
 export interface SuiteOptions {
@@ -40,6 +45,8 @@ export interface SuiteOptions {
    * shrinking.
    */
   readonly shrinkSeconds?: number | undefined;
+  /** The failures that the user expects, besides the store's `knownFailures`. */
+  readonly expected?: readonly ExpectedFailure[] | undefined;
   /** True to leave the protocol events of an adapter unchecked. */
   readonly valuesOnly?: boolean | undefined;
   /** True to damage files. A store may react badly to that, so it is off by default. */
@@ -56,14 +63,23 @@ export interface SuiteOptions {
   readonly signal?: AbortSignal | undefined;
   /** Called before each run. */
   readonly onProgress?: (text: string) => void;
+  /** Called as soon as a run fails unexpectedly, and again if an error of the adapter ends its shrinking. */
+  readonly onFailure?: (result: ScenarioResult) => void;
+  /** Called before each run that shrinks or repeats a failure, with the shortest failure so far. */
+  readonly onShrinking?: (text: string) => void;
 }
 
 /** The run that failed a scenario. */
 export interface Failure extends Plan {
   /**
-   * The names of the violated rules: first those of the client history, then those of the protocol.
+   * The names of the violated rules: unexpected ones first, and otherwise those of the client
+   * history before those of the protocol.
    */
   readonly rules: readonly string[];
+  /** Those of the `rules` that are not expected in this scenario. */
+  readonly unexpected: readonly string[];
+  /** Those of the `rules` that were violated before any fault, action or new writer. */
+  readonly unprovoked: readonly string[];
   /** The verdicts on the history. */
   readonly values: FileReport;
   /** The verdicts on the protocol events, if the adapter passed them along. */
@@ -72,18 +88,24 @@ export interface Failure extends Plan {
   readonly shrunk?: Shrunk;
 }
 
+/** The rules that decide the verdict on a failure: the unexpected ones, or else all. */
+export function decisiveRules({ rules, unexpected }: Failure): readonly string[] {
+  return unexpected.length > 0 ? unexpected : rules;
+}
+
 /** The result of a scenario, as plain JSON. */
 export interface ScenarioResult {
   /** The name of the scenario. */
   readonly name: string;
   /** The name of the store. */
   readonly store: string;
-  /** The scenario's mechanisms. For a passed scenario, only those that a run exercised. */
+  /** The mechanisms that the verdict counts for. A pass or a failure needs a run that used them. */
   readonly mechanisms: readonly Mechanism[];
   /**
    * `unknown` if nothing committed, a step did not happen, or a required rule was not triggered.
+   * `expected` if rules were violated, and all of them were expected.
    */
-  readonly verdict: "passed" | "failed" | "unknown" | "skipped";
+  readonly verdict: RunVerdict["verdict"] | "failed" | "expected";
   /** Why the scenario is unknown or skipped. */
   readonly reason?: string;
   /** The number of runs that count towards the verdict. */
@@ -92,15 +114,16 @@ export interface ScenarioResult {
   readonly commits: number;
   /** How often each fault happened in the counted runs. */
   readonly faults: Readonly<Partial<Record<Fault, number>>>;
-  /** Why the store is known to fail the scenario, if it failed and says so. */
-  readonly knownCause?: string;
-  /** The failing run, if the scenario failed. */
+  /** The scenario's expected failures, unless it was skipped, and whether a run has shown each. */
+  readonly expected?: readonly (ExpectedFailure & { readonly happened: boolean })[];
+  /** The failing run, if the verdict is `failed` or `expected`. */
   readonly failure?: Failure;
   /** The folder in which the scenario's run is saved. */
   readonly folder?: string;
 }
 
-type RunVerdict = Pick<ScenarioResult, "verdict" | "reason">;
+/** The part of a result that describes a run with a violation. */
+type Failed = Pick<ScenarioResult, "mechanisms" | "folder"> & { readonly failure: Failure };
 
 /** What the suites that run side by side have in common. */
 interface Group {
@@ -109,6 +132,8 @@ interface Group {
   readonly target: Target;
   /** True once a failure has been shrunk. Later failures mostly have the same cause. */
   hasShrunk: boolean;
+  /** The seed of the first run in which the store has committed and read. */
+  workingSeed?: number;
 }
 
 /** An adapter under test. */
@@ -137,7 +162,8 @@ export class Suite implements AsyncDisposable {
     const target = isSource
       ? await testbedCommand(subject as StoreSource, options.fileSystem)
       : subject as Target;
-    const suite = await Suite.#connect({ crowd: new Crowd(), target, hasShrunk: false }, options);
+    const group = { crowd: new Crowd(), target, hasShrunk: false };
+    const suite = await Suite.#connect(group, options);
     if (!suite.#connection.can("start")) return suite;
     // The program must start again inside the testbed, where it can reach its nodes.
     await suite[Symbol.asyncDispose]();
@@ -155,11 +181,10 @@ export class Suite implements AsyncDisposable {
     try {
       const connection = await Connection.open(group.target, options.signal);
       if (!options.damageFiles) connection.withhold("damage", "off unless --damage-files is given");
-      const names = SCENARIOS.map(({ name }) => name);
-      const wrong = Object.keys(connection.store.knownFailures).find((one) => !names.includes(one));
-      if (wrong === undefined) return new Suite(connection, options, scratch, group);
+      const mistake = await mistakeIn(connection.store.knownFailures);
+      if (mistake === undefined) return new Suite(connection, options, scratch, group);
       await connection[Symbol.asyncDispose]();
-      throw new AdapterError(`in knownFailures, ${unknownName("scenario", wrong, names).message}`);
+      throw new AdapterError(`in knownFailures, ${mistake}`);
     } catch (error) {
       await scratch[Symbol.asyncDispose]();
       throw error;
@@ -184,7 +209,8 @@ export class Suite implements AsyncDisposable {
   }
 
   /**
-   * Runs a scenario.
+   * Runs a scenario until a run fails. It goes on after an expected failure, which could otherwise
+   * hide another one.
    *
    * @param how `seconds` is how long a random scenario draws new schedules; by default it stops at
    * its first conclusive run. `plan` replaces the plans of the scenario, to replay a run.
@@ -196,40 +222,51 @@ export class Suite implements AsyncDisposable {
   ): Promise<ScenarioResult> {
     const { seconds = 0, plan } = how;
     const { name, mechanisms } = scenario;
-    const faults: Partial<Record<Fault, number>> = {};
-    const result = { name, store: this.store.name, mechanisms, runs: 0, commits: 0, faults };
+    const { store } = this;
+    const expected = [...this.#options.expected ?? [], ...store.knownFailures];
+    const tally = new Tally(name, store.name, expected);
     const reason = this.whySkipped(scenario);
-    if (reason !== undefined) return { ...result, verdict: "skipped", reason };
+    if (reason !== undefined) return { ...tally.totals, mechanisms, verdict: "skipped", reason };
+    const label = plan ? `${name}-replay` : name;
     let last: Run | undefined;
     let best: RunVerdict | undefined;
-    const tested = new Set<Mechanism>();
-    const label = plan ? `${name}-replay` : name;
-    for (const one of plan ? [plan] : this.#plans(scenario, seconds, () => best?.verdict)) {
-      this.#options.onProgress?.(scenario.steps ? name : `${name}, run ${result.runs + 1}`);
+    let excused: Failed | undefined;
+    const isOpen = () => best?.verdict === "unknown" && excused === undefined;
+    for (const one of plan ? [plan] : this.#plans(scenario, seconds, isOpen)) {
+      this.#options.onProgress?.(scenario.steps ? name : `${name}, run ${tally.totals.runs + 1}`);
       last = await this.#run(scenario, one);
-      const ofRun = verdictOf(scenario, last);
-      if (ofRun.verdict === "passed" || ofRun.verdict === "failed") {
-        result.runs++;
-        result.commits += last.commits;
-        for (const [fault, count] of last.faults) faults[fault] = (faults[fault] ?? 0) + count;
+      await this.#assertUsable(scenario, last);
+      if (last.violated.length > 0) {
+        tally.add(last);
+        if (tally.unexpectedIn(last).length > 0) {
+          return await this.#fail(scenario, last, label, tally);
+        }
+        excused ??= await this.#failed(scenario, last, `${label}-${one.seed}`, tally);
+        continue;
       }
-      if (ofRun.verdict === "failed") {
-        return { ...result, ...await this.#fail(scenario, last, label) };
-      }
-      if (ofRun.verdict === "passed") last.exercised.forEach((one) => tested.add(one));
-      if (best?.verdict !== "passed") best = ofRun;
+      const ofRun = verdictOf(scenario, last, store);
+      if (ofRun.verdict === "passed") tally.add(last);
+      const rank = ({ verdict }: RunVerdict) => PRECEDENCE.indexOf(verdict);
+      if (best === undefined || rank(ofRun) <= rank(best)) best = ofRun;
     }
-    if (best!.verdict === "passed") result.mechanisms = mechanisms.filter((one) => tested.has(one));
+    if (excused) return { ...tally.totals, ...tally.expectations, ...excused, verdict: "expected" };
+    const isPassed = best!.verdict === "passed";
     const folder = this.#options.keep &&
       await this.#keep(scenario, last!, `${label}-${last!.plan.seed}`);
-    return { ...result, ...best!, ...folder && { folder } };
+    return {
+      ...tally.totals,
+      mechanisms: testable(scenario, store).filter((one) => !isPassed || tally.exercised.has(one)),
+      ...best!,
+      ...isPassed && tally.expectations,
+      ...folder && { folder },
+    };
   }
 
-  /** Yields the plans of a scenario, and further plans while its verdict is unknown. */
+  /** Yields the plans of a scenario, and further plans while `isUndecided`. */
   *#plans(
     scenario: Scenario,
     seconds: number,
-    verdict: () => RunVerdict["verdict"] | undefined,
+    isUndecided: () => boolean,
   ): Iterable<Plan> {
     const { seed: first } = this.#options;
     const { steps } = scenario;
@@ -238,27 +275,49 @@ export class Suite implements AsyncDisposable {
     const seeds = new Random(first);
     const deadline = performance.now() + (steps ? 0 : seconds * 1000);
     const attempts = steps ? ATTEMPTS : RANDOM_ATTEMPTS;
-    const isOpen = (runs: number) => runs < (verdict() === "unknown" ? attempts : 0);
+    const isOpen = (runs: number) => runs < (isUndecided() ? attempts : 0);
     for (let runs = 0; runs < least || isOpen(runs) || performance.now() < deadline; runs++) {
       const seed = steps ? first + 1000 * runs : Math.floor(seeds.fraction() * 2 ** 31);
       yield { seed, steps: steps ?? draw(schedules as Parameters<typeof draw>[0], seed) };
     }
   }
 
+  /**
+   * Tells a broken adapter from a failure of the store. A violation in a run without both a commit and
+   * a read is followed by a trial without faults, unless that run was one. The trial has a run of its
+   * own, because a commit after each `reset` could hide a missing sync.
+   *
+   * @throws {AdapterError} If the store does not commit or does not read after `reset`.
+   */
+  async #assertUsable(scenario: Scenario, run: Run): Promise<void> {
+    if (run.hasWorked) this.#group.workingSeed ??= run.plan.seed;
+    if (run.hasWorked || run.violated.length === 0) return;
+    const { workingSeed } = this.#group;
+    const isTrial = workingSeed === undefined && run.history.every(({ f }) => f === "txn");
+    const plan = { seed: workingSeed ?? run.plan.seed, steps: ["commit 1"] };
+    const trial = isTrial ? run : await this.#execute(scenario, plan, `${this.#runs}-trial`);
+    if (trial.hasWorked) return;
+    const kind = trial.answers.works("append") ? "read" : "append";
+    const what = kind === "read" ? "answered no read" : "committed no transaction";
+    const error = this.#connection.error(
+      `${what} in ${this.store.recoverySeconds} s after reset
+` +
+        `  its last error: ${trial.answers.errorOf(kind) ?? "none"}`,
+    );
+    throw await this.#keepUnfinished(scenario, trial, error);
+  }
+
+  /** Saves a run that an error has ended, and returns the error with the scenario and the folder. */
+  async #keepUnfinished(scenario: Scenario, run: Run, error: AdapterError): Promise<AdapterError> {
+    const folder = await this.#keep(scenario, run, `${scenario.name}-${run.plan.seed}-unfinished`);
+    const kept = folder ? `\n  the history so far is in ${folder}` : "";
+    return new AdapterError(`in ${scenario.name}, ${error.message}${kept}`);
+  }
+
   async #run(scenario: Scenario, plan: Plan): Promise<Run> {
     this.#runs++;
-    const run = new Run(plan, join(this.#scratch.path, `${this.#runs}`));
-    await mkdir(run.logs);
     try {
-      // Load on the machine does not slow down virtual time.
-      using seat = this.#connection.can("tick") ? ALONE : await this.#group.crowd.enter();
-      await run.execute(this.#connection, !this.#options.valuesOnly, seat);
-      return run;
-    } catch (error) {
-      if (!(error instanceof AdapterError)) throw error;
-      const folder = await this.#keep(scenario, run, `${scenario.name}-${plan.seed}-unfinished`);
-      const kept = folder ? `\n  the history so far is in ${folder}` : "";
-      throw new AdapterError(`in ${scenario.name}, ${error.message}${kept}`);
+      return await this.#execute(scenario, plan, `${this.#runs}`);
     } finally {
       // Remove the previous run's logs, which the store closed at this run's reset.
       const previous = join(this.#scratch.path, `${this.#runs - 1}`);
@@ -266,43 +325,86 @@ export class Suite implements AsyncDisposable {
     }
   }
 
-  /** Saves a failed run. The suite's first failure is also shrunk, if `shrinkSeconds` is set. */
-  async #fail(scenario: Scenario, first: Run, label: string) {
-    const { shrinkSeconds } = this.#options;
-    const keep = (run: Run) => this.#keep(scenario, run, `${label}-${first.plan.seed}`);
-    const folder = await keep(first);
-    let run = first;
+  /** @param logs The name of a new folder for the logs of the store. */
+  async #execute(scenario: Scenario, plan: Plan, logs: string): Promise<Run> {
+    const run = new Run(plan, join(this.#scratch.path, logs));
+    await mkdir(run.logs);
+    try {
+      // Load on the machine does not slow down virtual time.
+      using seat = this.#connection.can("tick") ? ALONE : await this.#group.crowd.enter();
+      await run.execute(this.#connection, !this.#options.valuesOnly, seat);
+      return run;
+    } catch (error) {
+      throw error instanceof AdapterError
+        ? await this.#keepUnfinished(scenario, run, error)
+        : error;
+    }
+  }
+
+  /** Saves a run with a violation, and describes it. */
+  async #failed(scenario: Scenario, run: Run, label: string, tally: Tally): Promise<Failed> {
+    const folder = await this.#keep(scenario, run, label);
+    const unexpected = tally.unexpectedIn(run);
+    const rules = [...new Set([...unexpected, ...run.violated.map(({ id }) => id)])];
+    const failure = {
+      ...run.plan,
+      rules,
+      unexpected,
+      unprovoked: rules.filter((rule) => run.suspects.get(rule)!.length === 0),
+      values: run.values!,
+      ...run.protocol && { protocol: run.protocol.report },
+    };
+    const mechanisms = blamed(scenario, run, decisiveRules(failure), false);
+    return { mechanisms, failure, ...folder && { folder } };
+  }
+
+  /** Reports an unexpected failure. The suite's first one is also shrunk, if `shrinkSeconds` is set. */
+  async #fail(
+    scenario: Scenario,
+    first: Run,
+    label: string,
+    tally: Tally,
+  ): Promise<ScenarioResult> {
+    const { shrinkSeconds: seconds, onFailure, onShrinking } = this.#options;
+    const describe = async (run: Run) => ({
+      ...tally.totals,
+      verdict: "failed" as const,
+      ...await this.#failed(scenario, run, `${label}-${first.plan.seed}`, tally),
+    });
+    let shortest = first;
+    let result = await describe(first);
+    onFailure?.(result);
+    if (seconds === undefined || this.#group.hasShrunk) return result;
+    this.#group.hasShrunk = true;
+    const [rule] = result.failure.rules;
+    let tries = 0;
     const failsAgain = async (plan: Plan, isKept: boolean) => {
-      this.#options.onProgress?.(`${scenario.name} failed; trying ${plan.steps.length} steps`);
+      tries++;
+      const size = `${shortest.plan.steps.length} of ${countOf(first.plan.steps.length, "step")}`;
+      onShrinking?.(`shrinking ${scenario.name}: ${size} left, run ${tries}`);
       const again = await this.#run(scenario, plan);
-      if (again.violated[0]?.id !== first.violated[0]!.id) return false;
+      if (tally.unexpectedIn(again)[0] !== rule) return false;
       if (isKept) {
-        run = again;
-        await keep(run);
+        shortest = again;
+        result = await describe(again);
       }
       return true;
     };
-    const limits = { isVirtual: this.#connection.can("tick"), seconds: shrinkSeconds! };
-    const knownCause = this.store.knownFailures[scenario.name];
-    const isShrunk = shrinkSeconds !== undefined && !this.#group.hasShrunk && !knownCause;
-    this.#group.hasShrunk ||= isShrunk;
-    const outcome = isShrunk && await shrunk(first.plan, failsAgain, limits).catch((error) => {
+    const limits = { isVirtual: this.#connection.can("tick"), seconds };
+    const outcome = await shrunk(first.plan, failsAgain, limits).catch((error) => {
       if (!(error instanceof AdapterError)) throw error;
-      const found = `${scenario.name} had violated ${first.violated[0]!.id} before that`;
-      throw new AdapterError(`${error.message}\n  ${found}${folder ? `: see ${folder}` : ""}`);
+      // The saved run may be shorter by now than the one that was reported.
+      onFailure?.(result);
+      throw new AdapterError(
+        `${error.message}\n  ${scenario.name} had violated ${rule} before that`,
+      );
     });
-    const failure: Failure = {
-      ...run.plan,
-      rules: run.violated.map(({ id }) => id),
-      values: run.values!,
-      ...run.protocol && { protocol: run.protocol.report },
-      ...outcome && { shrunk: outcome },
-    };
+    const isShrunk = outcome.isMinimal || shortest !== first;
+    const failure = { ...result.failure, shrunk: outcome };
     return {
-      verdict: "failed" as const,
+      ...result,
+      mechanisms: blamed(scenario, shortest, failure.unexpected, isShrunk),
       failure,
-      ...knownCause && { knownCause },
-      ...folder && { folder },
     };
   }
 
@@ -311,33 +413,12 @@ export class Suite implements AsyncDisposable {
     if (out === undefined) return undefined;
     const { store, stderr } = this.#connection;
     const folder = join(out, `${store.name.replace(/\W+/g, "-").slice(0, 40)}-${label}`);
-    await keepRun(folder, run, { scenario: name, stderr, replay: replayOf?.(folder) });
+    await keepRun(folder, run, {
+      scenario: name,
+      consistency: store.consistency,
+      stderr,
+      replay: replayOf?.(folder),
+    });
     return folder;
   }
-}
-
-/**
- * Decides a run's verdict. To pass, a named scenario must take all its steps, and a random scenario
- * must exercise its mechanism and have one of its faults.
- */
-function verdictOf({ steps, faults, mechanisms: [own], triggers }: Scenario, run: Run): RunVerdict {
-  if (run.violated.length > 0) return { verdict: "failed" };
-  const miss = run.misses.find(({ isUnsupported }) => isUnsupported) ?? run.misses[0];
-  if (steps && miss !== undefined) {
-    const reason = `"${miss.step}" did not happen: ${miss.reason}`;
-    return { verdict: miss.isUnsupported ? "skipped" : "unknown", reason };
-  }
-  if (!steps && !run.exercised.includes(own!)) {
-    return { verdict: "unknown", reason: `no run has exercised ${own}` };
-  }
-  if (faults && !faults.some((fault) => run.faults.has(fault))) {
-    return { verdict: "unknown", reason: "none of its faults has happened" };
-  }
-  if (run.commits === 0) return { verdict: "unknown", reason: "nothing was committed" };
-  const idle = run.values!.invariants.find(({ id, verdict }) =>
-    verdict !== "holds" && (id === triggers || id === "commit-is-never-lost")
-  );
-  return idle
-    ? { verdict: "unknown", reason: `no read triggered ${idle.id}` }
-    : { verdict: "passed" };
 }

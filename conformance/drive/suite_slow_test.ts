@@ -11,7 +11,7 @@ import { selectScenarios } from "./scenarios/select.ts";
 import { Suite } from "./suite.ts";
 
 describe("the fault injector `drive` passes a correct simulated cluster, and catches planted bugs", () => {
-  it("the simulated cluster passes every named scenario that applies, and skips backtrack-forward", async () => {
+  it("the simulated cluster passes every scripted fault scenario that it supports", async () => {
     await using suite = await Suite.open(open({}), { seed: 1 });
     for (const scenario of NAMED.filter((one) => !suite.whySkipped(one))) {
       const { verdict } = await suite.test(scenario, { plan: { seed: 1, steps: scenario.steps! } });
@@ -43,7 +43,7 @@ describe("the fault injector `drive` passes a correct simulated cluster, and cat
     }
   });
 
-  it("a power cut on all nodes of the simulated cluster also kills its writer", async () => {
+  it("cutting the power of all storage nodes in the simulated cluster also kills its writer instance", async () => {
     const { exercised } = await runOf(open({}), "commit 2; cut-power all");
     assert(exercised.includes("failover"));
   });
@@ -55,7 +55,7 @@ describe("the fault injector `drive` passes a correct simulated cluster, and cat
     assertEquals(verdict, "passed");
   });
 
-  it("every request that `drive` sends to an adapter matches the protocol's JSON Schema", async () => {
+  it("every request that the fault injector sends to a database adapter matches the JSON Schema", async () => {
     const isLine = new Ajv({ strict: false }).compile(schema);
     const seen = new Set<string>();
     const spied = Object.entries(open({})).map(([op, handler]) => [op, (fields: object) => {
@@ -71,22 +71,22 @@ describe("the fault injector `drive` passes a correct simulated cluster, and cat
     assert(seen.size >= 13 && !isLine({ id: 1, op: "crash" }), [...seen].join());
   });
 
-  it("`drive` shrinks a failing schedule, names the violated rule, and replays the same history", async () => {
+  it("the fault injector minimizes a failing fault sequence, names the broken rule, and replays it exactly", async () => {
     await using out = await temporaryFolder();
     const options = { seed: 1, out: out.path, shrinkSeconds: 0 };
-    await using suite = await Suite.open(open({ misconfig: "backtrack-cuts-nothing" }), options);
-    const [scenario] = selectScenarios(["backtrack-to-a-mark"]);
+    await using suite = await Suite.open(open({ misconfig: "fire-and-forget" }), options);
+    const [scenario] = selectScenarios(["writer-crashes"]);
     const { failure, folder } = await suite.test(scenario!);
     const history = () => Deno.readTextFileSync(`${folder}/history.jsonl`);
     const first = history();
-    assertEquals(failure!.rules[0], "backtrack-restores-mark");
+    assertEquals(failure!.rules[0], "commit-is-never-lost");
     assertEquals(failure!.protocol?.verdict, "violated");
     assert(failure!.shrunk?.isMinimal && failure!.steps.length < scenario!.steps!.length);
     const again = await suite.test(scenario!, { plan: failure! });
     assertEquals(Deno.readTextFileSync(`${again.folder}/history.jsonl`), first);
   });
 
-  it("`drive` catches three injected bugs with the scenario and rule recorded in catches.json", async () => {
+  it("the fault injector catches three planted bugs, each with the scenario and rule on record for it", async () => {
     for (const misconfig of ["fire-and-forget", "ack-at-three", "backtrack-cuts-nothing"]) {
       const { scenario, rule } = CATCHES[misconfig]!;
       const { failure } = await resultOf(open({ misconfig }), scenario!, { valuesOnly: true });

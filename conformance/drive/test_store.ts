@@ -4,7 +4,8 @@
  * @module
  */
 import { isStoreDefinition, type StoreDefinition } from "./testbed/store.ts";
-import type { Adapter } from "./protocol/protocol.ts";
+import { type Adapter, AdapterError, type ExpectedFailure } from "./protocol/protocol.ts";
+import type { ScenarioResult } from "./suite.ts";
 
 /** How a store is tested. */
 export interface DriveOptions {
@@ -14,8 +15,8 @@ export interface DriveOptions {
   readonly seconds?: number;
   /** The seed of the workload and of the random schedules. Default: 1. */
   readonly seed?: number;
-  /** The scenarios that may fail. */
-  readonly expectedFailures?: readonly string[];
+  /** The rules that scenarios may violate, besides the store's `knownFailures`. */
+  readonly expectedFailures?: readonly ExpectedFailure[];
   /** The folder in which failed runs are kept. Default: `counterexamples`. */
   readonly out?: string;
   /** The file system of the testbed's disks. Default: `ext4`. */
@@ -26,22 +27,21 @@ export interface DriveOptions {
 
 /** One scenario as a step of a test: `await t.step(step)`. */
 export interface ScenarioStep {
-  /** The name of the scenario, and why it is skipped if it is. */
+  /** The name of the scenario, and why it is ignored if it is. */
   readonly name: string;
-  /** True if the adapter lacks what the scenario needs. */
+  /** True if the scenario does not apply to the store, or has failed as expected. */
   readonly ignore: boolean;
-  /**
-   * Starts the adapter, runs the scenario and stops the adapter. Throws if the verdict is unknown,
-   * or if the scenario fails and is not among `expectedFailures`.
-   */
+  /** Throws if the scenario has failed, or its verdict is unknown. */
   readonly fn: () => Promise<void>;
 }
 
 /**
- * Asks an adapter what it can do, and gives a step for each scenario.
+ * Runs the scenarios, and gives a step with the result of each. Only a run can show that a scenario
+ * does not apply, and a test runner must know that before the step begins. Failures are also printed
+ * as they happen. If an error of the adapter ends the suite, a last step throws it.
  *
  * @param adapter A store from `defineStore`, a function that makes an adapter, or a program with its arguments.
- * @throws {Error} If the adapter does not start, a scenario name is unknown, or none applies.
+ * @throws {Error} If the adapter does not start, a name is unknown, or none applies.
  */
 export async function scenarioSteps(
   adapter: StoreDefinition | (() => Adapter | Promise<Adapter>) | readonly string[],
@@ -49,32 +49,46 @@ export async function scenarioSteps(
 ): Promise<ScenarioStep[]> {
   // A store's file imports this module with `defineStore`, at every start of an embedded store.
   const { sourceOf } = await import("./launch.ts");
-  const { testCaseOf, withExpectation } = await import("./report.ts");
-  const { secondsOfEach, selectScenarios } = await import("./scenarios/select.ts");
-  const { DEFAULT_SECONDS, Suite } = await import("./suite.ts");
-  const { seconds = DEFAULT_SECONDS, seed = 1, out = "counterexamples", damageFiles } = options;
+  const { mistakeIn } = await import("./expectations.ts");
+  const { runScenarios } = await import("./jobs.ts");
+  const { testCaseOf } = await import("./report.ts");
+  const { selectScenarios } = await import("./scenarios/select.ts");
+  const { DEFAULT_SECONDS } = await import("./suite.ts");
+  const { seconds = DEFAULT_SECONDS, expectedFailures: expected = [] } = options;
   const scenarios = selectScenarios(options.only);
-  const expected = selectScenarios(options.expectedFailures ?? []).map(({ name }) => name);
-  const how = { seed, out, damageFiles, fileSystem: options.disk, shrinkSeconds: seconds };
+  const mistake = await mistakeIn(expected);
+  if (mistake !== undefined) throw new Error(`In expectedFailures, ${mistake}`);
   const subject = isStoreDefinition(adapter) ? await sourceOf(adapter) : adapter;
-  const open = async () =>
-    Suite.open(typeof subject === "function" ? await subject() : subject, how);
-  await using first = await open();
-  const each = secondsOfEach(scenarios.filter((one) => !first.whySkipped(one)), seconds);
-  const steps = scenarios.map((scenario): ScenarioStep => {
-    const reason = first.whySkipped(scenario);
-    const fn = async () => {
-      await using suite = await open();
-      const result = withExpectation(await suite.test(scenario, { seconds: each }), expected);
-      const { outcome, message, text } = testCaseOf(result);
-      if (outcome === "passed") return;
-      if (outcome === "failed") throw new Error(text.join("\n"));
-      console.warn(
-        `${scenario.name} ${message}${result.knownCause ? `: ${result.knownCause}` : ""}`,
-      );
-    };
-    return { name: reason ? `${scenario.name}: ${reason}` : scenario.name, ignore: !!reason, fn };
+  const results = new Map<string, ScenarioResult>();
+  let hasStarted = false;
+  let adapterError: AdapterError | undefined;
+  await runScenarios(typeof subject === "function" ? await subject() : subject, scenarios, {
+    seconds,
+    expected,
+    seed: options.seed ?? 1,
+    out: options.out ?? "counterexamples",
+    damageFiles: options.damageFiles,
+    fileSystem: options.disk,
+    shrinkSeconds: seconds,
+    onStart: () => hasStarted = true,
+    onFailure: ({ name, failure }) => console.error(`${name} violates ${failure!.rules[0]}`),
+    onResult: (result) => results.set(result.name, result),
+  }).catch((error) => {
+    if (!hasStarted || !(error instanceof AdapterError)) throw error;
+    adapterError = error;
   });
-  if (steps.every(({ ignore }) => ignore)) throw new Error("No scenario applies to this adapter");
-  return steps;
+  if (scenarios.every(({ name }) => results.get(name)?.verdict === "skipped")) {
+    throw new Error("No scenario applies to this adapter");
+  }
+  const steps = scenarios.flatMap(({ name }) => results.get(name) ?? []).map((result) => {
+    const { name, outcome, message, text } = testCaseOf(result);
+    const hasNote = outcome === "skipped" || outcome === "passed" && result.expected !== undefined;
+    const error = outcome === "failed" ? new Error(text.join("\n")) : undefined;
+    return stepOf(hasNote ? `${name} (${message})` : name, outcome === "skipped", error);
+  });
+  return adapterError ? [...steps, stepOf("the adapter works", false, adapterError)] : steps;
+}
+
+function stepOf(name: string, ignore: boolean, error: Error | undefined): ScenarioStep {
+  return { name, ignore, fn: () => error ? Promise.reject(error) : Promise.resolve() };
 }

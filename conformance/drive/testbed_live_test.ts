@@ -60,12 +60,12 @@ for (const fileSystem of ["ext4", "xfs"] as const) {
   });
 }
 
-Deno.test("a power cut waits for a file that is still open on the node's disk", async () => {
+Deno.test("a simulated power cut waits for a file that is still open on the node's disk to be closed", async () => {
   await using bed = await openProbe(await testbedCommand(await sourceOf(lingering)));
   await bed.ask("cut-power", { node: "n1" });
 });
 
-Deno.test("a partition of the testbed drops exactly the packets in the directions that it names", async () => {
+Deno.test("an injected network partition drops packets only in the requested directions", async () => {
   await using bed = await openProbe(await probeCommand());
   for (
     const [peers, direction, heard] of [
@@ -82,7 +82,7 @@ Deno.test("a partition of the testbed drops exactly the packets in the direction
   }
 });
 
-Deno.test("a store on the testbed is `nobody` and cannot tune the kernel, with namespaces or without", async () => {
+Deno.test("a database under test runs as user `nobody` and cannot change kernel settings", async () => {
   const command = await probeCommand();
   const plain = command.slice(command.indexOf(Deno.execPath()))
     .map((word) => word.replace('"isolation":"root"', '"isolation":"none"'));
@@ -97,7 +97,7 @@ Deno.test("a store on the testbed is `nobody` and cannot tune the kernel, with n
   }
 });
 
-Deno.test("the shutdown guard rejects what the kernel says about an ordinary folder", () =>
+Deno.test("the safety check before a simulated power cut rejects a real folder on which no disk is mounted", () =>
   inTempFolder((home) => {
     const own = {
       home,
@@ -111,16 +111,16 @@ Deno.test("the shutdown guard rejects what the kernel says about an ordinary fol
     closeSync(folder);
   }));
 
-Deno.test("a store that verifies its files survives damaged ones, also in a user's own test", async (t) => {
+Deno.test("a store that checks its files for corruption passes the corruption scenarios in a user's own test", async (t) => {
   await using out = await emptyTempFolder();
   const only = ["damaged-follower", "damaged-node-returns-first"];
   for (const step of await scenarioSteps(checked, { only, damageFiles: true, out: out.folder })) {
     assert(!step.ignore, step.name);
-    await t.step({ ...step, name: `a store that verifies its files passes ${step.name}` });
+    await t.step({ ...step, name: `a store that detects corrupted files passes ${step.name}` });
   }
 });
 
-Deno.test("a store that serves a damaged file is caught, but only if damage is asked for", async () => {
+Deno.test("a store that serves corrupted data is caught, but only if the user turns on file corruption", async () => {
   const verdictWith = async (damageFiles: boolean) =>
     (await resultsOf(await sourceOf(unchecked), ["damaged-node-returns-first"], { damageFiles }))[
       0
@@ -129,7 +129,7 @@ Deno.test("a store that serves a damaged file is caught, but only if damage is a
   assertEquals([await verdictWith(false), await verdictWith(true)], ["skipped", "failed"]);
 });
 
-Deno.test("`drive` exits with 3 if a node does not start, and shows its command and its log", () =>
+Deno.test("the fault injector exits with 3 if a database node does not start, and shows its command and log", () =>
   inTempFolder(async (folder) => {
     const probes = new URL("testbed/testing/probe.ts", import.meta.url);
     Deno.writeTextFileSync(`${folder}/store.ts`, `export { unstartable } from "${probes}";`);
@@ -164,7 +164,7 @@ for (const victim of ["`drive`", "`drive` and its testbed"]) {
   });
 }
 
-Deno.test("the testbed ends after SIGKILL of `drive` even if the store's client is blocked", async () => {
+Deno.test("the test environment shuts down after SIGKILL of the fault injector, even if a client is blocked", async () => {
   await using temp = await emptyTempFolder();
   const probes = new URL("testbed/testing/probe.ts", import.meta.url);
   Deno.writeTextFileSync(`${temp.folder}/store.ts`, `export { blocking } from "${probes}";`);
@@ -182,7 +182,7 @@ const AS_USER = `cd "$0"; chmod 777 .; mkdir clone cache; touch deno
   exec setpriv --reuid=65534 --regid=65534 --clear-groups \\
     env HOME="$0" TMPDIR="$0" DENO_DIR="$0/cache" ./deno run -A clone/conformance/cli.ts "$@"`;
 
-Deno.test("as an ordinary user, etcd passes crashes and partitions, and power cuts are skipped", () =>
+Deno.test("without root, etcd passes the crash and partition scenarios, and power cuts are skipped", () =>
   inTempFolder(async (folder) => {
     const { denoDir } = JSON.parse((await runToEnd(Deno.execPath(), ["info", "--json"])).stdout);
     const places = { CLONE: fileURLToPath(ROOT), DENO: Deno.execPath(), CACHE: denoDir };

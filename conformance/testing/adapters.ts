@@ -42,10 +42,10 @@ export async function assertPasses(
   const all = await resultsOf(subject, only);
   const results = all.filter(({ verdict }) => only !== undefined || verdict !== "skipped");
   assert(results.length > 0, "every scenario is skipped");
-  for (const { name, store, verdict, reason, failure, knownCause } of results) {
+  for (const { name, store, verdict, reason, failure } of results) {
     await t.step(`${store} has no unexpected failure in the fault scenario ${name}`, () => {
       const why = failure?.values.invariants.flatMap(({ violation }) => violation ?? []);
-      if (!knownCause) assertEquals(verdict, "passed", reason ?? JSON.stringify(why));
+      if (verdict !== "expected") assertEquals(verdict, "passed", reason ?? JSON.stringify(why));
     });
   }
 }

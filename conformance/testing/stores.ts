@@ -23,7 +23,8 @@ const THREE_NODES = {
 /** The list of each key. A list is replaced, and never changed. */
 type Lists = Map<number, readonly number[]>;
 
-function applied(operations: readonly ListOperation[], lists: Lists): Reply {
+/** Runs operations on some lists. */
+export function applied(operations: readonly ListOperation[], lists: Lists): Reply {
   const reads = operations.flatMap(([kind, key, value]) => {
     if (kind === "append") lists.set(key, [...lists.get(key) ?? [], value]);
     return kind === "read" ? [lists.get(key) ?? []] : [];

@@ -6,6 +6,7 @@
  */
 import { Ajv, type ValidateFunction } from "ajv";
 import { setImmediate as yieldToEvents } from "node:timers/promises";
+import { stripVTControlCharacters as withoutColours } from "node:util";
 import { Interrupted, sleep } from "../../runtime/processes.ts";
 import schema from "./adapter.schema.json" with { type: "json" };
 import {
@@ -144,7 +145,7 @@ export class Connection implements AsyncDisposable {
 
   /** The adapter's recent output on standard error. */
   get stderr(): string {
-    return this.#transport.stderr();
+    return withoutColours(this.#transport.stderr());
   }
 
   /** Sends a request. `onReply` is called inside a later {@link wait}. */
@@ -229,7 +230,8 @@ export class Connection implements AsyncDisposable {
 
   #onFault(message: string, line?: string): void {
     const shown = line?.slice(0, LINE_SHOWN).concat(line.length > LINE_SHOWN ? "..." : "");
-    this.#fault ??= shown === undefined ? message : `${message}\n    ${shown || "(empty line)"}`;
+    const quote = shown === undefined ? "" : `\n    ${shown || "(empty line)"}`;
+    this.#fault ??= withoutColours(message + quote);
     this.#wake?.();
   }
 
@@ -239,7 +241,9 @@ export class Connection implements AsyncDisposable {
     const mistake = mistakeIn(reply, pending?.request);
     if (mistake !== undefined) return this.#onFault(mistake, line ?? `${JSON.stringify(reply)}`);
     this.#pending.delete(id);
-    this.#inbox.push(() => pending!.onReply(reply as Reply));
+    const valid = reply as Reply;
+    const plain = valid.error ? { ...valid, error: withoutColours(valid.error) } : valid;
+    this.#inbox.push(() => pending!.onReply(plain));
     this.#wake?.();
   }
 }

@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { DEFAULT_LEVEL, type Level } from "../../../spec/history/levels.ts";
 
 /** How many nodes fail together: none, any one, any availability zone (AZ), or an AZ and a node. */
 export type Tolerance = "none" | "node" | "az" | "az+1";
@@ -16,12 +17,24 @@ export interface StorageNode {
   readonly az: string;
 }
 
+/** A rule that a scenario may violate without failing the suite. Any other rule still fails it. */
+export interface ExpectedFailure {
+  /** The name of the scenario, such as `sync-fails`. */
+  readonly scenario: string;
+  /** The name of the rule, such as `commit-is-never-lost`. */
+  readonly rule: string;
+  /** Why the store violates the rule. The report shows it. */
+  readonly cause?: string;
+}
+
 /** What a store says about itself. */
 export interface Hello {
   /** The name of the store, for reports. */
   readonly name: string;
-  /** The nodes that hold data. */
+  /** The nodes that hold data. Instances without data are not listed; `writer` names them. */
   readonly nodes: readonly StorageNode[];
+  /** Where writers hold no data: how many instances can be the writer. Default: 1. */
+  readonly instances?: number;
   /** The optional requests that the adapter answers. Default for an object: its methods. */
   readonly capabilities?: readonly string[];
   /**
@@ -29,10 +42,12 @@ export interface Hello {
    * `wiped` disks.
    */
   readonly tolerates: { readonly down: Tolerance; readonly wiped: Tolerance };
+  /** The consistency level of transactions on the writer. Default: `strict-serializable`. */
+  readonly consistency?: Level;
   /** False if the store does not claim to keep its commits through a power cut. Default: true. */
   readonly survivesPowerCuts?: boolean;
-  /** The scenarios that the store is known to fail, each with the cause. They do not fail the suite. */
-  readonly knownFailures?: Readonly<Record<string, string>>;
+  /** The failures that the store is known to have. They do not fail the suite. */
+  readonly knownFailures?: readonly ExpectedFailure[];
   /** For requests that the adapter does not answer here, the reason, which the report shows. */
   readonly unavailable?: Readonly<Record<string, string>>;
   /** How many instances of the adapter run side by side, unless `--jobs` is given. Default: 1. */
@@ -51,8 +66,10 @@ export interface Hello {
 
 /** The values of the fields that a {@link Hello} leaves out. */
 export const HELLO_DEFAULTS = {
+  instances: 1,
+  consistency: DEFAULT_LEVEL,
   survivesPowerCuts: true,
-  knownFailures: {},
+  knownFailures: [],
   unavailable: {},
   jobs: 1,
   replicas: false,
@@ -93,7 +110,7 @@ export interface Requests {
     /** True to run on a replica, which may lag. Such a transaction only reads. */
     readonly replica?: true;
   };
-  /** Asks which node is the writer. The reply has `node`, which need not be a storage node. */
+  /** Asks which node is the writer. The reply has `node`, which may be an instance without data. */
   readonly writer: { readonly volume: string };
   /** Kills a node's processes without warning. What they wrote is kept, synced or not. */
   readonly crash: { readonly node: string };
@@ -152,7 +169,10 @@ export interface Reply {
   readonly error?: string;
   /** For `transact`: the list that each read returned, in order. An absent key reads as `[]`. */
   readonly reads?: readonly (readonly number[])[];
-  /** For `writer`: the node that is the writer. */
+  /**
+   * For `writer`: the node that is the writer. For `transact` on a replica, optionally: the node
+   * that answered, which must then never go back to an earlier state while it has no fault.
+   */
   readonly node?: string;
   /** For `events`: the lines of a trace, from its header on. */
   readonly events?: readonly string[];

@@ -1,11 +1,12 @@
 /**
- * What a history alone does not show: a store that stalls, or that commits without a quorum.
+ * What a history alone does not show: a store that stalls, that commits without a quorum, or whose
+ * reads stay stale.
  *
  * @module
  */
 import { type Anomaly, FIRST_VOLUME, type HistoryEvent } from "../../../spec/history/mod.ts";
 import type { Store } from "../protocol/connection.ts";
-import type { Transaction } from "./clients.ts";
+import type { Acknowledged, Completion, Transaction } from "./clients.ts";
 import type { Health } from "./health.ts";
 
 /** The rules that follow from what a store claims to tolerate. */
@@ -20,8 +21,21 @@ export const CLAIMED_RULES = {
   },
 } as const;
 
-/** A violation of one of the {@link CLAIMED_RULES}. */
-export type BrokenClaim = Omit<Anomaly, "rule"> & { readonly rule: keyof typeof CLAIMED_RULES };
+/** A violation of one of the {@link CLAIMED_RULES}, or a commit that never becomes visible. */
+export type BrokenClaim = Omit<Anomaly, "rule"> & {
+  readonly rule: keyof typeof CLAIMED_RULES | "commit-is-never-lost";
+};
+
+/** The transactions on the writer that a store has stopped answering. */
+interface Stalled {
+  readonly volume: string;
+  readonly kind: "append" | "read";
+}
+
+function isOfKind({ type, f, volume, replica, value }: HistoryEvent, stalled: Stalled): boolean {
+  return type === "ok" && f === "txn" && volume === stalled.volume && !replica &&
+    value!.some(([kind]) => kind === stalled.kind);
+}
 
 /** The claims that a store has broken in one run. Only the first violation of a rule is kept. */
 export class Claims {
@@ -40,15 +54,21 @@ export class Claims {
     return this.broken.has("store-makes-progress");
   }
 
-  #lastOperation(): Anomaly["operations"] {
+  /** The operator's last action, and then the last transaction of the stalled kind, if it is later. */
+  #lastProgress(stalled: Stalled | undefined): Anomaly["operations"] {
     const history = this.#history;
-    const index = history.findLastIndex(({ f, type }) => f !== "txn" && type === "ok");
-    const { f = "", node = "", volume = "" } = history[index] ?? {};
-    return [{ line: Math.max(1, index + 1), text: `${f} ${node}${volume}`.trim() || "the start" }];
+    const acted = history.findLastIndex(({ f, type }) => f !== "txn" && type === "ok") + 1;
+    const { f, node = "", volume = "" } = history[acted - 1] ?? {};
+    const cited = f ? [{ line: acted, text: `${f} ${node}${volume}`.trim() }] : [];
+    const line = stalled ? history.findLastIndex((event) => isOfKind(event, stalled)) + 1 : 0;
+    if (stalled && line > acted) {
+      cited.push({ line, text: `T${line} ok: the last ${stalled.kind} on ${stalled.volume}` });
+    }
+    return cited.length > 0 ? cited : [{ line: 1, text: "the start" }];
   }
 
   /** Reports a stall. `what` completes "after this, ... in 20 s". */
-  stall(what: string, error?: string): void {
+  stall(what: string, error?: string, stalled?: Stalled): void {
     if (this.hasStalled) return;
     const { tolerates, recoverySeconds } = this.#store;
     const faults = [...this.#health.faulty].map(([node, fault]) => `${node} (${fault})`).join(", ");
@@ -56,13 +76,31 @@ export class Claims {
       rule: "store-makes-progress",
       name: "stall",
       why: `after this, ${what} in ${recoverySeconds} s`,
-      operations: this.#lastOperation(),
+      operations: this.#lastProgress(stalled),
       given: [
         faults ? `out of service: ${faults}` : "every node is in service",
         ...faults ? [`the store claims to commit with "${tolerates.down}" down`] : [],
         ...error ? `the last error: ${error}`.split("\n").map((line) => line.trim()) : [],
       ],
       so: ["the store no longer opens, is stuck, or needs a higher recoverySeconds"],
+    });
+  }
+
+  /** Reports a value that a read still lacks after the store's time to recover. */
+  lose({ key, value, line }: Acknowledged, read: Completion): void {
+    if (this.broken.has("commit-is-never-lost")) return;
+    this.broken.set("commit-is-never-lost", {
+      rule: "commit-is-never-lost",
+      name: "lost commit",
+      why: `key ${key} of ${read.volume} still lacks ${value}`,
+      operations: [
+        { line, text: `T${line} ok: append ${value} to key ${key}` },
+        { line: read.line, text: `T${read.line} ok: read key ${key}` },
+      ],
+      given: [
+        `the read was repeated for ${this.#store.recoverySeconds} s, with no other transaction`,
+      ],
+      so: ["the commit is lost, or the store needs a higher recoverySeconds"],
     });
   }
 

@@ -7,6 +7,7 @@ import { Random } from "../../../checker/mod.ts";
 import { FIRST_VOLUME, type HistoryEvent, type Step } from "../../../spec/history/mod.ts";
 import type { Connection } from "../protocol/connection.ts";
 import type { ListOperation, Reply, Requests } from "../protocol/protocol.ts";
+import { Answers } from "./answers.ts";
 
 /** The number of keys in use at once. */
 const ACTIVE_KEYS = 4;
@@ -43,18 +44,40 @@ export interface Transaction {
   readonly line: number;
 }
 
+/** A transaction that is `ok`, with the results of its reads. */
+export interface Completion {
+  readonly volume: string;
+  readonly steps: readonly Step[];
+  /** The line of the completion in the history. */
+  readonly line: number;
+}
+
+/** An acknowledged append, with the line of its acknowledgement. */
+export interface Acknowledged {
+  readonly key: number;
+  readonly value: number;
+  readonly line: number;
+}
+
+/** Receives the end of a transaction: its completion if it is `ok`. */
+type OnEnd = (completion: Completion | undefined) => void;
+
 /** Runs transactions on the volumes of one run, and records them. */
 export class Clients {
   /** The history of the run. */
   readonly history: HistoryEvent[] = [];
   /** How many transactions with an append each volume has acknowledged. */
   readonly commits = new Map<string, number>();
+  /** The acknowledged appends that each volume must have, inherited ones included. */
+  readonly acknowledged = new Map<string, Acknowledged[]>([[FIRST_VOLUME, []]]);
   /** The number of active clients per volume. */
   active: number;
   /** How many more transactions may begin. */
   allowance = Infinity;
-  /** The error of the last transaction that was not `ok`. */
-  lastError: string | undefined;
+  /** True if each transaction on the writer appends to one key, and reads the other keys. */
+  hasCrossReads = false;
+  /** How the adapter has answered the clients and the operator. */
+  readonly answers = new Answers();
   readonly #connection: Connection;
   readonly #onCommit: (transaction: Transaction) => void;
   readonly #random: Random;
@@ -140,13 +163,15 @@ export class Clients {
     if (client.due > now || this.allowance <= 0 || this.#open.size >= MAX_OPEN * clients) return;
     const { volume, node } = client;
     const isOnReplica = replicas && node === undefined && this.#random.fraction() < REPLICA_SHARE;
-    const operations = this.#operations(isOnReplica ? 1 : READ_SHARE);
+    const operations = this.hasCrossReads && !isOnReplica
+      ? this.#crossReads()
+      : this.#operations(isOnReplica ? 1 : READ_SHARE);
     const target = isOnReplica ? { replica: true } as const : node !== undefined && { node };
     this.allowance--;
     client.due = now + timeoutSeconds * 1000;
-    const transaction = this.#begin({ volume, operations, ...target }, (isOk) => {
+    const transaction = this.run({ volume, operations, ...target }, (completion) => {
       if (client.open !== transaction) return;
-      client.due = isOk ? -Infinity : this.#connection.now + REST * timeoutSeconds * 1000;
+      client.due = completion ? -Infinity : this.#connection.now + REST * timeoutSeconds * 1000;
     });
     client.open = transaction;
   }
@@ -160,6 +185,14 @@ export class Clients {
       operations.push(isRead ? ["read", slot.key] : this.#append(slot));
     }
     return operations;
+  }
+
+  /** Any two of these that overlap and append to different keys are a write skew, if both commit. */
+  #crossReads(): ListOperation[] {
+    const slots = this.#keys.slice(0, this.#connection.store.transactionSize);
+    const own = slots[Math.floor(this.#random.fraction() * slots.length)]!;
+    const reads = slots.filter((slot) => slot !== own).map(({ key }) => ["read", key] as const);
+    return [...reads, this.#append(own)];
   }
 
   /** Returns an append of a new value to the key in `slot`. A full key is replaced by a new key. */
@@ -182,43 +215,56 @@ export class Clients {
     return [...batches.values()].map((operations) => ({ volume, operations }));
   }
 
-  /** Runs one transaction. `onEnd` is called with whether it is `ok`. */
-  run(request: Requests["transact"], onEnd: (isOk: boolean) => void): void {
-    this.#begin(request, onEnd);
+  /** The first acknowledged append that a read of its key lacks. */
+  missingFrom({ volume, steps }: Completion): Acknowledged | undefined {
+    return this.acknowledged.get(volume)!.find(({ key, value }) =>
+      steps.some((step) => step[0] === "read" && step[1] === key && !step[2]!.includes(value))
+    );
   }
 
-  #begin(request: Requests["transact"], onEnd: (isOk: boolean) => void): Transaction {
+  /** Begins one transaction. */
+  run(request: Requests["transact"], onEnd: OnEnd): Transaction {
     const process = this.#idle.pop() ?? this.#counts.processes;
     if (process === this.#counts.processes) this.#counts.processes++;
     const line = this.record(eventOf("invoke", process, request, request.operations));
     const transaction = { request, process, line };
     this.#open.add(transaction);
-    this.#connection.send("transact", request, (reply) => {
-      this.#end(transaction, reply);
-      onEnd(reply.outcome === "ok");
-    });
+    this.#connection.send("transact", request, (reply) => onEnd(this.#end(transaction, reply)));
     return transaction;
   }
 
-  #end(transaction: Transaction, { outcome, reads, error }: Reply): void {
+  #end(transaction: Transaction, reply: Reply): Completion | undefined {
+    const { outcome, reads, error, node } = reply;
     const { request, request: { operations, volume }, process } = transaction;
     this.#open.delete(transaction);
+    // A former writer is expected to refuse.
+    if (request.node === undefined) {
+      for (const [kind] of operations) {
+        this.answers.add(request.replica ? "replica read" : kind, reply);
+      }
+    }
     if (outcome !== "unknown") this.#idle.push(process);
     if (outcome !== "ok") {
-      this.lastError = error ?? outcome;
       const type = outcome === "unknown" ? outcome : "failed";
       this.record({ ...eventOf(type, process, request, operations), ...error && { error } });
-      return;
+      return undefined;
     }
     const lists = (reads ?? []).values();
     // The lists are copied, because an adapter object may go on to change them.
     const value = operations.map((one): Step =>
       one[0] === "read" ? ["read", one[1], lists.next().value!.slice()] : one
     );
-    this.record(eventOf("ok", process, request, value));
-    if (operations.every(([kind]) => kind === "read")) return;
-    this.commits.set(volume, (this.commits.get(volume) ?? 0) + 1);
-    this.#onCommit(transaction);
+    const replica = request.replica && node !== undefined && { node };
+    const line = this.record({ ...eventOf("ok", process, request, value), ...replica });
+    const appends = operations.filter((one) => one[0] === "append");
+    if (appends.length > 0) {
+      this.acknowledged.get(volume)!.push(
+        ...appends.map(([, key, value]) => ({ key, value, line })),
+      );
+      this.commits.set(volume, (this.commits.get(volume) ?? 0) + 1);
+      this.#onCommit(transaction);
+    }
+    return { volume, steps: value, line };
   }
 }
 

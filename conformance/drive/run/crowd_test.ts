@@ -28,17 +28,17 @@ async function rulesOfSlowStore(readyAt: number, aloneAt: number): Promise<strin
   return violated.map(({ id }) => id);
 }
 
-describe("the load of runs side by side does not count as a stall of the store", () => {
-  it("a store that is slow beside another run gets its full time to recover once it is alone", async () => {
+describe("a database that is slowed down by parallel test runs is not reported as stalled", () => {
+  it("a database slowed by a parallel test run gets its full recovery timeout once that run has ended", async () => {
     assertEquals(await rulesOfSlowStore(7500, 6000), []);
   });
 
-  it("a store that is still stuck after its time to recover alone has stalled", async () => {
+  it("a database is reported as stalled if it misses its recovery timeout with no other test running", async () => {
     assertEquals(await rulesOfSlowStore(9000, 6000), ["store-makes-progress"]);
     assertEquals(await rulesOfSlowStore(3000, 0), ["store-makes-progress"]);
   });
 
-  it("no run starts while another run waits alone for its store", async () => {
+  it("no new test run starts while another waits to see whether its slow database recovers", async () => {
     const crowd = new Crowd();
     const waiting = await crowd.enter();
     waiting.claim();
@@ -48,7 +48,7 @@ describe("the load of runs side by side does not count as a stall of the store",
     assertEquals(await next, "started");
   });
 
-  it("two runs that both wait for their stores do not wait for each other", async () => {
+  it("two parallel test runs that both wait for a slow database do not deadlock on each other", async () => {
     let now = 1;
     const crowd = new Crowd(() => now);
     using first = await crowd.enter();

@@ -5,7 +5,7 @@
  */
 import { cp, mkdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { toJepsen } from "../../../spec/history/mod.ts";
+import { type Level, LEVELS, toJepsen } from "../../../spec/history/mod.ts";
 import { UsageError } from "../../cli/command.ts";
 import { readable } from "../../runtime/files.ts";
 import { HISTORY_FILE, type Plan, type Run, TRACE_FILE } from "./run.ts";
@@ -13,14 +13,25 @@ import { isStep } from "../scenarios/schedule.ts";
 
 const PLAN_FILE = "run.json";
 
+/** What is kept beside a run's own results. */
+interface Circumstances {
+  readonly scenario: string;
+  /** The level of the store, at which the history is to be checked. */
+  readonly consistency: Level;
+  /** The adapter's standard error. */
+  readonly stderr: string;
+  /** The command that replays the run. */
+  readonly replay: string | undefined;
+}
+
 /** Writes the files of a run into a folder, in place of those of an earlier run. */
 export async function keepRun(
   folder: string,
   { plan, history, protocol, logs }: Run,
-  { scenario, stderr, replay }: { scenario: string; stderr: string; replay: string | undefined },
+  { scenario, consistency, stderr, replay }: Circumstances,
 ): Promise<void> {
   const files = {
-    [PLAN_FILE]: `${JSON.stringify({ scenario, ...plan, replay }, null, 2)}\n`,
+    [PLAN_FILE]: `${JSON.stringify({ scenario, consistency, ...plan, replay }, null, 2)}\n`,
     [HISTORY_FILE]: history.map((event) => `${JSON.stringify(event)}\n`).join(""),
     "jepsen.edn": [...toJepsen(history)].join(""),
     [TRACE_FILE]: protocol?.trace,
@@ -33,6 +44,12 @@ export async function keepRun(
   }
   await rm(join(folder, "logs"), { recursive: true, force: true });
   await cp(logs, join(folder, "logs"), { recursive: true });
+}
+
+/** The consistency level of the saved run in a folder, if it has a readable `run.json` that names one. */
+export async function levelOfRun(folder: string): Promise<Level | undefined> {
+  const saved = await readFile(join(folder, PLAN_FILE), "utf8").then(JSON.parse).catch(() => null);
+  return LEVELS.find((level) => level === saved?.consistency);
 }
 
 /**

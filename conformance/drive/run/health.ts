@@ -41,13 +41,28 @@ export class Health {
     return this.layout.isWithin([...nodes, ...wiped, ...this.damaged], this.tolerates.wiped);
   }
 
-  /** Must the store commit under the present faults? */
-  get isTolerated(): boolean {
+  /** Are the faults of the storage nodes within the tolerance, so that the store has a quorum? */
+  get hasQuorum(): boolean {
     const effects = [...this.faulty.values()].map((fault) => FAULTS[fault].effect);
     if (effects.includes("network") || effects.includes("disk")) return false;
-    // Count a faulty writer too, even if it is not a storage node.
+    // Without any tolerance, the writer is the store, even if it is not a storage node.
     if (this.tolerates.down === "none") return this.faulty.size === 0;
-    return this.layout.isWithin([...this.faulty.keys(), ...this.damaged], this.tolerates.down);
+    return this.layout.isWithin(this.#impaired, this.tolerates.down);
+  }
+
+  /** Must the store commit under the present faults, those of instances without data included? */
+  get isTolerated(): boolean {
+    return this.hasQuorum &&
+      this.layout.isWithin(this.#impaired, this.tolerates.down, this.faultyInstances);
+  }
+
+  /** How many instances without data are out of service. */
+  get faultyInstances(): number {
+    return [...this.faulty.keys()].filter((node) => !this.layout.all.includes(node)).length;
+  }
+
+  get #impaired(): string[] {
+    return [...this.faulty.keys(), ...this.damaged];
   }
 
   /** Records a fault that has happened, or may have. */

@@ -13,8 +13,8 @@ function healthAfter(faults: Record<string, Fault>, down: Tolerance = "node"): H
   return health;
 }
 
-describe("the operator knows which faults a node can get, and which the store must tolerate", () => {
-  it("a faulty node admits only the faults that may follow its present one", () => {
+describe("the fault injector tracks which faults each node can still get, and which the database must survive", () => {
+  it("only compatible faults can be added to a faulty node, such as a power cut after a crash", () => {
     const after = (present: Fault) =>
       (Object.keys(FAULTS) as Fault[]).filter((next) =>
         healthAfter({ a: present }).admits("a", next)
@@ -26,23 +26,27 @@ describe("the operator knows which faults a node can get, and which the store mu
     assertEquals(after("wipe"), []);
   });
 
-  it("a store must commit with as many nodes down or partitioned as it claims, and no more", () => {
+  it("a database is required to commit only while no more nodes are unreachable than it claims to tolerate", () => {
     assertEquals(healthAfter({ a: "partition" }).isTolerated, true);
     assertEquals(healthAfter({ a: "cut-power", b: "pause" }).isTolerated, false);
   });
 
-  it("no store must commit during a disk fault, or a partial or one-way partition", () => {
+  it("a database is not required to commit during a disk fault, or a partial or one-way partition", () => {
     for (const fault of ["fill-disk", "fail-sync", "bridge", "block-in", "block-out"] as const) {
       assertEquals(healthAfter({ a: fault }).isTolerated, false, fault);
     }
   });
 
-  it("a writer that is no storage node counts as down only if the store tolerates no fault", () => {
-    assertEquals(healthAfter({ writer: "crash", a: "crash" }).isTolerated, true);
-    assertEquals(healthAfter({ writer: "crash" }, "none").isTolerated, false);
+  it("a crashed writer that stores no data counts as a node against the tolerated outages", () => {
+    assertEquals(healthAfter({ w1: "crash" }, "none").isTolerated, false);
+    assertEquals(healthAfter({ w1: "crash" }).isTolerated, true);
+    assertEquals(healthAfter({ w1: "crash", a: "crash" }).isTolerated, false);
+    assertEquals(healthAfter({ w1: "crash", a: "crash" }, "az").isTolerated, true);
+    assertEquals(healthAfter({ w1: "crash", w2: "crash" }, "az").isTolerated, false);
+    assertEquals(healthAfter({ w1: "crash", w2: "crash", w3: "pause" }, "az+1").isTolerated, false);
   });
 
-  it("a node that runs with a damaged file counts both as down and as lost", () => {
+  it("a running node with a corrupted file counts against both the tolerated outages and data losses", () => {
     const health = healthAfter({ a: "damage", b: "crash" });
     health.faulty.delete("a");
     assertEquals(health.isTolerated, false);

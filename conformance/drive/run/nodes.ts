@@ -8,19 +8,21 @@ import type { Reply } from "../protocol/protocol.ts";
 import { type Fault, FAULTS, kills } from "../scenarios/faults.ts";
 import type { Claims } from "./claims.ts";
 import type { Health } from "./health.ts";
-import { type Miss, missed, missOf, type Session } from "./session.ts";
+import { type Miss, missed, missOf, type Session, unsupported } from "./session.ts";
 
 /** The number of timeouts without progress after which nodes that may have given up are revived. */
 const TIMEOUTS_BEFORE_REVIVAL = 3;
-
-const unsupported = (reason: string): Miss => ({ isUnsupported: true, reason });
 
 /** The nodes of one run. */
 export class Nodes {
   /** The nodes that were seen as the writer. */
   readonly writers = new Set<string>();
+  /** The last history line at which the first writer was seen, before any other. */
+  #firstWriterSeenAt = 0;
   /** How often each fault has happened. */
   readonly faults = new Map<Fault, number>();
+  /** The history line at which a fault first hit some storage nodes and spared others. */
+  hitSomeAt = Infinity;
   readonly #session: Session;
   readonly #claims: Claims;
   readonly #seed: number;
@@ -32,19 +34,22 @@ export class Nodes {
   }
 
   /**
-   * How long to wait for progress. A store may reject requests under faults beyond its tolerance.
+   * How long to wait for progress. A store may reject requests while it has no quorum.
    * Unit: milliseconds.
    */
   get patience(): number {
-    return this.health.isTolerated ? this.#session.recovery : this.#session.timeout;
+    return this.health.hasQuorum ? this.#session.recovery : this.#session.timeout;
   }
 
-  /** Repeats an action while it fails, and returns the last reply. */
-  async insist(action: () => Promise<Reply>): Promise<Reply> {
+  /** Repeats an action while its outcome is one of `retried`, and returns the last reply. */
+  async insist(
+    action: () => Promise<Reply>,
+    retried: readonly Reply["outcome"][] = ["failed"],
+  ): Promise<Reply> {
     let reply: Reply;
     const attempt = async () => {
       reply = await action();
-      return reply.outcome !== "failed";
+      return !retried.includes(reply.outcome);
     };
     await this.#session.retry(this.patience, attempt, (since) => this.revive(since));
     return reply!;
@@ -56,8 +61,25 @@ export class Nodes {
   async writer(): Promise<string | false | undefined> {
     if (!this.#session.connection.can("writer")) return undefined;
     const { outcome, node } = await this.#session.ask("writer", { volume: FIRST_VOLUME });
-    if (outcome === "ok") this.writers.add(node!);
-    return outcome === "ok" && node!;
+    if (outcome !== "ok") return false;
+    this.writers.add(node!);
+    if (this.writers.size === 1) this.#firstWriterSeenAt = this.#session.clients.history.length;
+    return node!;
+  }
+
+  /** May the writer have changed before a history line? A store may change it by itself. */
+  mayHaveNewWriter(line: number): boolean {
+    return this.writers.size > 1 && this.#firstWriterSeenAt < line;
+  }
+
+  /**
+   * Is a node left that could be the writer? Where writers are instances without data, one must be
+   * declared or have been the writer.
+   */
+  get hasWriterLeft(): boolean {
+    const { faulty, faultyInstances } = this.health;
+    return faultyInstances < this.#session.connection.store.instances ||
+      this.writers.values().some((node) => !faulty.has(node));
   }
 
   /** Requests a failover once. One client stays with the old writer. */
@@ -108,9 +130,14 @@ export class Nodes {
     if (FAULTS[fault].request === "partition" && this.#peersOf(fault, nodes).length === 0) {
       return unsupported("the store has too few nodes");
     }
+    const line = this.#session.clients.history.length + 1;
     const miss = await this.#inject(fault, nodes);
-    if (miss === undefined) this.faults.set(fault, (this.faults.get(fault) ?? 0) + 1);
-    return miss;
+    if (miss !== undefined) return miss;
+    this.faults.set(fault, (this.faults.get(fault) ?? 0) + 1);
+    const hit = health.layout.all.filter((node) => named.includes(node));
+    const hasSpared = hit.length > 0 && hit.length < health.layout.all.length;
+    if (hasSpared) this.hitSomeAt = Math.min(this.hitSomeAt, line);
+    return undefined;
   }
 
   async #inject(fault: Fault, nodes: readonly string[]): Promise<Miss | undefined> {

@@ -11,10 +11,13 @@ import { withLosableSets } from "../scenarios/schedule.ts";
 import { Claims } from "./claims.ts";
 import { Clients } from "./clients.ts";
 import type { Seat } from "./crowd.ts";
+import { readAll } from "./final_reads.ts";
 import { Health } from "./health.ts";
 import { Nodes } from "./nodes.ts";
-import { type Miss, missed, missOf, Session } from "./session.ts";
+import { type Miss, missed, missOf, Session, unsupported } from "./session.ts";
 import { Volumes } from "./volumes.ts";
+
+const NO_INSTANCE = "no other instance took over, and `instances` in the hello declares none";
 
 /** Drives a store that was just reset. */
 export class Operator {
@@ -44,10 +47,27 @@ export class Operator {
 
   /** Takes a step of the schedule. Returns the reason if the step did not happen. */
   async take(step: string): Promise<Miss | undefined> {
+    const excuse = this.#whyMayMiss(step);
+    const miss = await this.#take(step);
+    if (miss === undefined || miss.isUnsupported || excuse === undefined) return miss;
+    return unsupported(`${excuse} (${miss.reason})`);
+  }
+
+  /** Why the store's claims do not promise that a step is possible under the present faults. */
+  #whyMayMiss(step: string): string | undefined {
+    const { faulty, isTolerated } = this.nodes.health;
+    if (step === "failover" && faulty.size > 0) return "the store takes no failover during a fault";
+    if (!step.endsWith(" writer")) return undefined;
+    if (!isTolerated) return "the store has no writer without a quorum";
+    return this.nodes.hasWriterLeft ? undefined : NO_INSTANCE;
+  }
+
+  async #take(step: string): Promise<Miss | undefined> {
     const { nodes } = this;
     const { store } = this.#session.connection;
     const [verb = "", word = "", name = "", mark] = withLosableSets(step, store).split(" ");
-    if (verb === "clients" || verb === "commit" || verb === "wait") {
+    if (verb === "commit") return await this.#commit(Number(word));
+    if (verb === "clients" || verb === "cross-reads" || verb === "wait") {
       await this.#takeWorkloadStep(verb, Number(word));
       return undefined;
     }
@@ -59,16 +79,19 @@ export class Operator {
       this.clients.leaveIdle(volume);
       return undefined;
     }
-    if (verb === "failover") return missOf(await nodes.insist(() => nodes.failOver()));
+    if (verb === "failover") {
+      // During an election nobody may answer, and a second failover does no harm.
+      return missOf(await nodes.insist(() => nodes.failOver(), ["failed", "unknown"]));
+    }
     if (verb === "mark") return await this.#volumes.mark(volume, name);
     if (verb === "backtrack") return await this.#volumes.backtrack(volume, name);
     if (verb === "clone") return await this.#volumes.clone(volume, name, mark);
     return await this.#volumes.delete(volume);
   }
 
-  async #takeWorkloadStep(verb: "clients" | "commit" | "wait", count: number): Promise<void> {
+  async #takeWorkloadStep(verb: "clients" | "cross-reads" | "wait", count: number): Promise<void> {
     if (verb === "clients") this.clients.active = count;
-    else if (verb === "commit") await this.#commit(count);
+    else if (verb === "cross-reads") this.clients.hasCrossReads = true;
     else await this.#session.work(count / 100 * this.#session.timeout);
   }
 
@@ -80,21 +103,24 @@ export class Operator {
     if (!claims.hasStalled) await this.#commit(1);
     clients.active = 0;
     // On a slow store, the reads would time out behind the transactions that are still open.
-    await session.work(Infinity, () => !clients.isBusy());
+    await session.drain();
     if (clients.volumes.includes(FIRST_VOLUME)) await nodes.writer();
     for (const volume of clients.volumes) {
       const patience = claims.hasStalled ? session.timeout : session.recovery;
-      if (!await session.readAll(volume, patience)) claims.stall(`${volume} answered no read`);
+      const isRead = await readAll(session, claims, volume, patience);
+      if (isRead) continue;
+      const error = clients.answers.errorOf("read");
+      claims.stall(`${volume} answered no read`, error, { volume, kind: "read" });
     }
-    await session.work(Infinity, () => !clients.isBusy());
+    await session.drain();
   }
 
   /**
    * Waits for `count` commits on each volume that is not idle, or only on the first volume during
-   * faults. If commits stop, reports a stall, unless the faults exceed the store's tolerance: then
-   * it gives up after one timeout.
+   * faults. If commits stop, reports a stall, unless the faults exceed the store's tolerance.
+   * Without a quorum it gives up after one timeout.
    */
-  async #commit(count: number): Promise<void> {
+  async #commit(count: number): Promise<Miss | undefined> {
     const { clients, nodes: { health } } = this;
     const { active, commits } = clients;
     const volumes = clients.busyVolumes.filter((one) =>
@@ -106,15 +132,18 @@ export class Operator {
     clients.active ||= 1;
     this.#session.renewAllowance();
     await this.nodes.replaceFaultyWriter();
-    while (total() < count * volumes.length) {
+    let isLive = true;
+    while (isLive && total() < count * volumes.length) {
       const old = total();
-      if (await this.#awaitProgress(() => total() > old)) continue;
-      const stalled = volumes.find((volume) => made(volume) < count);
-      const what = `${stalled} acknowledged no commit`;
-      if (health.isTolerated) this.claims.stall(what, clients.lastError);
-      break;
+      isLive = await this.#awaitProgress(() => total() > old);
     }
     clients.active = active;
+    if (isLive || !health.isTolerated) return undefined;
+    if (!this.nodes.hasWriterLeft) return unsupported(NO_INSTANCE);
+    const volume = volumes.find((one) => made(one) < count)!;
+    const error = clients.answers.errorOf("append");
+    this.claims.stall(`${volume} acknowledged no commit`, error, { volume, kind: "append" });
+    return undefined;
   }
 
   /** Waits for `hasProgressed`, and helps the store meanwhile. Returns false if it gives up. */

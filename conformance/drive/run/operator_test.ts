@@ -13,7 +13,7 @@ function requestsOf({ history }: Run): string[] {
   return invoked.map(({ f, node }) => `${f} ${node}`);
 }
 
-describe("the operator turns a partition step into requests with peers and a direction", () => {
+describe("the fault injector tells the database adapter which nodes to partition, and in which direction", () => {
   const nodes = ["a", "b", "c", "d"].map((name) => ({ name, az: name < "c" ? "x" : name }));
   const cases = [
     ["partition az1", ["a both c,d", "b both c,d"]],
@@ -22,7 +22,7 @@ describe("the operator turns a partition step into requests with peers and a dir
     ["block-out node3", ["c out a,b,d"]],
   ] as const;
   for (const [step, expected] of cases) {
-    it(`the step "${step}" separates the right nodes in the right direction`, async () => {
+    it(`the network partition "${step}" separates the right nodes in the right direction`, async () => {
       const requests: string[] = [];
       const partition = ({ node, direction, peers }: Requests["partition"]) => {
         requests.push(`${node} ${direction} ${peers}`);
@@ -33,15 +33,15 @@ describe("the operator turns a partition step into requests with peers and a dir
     });
   }
 
-  it("a partition that would separate no nodes does not count as a fault that happened", async () => {
+  it("a network partition that would separate no nodes is not counted as an injected fault", async () => {
     const run = await runOf(diskStore(), "partition all; bridge all-but-node1");
     assertEquals(reasonsOf(run), Array(2).fill("the store has too few nodes"));
     assertEquals(run.faults.size, 0);
   });
 });
 
-describe("the operator damages no more nodes than the store claims it can lose", () => {
-  it("a damaged node counts as lost even while it runs, until it is wiped", async () => {
+describe("the fault injector corrupts files on no more nodes than the database claims it can lose", () => {
+  it("a node with a corrupted file counts as having lost its data, even while it runs, until it is wiped", async () => {
     const steps =
       "damage node1; heal all; damage node2; wipe node3; wipe node1; heal all; damage node2";
     const run = await runOf(diskStore(), steps);
@@ -49,47 +49,67 @@ describe("the operator damages no more nodes than the store claims it can lose",
     assertEquals([...run.faults], [["damage", 2], ["wipe", 1]]);
   });
 
-  it("a damaged node that refuses to start is wiped and started again", async () => {
+  it("the fault injector wipes and restarts a node that refuses to start after a file was corrupted", async () => {
     const run = await runOf(diskStore({ onDamage: "refuses" }), "damage node2; heal all");
     assertEquals(requestsOf(run), ["damage b", "restart b", "wipe b", "restart b"]);
   });
 });
 
-describe("the operator restarts a store that gives up after a disk fault, before it reports a stall", () => {
+describe("the fault injector restarts a database that stops after a disk fault, before it reports a stall", () => {
   const fault = "commit 1; mark v1 m1; fail-sync node1; heal all";
   for (const step of ["commit 1", "backtrack v1 m1", "clone v1 v2 m1", "wipe node2; heal all"]) {
-    it(`a store that has given up after a disk fault is restarted for "${step}"`, async () => {
+    it(`a database that stopped committing after a disk fault is restarted for the test step "${step}"`, async () => {
       const run = await runOf(diskStore({ onDiskFault: "gives-up" }), `${fault}; ${step}`);
       assertEquals([rulesOf(run), reasonsOf(run)], [[], []]);
       assertEquals(requestsOf(run).filter((one) => one.startsWith("crash")), ["crash a"]);
     });
   }
 
-  it("a store that has given up is restarted even if its time to recover is one timeout", async () => {
+  it("a database stuck after a disk fault is restarted even if its recovery time limit is very short", async () => {
     const store = diskStore({ onDiskFault: "gives-up" }, { recoverySeconds: 1 });
     assertEquals(rulesOf(await runOf(store, fault)), []);
   });
 
-  it("a store that goes on by itself after a disk fault is not restarted", async () => {
+  it("the fault injector does not restart a database that recovers from a disk fault by itself", async () => {
     assertEquals(requestsOf(await runOf(diskStore(), fault)), ["fail-sync a", "heal a"]);
   });
 
-  it("a store that has given up stalls if its adapter cannot crash a node", async () => {
+  it("a database stuck after a disk fault is reported as stalled if the test has no way to restart it", async () => {
     const { crash: _, ...store } = diskStore({ onDiskFault: "gives-up" });
     assertEquals(rulesOf(await runOf(store, fault)), ["store-makes-progress"]);
   });
 });
 
-describe("the operator reports a stall only under faults that the store claims to tolerate", () => {
+describe("the fault injector reports a stall only under faults that the database claims to tolerate", () => {
   const refusing = (): Adapter => ({ ...diskStore(), backtrack: () => ({ outcome: "failed" }) });
 
-  it("a mark that cannot be restored is a stall only while every node is in service", async () => {
+  it("a failed rewind to a restore point is reported as a stall only if all nodes are up", async () => {
     const lost = await runOf(refusing(), "mark v1 m1; backtrack v1 m1");
     assertStringIncludes(lost.violated[0]!.violation!.why, "the mark m1 could not be restored");
     assertEquals(rulesOf(await runOf(refusing(), "mark v1 m1; crash node2; backtrack v1 m1")), []);
   });
 
-  it("a node that does not start again after a power cut is a stall", async () => {
+  it("a stall points at the last commit before it", async () => {
+    const store = diskStore();
+    let left = 20;
+    const transact: Adapter["transact"] = (request) => {
+      left--;
+      return left < 0 ? { outcome: "failed" } : store.transact(request);
+    };
+    const { violated, history } = await runOf({ ...store, transact }, "commit 50");
+    const last = history.findLastIndex(({ type, value }) =>
+      type === "ok" && value!.some(([kind]) => kind === "append")
+    );
+    assertEquals(violated[0]!.violation!.line, last + 1);
+  });
+
+  it("the fault injector repeats a failover that times out, as it may during an election", async () => {
+    const outcomes = (["unknown", "ok"] as const).values();
+    const failover = () => ({ outcome: outcomes.next().value! });
+    assertEquals(reasonsOf(await runOf({ ...diskStore(), failover }, "failover")), []);
+  });
+
+  it("the fault injector reports a stall if a node does not start again after a power cut", async () => {
     const store: Adapter = { ...diskStore(), restart: () => ({ outcome: "failed" }) };
     const { violated } = await runOf(store, "cut-power node2");
     assertStringIncludes(violated[0]!.violation!.why, "b did not return");

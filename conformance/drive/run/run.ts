@@ -3,14 +3,21 @@
  *
  * @module
  */
-import { FIRST_VOLUME, History, type HistoryEvent } from "../../../spec/history/mod.ts";
+import {
+  FIRST_VOLUME,
+  History,
+  type HistoryEvent,
+  type Level,
+  RULES,
+} from "../../../spec/history/mod.ts";
 import { historyReport, violationOf } from "../../check/check_history.ts";
 import { type FileReport, type InvariantReport, violatedIn } from "../../check/report.ts";
-import type { Connection } from "../protocol/connection.ts";
+import type { Connection, Store } from "../protocol/connection.ts";
+import { Answers } from "./answers.ts";
 import { CLAIMED_RULES } from "./claims.ts";
 import { Operator } from "./operator.ts";
 import type { Miss } from "./session.ts";
-import { type Mechanism, MECHANISMS } from "../scenarios/scenario.ts";
+import { hasMechanism, type Mechanism, MECHANISMS } from "../scenarios/scenario.ts";
 import { ALONE, type Seat } from "./crowd.ts";
 import { type Fault, FAULTS } from "../scenarios/faults.ts";
 import { faultsIn, type Schedule, whyUnsupported } from "../scenarios/schedule.ts";
@@ -34,6 +41,13 @@ export class Run {
   commits = 0;
   /** The mechanisms that the run exercised. Failover needs an `ok` request or a new writer. */
   exercised: readonly Mechanism[] = [];
+  /**
+   * For each violated rule, the mechanisms that may have caused it: those that were asked for before
+   * the violation, even in vain. Empty if no fault, action or new writer came before it.
+   */
+  suspects: ReadonlyMap<string, readonly Mechanism[]> = new Map();
+  /** How the adapter has answered. */
+  answers = new Answers();
   /** How often each fault happened. */
   faults: ReadonlyMap<Fault, number> = new Map();
   /** The verdicts on what the clients saw. */
@@ -43,6 +57,11 @@ export class Run {
 
   /** @param logs A folder for the logs of the store. */
   constructor(readonly plan: Plan, readonly logs: string) {}
+
+  /** Has the writer carried out both an append and a read? If not, the adapter may be at fault. */
+  get hasWorked(): boolean {
+    return this.answers.works("append") && this.answers.works("read");
+  }
 
   /** The violated rules: first those of the client history, then those of the protocol. */
   get violated(): InvariantReport[] {
@@ -70,6 +89,7 @@ export class Run {
     }
     const operator = new Operator(connection, seed, seat);
     this.history = operator.clients.history;
+    this.answers = operator.clients.answers;
     await operator.begin();
     for (const step of steps) {
       const reason = whyUnsupported(step, connection.store);
@@ -77,44 +97,89 @@ export class Run {
       if (miss !== undefined) this.misses.push({ step, ...miss });
       if (operator.claims.hasStalled) break;
     }
+    const hasLostWriter = operator.claims.hasStalled &&
+      operator.nodes.writers.values().some((node) => operator.nodes.health.faulty.has(node));
     await operator.finish();
     this.commits = operator.clients.commits.values().reduce((sum, count) => sum + count, 0);
     this.faults = operator.nodes.faults;
-    this.exercised = exercisedBy(operator);
-    this.values = valuesReport(operator);
+    this.values = valuesReport(operator, connection.store.consistency);
     if (events) this.protocol = await monitored(connection);
+    const evidence = { type: "ok", until: Infinity, hasLostWriter: false } as const;
+    this.exercised = mechanismsOf(operator, connection.store, evidence);
+    this.suspects = new Map(this.violated.map((rule) => {
+      const until = this.#endOf(rule);
+      const isProvoked = this.history.slice(0, until).some(({ f }) => f !== "txn") ||
+        operator.nodes.mayHaveNewWriter(until);
+      const attempts = { type: "invoke", until, hasLostWriter } as const;
+      return [rule.id, isProvoked ? mechanismsOf(operator, connection.store, attempts) : []];
+    }));
+  }
+
+  /**
+   * The history line by which a rule was violated. A stall lasts beyond the line that it cites, and a
+   * protocol rule cites a line of the trace.
+   */
+  #endOf(rule: InvariantReport): number {
+    const isCited = rule.id !== "store-makes-progress" && this.values!.invariants.includes(rule);
+    return isCited ? rule.violation!.line : Infinity;
   }
 }
 
-function exercisedBy({ clients: { history }, nodes: { writers, faults } }: Operator): Mechanism[] {
-  const done = history.filter(({ type, f }) => type === "ok" && f !== "txn");
-  const has = (...verbs: readonly string[]) => done.some(({ f }) => verbs.includes(f!));
-  const evidence: Record<Mechanism, boolean> = {
-    "quorum writes": faults.size > 0,
-    "ordered commit": true,
-    failover: has("failover") || writers.size > 1,
-    backtrack: has("backtrack") || done.some(({ f, mark }) => f === "clone" && mark),
-    clones: has("clone"),
-  };
-  return MECHANISMS.filter((mechanism) => evidence[mechanism]);
+/** What counts as evidence of a mechanism. */
+interface Evidence {
+  /** Which events of the operator's requests count. */
+  readonly type: "ok" | "invoke";
+  /** The last history line that counts. */
+  readonly until: number;
+  /** True to count failover although there was no new writer. */
+  readonly hasLostWriter: boolean;
 }
 
-function valuesReport({ clients, claims }: Operator): FileReport {
+/** The mechanisms of which a run has evidence. */
+function mechanismsOf(
+  { clients: { history }, nodes }: Operator,
+  store: Store,
+  { type, until, hasLostWriter }: Evidence,
+): Mechanism[] {
+  const requests = history.slice(0, until).filter((one) => one.type === type && one.f !== "txn");
+  const has = (verb: string) => requests.some(({ f }) => f === verb);
+  const evidence: Record<Mechanism, boolean> = {
+    "quorum writes": nodes.hitSomeAt < until,
+    "ordered commit": true,
+    failover: has("failover") || nodes.mayHaveNewWriter(until) || hasLostWriter,
+    backtrack: has("backtrack") || requests.some(({ f, mark }) => f === "clone" && mark),
+    clones: has("clone"),
+  };
+  return MECHANISMS.filter((mechanism) => evidence[mechanism] && hasMechanism(store, mechanism));
+}
+
+/** Checks the history, and adds the broken claims that the history alone does not show. */
+function valuesReport({ clients, claims }: Operator, level: Level): FileReport {
   const history = new History();
   clients.history.forEach((event, i) => history.add(event, i + 1));
-  const report = historyReport(history, HISTORY_FILE);
-  const broken = [...claims.broken.values()].map((claim, i): InvariantReport => ({
+  const report = historyReport(history, HISTORY_FILE, level);
+  const shown = violatedIn(report).map(({ id }) => id);
+  const unshown = [...claims.broken.values()].filter(({ rule }) => !shown.includes(rule));
+  if (unshown.length === 0) return report;
+  const broken = unshown.map((claim, i): InvariantReport => ({
     id: claim.rule,
     code: claim.rule,
-    ...CLAIMED_RULES[claim.rule],
+    ...{ ...RULES, ...CLAIMED_RULES }[claim.rule],
     verdict: "violated",
     checks: 0,
     violations: 1,
     unknowns: 0,
     violation: violationOf(claim, report.invariants.length + i),
   }));
-  if (broken.length === 0) return report;
-  return { ...report, verdict: "violated", invariants: [...report.invariants, ...broken] };
+  const others = report.invariants.filter(({ id }) => !broken.some((one) => one.id === id));
+  // A loss that the history alone does not show would make the levels that it passes misleading.
+  const { consistency: _, ...withoutLevels } = report;
+  const isLost = unshown.some(({ rule }) => rule === "commit-is-never-lost");
+  return {
+    ...isLost ? withoutLevels : report,
+    verdict: "violated",
+    invariants: [...others, ...broken],
+  };
 }
 
 async function monitored(connection: Connection): Promise<Run["protocol"]> {

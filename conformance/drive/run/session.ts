@@ -25,10 +25,13 @@ export type Action = Exclude<keyof Requests, "reset" | "transact" | "writer" | "
 const TRANSACTIONS_PER_TIMEOUT = 100;
 
 /** The fraction of a timeout after which the operator retries a request. */
-const RETRY = 0.2;
+export const RETRY = 0.2;
 
 /** A step that the state of the run rules out. */
 export const missed = (reason: string): Miss => ({ isUnsupported: false, reason });
+
+/** A step that cannot apply to the store. */
+export const unsupported = (reason: string): Miss => ({ isUnsupported: true, reason });
 
 /** Why a request took no effect, unless its reply is `ok`. */
 export function missOf({ outcome, error }: Reply): Miss | undefined {
@@ -55,6 +58,11 @@ export class Session {
   /** How long the store may take to recover. */
   get recovery(): number {
     return this.connection.store.recoverySeconds * 1000;
+  }
+
+  /** May a read on the writer lack a commit that was acknowledged before the read began? */
+  get mayReadStale(): boolean {
+    return this.connection.store.consistency !== "strict-serializable";
   }
 
   /**
@@ -110,37 +118,9 @@ export class Session {
     }
   }
 
-  /** Reads every key of a volume. Returns false if `patience` passes without a successful read. */
-  async readAll(volume: string, patience: number): Promise<boolean> {
-    const waiting = this.clients.readsOfAll(volume);
-    let left = waiting.length;
-    let open = 0;
-    let due = -Infinity;
-    const offer = () => {
-      while (waiting.length > 0 && open < this.connection.store.clients) {
-        if (this.connection.now < due) return;
-        const request = waiting.shift()!;
-        open++;
-        this.clients.run(request, (isOk) => {
-          open--;
-          if (isOk) left--;
-          else {
-            waiting.push(request);
-            due = this.connection.now + RETRY * this.timeout;
-          }
-        });
-      }
-    };
-    while (left > 0) {
-      const old = left;
-      const since = this.connection.now;
-      await this.work(Infinity, () => {
-        offer();
-        return left < old || this.isOverdue(since, patience);
-      });
-      if (left === old) return false;
-    }
-    return true;
+  /** Waits until no transaction is open on `volume`, or on any volume if none is given. */
+  async drain(volume?: string): Promise<void> {
+    await this.work(Infinity, () => !this.clients.isBusy(volume));
   }
 
   /** Sends a request, and records it in the history. The clients work until it is answered. */
@@ -153,10 +133,11 @@ export class Session {
   }
 
   /** Sends a request without recording it. */
-  async ask<Name extends keyof Requests>(op: Name, fields: Requests[Name]): Promise<Reply> {
+  async ask<Name extends Action | "writer">(op: Name, fields: Requests[Name]): Promise<Reply> {
     let reply: Reply | undefined;
     this.connection.send(op, fields, (answer) => reply = answer);
     await this.work(Infinity, () => reply !== undefined);
+    this.clients.answers.add(op, reply!);
     return reply!;
   }
 
@@ -179,6 +160,7 @@ export class Session {
       this.clients.record({ type: "invoke", process, f, ...fields });
       this.connection.send(f, fields, (reply) => {
         replies.set(node, reply);
+        this.clients.answers.add(f, reply);
         this.#recordEnd(process, f, fields, reply);
       });
     }

@@ -6,7 +6,8 @@
 import { FIRST_VOLUME } from "../../../spec/history/mod.ts";
 import type { Reply, Requests } from "../protocol/protocol.ts";
 import type { Claims } from "./claims.ts";
-import type { Clients } from "./clients.ts";
+import type { Acknowledged, Clients } from "./clients.ts";
+import { readAll } from "./final_reads.ts";
 import type { Nodes } from "./nodes.ts";
 import { type Action, type Miss, missed, missOf, type Session } from "./session.ts";
 
@@ -18,6 +19,8 @@ export class Volumes {
   readonly #claims: Claims;
   /** The volume of each mark. */
   readonly #marks = new Map<string, string>();
+  /** The appends that were acknowledged before each mark was requested. */
+  readonly #marked = new Map<string, readonly Acknowledged[]>();
   readonly #volumesMade = new Set([FIRST_VOLUME]);
 
   constructor(session: Session, nodes: Nodes, claims: Claims) {
@@ -38,16 +41,21 @@ export class Volumes {
 
   async mark(volume: string, mark: string): Promise<Miss | undefined> {
     if (this.#marks.has(mark)) return missed(`${mark} exists`);
+    this.#marked.set(mark, [...this.#clients.acknowledged.get(volume)!]);
     const reply = await this.#act("mark", { volume, mark });
     this.#marks.set(mark, reply.outcome === "ok" ? volume : "");
     return missOf(reply);
   }
 
-  /** Reads a volume whose state is about to be discarded, and waits for its open transactions. */
+  /** Waits for the open transactions of a volume whose state is about to be discarded, and reads it. */
   async #quiesce(volume: string): Promise<void> {
+    const session = this.#session;
     this.#clients.disconnect(volume);
-    await this.#session.readAll(volume, this.#session.timeout);
-    await this.#session.work(Infinity, () => !this.#clients.isBusy(volume));
+    await session.drain(volume);
+    // Without a quorum, a store that may read stale need never catch up.
+    if (session.mayReadStale && !this.#nodes.health.isTolerated) return;
+    await readAll(session, this.#claims, volume, session.timeout);
+    await session.drain(volume);
   }
 
   /** Backtracks a volume. If the outcome is unknown, the volume is not used again. */
@@ -56,6 +64,9 @@ export class Volumes {
     await this.#quiesce(volume);
     const reply = await this.#act("backtrack", { volume, mark });
     this.#checkRestored(mark, reply);
+    if (reply.outcome === "ok") {
+      this.#clients.acknowledged.set(volume, [...this.#marked.get(mark)!]);
+    }
     if (reply.outcome !== "unknown") this.#clients.connect(volume);
     return missOf(reply);
   }
@@ -64,6 +75,8 @@ export class Volumes {
     if (this.#volumesMade.has(as)) return missed(`${as} exists`);
     if (mark && this.#marks.get(mark) !== volume) return missed(`${volume} has no mark ${mark}`);
     this.#volumesMade.add(as);
+    const { acknowledged } = this.#clients;
+    acknowledged.set(as, [...mark ? this.#marked.get(mark)! : acknowledged.get(volume)!]);
     const reply = await this.#act("clone", { volume, as, ...mark && { mark } });
     if (mark) this.#checkRestored(mark, reply);
     if (reply.outcome === "ok") this.#clients.connect(as);

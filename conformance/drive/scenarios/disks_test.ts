@@ -21,18 +21,18 @@ async function notPassed(quirks: Quirks, ...words: string[]): Promise<Record<str
   return results;
 }
 
-describe("the power-cut scenarios find a missing sync, which no crash shows", () => {
-  it("a store that syncs passes every scenario with power cuts, disk faults or damage", async () => {
+describe("the power-cut scenarios catch a missing fsync, which process crashes do not reveal", () => {
+  it("a store that fsyncs correctly passes every scenario with power cuts, disk faults or corrupted files", async () => {
     assertEquals(await notPassed({}, "power-cuts", "disk-faults", "damaged-files"), {});
   });
 
-  it("a store that never syncs fails every power-cut scenario, and passes those with crashes", async () => {
+  it("a store that never fsyncs fails every power-cut scenario, but passes those with process crashes", async () => {
     const crashes = ["all-nodes-crash", "writer-crashes", "lagging-node-returns-alone"];
     const results = await notPassed({ unsynced: SYNCING }, "power-cuts", ...crashes);
     assertEquals(results, Object.fromEntries(POWER_CUTS.map((name) => [name, STALL])));
   });
 
-  it("a store that syncs only its creation loses a commit in the scenarios about commits", async () => {
+  it("a store that fsyncs only when it is created fails the power-cut scenarios that test commits", async () => {
     const unsynced = SYNCING.filter((operation) => operation !== "creation");
     const names = POWER_CUTS.filter((name) => !/creation|mark|clone|restore|delete/.test(name));
     const results = await notPassed({ unsynced }, ...names);
@@ -42,12 +42,12 @@ describe("the power-cut scenarios find a missing sync, which no crash shows", ()
 
   for (const operation of SYNCING.filter((one) => one !== "commit")) {
     const name = `power-cut-after-${operation}`;
-    it(`a store that omits only the sync of one operation fails ${name} and no other`, async () => {
+    it(`a store that omits the fsync of just one operation fails the scenario ${name} and no other`, async () => {
       assertEquals(Object.keys(await notPassed({ unsynced: [operation] }, "power-cuts")), [name]);
     });
   }
 
-  it("a store that does not claim to survive power cuts skips every scenario that has one", async () => {
+  it("power-cut scenarios are skipped for a store that does not claim to survive power cuts", async () => {
     const store = diskStore({ unsynced: SYNCING }, { survivesPowerCuts: false });
     for (const name of [...POWER_CUTS, "random-power-cuts", "sync-fails-then-power-cut"]) {
       const { verdict, reason } = await resultOf(store, name);
@@ -60,8 +60,8 @@ describe("the power-cut scenarios find a missing sync, which no crash shows", ()
   });
 });
 
-describe("the disk-fault scenarios let a store reject commits or give up, but not lose any", () => {
-  it("a store that builds on a failed write fails only the chains with a restart", async () => {
+describe("under disk faults, a store may reject commits or stop, but must not lose an acknowledged commit", () => {
+  it("a store that carries on as if a failed disk write had succeeded fails only scenarios that restart it", async () => {
     assertEquals(Object.keys(await notPassed({ onDiskFault: "builds-on-it" }, "disk-faults")), [
       "disk-full-then-restart-and-power-cut",
       "sync-fails-then-restart-and-power-cut",
@@ -69,25 +69,25 @@ describe("the disk-fault scenarios let a store reject commits or give up, but no
     ]);
   });
 
-  it("a store that rejects commits from a disk fault until its restart passes", async () => {
+  it("a store passes the disk-fault scenarios if it rejects all commits from the fault until its restart", async () => {
     assertEquals(await notPassed({ onDiskFault: "gives-up" }, "disk-faults"), {});
   });
 });
 
-describe("the damage scenarios let a node refuse to work, but not serve wrong data", () => {
-  it("no file is damaged unless the user asks for it", async () => {
+describe("a node with a corrupted file may refuse to work, but must not serve wrong data", () => {
+  it("the fault injector corrupts no file unless the user asks for it", async () => {
     for (const { name } of selectScenarios(["damaged-files"])) {
       const { verdict, reason } = await resultOf(diskStore(), name);
       assertEquals([verdict, reason], ["skipped", "off unless --damage-files is given"]);
     }
   });
 
-  it("a store passes if its damaged node refuses to start, or blocks commits until it is wiped", async () => {
+  it("a store passes if a node with a corrupted file refuses to start, or blocks commits until it is wiped", async () => {
     assertEquals(await notPassed({ onDamage: "refuses" }, "damaged-files"), {});
     assertEquals(await notPassed({ onDamage: "blocks-commits" }, "damaged-files"), {});
   });
 
-  it("a store that spreads the damage of a node fails every damage scenario", async () => {
+  it("a store that spreads one node's corrupted data fails every file-corruption scenario", async () => {
     assertEquals(await notPassed({ onDamage: "spreads-it" }, "damaged-files"), {
       "damaged-follower": "commit-is-never-lost",
       "damaged-node-returns-first": "commit-is-never-lost",

@@ -53,9 +53,9 @@ export const NAMED: readonly Scenario[] = [
   scenario(
     "concurrent-commits",
     [ORDER],
-    "Concurrent transactions are atomic and strictly serializable.",
-    "commit 100",
-    { triggers: "writer-is-strictly-serializable" },
+    "Concurrent transactions are atomic, and keep the consistency level of the store.",
+    "commit 100; cross-reads; commit 20",
+    { triggers: "consistency" },
   ),
   scenario(
     "replica-reads",

@@ -41,12 +41,15 @@ export class Layout {
 
   /**
    * Does `tolerance` cover the loss of these nodes? Names that are not storage nodes are ignored.
+   *
+   * @param instances How many instances without data are lost too. Each counts as a node. Their AZs
+   * are not declared, so one is taken to be in the AZ that has lost most, and the others outside it.
    */
-  isWithin(names: Iterable<string>, tolerance: Tolerance): boolean {
+  isWithin(names: Iterable<string>, tolerance: Tolerance, instances = 0): boolean {
     const set = new Set(names);
     const counts = this.#zones.map((zone) => zone.filter((name) => set.has(name)).length);
-    const total = counts.reduce((sum, count) => sum + count, 0);
-    const outsideOneAz = total - Math.max(0, ...counts);
+    const total = counts.reduce((sum, count) => sum + count, instances);
+    const outsideOneAz = total - Math.max(0, ...counts) - Math.min(1, instances);
     if (tolerance === "none" || tolerance === "node") return total <= TOLERANCES.indexOf(tolerance);
     return outsideOneAz <= (tolerance === "az" ? 0 : 1);
   }

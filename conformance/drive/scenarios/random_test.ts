@@ -18,8 +18,8 @@ async function drawn(hello: Partial<Hello>, count: number, damageFiles = true) {
   return { store, all };
 }
 
-describe("random fault schedules have only steps that the store can take", () => {
-  it("every step of a random schedule is valid, and supported by a store of one or three nodes", async () => {
+describe("randomly generated fault schedules contain only steps that the store under test supports", () => {
+  it("every step of a random fault schedule is valid, and supported by a store of one or three nodes", async () => {
     const single = {
       nodes: [{ name: "a", az: "a" }],
       tolerates: { down: "none", wiped: "none" },
@@ -31,7 +31,7 @@ describe("random fault schedules have only steps that the store can take", () =>
     }
   });
 
-  it("random schedules have every fault of the store, except those that are turned off", async () => {
+  it("random fault schedules use every type of fault that the store supports, unless it is turned off", async () => {
     const faultsOf = ({ all }: { all: Schedule[] }) => new Set(faultsIn(all.flat()));
     const every = faultsOf(await drawn({}, 8));
     const some = faultsOf(await drawn({ survivesPowerCuts: false }, 8, false));
@@ -39,7 +39,7 @@ describe("random fault schedules have only steps that the store can take", () =>
     assertEquals([...every.difference(some)].sort(), ["cut-power", "damage"]);
   });
 
-  it("a correct store that gives up after disk faults violates no rule in random schedules", async () => {
+  it("a correct store that stops committing after a disk fault passes random fault schedules", async () => {
     const { all } = await drawn({}, 2);
     assert(all.length > 0);
     for (const steps of all) {

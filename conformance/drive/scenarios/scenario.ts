@@ -39,8 +39,8 @@ export interface Scenario {
   readonly down?: Tolerance;
   /** The number of seeds to run on a store with virtual time. Default: 1. */
   readonly seeds?: number;
-  /** The rule that the run must trigger, besides `commit-is-never-lost`. */
-  readonly triggers?: RuleName;
+  /** What the run must trigger besides `commit-is-never-lost`: a rule, or that of the store's level. */
+  readonly triggers?: RuleName | "consistency";
 }
 
 /** Makes a scenario with a fixed schedule, whose steps are separated by semicolons. */
@@ -59,6 +59,13 @@ export function times(count: number, steps: string): string {
   return Array(count).fill(steps).join("; ");
 }
 
+/** Can a store have a mechanism, by what it claims? The requests that it lacks are not considered. */
+export function hasMechanism(store: Store, mechanism: Mechanism): boolean {
+  const { nodes, tolerates: { down, wiped }, capabilities } = store;
+  if (mechanism === "failover") return down !== "none" || capabilities.includes("failover");
+  return mechanism !== "quorum writes" || nodes.length > 1 && (down !== "none" || wiped !== "none");
+}
+
 /** Why a scenario does not apply to a store, if it does not. */
 export function whySkipped(
   { steps = [], mechanisms, down = "none", triggers }: Scenario,
@@ -67,8 +74,9 @@ export function whySkipped(
   const unsupported = steps.map((step) => whyUnsupported(step, store)).find(Boolean);
   if (unsupported !== undefined) return unsupported;
   if (triggers === "replica-shows-a-prefix" && !store.replicas) return "the store has no replicas";
-  const isWriterFixed = store.tolerates.down === "none" && !store.capabilities.includes("failover");
-  if (isWriterFixed && mechanisms.join() === "failover") return "the store has no failover";
+  if (mechanisms.join() === "failover" && !hasMechanism(store, "failover")) {
+    return "the store has no failover";
+  }
   const isClaimed = TOLERANCES.indexOf(store.tolerates.down) >= TOLERANCES.indexOf(down);
   return isClaimed ? undefined : `the store does not claim to commit with "${down}" down`;
 }

@@ -18,11 +18,15 @@ const STEP = new RegExp(`^(${
     "(commit|wait|clients) \\d+",
     `(${Object.keys(FAULTS).join("|")}|heal) ${SET}`,
     "failover",
+    "cross-reads",
     "(mark|backtrack) v\\d+ m\\d+",
     "clone v\\d+ v\\d+( m\\d+)?",
     "(delete|idle) v\\d+",
   ].join("|")
 })$`);
+
+/** The steps that only the clients take, and that every store therefore supports. */
+const WORKLOAD_VERBS = ["commit", "wait", "clients", "cross-reads", "idle"];
 
 /** Is this a step of a schedule? */
 export function isStep(step: unknown): step is string {
@@ -55,7 +59,7 @@ export function whyUnavailable(verb: string, store: Store): string | undefined {
 export function whyUnsupported(step: string, store: Store): string | undefined {
   const [verb = "", set = ""] = withLosableSets(step, store).split(" ");
   const { nodes, tolerates } = store;
-  if (["commit", "wait", "clients", "idle"].includes(verb) || step === "heal all") return undefined;
+  if (WORKLOAD_VERBS.includes(verb) || step === "heal all") return undefined;
   const unavailable = verb === "heal" ? undefined : whyUnavailable(verb, store);
   if (unavailable !== undefined) return unavailable;
   if (set === "writer") return whyUnavailable(set, store);

@@ -4,13 +4,13 @@ import { SCENARIOS, secondsOfEach, selectScenarios } from "./select.ts";
 
 const namesOf = (...words: string[]) => selectScenarios(words).map(({ name }) => name);
 
-describe("`drive --only` selects scenarios by name, by mechanism and by fault", () => {
-  it("no two scenarios have the same name, and all are selected by default", () => {
+describe("the fault injector's `--only` selects scenarios by name, by tested feature or by type of fault", () => {
+  it("no two fault scenarios have the same name, and all are selected by default", () => {
     assertEquals(new Set(SCENARIOS.map(({ name }) => name)).size, SCENARIOS.length);
     assertEquals(selectScenarios(), SCENARIOS);
   });
 
-  it("the groups for power cuts, disk faults and damage hold the scenarios named after them", () => {
+  it("selecting `power-cuts`, `disk-faults` or `damaged-files` picks the fault scenarios of that type", () => {
     const matching = (pattern: RegExp) =>
       namesOf("named", "random").filter((one) => pattern.test(one));
     assertEquals(namesOf("power-cuts"), matching(/^(random-)?power-cut/));
@@ -18,7 +18,7 @@ describe("`drive --only` selects scenarios by name, by mechanism and by fault", 
     assertEquals(namesOf("damaged-files"), matching(/damage/));
   });
 
-  it("the group for partitions has isolation and every kind of partition, and no plain crash", () => {
+  it("selecting `partitions` picks the scenarios with any kind of network partition, and no plain crash", () => {
     const names = namesOf("partitions");
     const wanted = ["old-writer-returns", "writer-in-the-minority", "partial-partition"];
     for (const name of [...wanted, "writer-cannot-send", "random-partitions"]) {
@@ -27,15 +27,15 @@ describe("`drive --only` selects scenarios by name, by mechanism and by fault", 
     assert(!names.includes("node-down"));
   });
 
-  it("scenarios run once and in the suite's order, however they are named", () => {
+  it("selected fault scenarios run once each and in a fixed order, even if listed twice or out of order", () => {
     assertEquals(namesOf("az-down", "node-down", "az-down"), ["node-down", "az-down"]);
   });
 
-  it("a misspelt group of scenarios is an error that suggests the right name", () => {
+  it("a misspelt category of fault scenarios is an error that suggests the right name", () => {
     assertThrows(() => namesOf("power-cut"), Error, "power-cuts");
   });
 
-  it("only the random scenarios share the time of `--seconds`", () => {
+  it("the time budget `--seconds` is divided among the random fault scenarios, not the scripted ones", () => {
     assertEquals(
       secondsOfEach(selectScenarios(["named", "random-clones", "random-damage"]), 30),
       15,

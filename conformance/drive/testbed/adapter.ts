@@ -182,7 +182,7 @@ class Driver {
         return this.#store.transact(node, operations, options);
       });
     });
-    if (reply.outcome === "ok") return { ...reply, reads: reads ?? [] };
+    if (reply.outcome === "ok") return { ...reply, reads: reads ?? [], node: node.name };
     if (name === undefined && !replica) this.#findWriter();
     return { ...reply, error: `${node.name}: ${reply.error}` };
   }

@@ -8,7 +8,7 @@ import { AdapterError } from "../protocol/protocol.ts";
 const ADAPTER = fileURLToPath(new URL("../../../docs/examples/redis_adapter.py", import.meta.url));
 const SCENARIOS = ["power-cut-under-load", "power-cut-after-first-commit"];
 
-Deno.test("Redis with appendfsync always survives power cuts through an adapter in Python", (t) =>
+Deno.test("Redis with `appendfsync always` survives power cuts when tested through an adapter written in Python", (t) =>
   assertPasses(t, ["python3", ADAPTER], SCENARIOS));
 
 Deno.test("Redis with appendfsync everysec loses commits in a power cut", () =>
@@ -22,7 +22,7 @@ const MISTAKES = {
 } as const;
 
 for (const [mistake, [statement, message]] of Object.entries(MISTAKES)) {
-  Deno.test(`the error names the cause when an adapter on the testbed ${mistake}`, async () => {
+  Deno.test(`the fault injector's error names the cause when a user's database adapter ${mistake}`, async () => {
     const source = readFileSync(ADAPTER, "utf8").replace(/^def start.*\n/m, `$&    ${statement}\n`);
     const run = () => resultsOf(["python3", "-c", source], SCENARIOS.slice(0, 1));
     await assertRejects(run, AdapterError, message);

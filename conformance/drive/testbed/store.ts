@@ -54,7 +54,7 @@ export interface Cluster {
 export interface TransactionOptions {
   /** The volume: `v1`, or the name of a clone. */
   readonly volume: string;
-  /** True if the transaction only reads, and may lag. Needs `replicas`. */
+  /** True if the transaction only reads. The node may lag, but not go back. Needs `replicas`. */
   readonly replica: boolean;
   /** Aborted when the testbed stops waiting, and records the outcome as unknown. */
   readonly signal: AbortSignal;
@@ -65,6 +65,7 @@ export interface StoreBasics<Target> extends
   Pick<
     Hello,
     | "name"
+    | "consistency"
     | "survivesPowerCuts"
     | "knownFailures"
     | "transactionSize"
@@ -140,8 +141,8 @@ export class Rejected extends Error {
   override readonly name = "Rejected";
 }
 
-const BASICS = "name survivesPowerCuts knownFailures transactionSize clients timeoutSeconds " +
-  "recoverySeconds transact mark backtrack clone delete";
+const BASICS = "name consistency survivesPowerCuts knownFailures transactionSize clients " +
+  "timeoutSeconds recoverySeconds transact mark backtrack clone delete";
 const OF_SERVERS = "nodes tolerates replicas install start create writer failover rejoin repair";
 
 /**

@@ -9,7 +9,7 @@ import { missingTools } from "./system.ts";
 import { unavailableFaults } from "./testbed.ts";
 
 // These tests only describe mounts. No test calls a shutdown on anything but a disk of a testbed.
-describe("the guard of a file system shutdown accepts only a disk that the run has made", () => {
+describe("the safety check before a simulated power cut accepts only a disk that the test run itself created", () => {
   const own: OwnMount = {
     home: "/tmp/a bed",
     outerNamespace: "mnt:[1]",
@@ -20,7 +20,7 @@ describe("the guard of a file system shutdown accepts only a disk that the run h
   const facts: MountFacts = { namespace: "mnt:[2]", mountInfo, backingFile: own.image };
   const mounted = (from: string, to: string) => ({ mountInfo: mountInfo.replace(from, to) });
 
-  it("the shutdown guard accepts a private mount on a loop device over the run's image", () => {
+  it("a simulated power cut is allowed on a private mount of the test run's own disk image", () => {
     assertEquals(whyUnsafe(own, facts), undefined);
   });
 
@@ -39,27 +39,27 @@ describe("the guard of a file system shutdown accepts only a disk that the run h
     ["a loop device that is detached", { backingFile: undefined }, /another file/],
   ];
   for (const [what, change, why] of CASES) {
-    it(`the shutdown guard rejects ${what}`, () => {
+    it(`the safety check before a simulated power cut rejects ${what}`, () => {
       assertMatch(whyUnsafe({ ...own, ...change }, { ...facts, ...change }) ?? "accepted", why);
     });
   }
 });
 
-describe("the testbed says which faults it cannot inject, and why", () => {
+describe("the fault injector says which faults it cannot inject on this machine, and why", () => {
   const user = { outerNamespace: "", fileSystem: "ext4", isRoot: false } as const;
 
-  it("for an ordinary user, the testbed says that power cuts and disk faults need root", () => {
+  it("the fault injector tells a non-root user that power cuts and disk faults need root", () => {
     const reasons = unavailableFaults({ ...user, isolation: "user" });
     const ofDisks = ["cut-power", "fill-disk", "fail-sync"].map((fault) => reasons[fault]);
     assertEquals(ofDisks, [NEEDS_ROOT, NEEDS_ROOT, NEEDS_ROOT]);
   });
 
-  it("for root in a container, the testbed does not advise to become root", () => {
+  it("the fault injector does not advise becoming root to a user who is already root in a container", () => {
     const reasons = unavailableFaults({ ...user, isolation: "user", isRoot: true });
     assertMatch(reasons["cut-power"]!, /does not allow/);
   });
 
-  it("a missing program of the testbed is named with its Debian package", () => {
+  it("if a tool needed to inject faults is missing, the message names its Debian package", () => {
     assertEquals(
       missingTools(["nbdfuse", "xfs_io", "mkfs.xfs"], "/nowhere"),
       "needs nbdfuse, xfs_io, mkfs.xfs (on Debian: apt-get install libnbd-bin xfsprogs)",
@@ -67,7 +67,7 @@ describe("the testbed says which faults it cannot inject, and why", () => {
   });
 });
 
-it("defineStore names the field that is missing or misspelt", () => {
+it("`defineStore` names the missing or misspelt field in the definition of a database to test", () => {
   const store = { name: "s", start: () => ["true"], transact: () => [] };
   const define = (change: object) => () => defineStore({ ...store, ...change } as ServerStore);
   assertThrows(define({ transact: undefined }), TypeError, "`transact` is missing");
@@ -76,7 +76,7 @@ it("defineStore names the field that is missing or misspelt", () => {
   assertThrows(define({ nodes: 3 }), TypeError, "need `tolerates`");
 });
 
-it("damaging a file flips one bit or cuts off the tail, within the data that it holds", () =>
+it("the file-corruption fault flips one bit or truncates the file, within the part that holds data", () =>
   inTempFolder((folder) => {
     const original = new Uint8Array(1000).fill(255, 0, 10);
     const kinds = new Set<string>();

@@ -90,12 +90,6 @@ export class Engine {
     this.#site.pageTable?.apply(this.volume.name, log, vdl);
   }
 
-  /** Notes the block that a replica has taken into its cache. */
-  onReplicaStep({ actor, event }: ActorStep): void {
-    if (event.type !== "answer") return;
-    this.#fetched.set(`${actor} ${event["page"]}`, event as unknown as Fetched);
-  }
-
   /**
    * Rolls back the transactions that recovery found unfinished, before the writer serves clients.
    */
@@ -126,14 +120,11 @@ export class Engine {
     return `${groups[key % groups.length]}.${key + 1}`;
   }
 
-  /**
-   * Returns a page's values: those in the block, then those that `writer` added later, up to
-   * `upto`.
-   */
-  #valuesOf(page: PageId, { block, at }: Fetched, writer: string, upto: Lsn | number = Infinity) {
-    const later = this.#written.get(`${writer} ${page}`)?.filter((lsn) => lsn > at && lsn <= upto);
+  /** Returns a page's values: those in the block, then those that `writer` added later. */
+  #valuesOf(page: PageId, { block, at }: Fetched, writer?: string) {
+    const later = writer && this.#written.get(`${writer} ${page}`)?.filter((lsn) => lsn > at);
     let values: { lsn: Lsn; value: number; scn: Lsn }[] = [];
-    for (const lsn of [...block, ...later ?? []]) {
+    for (const lsn of [...block, ...later || []]) {
       const payload = this.#payloads.get(`${page} ${lsn}`);
       if (payload && "undoes" in payload) {
         values = values.filter((one) => one.lsn !== payload.undoes);
@@ -240,11 +231,11 @@ export class Engine {
     const pages = operations.map(([, key]) => this.#pageOf(key));
     yield* this.#fetch(replica, pages, (page) => !state() || page in state()!.pages);
     if (!state()) return { outcome: "failed", error: "the replica has stopped" };
-    const { epoch, vdl, pages: cache } = state()!;
+    const { vdl, pages: cache } = state()!;
     const reads = pages.map((page) =>
-      this.#valuesOf(page, this.#fetched.get(`${replica} ${page}`)!, `w${epoch}`, cache[page])
+      this.#valuesOf(page, { block: cache[page]!, at: vdl })
         .filter(({ scn }) => scn <= vdl).map(({ value }) => value)
     );
-    return { outcome: "ok", reads };
+    return { outcome: "ok", reads, node: replica };
   }
 }

@@ -35,6 +35,8 @@ export function open({ misconfig }: { misconfig?: string }): Adapter {
   const hello: Hello = {
     name: mutant ? `model with ${mutant.name}` : "model",
     nodes: p1!.members.map(({ segment, az }) => ({ name: segment, az: az! })),
+    // Aurora's limit: a writer and 15 replicas. The model starts an instance when it needs one.
+    instances: 16,
     tolerates: { down: "az", wiped: "az+1" },
     unavailable: UNAVAILABLE,
     replicas: true,

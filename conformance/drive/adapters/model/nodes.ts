@@ -5,7 +5,6 @@
  * @module
  */
 import type { SegmentId } from "../../../../model/basics.ts";
-import type { MembershipContext } from "../../../../model/basics.ts";
 import {
   type Envelope,
   instanceOf,
@@ -153,11 +152,11 @@ export class Nodes {
     return this.#replacements <= MAX_REPLACEMENTS;
   }
 
-  /** Puts the new segments of a `replace` step on the nodes of the segments that they replace. */
-  placeNewcomers(volume: SimulatedVolume, suspects: readonly SegmentId[]): void {
-    const newcomers = [...volume.segments.keys()].slice(-suspects.length);
-    for (const [i, newcomer] of newcomers.entries()) {
-      const node = this.#nodes.get(suspects[i]!)!;
+  /** Puts the new segments of a volume on the nodes of the segments that they replace. */
+  placeNewcomers({ suspects }: SimulatedVolume): void {
+    for (const [newcomer, suspect] of suspects) {
+      if (this.#nodes.has(newcomer)) continue;
+      const node = this.#nodes.get(suspect)!;
       this.#nodes.set(newcomer, node);
       this.#apply(newcomer, this.#faults.get(node));
     }
@@ -176,9 +175,7 @@ export class Nodes {
   get isChanging(): boolean {
     return this.#cluster.volumes.values().some((volume) =>
       volume.origin?.waiting.size ||
-      volume.groups.some((pg) =>
-        !volume.is(pg, "stable") || volume.context<MembershipContext>(pg).proposal !== null
-      )
+      volume.groups.some((pg) => !volume.is(pg, "stable"))
     );
   }
 }

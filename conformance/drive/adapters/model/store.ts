@@ -76,7 +76,7 @@ export class SimulatedStore {
 
   constructor({ volume: name, seed, events }: Requests["reset"], mutant: Mutant | undefined) {
     const weather = weatherOf(seed);
-    const options = { ...clusterOptionsOf(weather), hasWindow: true, hasQueues: weather.hasQueues };
+    const options = { ...clusterOptionsOf(weather), hasWindow: true };
     const mutate = mutant ? mutating(mutant, options) : (machine: Machine) => machine;
     const recorder = events ? new Recorder((event) => this.events.push(print(event))) : undefined;
     const cluster = new SimulatedCluster({ ...options, mutate }, {
@@ -109,9 +109,7 @@ export class SimulatedStore {
   }
 
   #onStep(volume: SimulatedVolume, step: ActorStep): void {
-    const engine = this.#engines.get(volume);
-    if (step.machine === "replica") engine?.onReplicaStep(step);
-    else engine?.onStep(step);
+    this.#engines.get(volume)?.onStep(step);
   }
 
   /**
@@ -160,10 +158,10 @@ export class SimulatedStore {
           hasDelivered = this.#scheduler.relieve(volume, BACKLOG);
         }
       }
-      const [verb, name, , suspects] = this.#scheduler.step(TRIES)?.split(" ") ?? [];
+      const [verb, name] = this.#scheduler.step(TRIES)?.split(" ") ?? [];
       if (verb === undefined) break;
       if (verb !== "replace") continue;
-      this.#nodes.placeNewcomers(this.#cluster.volumes.get(name!)!, suspects!.split(","));
+      this.#nodes.placeNewcomers(this.#cluster.volumes.get(name!)!);
     }
   }
 

@@ -9,8 +9,6 @@ import type { Plan } from "../../../../model/simulation/mod.ts";
 
 /** A plan for the scheduler, and the options of the database engine. */
 export interface Weather extends Plan {
-  /** Whether segments queue, persist and sort a record in three steps. */
-  readonly hasQueues: boolean;
   /** Whether the changes of a transaction precede its commit record, so that undo is needed. */
   readonly hasUndo: boolean;
   /** Whether writers read from the copy-on-write page table after a clone, not from segments. */
@@ -59,7 +57,7 @@ export function weatherOf(seed: number): Weather {
       ...Object.fromEntries(LOSSY.map((type) => [type, oneOf(0, 0, 50, 80)])),
     },
     trigger: oneOf(undefined, undefined, undefined, "fence", "truncate", "enter"),
-    hasQueues: oneOf(false, true),
+    queues: oneOf(false, true),
     hasUndo: oneOf(false, false, true),
     hasPageTable: oneOf(false, true),
     hasLatencies: oneOf(false, true),

@@ -22,6 +22,15 @@ const AFTER_FAILED_SYNC =
   "after an entry that never reaches the disk. After a power cut it lacks messages that it has " +
   "acknowledged, and can elect a leader without them.";
 
+/** The lost messages also leave reads that fit no single order. */
+const KNOWN_FAILURES = ["sync-fails-in-an-az", "random-disk-faults"].flatMap((scenario) =>
+  ["commit-is-never-lost", "writer-is-strictly-serializable"].map((rule) => ({
+    scenario,
+    rule,
+    cause: AFTER_FAILED_SYNC,
+  }))
+);
+
 /** Defines the store. Throws an {@link AdapterError} if nats-server is missing or too old. */
 export async function open({ misconfig }: { misconfig?: string }): Promise<StoreDefinition> {
   const version = await serverVersion();
@@ -33,10 +42,7 @@ export async function open({ misconfig }: { misconfig?: string }): Promise<Store
     // NATS reports a wiped server as current too early, so the end of a repair cannot be known.
     tolerates: { down: "az", wiped: "none" },
     // An unsafe setting loses commits for its own reason, which must not pass as the known one.
-    knownFailures: misconfig ? {} : {
-      "sync-fails-in-an-az": AFTER_FAILED_SYNC,
-      "random-disk-faults": AFTER_FAILED_SYNC,
-    },
+    knownFailures: misconfig ? [] : KNOWN_FAILURES,
     transactionSize: 1,
     // An election begins after 4 to 9 s without a leader, and no setting shortens that.
     recoverySeconds: 40,

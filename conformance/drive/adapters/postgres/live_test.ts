@@ -23,7 +23,7 @@ const SAMPLE = [
 Deno.test("PostgreSQL passes a sample of the fault scenarios when it is configured safely", (t) =>
   assertPasses(t, { shipped: "postgres" }, SAMPLE));
 
-Deno.test("the PostgreSQL adapter keeps committing on a clone if a node is down when the source is deleted", async () => {
+Deno.test("a cloned PostgreSQL database keeps committing if its source is deleted while a node is down", async () => {
   const steps = ["commit 3", "clone v1 v2", "wipe node2", "delete v1", "commit 3"];
   const options = { plan: { seed: 1, steps } };
   const [result] = await resultsOf({ shipped: "postgres" }, ["clone-outlives-source"], options);

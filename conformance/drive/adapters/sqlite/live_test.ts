@@ -18,15 +18,15 @@ Deno.test("SQLite on ext4 keeps its commits and backups through power cuts and d
     "source-backtracks",
   ]));
 
-Deno.test("SQLite on XFS keeps its backups through a power cut that follows directly", async () => {
+Deno.test("SQLite on XFS keeps a backup even if the power is cut right after the backup is taken", async () => {
   const results = await resultsOf(SQLITE, CUTS_AFTER_BACKUPS, { fileSystem: "xfs" });
   assertEquals(results.map(({ verdict }) => verdict), CUTS_AFTER_BACKUPS.map(() => "passed"));
 });
 
-Deno.test("SQLite's loss after a failed sync and a restart is reported with its cause", async () => {
+Deno.test("commits that SQLite loses after a failed fsync and a restart are reported with their known cause", async () => {
   const [result] = await resultsOf(SQLITE, ["sync-fails-then-restart-and-power-cut"]);
-  assertEquals(result!.failure?.rules[0], "commit-is-never-lost");
-  assertStringIncludes(result!.knownCause!, "After a failed sync");
+  assertEquals([result!.verdict, result!.failure?.rules[0]], ["expected", "commit-is-never-lost"]);
+  assertStringIncludes(result!.expected![0]!.cause!, "After a failed sync");
 });
 
 Deno.test("SQLite with synchronous=NORMAL loses commits in a power cut", () =>

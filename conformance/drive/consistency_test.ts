@@ -1,0 +1,104 @@
+import { assert, assertEquals, assertStringIncludes } from "@std/assert";
+import { describe, it } from "@std/testing/bdd";
+import { capturedIo, PLAIN_PAGE } from "../cli/terminal.ts";
+import { recordings } from "../explorer/write.ts";
+import { inTempFolder, runCli } from "../testing/commands.ts";
+import { diskStore, majorityStore, resultOf, runOf } from "../testing/stores.ts";
+import { laggingStore, snapshotStore } from "../testing/weak_stores.ts";
+import { runScenarios } from "./jobs.ts";
+import type { Adapter, Reply } from "./protocol/protocol.ts";
+import { failureLines } from "./report.ts";
+import type { Run } from "./run/run.ts";
+import { SCENARIOS } from "./scenarios/select.ts";
+
+const rulesOf = ({ violated }: Run) => violated.map(({ id }) => id);
+
+describe("fault scenarios check a database at the consistency level that it declares", () => {
+  it("a database with snapshot isolation passes every fault scenario at its own level", async () => {
+    const once = SCENARIOS.map((scenario) => ({ ...scenario, seeds: 1 }));
+    const options = { seed: 1, seconds: 0, damageFiles: true };
+    const { results } = await runScenarios(snapshotStore(), once, options);
+    const others = results.filter(({ verdict }) => verdict !== "passed");
+    assertEquals(others.map(({ name, reason, failure }) => [name, reason ?? failure?.rules]), [
+      ["replica-reads", "the store has no replicas"],
+    ]);
+  });
+
+  for (const consistency of ["serializable", "strict-serializable"] as const) {
+    it(`a database with snapshot isolation fails as ${consistency}, and is told where it would pass`, async () => {
+      const result = await resultOf(snapshotStore({ consistency }), "concurrent-commits");
+      assertEquals(result.failure?.values.consistency?.passesAt, [
+        "snapshot-isolation",
+        "read-committed",
+      ]);
+      assertStringIncludes(failureLines(result, PLAIN_PAGE).join("\n"), "would pass at");
+    });
+  }
+
+  it("the scenario with concurrent commits provokes write skew with every seed, even with two clients", async () => {
+    const store = snapshotStore({ consistency: "serializable", clients: 2, transactionSize: 2 });
+    for (let seed = 1; seed <= 12; seed++) {
+      assertEquals((await resultOf(store, "concurrent-commits", { seed })).verdict, "failed");
+    }
+  });
+
+  it("a database with snapshot isolation fails at its own level if it drops one commit", async () => {
+    for (const dropped of [1, 50, 100]) {
+      const { failure } = await resultOf(snapshotStore({}, dropped), "concurrent-commits");
+      assert(failure?.rules.includes("commit-is-never-lost"), `${dropped}: ${failure?.rules}`);
+    }
+  });
+
+  it("a saved run remembers its consistency level, for the `check` command and for the timeline", () =>
+    inTempFolder(async (out) => {
+      const store = snapshotStore({ consistency: "serializable" });
+      const result = await resultOf(store, "concurrent-commits", { out });
+      const command = failureLines(result, PLAIN_PAGE, () => "").at(-1)!.replace(/.* check /, "");
+      assertEquals(command, `${result.folder}/history.jsonl --consistency serializable`);
+      assertEquals((await runCli("check", ...command.split(" "))).code, 1);
+      const { traces } = await recordings([result.folder!], capturedIo().io);
+      assertEquals(traces![0]!.files[0]!.consistency, "serializable");
+    }));
+});
+
+describe("a database that may serve stale reads gets its recovery time to show every commit", () => {
+  it("stale reads that catch up in time are no lost commits, also around rewinds and clones", async () => {
+    const steps =
+      "commit 5; mark v1 m1; commit 5; backtrack v1 m1; clone v1 v2; commit 5; delete v1";
+    assertEquals(rulesOf(await runOf(laggingStore(1500), steps)), []);
+  });
+
+  it("a commit that stays invisible is lost, even if an earlier read has shown it", async () => {
+    const store = diskStore({}, { consistency: "serializable" });
+    let isStale = false;
+    const transact: Adapter["transact"] = (request) => {
+      const reply = store.transact(request) as Reply;
+      return isStale && request.volume === "v1"
+        ? { ...reply, reads: reply.reads!.map(() => []) }
+        : reply;
+    };
+    // Every key is read before a deletion, and again at the end.
+    const refuse = () => {
+      isStale = true;
+      return { outcome: "unsupported" } as const;
+    };
+    const steps = "commit 5; clients 0; clone v1 v2; idle v2; delete v1; idle v1";
+    const { violated } = await runOf({ ...store, transact, delete: refuse }, steps);
+    assertEquals(violated.map(({ id }) => id), ["commit-is-never-lost"]);
+    assertStringIncludes(violated[0]!.violation!.why, "still lacks");
+  });
+});
+
+it("a replica that names itself in its replies fails if its reads go back in time", async () => {
+  const store = majorityStore({ replicas: true });
+  let reads = 0;
+  const transact: Adapter["transact"] = (request) => {
+    const reply = store.transact(request) as Reply;
+    if (!request.replica) return reply;
+    reads++;
+    return { ...reply, node: "b", reads: reply.reads!.map((list) => reads % 2 ? list : []) };
+  };
+  assertEquals(rulesOf(await runOf({ ...store, transact }, "commit 50")), [
+    "replica-never-goes-back",
+  ]);
+});

@@ -1,0 +1,60 @@
+/**
+ * What `drive` prints while it runs: progress, a line for each scenario, and each new kind of failure.
+ *
+ * @module
+ */
+import { type Io, pageFor, statusLine, textOf } from "../cli/terminal.ts";
+import type { JobOptions } from "./jobs.ts";
+import { failureLines, scenarioLine } from "./report.ts";
+import type { ScenarioResult } from "./suite.ts";
+
+/** The least time between two lines of progress in a pipe. Unit: milliseconds. */
+const PIPE_MS = 5000;
+
+/** The callbacks that print a suite's progress, and `done`, which clears the progress line. */
+export type Progress =
+  & Required<Pick<JobOptions, "onProgress" | "onShrinking" | "onFailure" | "onResult">>
+  & { readonly done: () => void };
+
+/** @param isJson True if standard output is reserved, so that failures go to standard error. */
+export function printedProgress(
+  io: Io,
+  total: number,
+  isJson: boolean,
+  replayOf: (folder: string) => string,
+): Progress {
+  const status = statusLine(io);
+  const page = pageFor(io);
+  const announced = new Set<string>();
+  const explained = new Set<string>();
+  let finished = 0;
+  let lastLine = -Infinity;
+  const announce = (result: ScenarioResult) => {
+    if (announced.has(result.name)) return;
+    announced.add(result.name);
+    status.done();
+    if (!isJson) io.out(scenarioLine(result, page));
+    else if (result.verdict === "failed") io.err(scenarioLine(result, page));
+  };
+  return {
+    done: status.done,
+    onProgress: (text) => status.show(() => `${finished + 1}/${total}  ${text}`),
+    onShrinking(text) {
+      status.show(() => text);
+      if (io.terminal || performance.now() - lastLine < PIPE_MS) return;
+      lastLine = performance.now();
+      io.err(`${text}\n`);
+    },
+    onFailure: announce,
+    onResult(result) {
+      finished++;
+      announce(result);
+      if (isJson || result.verdict !== "failed") return;
+      const rule = result.failure!.rules[0]!;
+      if (explained.has(rule) && !result.failure!.shrunk) return;
+      explained.add(rule);
+      status.done();
+      io.out(textOf(["", ...failureLines(result, page, replayOf), ""]));
+    },
+  };
+}

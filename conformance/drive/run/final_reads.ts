@@ -1,0 +1,59 @@
+/**
+ * The reads that show what a volume has kept, at the end of a run or before its state is discarded.
+ *
+ * @module
+ */
+import type { Claims } from "./claims.ts";
+import type { Completion } from "./clients.ts";
+import { RETRY, type Session } from "./session.ts";
+
+/**
+ * Reads every key of a volume on which no transaction is open. Below strict serializability a read
+ * may be stale, so one that lacks an acknowledged value is repeated, until the store's time to
+ * recover has passed. The value then counts as lost.
+ *
+ * @param patience How long to wait for the next successful read. Unit: milliseconds.
+ * @returns False if that time has passed.
+ */
+export async function readAll(
+  session: Session,
+  claims: Claims,
+  volume: string,
+  patience: number,
+): Promise<boolean> {
+  const { clients, connection } = session;
+  const waiting = clients.readsOfAll(volume);
+  const began = connection.now;
+  let open = 0;
+  let due = -Infinity;
+  let answers = 0;
+  const isSettled = (read: Completion, isLastTry: boolean) => {
+    const missing = session.mayReadStale ? clients.missingFrom(read) : undefined;
+    if (missing !== undefined && isLastTry) claims.lose(missing, read);
+    return missing === undefined || isLastTry;
+  };
+  const offer = () => {
+    while (waiting.length > 0 && open < connection.store.clients && connection.now >= due) {
+      const request = waiting.shift()!;
+      const isLastTry = session.mayReadStale && session.isOverdue(began, session.recovery);
+      open++;
+      clients.run(request, (read) => {
+        open--;
+        if (read !== undefined) answers++;
+        if (read !== undefined && isSettled(read, isLastTry)) return;
+        waiting.push(request);
+        due = connection.now + RETRY * session.timeout;
+      });
+    }
+  };
+  while (waiting.length + open > 0) {
+    const old = answers;
+    const since = connection.now;
+    await session.work(Infinity, () => {
+      offer();
+      return answers > old || session.isOverdue(since, patience);
+    });
+    if (answers === old) return false;
+  }
+  return true;
+}
