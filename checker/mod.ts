@@ -5,9 +5,9 @@
  *
  * @example Two traffic lights at a crossing that know nothing of each other
  * ```ts
- * import { assertEquals } from "@std/assert";
+ * import assert from "node:assert/strict";
  * import { createMachine } from "xstate";
- * import { explore, type Move, stateProperties } from "./mod.ts";
+ * import { explore, type Move, stateProperties } from "@redoubt/redoubt/checker";
  *
  * const light = createMachine({
  *   initial: "red",
@@ -27,8 +27,8 @@
  *     at.local("north").matches("red") || at.local("east").matches("red"),
  * });
  *
- * assertEquals(explore(system).states, 4);
- * assertEquals(explore(system, { properties }).violation?.path, ["north.go", "east.go"]);
+ * assert.deepEqual(explore(system).states, 4);
+ * assert.deepEqual(explore(system, { properties }).violation?.path, ["north.go", "east.go"]);
  * ```
  *
  * @module
@@ -42,7 +42,7 @@ export {
   type Search,
   startSearch,
 } from "./search/breadth_first_search.ts";
-export { type ChartCoverage, mergeCoverage } from "./search/coverage.ts";
+export { type ChartCoverage, coverageOfTransitions, mergeCoverage } from "./search/coverage.ts";
 export {
   checkLiveness,
   livenessChecker,

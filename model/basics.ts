@@ -24,16 +24,22 @@ export {
 export { faultsIn } from "./system/fault_moves.ts";
 export { completeUpto, pgclByRecord, vclOf, vdlOf } from "./log_points.ts";
 export {
-  areHydrated,
   groupFor,
-  hasRecord,
+  groupOfMembership,
+  knownEpoch,
   knownGroup,
-  type MembershipContext,
-  newcomersIn,
-  newMembersOf,
+  type KnownMembers,
   type Placement,
-  type Proposal,
-} from "./membership/membership_state.ts";
+  type QuorumConfig,
+} from "./membership/configuration.ts";
+export {
+  hasRequiredRecords,
+  isCaughtUp,
+  isMadeUp,
+  type Requirement,
+} from "./membership/handover.ts";
+export type { SegmentReport } from "./segment/messages.ts";
+export type { MembershipContext } from "./membership/membership.ts";
 export { blockingRule, disjointQuorums, type Electorate, TOO_COMPLEX } from "./quorum/overlap.ts";
 export {
   azPlusOne,
@@ -100,6 +106,7 @@ export {
   type PhysicalId,
   type RedoRecord,
   type SegmentId,
+  type SegmentSet,
   type TxnId,
   type VolumeId,
   withoutNames,

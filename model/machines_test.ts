@@ -32,12 +32,11 @@ const lists = records.map((record) => [record]);
 const lsns = [1n, 2n];
 const workload = [[{ pg: "1", commits: "T1" }], [{ pg: "1" }, { pg: "2", commits: "T2" }]];
 
-describe("the state machines of a volume are deterministic and cover all of their events", () => {
+describe("the state machines that model a storage volume are deterministic and handle all of their events", () => {
   const members = {
     pg: ["1"],
     membership: [2],
     configuration: [{ memberships: [{ a1: true, b1: true }], writes: "every" }],
-    newMembers: [{ settled: { a1: true }, requiredLsns: [], requiredScl: 0n, truncationEpoch: 1 }],
   };
 
   machineLaws(
@@ -114,7 +113,7 @@ describe("the state machines of a volume are deterministic and cover all of thei
   machineLaws(
     "membership",
     membership({ pg: "1", members: ["a1", "b1", "c1"], placement: EIGHT_SEGMENTS }),
-    eventsOf("suspect complete reverse giveUp takeBack repair", {
+    eventsOf("propose", {
       seenEpoch: [1, 2, 3],
       to: [
         [{ a1: true, b1: true, c1: true }],
@@ -122,22 +121,22 @@ describe("the state machines of a volume are deterministic and cover all of thei
         [{ a1: true, b1: true, c1: true }, { a1: true, b1: true, c2: true }],
         [{ a1: true, b1: true, c1: true }, { a1: true, b1: true }],
       ],
-      awaited: [{ a1: true }],
+      isRepair: [false, true],
     }),
     eventsOf("entered reported", {
       from: ["a1", "b1", "c1", "c2"],
       membership: [2, 3],
       report: [{
         scl: 1n,
-        records: [{ lsn: 1n, prev: 0n }],
+        lsns: [1n],
         collected: 0n,
         annulled: [],
         epoch: 1,
         truncationEpoch: 1,
       }],
     }),
-    eventsOf("discard tellEpoch tellFence", { segment: ["c1", "c2"], membership: [2] }),
-    eventsOf("tellMembers askForReport"),
+    eventsOf("discard tellEpoch", { segment: ["c1", "c2"], membership: [2] }),
+    eventsOf("adopt tellMembers askForReport"),
   );
 
   machineLaws(
@@ -148,7 +147,7 @@ describe("the state machines of a volume are deterministic and cover all of thei
     eventsOf("loseAz regainAz", { az: ["A", "B"] }),
   );
 
-  it("the test harness detects an action that mutates an earlier context", () => {
+  it("the test harness throws when a state machine's action mutates the previous state in place", () => {
     const careless = segment.provide({
       actions: {
         applyNext: assign(({ context }) => {
@@ -175,14 +174,19 @@ describe("the state machines of instances and clusters are deterministic and cov
     eventsOf("closeView close"),
   );
 
+  const chunks = { epoch: [1, 2], prev: [0n, 1n], records: [[]] };
   machineLaws(
     "replica",
     replica,
-    eventsOf("attach", { vdl: [0n, 1n], groupEnds: [{}], epoch: [1] }),
-    eventsOf("stream promote", { records: lists }),
-    eventsOf("learn", { vdl: lsns }),
-    eventsOf("note", { scn: lsns }),
-    eventsOf("fetch tellRequest evict answer", { page: ["1-block"], at: [0n, 1n, 2n] }),
+    eventsOf("attach", { vdl: [0n, 1n], groupEnds: [{}], members: [{}], ...chunks }),
+    eventsOf("stream promote", { ...chunks, records: lists }),
+    eventsOf("learn", { vdl: lsns, epoch: [1, 2] }),
+    eventsOf("note", { scn: lsns, epoch: [1, 2] }),
+    eventsOf("fetch tellRequest evict answer", {
+      page: ["1-block"],
+      at: [0n, 1n, 2n],
+      block: [[]],
+    }),
     eventsOf("openView closeView read", { view: ["q1"], page: ["1-block"] }),
     eventsOf("open report crash"),
   );
@@ -302,7 +306,7 @@ describe("the state machines of cloning and growth are deterministic and cover a
   );
 });
 
-it("the test harness detects actions without effect, and events that no state handles", () => {
+it("the test harness detects state machine actions that have no effect, and events that no state handles", () => {
   const mute = setup({
     types: { events: {} as { readonly type: "store" | "acknowledge" } },
     actions: {

@@ -37,7 +37,7 @@ export {
 export * from "./clones/system.ts";
 export { cluster } from "./cluster/cluster.ts";
 export { clusterIn } from "./system/cluster_moves.ts";
-export { hasLostDisks } from "./system/fault_moves.ts";
+export { destroyedIn } from "./system/fault_moves.ts";
 export { faults } from "./faults/faults.ts";
 export { engine, groupName, lastLsnOfPage } from "./growth/engine.ts";
 export { geometry } from "./growth/geometry.ts";
@@ -72,7 +72,7 @@ export {
   withSeen,
 } from "./reads/reader.ts";
 export { lowestReadPoint, readerIn, readingWriter } from "./system/reader_moves.ts";
-export { meetEveryQuorum, recovery } from "./recovery/recovery.ts";
+export { recovery } from "./recovery/recovery.ts";
 export { recoveryIn } from "./system/recovery_moves.ts";
 export {
   applicableRecords,
@@ -80,9 +80,10 @@ export {
   readPointOf,
   replica,
   type ReplicaContext,
+  type ReplicaEvent,
   withRecordsInCache,
 } from "./replica/replica.ts";
-export { isAttached, replicaIn, replicasOf } from "./system/replica_moves.ts";
+export { followedWriter, isAttached, replicaIn, replicasOf } from "./system/replica_moves.ts";
 export { segment } from "./segment/segment.ts";
 export { segmentLocations } from "./system/segment_locations.ts";
 export {

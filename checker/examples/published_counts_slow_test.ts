@@ -64,13 +64,13 @@ const FROM_MANY_STATES: readonly (readonly [System, TlcCounts])[] = [
   [changRoberts(3), [137, 227, 10]],
 ];
 
-describe("the model checker reproduces the state counts that TLC publishes for example protocols", () => {
+describe("the model checker reproduces the state counts of the TLA+ checker TLC on example protocols", () => {
   const all = [
     ...FROM_ONE_STATE.map((row) => [...row, 0] as const),
     ...FROM_MANY_STATES.map((row) => [...row, 1] as const),
   ];
   for (const [system, published, more] of all) {
-    it(`the model checker's counts match TLC's for ${system.name}${system.symmetry ? ", with symmetry" : ""}`, () => {
+    it(`the model checker counts as many states as the TLA+ checker TLC for ${system.name}${system.symmetry ? ", with symmetry" : ""}`, () => {
       const { states, transitions, depth } = explore(system);
       // TLC counts initial states as generated, and depth in states.
       const counts = [states - more, transitions + 1 - more, depth + 1 - more];
@@ -101,7 +101,7 @@ describe("the model checker reproduces the state counts that other tools and aut
   }
 });
 
-describe("the model checker reproduces Stateright's results for replicated registers", () => {
+describe("the model checker gets the same results as the Stateright checker on replicated registers", () => {
   const registers = [
     [singleCopyRegister(1, 2), 1, 93, 3], // 4c38512, examples/single-copy-register.rs
     [abdRegister(2, 2), 2, 544, 11], // 70c7375, examples/linearizable-register.rs
@@ -155,7 +155,7 @@ describe("the model checker finds no safety violation in correct example protoco
     [pnueliZuck(3), (at) => isExclusive(at, 3), hasOne("process", (it) => it.matches("at14")), 8],
   ];
   for (const [system, holds, witness, steps] of cases) {
-    it(`the model checker finds ${system.name} safe, and reaches a state that tests its safety`, () => {
+    it(`the model checker finds no violation in ${system.name}, and does reach the states that matter`, () => {
       const properties = stateProperties({ holds }, { witness });
       const { violation, witnesses } = explore(system, { properties });
       assertEquals([violation, witnesses["witness"]?.length], [undefined, steps]);

@@ -53,7 +53,7 @@ describe("the liveness checker searches for cycles only among states whose goal 
   }
 });
 
-it("one explored state graph answers liveness questions under different fairness assumptions", () => {
+it("the liveness checker can reuse one explored state graph under different fairness assumptions", () => {
   const ask = livenessChecker(counters(1, 3));
   const stays = { properties: [eventuallyAlways("full", full)], fairness: [weakEach("*")] };
   const assumed = stays;
@@ -97,7 +97,7 @@ describe("a liveness counterexample satisfies every fairness assumption that app
     });
   });
 
-  it("a liveness counterexample need not deliver a message that is never sent on its path", () => {
+  it("a liveness counterexample counts as fair without delivering a message that its run never sends", () => {
     const { verdicts } = checkLiveness(twoPhaseCommit(1), {
       properties: [eventually("committed", (state) => state.local("rm1").matches("committed"))],
       fairness: [weak("rm1.commit"), weak("rm1.abort")],
@@ -130,7 +130,7 @@ describe("the liveness checker explores every state, and reports limits and faul
     }
   });
 
-  it("a liveness check that hits its state limit reports a violation or unknown, never holds", () => {
+  it('a liveness check that hits its state limit reports "violated" or "unknown", never "holds"', () => {
     const cut = { properties, maxStates: 20 };
     const { complete, states, verdicts } = checkLiveness(counters(3, 3), cut);
     assertEquals([complete, states < 30, verdicts[0]?.verdict], [false, true, "violated"]);
@@ -158,7 +158,7 @@ describe("the liveness checker explores every state, and reports limits and faul
     );
   });
 
-  it("an unhandled event fails a liveness check with the path that leads to the event", () => {
+  it("if a state machine cannot handle an event, the liveness check fails and shows the steps to it", () => {
     const deaf = machine({ id: "deaf", initial: "a", states: { a: { on: { go: "b" } }, b: {} } });
     const moves = [{ name: "it.goes", plan: () => [{ to: "it", event: { type: "go" } }] }];
     const error = assertThrows(
@@ -188,7 +188,7 @@ function assumed(system: System, ...fairness: Fairness[]): readonly string[] {
 
 const three = counters(3, 1);
 
-describe("a fairness assumption applies to exactly the moves that its pattern or rule selects", () => {
+describe("a fairness assumption applies to exactly the model steps that its name pattern or rule selects", () => {
   const isNoFault = ({ fault }: Move) => !fault;
   const some = ["counter1.*", "counter3.increments"];
   const cases: readonly (readonly [System, Fairness, readonly string[]])[] = [
@@ -212,11 +212,11 @@ describe("a fairness assumption applies to exactly the moves that its pattern or
     ],
   ];
   for (const [system, fairness, assumptions] of cases) {
-    it(`the liveness checker expands a selection of moves into the assumptions: ${assumptions.join(", ")}`, () =>
+    it(`the liveness checker expands a pattern of step names into the fairness assumptions: ${assumptions.join(", ")}`, () =>
       assertEquals(assumed(system, fairness), assumptions));
   }
 
-  it("a fairness assumption that matches no move is an error that lists the moves", () => {
+  it("a fairness assumption that matches no step of the model is an error that lists the known steps", () => {
     for (const name of ["counter1.increment", "counter.*", "Counter*"]) {
       assertThrows(
         () => assumed(three, weak("counter1.increments"), weakEach(name)),
@@ -232,7 +232,7 @@ describe("a fairness assumption applies to exactly the moves that its pattern or
     );
   });
 
-  it("the liveness checker ignores fairness for a message that is not sent within the state limit", () => {
+  it("the liveness checker ignores a fairness assumption about a message that a cut-off search never sent", () => {
     const within = (maxStates: number) =>
       checkLiveness(twoPhaseCommit(1), {
         properties: [never],

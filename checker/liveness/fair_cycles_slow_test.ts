@@ -285,7 +285,7 @@ describe("the liveness checker gives the same verdicts as a brute-force search o
     });
   }
 
-  it("the random liveness tests cover every verdict and every kind of counterexample", () => {
+  it("the random graphs that test the liveness checker produce every verdict and kind of counterexample", () => {
     for (const [what, times] of Object.entries(told)) assert(times > 15, `${what}: ${times}`);
   });
 });
@@ -315,7 +315,7 @@ const round = (thread: string) =>
 const starved = { stem: [], cycle: round("thread2") };
 
 describe("a liveness counterexample is accepted only if it is possible, fair and violates its property", () => {
-  it("a valid liveness counterexample is confirmed, with the reason why it is fair", () => {
+  it("the liveness checker confirms a valid counterexample, and explains why its schedule is fair", () => {
     assertEquals(
       checkLasso(system, property, [weakEach("thread1.*"), weak("thread2.*")], starved),
       [
@@ -327,11 +327,11 @@ describe("a liveness counterexample is accepted only if it is possible, fair and
     );
   });
 
-  it("a liveness counterexample that stops for ever is valid if no fairness is assumed", () => {
+  it("a run that just stops forever is a valid liveness counterexample if no fairness is assumed", () => {
     assertEquals(checkLasso(system, property, [], { stem: ["thread2.gets"], cycle: [] }), []);
   });
 
-  it("a liveness counterexample is valid if it meets its goal once, but not when it is next required", () => {
+  it("a run that reaches its goal once, but not the next time it must, is a valid liveness counterexample", () => {
     const again = leadsTo("again", is("thread1", "done"), is("thread1", "holding"));
     const path = { stem: ["thread1.gets", "thread1.releases"], cycle: [] };
     assertEquals(checkLasso(system, again, [], path), []);

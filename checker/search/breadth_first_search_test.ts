@@ -36,7 +36,7 @@ function predicatesOf({ actors }: System): Record<string, StatePredicate> {
 
 for (const example of smallExamples.filter((_, at) => at % sample(3, 1) === 0)) {
   const system = withoutSymmetry(example);
-  it(`the model checker finds the same counts and path lengths as a naive search: ${system.name}`, () => {
+  it(`the model checker finds the same state counts and path lengths as a naive search of ${system.name}`, () => {
     const plain = plainExplore(system);
     const always = predicatesOf(system);
     const sometimes = Object.fromEntries(
@@ -120,7 +120,7 @@ describe("the model checker reports the first violation of a property, wherever 
     assertEquals(checks, { one: 6, fine: 97, two: 6 });
   });
 
-  it("the model checker reports a violation only once, and still notes a goal reached in that step", () => {
+  it("the model checker reports a violation only once, and still records a goal reached in the same step", () => {
     const properties: Properties = {
       always: ["no end"],
       sometimes: ["end"],
@@ -154,7 +154,7 @@ describe("the model checker's search keeps accurate counts, and stops at its lim
     });
   });
 
-  it("the model checker counts the uses of each move, and runs XState once for each local state", () => {
+  it("the model checker counts how often each step is taken, and never recomputes an actor's transition", () => {
     const { states, timesTaken, computedTransitions } = explore(counters(3, 9));
     assertEquals([states, computedTransitions], [1000, 10]);
     assertEquals(new Set(Object.values(timesTaken)), new Set([900]));
@@ -180,7 +180,7 @@ describe("the model checker's search keeps accurate counts, and stops at its lim
     assert(bytes > 0 && bytes < third!.bytes && second!.states < third!.states);
   });
 
-  it("an unhandled event fails the search with an error that names machine, state and event", () => {
+  it("the model checker fails on an unhandled event, with an error that names machine, state and event", () => {
     const deaf = machine({ id: "deaf", initial: "a", states: { a: { on: { go: "b" } }, b: {} } });
     const moves = [{ name: "go", plan: () => [{ to: "it", event: { type: "go" } }] }];
     assertThrows(
@@ -190,7 +190,7 @@ describe("the model checker's search keeps accurate counts, and stops at its lim
     );
   });
 
-  it("the model checker counts a state as terminal if only faults can change it", () => {
+  it("the model checker treats a state as a dead end if only injected faults can change it", () => {
     const lamp = machine({
       initial: "lit",
       states: {
@@ -211,7 +211,7 @@ describe("the model checker's search keeps accurate counts, and stops at its lim
 });
 
 describe("a state search that is advanced step by step builds the same graph as a full search", () => {
-  it("a search that is advanced and inspected state by state ends like an uninterrupted search", () => {
+  it("a model checker search that is paused after every state gives the same result as an unpaused one", () => {
     const properties = stateProperties({
       low: (state) => !JSON.stringify(state.local("counter1").context).includes("3"),
     });
@@ -228,7 +228,7 @@ describe("a state search that is advanced step by step builds the same graph as 
     }
   });
 
-  it("a paused state search reports -1 as the id of a successor that it has not stored yet", () => {
+  it("a paused model checker search returns the id -1 for a next state that it has not stored yet", () => {
     const search = startSearch(counters(2, 3));
     const next = () => search.neighbours(0).next.map(({ to }) => to);
     assertEquals([search.neighbours(0).parent, next()], [-1, [-1, -1]]);
@@ -236,7 +236,7 @@ describe("a state search that is advanced step by step builds the same graph as 
     assertEquals([search.progress.states, next()], [3, [1, 2]]);
   });
 
-  it("an incremental search gives each state the same parent and successors as a naive walk", () => {
+  it("a step-by-step model checker search builds the same state graph as a naive search", () => {
     const system = counters(2, 3);
     const search = startSearch(system);
     search.advance(Infinity);

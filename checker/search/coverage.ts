@@ -4,6 +4,7 @@
  *
  * @module
  */
+import type { AnyTransitionDefinition } from "xstate";
 import { type CoverageMark, visitChart } from "../system/chart_parts.ts";
 import type { Machine } from "../system/system.ts";
 import type { TransitionSystem } from "../system/transition_system.ts";
@@ -55,6 +56,33 @@ function coverageOfMarks(
   const [reached, unreached] = partitioned(states, used);
   const [taken, never] = partitioned(transitions, used);
   return { machine: name, reached, unreached, taken, never };
+}
+
+/**
+ * The coverage of machines by the transitions that running actors took. A state counts as reached
+ * if it is initial, or the source or the target of such a transition.
+ */
+export function coverageOfTransitions(
+  machines: Iterable<Machine>,
+  taken: ReadonlySet<AnyTransitionDefinition>,
+): ChartCoverage[] {
+  const ends = new Set([...taken].flatMap(({ source, target = [] }) => [source, ...target]));
+  return mergeCoverage(Array.from(machines, (machine) => {
+    const marks: CoverageMark[] = [];
+    visitChart(machine, {
+      state(state, node) {
+        const { parent } = node;
+        const isEntered = parent && (!parent.parent || ends.has(parent)) &&
+          parent.initial.target.includes(node);
+        if (isEntered) ends.add(node);
+        if (ends.has(node)) marks.push({ state });
+      },
+      transition(transition, definition) {
+        if (taken.has(definition)) marks.push({ transition });
+      },
+    });
+    return [coverageOfMarks(machine, machine.id, marks)];
+  }));
 }
 
 /** Merges the coverage of several runs. Charts are matched by machine name. */

@@ -13,7 +13,7 @@ function coverageOf(subject: AnyStateMachine, ...types: string[]) {
 }
 
 describe("state chart coverage reports exactly the states and transitions that a search never exercised", () => {
-  it("chart coverage lists the transitions never taken and the states never reached", () => {
+  it("a state machine's coverage report lists the transitions never taken and the states never reached", () => {
     const lamp = machine({
       initial: "off",
       states: {
@@ -31,12 +31,12 @@ describe("state chart coverage reports exactly the states and transitions that a
     }]);
   });
 
-  it("chart coverage does not list an explicitly ignored event as an untaken transition", () => {
+  it("a state machine's coverage report does not list a deliberately ignored event as uncovered", () => {
     const deaf = machine({ id: "deaf", on: { hear: {}, "*": { guard: () => false } } });
     assertEquals(coverageOf(deaf, "hear", "see"), { done: ["deaf"], undone: [] });
   });
 
-  it("chart coverage includes wildcard, `always` and `onDone` transitions, and transient states", () => {
+  it("a state machine's coverage report includes wildcard and automatic transitions, and transient states", () => {
     const through = machine({
       initial: "start",
       states: {
@@ -56,7 +56,7 @@ describe("state chart coverage reports exactly the states and transitions that a
     });
   });
 
-  it("chart coverage distinguishes the transitions of one event by guard name and position", () => {
+  it("a state machine's coverage report tells transitions on one event apart by guard name and position", () => {
     const go = [
       { guard: "isRed", target: "b" },
       { guard: () => false, target: "b" },
@@ -71,7 +71,7 @@ describe("state chart coverage reports exactly the states and transitions that a
     });
   });
 
-  it("if two parallel regions exit on one event, coverage counts only the transition that ran", () => {
+  it("if two parallel states could exit on one event, state machine coverage counts only the one that did", () => {
     const region = { initial: "r", states: { r: { on: { leave: "#out" } } } };
     const both = machine({
       initial: "in",
@@ -84,7 +84,7 @@ describe("state chart coverage reports exactly the states and transitions that a
     assertEquals(coverageOf(both, "leave").undone, ["in.other.r --leave--> out"]);
   });
 
-  it("chart coverage lists a history state as a transition's target, never as a state", () => {
+  it("a state machine's coverage report lists an XState history node only as a target, never as a state", () => {
     const remembering = machine({
       initial: "on",
       on: { "*": { guard: () => false } },
@@ -97,7 +97,7 @@ describe("state chart coverage reports exactly the states and transitions that a
     assertEquals([done.at(-1), undone], ["off --on--> on.last", []]);
   });
 
-  it("measuring chart coverage does not modify the machine's definition", () => {
+  it("measuring a state machine's coverage does not modify the machine's definition", () => {
     const go = { target: "b", actions: ["say"] };
     const lamp = machine({ initial: "a", entry: ["wake"], states: { a: { on: { go } }, b: {} } });
     exploreAlone(lamp);
@@ -105,7 +105,7 @@ describe("state chart coverage reports exactly the states and transitions that a
   });
 });
 
-describe("state chart coverage of several actors counts only steps that happen, once for each machine", () => {
+describe("state machine coverage over several actors counts only steps that happen, once for each machine", () => {
   const door = (id: string) =>
     machine({
       id,
@@ -118,7 +118,7 @@ describe("state chart coverage of several actors counts only steps that happen, 
   };
   const stuck = machine({ id: "stuck", on: { open: {} } });
 
-  it("chart coverage counts a transition only if every actor of the move accepts its event", () => {
+  it("state machine coverage does not count a step of several actors if one of them rejects its event", () => {
     const system = {
       name: "doors",
       actors: { left: door("door"), right: stuck },
@@ -136,7 +136,7 @@ describe("state chart coverage of several actors counts only steps that happen, 
     ]);
   });
 
-  it("chart coverage reports a shared machine once, and names the actors if machine ids clash", () => {
+  it("a coverage report lists a state machine shared by actors once, and names the actors if ids clash", () => {
     const shared = door("door");
     const other = door("door");
     const charts = (right: AnyStateMachine, third: AnyStateMachine) =>
@@ -146,13 +146,13 @@ describe("state chart coverage of several actors counts only steps that happen, 
     assertEquals(charts(shared, other), [["door of left, right", 1], ["door of third", 0]]);
   });
 
-  it("symmetry reduction does not change chart coverage", () => {
+  it("state machine coverage is the same whether or not the model checker skips symmetric states", () => {
     const system = symmetricTwoPhaseCommit(3);
     assertEquals(explore(system).charts, explore(withoutSymmetry(system)).charts);
   });
 });
 
-it("merged coverage counts what any search exercised, and keeps the order of the chart", () => {
+it("merging the state machine coverage of several searches counts what any of them exercised", () => {
   const chart = (machine: string, taken: string[], never: string[]): ChartCoverage => ({
     machine,
     reached: taken,

@@ -32,6 +32,7 @@ import {
   routed,
   type System,
 } from "../system/system.ts";
+import { memoizedStepper, type Stepper } from "../system/transition_system.ts";
 
 /** One step of a replay. */
 export interface ReplayedTransition extends Transition {
@@ -305,19 +306,28 @@ export function emittedBy(state: LocalState, event: Event): Event[] {
 
 /** The actors' steps within a transition, in order. Reads only the states of those actors. */
 export function actorStepsOf({ move, before }: Transition): ActorStep[] {
+  const take = memoizedStepper(before) ?? plainStepper(before);
   const steps: ActorStep[] = [];
   const waiting = [...move.plan(before) ?? []];
   while (waiting.length > 0) {
     const delivery = waiting.shift()!;
-    const { to: actor, event } = delivery;
-    const state = steps.findLast((step) => step.actor === actor)?.after ?? before.local(actor);
-    const [after, actions] = respond(state as AnyMachineSnapshot, event) ?? [];
-    if (after === undefined) continue;
-    const sent = emittedIn(actions!);
-    steps.push({ actor, machine: after.machine.id, event, before: state, after, sent });
-    waiting.unshift(...sent.flatMap((message) => routed(delivery, message)));
+    const step = take(delivery);
+    if (step === undefined) continue;
+    steps.push(step);
+    waiting.unshift(...step.sent.flatMap((message) => routed(delivery, message)));
   }
   return steps;
+}
+
+function plainStepper(state: GlobalState): Stepper {
+  const reached = new Map<string, LocalState>();
+  return ({ to: actor, event }) => {
+    const before = reached.get(actor) ?? state.local(actor);
+    const [after, actions] = respond(before as AnyMachineSnapshot, event) ?? [];
+    if (after === undefined) return undefined;
+    reached.set(actor, after);
+    return { actor, machine: after.machine.id, event, before, after, sent: emittedIn(actions!) };
+  };
 }
 
 function* possibleSteps(

@@ -18,7 +18,7 @@ const says = (...rows: DiagramRow[]) => ({
   rows,
 });
 
-it("a sequence diagram highlights a violation in a note across the participants in use", () => {
+it("a sequence diagram shows an invariant violation as a highlighted note across its active participants", () => {
   const ending = { property: "safe", why: "lost" };
   const ended = (...rows: DiagramRow[]) =>
     lines(says(...rows, ...violationNote(says().participants, rows, ending))).slice(-3);
@@ -36,7 +36,7 @@ describe("a sequence diagram is rendered as valid, readable Mermaid text", () =>
     assertEquals(text, '---\ntitle: "say \\"hi\\": #1"\n---\nsequenceDiagram\n');
   });
 
-  it("a Mermaid sequence diagram boxes the participants of a group, and omits unused ones", () => {
+  it("a Mermaid sequence diagram draws a box around related participants, and omits unused ones", () => {
     const participants = [
       { name: "w" },
       { name: "a1", group: "AZ A" },

@@ -14,13 +14,13 @@ import { assigns, machine } from "../testing/systems.ts";
 const never = (is: StatePredicate): Properties =>
   stateProperties({ "it never happens": (state) => !is(state) });
 
-describe("a random walk stops at a violation, shrinks it and checks that it can be reproduced", () => {
+describe("a random run of a model stops at a violation, shortens it and checks that it can be reproduced", () => {
   const situations: readonly (readonly [System, StatePredicate])[] = [
     [dieHard, (state) => litresIn(state, "big") === 4],
     [peterson(false), (state) => isInside(state, "p1") && isInside(state, "p2")],
   ];
   for (const [system, is] of situations) {
-    it(`a violation found by a random walk is shrunk until no step can be removed: ${system.name}`, () => {
+    it(`a violation found by a random run of ${system.name} is shortened until no step can be removed`, () => {
       const { violation } = simulate(system, { properties: never(is) });
       assertEquals(violation?.property, "it never happens");
       const { path } = violation!;
@@ -31,7 +31,7 @@ describe("a random walk stops at a violation, shrinks it and checks that it can 
     });
   }
 
-  it("a random walk stops at a violation in the initial state, a terminal state or a step", () => {
+  it("a random run of a model stops at a violation in the initial state, a dead-end state or a step", () => {
     const empty = simulate(dieHard, { properties: never((at) => litresIn(at, "big") === 0) });
     assertEquals([empty.violation?.path, empty.steps], [[], 0]);
     const properties: Properties = {
@@ -53,7 +53,7 @@ describe("a random walk stops at a violation, shrinks it and checks that it can 
   for (
     const [times, message] of ["cannot be reproduced", "its replay through XState"].entries()
   ) {
-    it(`a random walk fails on a violation that does not recur, with the error "${message}"`, () => {
+    it(`a random run of a model fails with "${message}" if a violation cannot be reproduced`, () => {
       let asked = 0;
       const violation = { property: 0, why: "it was asked before" };
       const properties: Properties = {
@@ -96,14 +96,14 @@ function timesTaken(system: System, options: SimulateOptions): number[] {
   return Object.values(simulate(system, { ...options, properties }).checks);
 }
 
-describe("a random simulation follows its seed, its move weights and its limits", () => {
-  it("a simulation takes the same moves for the same seed, and other moves for another", () => {
+describe("a random simulation of a model obeys its seed, its step probabilities and its limits", () => {
+  it("a random simulation of a model takes the same steps for the same seed, and others for another", () => {
     const run = (seed: number) => timesTaken(peterson(false), { seed, steps: 300, depth: 20 });
     assertEquals(run(5), run(5));
     assertNotEquals(run(5), run(6));
   });
 
-  it("a simulation starts new walks up to its step limit, and checks every state it visits", () => {
+  it("a random simulation starts new runs until its step budget is spent, and checks every state visited", () => {
     const properties = stateProperties({ once: () => true });
     const found = simulate(counters(3, 4), { properties, steps: 1200 });
     assertEquals(found, { steps: 1200, checks: { once: 1201 } });
@@ -116,11 +116,11 @@ describe("a random simulation follows its seed, its move weights and its limits"
     assertEquals([isFound(3), isFound(4)], [false, true]);
   });
 
-  it("a simulation ends at once if no step is possible in the initial state", () => {
+  it("a random simulation of a model ends at once if no step is possible in the initial state", () => {
     assertEquals(simulate({ name: "still", actors: {}, moves: [] }).steps, 0);
   });
 
-  it("a simulation chooses moves in proportion to their weights, and rejects invalid weights", () => {
+  it("a random simulation picks steps in proportion to their weights, and rejects invalid weights", () => {
     const shares = (weight: number) => {
       const weigh = ({ name }: Move) => name.startsWith("counter1") ? weight : 1;
       return timesTaken(counters(4, 9), { depth: 1, steps: 10_000, weight: weigh });
@@ -137,7 +137,7 @@ describe("a random simulation follows its seed, its move weights and its limits"
     }
   });
 
-  it("an action that throws fails a random walk with an error that names the actor and the path", () => {
+  it("if a model's action throws in a random run, the error names the actor and the steps that led there", () => {
     const bug = (): never => {
       throw new RangeError("out of cheese");
     };

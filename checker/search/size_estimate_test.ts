@@ -2,7 +2,7 @@ import { assert, assertEquals } from "@std/assert";
 import { it } from "@std/testing/bdd";
 import { estimateByLevels } from "./size_estimate.ts";
 
-it("the estimate of a bell-shaped state space is within 2% after a third of the search depth", () => {
+it("a third of the way through a search, the model checker predicts a bell-shaped state count within 2%", () => {
   const bell = Array.from(
     { length: 41 },
     (_, at) => Math.round(1e6 * Math.exp(-((at - 20) ** 2) / 50)),
@@ -15,7 +15,7 @@ it("the estimate of a bell-shaped state space is within 2% after a third of the 
   assertEquals(estimateByLevels([800, 400, 200, 100]), 1600);
 });
 
-it("the size of a state space is not estimated from few levels, or while growth is steady", () => {
+it("the model checker does not predict the total state count early on, or while growth is not slowing", () => {
   // Growth of 8, 7.5, 7 is too early to extrapolate: the estimate would be 10^17.
   for (const levels of [[1, 2, 3], [1, 2, 4, 8, 16], [1, 1, 1, 1], [1, 8, 60, 420]]) {
     assertEquals(estimateByLevels(levels), undefined);

@@ -7,8 +7,8 @@ import { sample } from "../testing/sample_size.ts";
 
 const number = fc.oneof(fc.nat(30), fc.nat(2 ** 30));
 
-describe("the table that interns pairs of numbers gives each pair one stable id", () => {
-  it("the table that interns pairs of numbers assigns the same ids as a plain `Map`", () => {
+describe("the model checker's hash table gives each pair of numbers one stable id", () => {
+  it("the model checker's hash table assigns the same ids to pairs of numbers as a plain `Map`", () => {
     fc.assert(
       fc.property(fc.array(fc.tuple(number, number), { maxLength: 3000, size: "max" }), (given) => {
         const pairs = new PairTable();
@@ -24,7 +24,7 @@ describe("the table that interns pairs of numbers gives each pair one stable id"
     );
   });
 
-  it("the table that interns pairs of numbers holds millions of them in at most 17 bytes each", () => {
+  it("the model checker's hash table holds millions of number pairs in at most 17 bytes each", () => {
     const pairs = new PairTable();
     const right = (left: number) => (left * 7919) % 65537;
     let most = 0;
@@ -40,7 +40,7 @@ describe("the table that interns pairs of numbers gives each pair one stable id"
   });
 });
 
-it("a compressed state has one id and decodes exactly, whichever updates produced it", () => {
+it("a state that the model checker compresses gets one id and decodes exactly, however it was reached", () => {
   const changes = fc.array(fc.tuple(fc.nat(4), fc.constantFrom(0, 1, 3, 4, 63, 64, 2 ** 20)), {
     maxLength: 200,
     size: "max",
@@ -62,7 +62,7 @@ it("a compressed state has one id and decodes exactly, whichever updates produce
   );
 });
 
-it("the model checker's compact state store returns each state's parent, however many children it has", () => {
+it("the model checker's state store returns the right predecessor of a state, even among many siblings", () => {
   const families = fc.array(fc.tuple(fc.nat(3), fc.oneof(fc.nat(4), fc.nat(900))), {
     maxLength: 100,
     size: "max",

@@ -10,8 +10,8 @@ import { smallExamples, withoutSymmetry } from "../testing/systems.ts";
 import { randomWalk, walkPath } from "./walks.ts";
 import { sample } from "../testing/sample_size.ts";
 
-describe("a walk through a model follows XState's semantics and takes only enabled steps", () => {
-  it("`randomWalk` and `walkPath` are deterministic, and visit the same states as XState itself", () => {
+describe("stepping through a model behaves like the XState library, and takes only steps that are possible", () => {
+  it("random and scripted runs of a model are deterministic, and visit the same states as XState itself", () => {
     const cases = fc.tuple(
       fc.constantFrom(...smallExamples.map(withoutSymmetry)),
       fc.array(fc.nat(99), { maxLength: 25 }),
@@ -34,7 +34,7 @@ describe("a walk through a model follows XState's semantics and takes only enabl
     );
   });
 
-  it("`randomWalk` ends in a deadlock, and `walkPath` rejects a step that is not enabled", () => {
+  it("a random run of a model ends at a deadlock, and a scripted run rejects an impossible step", () => {
     const walked = randomWalk(withoutSymmetry(diningPhilosophers(2)), [0, 1, 0, 0, 0]);
     const names = walked.map(({ move }) => move.name);
     assertEquals(names, ["philosopher1.takes.fork1", "philosopher2.takes.fork2"]);

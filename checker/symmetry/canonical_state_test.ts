@@ -182,11 +182,11 @@ function talks(symmetric: readonly string[], all: readonly string[]): fc.Arbitra
   });
 }
 
-describe("symmetry reduction maps equivalent states to one canonical state, for groups of limited size", () => {
+describe("the model checker maps states that differ only in node names to one representative state", () => {
   for (const [title, [symmetric, symmetry]] of Object.entries(groups)) {
     const all = [...new Set([...symmetric, ...symmetry.flatMap(Object.keys)])];
     const renamings = allRenamings(all, symmetry);
-    it(`all renamings of a state share one canonical state among them, under ${title}`, () => {
+    it(`states that differ only in node names map to one representative state, under ${title}`, () => {
       const talk = new Talk(talking(symmetric, symmetry));
       assertEquals(talk.order, renamings.length);
       fc.assert(
@@ -205,7 +205,7 @@ describe("symmetry reduction maps equivalent states to one canonical state, for 
     });
   }
 
-  it("the model checker rejects a symmetry group of more than 10,000 renamings", () => {
+  it("the model checker rejects interchangeable nodes that can be permuted in more than 10,000 ways", () => {
     const all = numberedNames("n", 8);
     assertThrows(() => new Talk(talking(all, neighbourSwaps(all))), ModelError, "fewer actors");
   });

@@ -44,9 +44,9 @@ function plainOrbits(system: System): number {
   return orbits;
 }
 
-describe("symmetry reduction visits one state of each equivalence class, and renames all of its data", () => {
+describe("of all states that differ only by swapping interchangeable actors, the model checker visits one", () => {
   for (const system of symmetricExamples) {
-    it(`symmetry reduction visits exactly one state of each equivalence class: ${system.name}`, () => {
+    it(`of the states of ${system.name} that differ only in actor names, the model checker visits exactly one`, () => {
       const reduced = explore(system);
       const full = explore(withoutSymmetry(system));
       const orbits = plainOrbits(system);
@@ -74,7 +74,7 @@ describe("symmetry reduction visits one state of each equivalence class, and ren
   const choices = ["one", "two"].map((choice) => ({ type: "go", choice }));
   const choose = assigns(({ event }) => ({ guest: event["choice"] }));
 
-  it("symmetry reduction preserves XState history when it renames actors", () => {
+  it("when the model checker swaps interchangeable actors, their XState history states are preserved", () => {
     const states = { x: { on: { turn: "y" } }, y: { on: { turn: "x" } }, h: { type: "history" } };
     const keeper = machine({
       initial: "on",
@@ -91,7 +91,7 @@ describe("symmetry reduction visits one state of each equivalence class, and ren
     assertEquals(explore(system).states, (14 * 14 + 14) / 2);
   });
 
-  it("symmetry reduction renames the actors in the output of a finished machine", () => {
+  it("when the model checker swaps interchangeable actors, it also renames them in a machine's final output", () => {
     const voter = machine({
       initial: "undecided",
       context: { guest: "nobody" },
@@ -110,17 +110,17 @@ const three = symmetricCounters(3, 2);
 const all = numberedNames("counter", 3);
 const countOf = (state: GlobalState, name: string): number => state.local(name).context.count;
 
-describe("a declared symmetry is expanded to its full group, and an invalid one is detected", () => {
+describe("the model checker derives all permutations of interchangeable actors, and detects invalid ones", () => {
   const declare = (...symmetry: Renaming[]) => explore({ ...three, symmetry });
 
-  it("declared renamings generate the right symmetry group, despite duplicates and identities", () => {
+  it("the model checker derives all actor permutations from the given swaps, despite duplicates and no-ops", () => {
     const turn = { counter1: "counter2", counter2: "counter3", counter3: "counter1" };
     const [swap] = neighbourSwaps(all) as [Renaming];
     const generators = [[], [swap], [swap, {}, swap], [turn], [swap, turn], neighbourSwaps(all)];
     assertEquals(generators.map((some) => declare(...some).symmetry), [1, 2, 2, 3, 6, 6]);
   });
 
-  it("the model checker rejects a renaming that merges names or swaps different machines", () => {
+  it("the model checker rejects an actor permutation that merges two names or swaps unlike state machines", () => {
     assertThrows(() => declare({ counter1: "counter2" }), ModelError, "the same name");
     assertThrows(
       () => declare({ counter1: "x", x: "counter1" }),
@@ -166,7 +166,7 @@ function visits(unwelcome: string): System {
   };
 }
 
-describe("the model checker rejects a declared symmetry only if the model treats the actors differently", () => {
+describe("the model checker refuses to treat actors as interchangeable only if the model treats them differently", () => {
   const refusal = (system: System, properties: Properties = stateProperties({})): string => {
     const { message, path } = assertThrows(() => explore(system, { properties }), ModelError);
     assertStringIncludes(message, "distinguishes actors that are declared interchangeable");
@@ -179,7 +179,7 @@ describe("the model checker rejects a declared symmetry only if the model treats
     onTransition: ({ after }) => ({ checks: [checks(after)], witnessed: [] }),
   });
 
-  it("the error for a property that breaks symmetry shows the state and its renamed twin", () => {
+  it("if a property tells interchangeable actors apart, the error shows the state before and after a swap", () => {
     const commit = symmetricTwoPhaseCommit(3);
     const aborted = (state: GlobalState) =>
       numberedNames("rm", 3).filter((rm) => state.local(rm).matches("aborted")).join();
@@ -236,15 +236,15 @@ describe("the model checker rejects a declared symmetry only if the model treats
     ],
   };
   for (const [what, [message, system, properties]] of Object.entries(cases)) {
-    it(`the model checker rejects a declared symmetry that is broken by ${what}`, () =>
+    it(`the model checker refuses to treat actors as interchangeable if they are told apart by ${what}`, () =>
       assertStringIncludes(refusal(system, properties), message));
   }
 
-  it("the model checker accepts a declared symmetry if all actors are treated alike", () =>
+  it("the model checker accepts actors as interchangeable if the model treats them all alike", () =>
     assertEquals(explore(visits("nobody")).symmetry, 6));
 });
 
-describe("symmetry reduction never silently changes a verdict on random systems", () => {
+describe("skipping symmetric states never silently changes the model checker's verdict on random models", () => {
   /** Counts of each outcome, to confirm that the random cases cover all of them. */
   const times = { broken: 0, seen: 0, refused: 0, harmless: 0 };
 
@@ -265,7 +265,7 @@ describe("symmetry reduction never silently changes a verdict on random systems"
   }
 
   for (const partial of ["nothing", "a rule", "the property", "the witness"] as const) {
-    it(`symmetry reduction keeps all verdicts or reports an error, if ${partial} singles out an actor`, () => {
+    it(`skipping symmetric states keeps the model checker's verdicts or gives an error, if ${partial} singles out an actor`, () => {
       fc.assert(
         fc.property(friendsCases(partial), (one) => {
           try {
@@ -282,7 +282,7 @@ describe("symmetry reduction never silently changes a verdict on random systems"
     });
   }
 
-  it("the random systems that test symmetry reduction produce every kind of verdict and rejection", () => {
+  it("the random models that test the skipping of symmetric states produce every kind of verdict and error", () => {
     for (const [what, count] of Object.entries(times)) assert(count > 25, `${what}: ${count}`);
   });
 });

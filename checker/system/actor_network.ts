@@ -5,7 +5,12 @@
  *
  * @module
  */
-import { type AnyActorRef, type AnyStateMachine, createActor } from "xstate";
+import {
+  type AnyActorRef,
+  type AnyStateMachine,
+  type AnyTransitionDefinition,
+  createActor,
+} from "xstate";
 import { type Delivery, type Event, type LocalState, type Machine, routed } from "./system.ts";
 
 /** An event that an actor has processed. */
@@ -22,10 +27,19 @@ export interface ActorStep {
   readonly after: LocalState;
   /** The events that the actor emitted, including events without a route. */
   readonly sent: readonly Event[];
+  /**
+   * Set by a search if the event only makes the actor send. A rule that then leaves `before` and
+   * `after` unread is memoized on what is sent, instead of on the actor's whole state.
+   */
+  readonly isQuery?: true;
 }
 
 /** A set of running XState actors, by name. Actors send by emitting events and never block. */
 export class ActorNetwork {
+  /** The machines that have run, also those of removed actors. */
+  readonly machines = new Set<Machine>();
+  /** The transitions that any actor has taken. */
+  readonly taken = new Set<AnyTransitionDefinition>();
   readonly #actors = new Map<string, AnyActorRef>();
   readonly #onStep: (step: ActorStep) => void;
   #sent: Event[] = [];
@@ -37,7 +51,13 @@ export class ActorNetwork {
 
   /** Starts an actor. */
   spawn(name: string, machine: Machine): void {
-    const actor = createActor(machine as AnyStateMachine);
+    this.machines.add(machine);
+    const actor = createActor(machine as AnyStateMachine, {
+      inspect: (event) => {
+        if (event.type !== "@xstate.microstep") return;
+        for (const transition of event._transitions) this.taken.add(transition);
+      },
+    });
     actor.on("*", (event) => this.#sent.push(event));
     // Without a subscriber XState would report an error later, outside of the step.
     actor.subscribe({ error() {} });

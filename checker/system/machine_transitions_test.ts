@@ -47,7 +47,7 @@ describe("the model checker computes each transition once, and gives equal state
     assertEquals(transitions.computed, 1);
   });
 
-  it("the model checker treats an event as rejected if its guard fails or the chart ignores it", () => {
+  it("the model checker treats an event as rejected if its guard fails or the state machine ignores it", () => {
     assertEquals(along("close"), [0, REFUSED]);
     assertEquals(along("open", "slam"), [0, 1, REFUSED]);
   });
@@ -80,7 +80,7 @@ describe("the model checker treats XState history as part of a state, whatever o
     assertEquals(valuesAlong(patient, ...path).at(-1), { on: "y" });
   });
 
-  it("the order in which two XState histories were recorded does not create a new state", () => {
+  it("the model checker treats two states as equal if only the recording order of XState history differs", () => {
     const two = machine({ type: "parallel", states: { a: side("a"), b: side("b") } });
     const transitions = new MachineTransitions(two);
     const [one, other] = [["a.off", "b.off"], ["b.off", "a.off"]]
@@ -88,7 +88,7 @@ describe("the model checker treats XState history as part of a state, whatever o
     assertEquals(one, other);
   });
 
-  it("a deep XState history of parallel regions does not depend on the order of their steps", () => {
+  it("parallel XState regions with deep history reach the same model state whichever region steps first", () => {
     const noted = (bit: number) => assigns(({ context }) => ({ n: context["n"]! * 2 + bit }));
     const region = (turn: string, bit: number) => ({
       initial: "x",
@@ -126,12 +126,12 @@ describe("the model checker follows XState's semantics for final states and buil
     states: { alive: {}, dead: { type: "final" } },
   });
 
-  it("an actor in a final state rejects all further events", () => {
+  it("in the model checker, a state machine in a final state rejects all further events", () => {
     assertEquals(valuesAlong(mortal, "tick", "die", "tick"), ["alive", "alive", "dead", REFUSED]);
     assertEquals(exploreAlone(mortal, "tick", "die").terminalStates, 1);
   });
 
-  it("a machine that finishes runs all exit actions, innermost and last state first", () => {
+  it("a state machine that finishes runs all its exit actions, innermost and last state first", () => {
     const leaving = (name: string, table: object = {}) => ({ exit: `${name} exits`, ...table });
     const both = machine({
       type: "parallel",
@@ -165,7 +165,7 @@ describe("the model checker follows XState's semantics for final states and buil
     assertEquals(exploreAlone(voter, "yes", "no").states, 3);
   });
 
-  it("the model checker rejects a move that sends a built-in XState event or the wildcard", () => {
+  it("the model checker rejects a step that sends a built-in XState event or the wildcard event", () => {
     const transitions = new MachineTransitions(mortal);
     for (const type of ["xstate.stop", "xstate.error.actor.it", "xstate.done.state.it", "*"]) {
       assertThrows(() => transitions.eventId({ type }), ModelError);
@@ -173,7 +173,7 @@ describe("the model checker follows XState's semantics for final states and buil
   });
 });
 
-it("the order of the fields in a machine's context does not create a new state", () => {
+it("the model checker treats two states as equal if only the order of their data fields differs", () => {
   const set = (...fields: readonly string[]) => ({
     actions: assigns(() => Object.fromEntries(fields.map((field) => [field, true]))),
   });
@@ -183,7 +183,7 @@ it("the order of the fields in a machine's context does not create a new state",
 
 // XState pitfalls for a model checker: which state handles an event.
 
-it("`always` transitions and raised events run within one step, with outputs in order", () => {
+it("the model checker runs a machine's automatic transitions and internal events in one step, in order", () => {
   const chain = machine({
     initial: "start",
     states: {
@@ -201,14 +201,14 @@ it("`always` transitions and raised events run within one step, with outputs in 
 });
 
 describe("the model checker chooses the same transition for an event as XState does", () => {
-  it("an event that a state explicitly ignores is rejected, and does not reach the parent state", () => {
+  it("an event that a nested state explicitly ignores is rejected, and does not reach its parent state", () => {
     const inner = (on: object) =>
       machine({ initial: "a", on: { go: ".b" }, states: { a: { on }, b: {} } });
     assertEquals(valuesAlong(inner({ go: {} }), "go"), ["a", REFUSED]);
     assertEquals(valuesAlong(inner({}), "go"), ["a", "b"]);
   });
 
-  it("a wildcard transition takes an event if the guards of all its named transitions fail", () => {
+  it("a state machine takes its wildcard transition if the guards of all an event's own transitions fail", () => {
     const no = { guard: () => false, target: "b" };
     const wild = machine({
       initial: "a",
@@ -217,7 +217,7 @@ describe("the model checker chooses the same transition for an event as XState d
     for (const event of ["go", "anything"]) assertEquals(valuesAlong(wild, event), ["a", "c"]);
   });
 
-  it("re-entering one parallel region resets its sibling regions, as it does in XState", () => {
+  it("in the model checker, re-entering one parallel state resets its siblings, as it does in XState", () => {
     const regions = machine({
       type: "parallel",
       states: {
@@ -291,7 +291,7 @@ describe("the model checker records the actions and emitted events of each step 
     enqueue(tell as never);
   });
 
-  it("the outputs of a machine's step are its named actions and its emitted events", () => {
+  it("the model checker records a state machine's named actions and emitted events as a step's outputs", () => {
     assertEquals(outputs(["creak", log("x"), emit({ type: "x" }), { type: "knock", params: 2 }]), [
       0,
       ["creak", undefined],
@@ -300,12 +300,12 @@ describe("the model checker records the actions and emitted events of each step 
     ]);
   });
 
-  it("an action's params reflect the context when the action ran, not at the end of the step", () => {
+  it("a state machine action is recorded with the data as of when it ran, not as of the end of the step", () => {
     assertEquals(outputs([tell, counts("n"), tell]), [1, ["tell", 0], ["tell", 1]]);
     assertEquals(outputs(many), [1, ["knock", undefined], ["tell", 1]]);
   });
 
-  it("a step that produces an output but changes no state still counts as taken", () => {
+  it("the model checker counts a step as taken if it produces an output, even if no state changes", () => {
     assertEquals(outputs("creak"), [0, ["creak", undefined]]);
     assertEquals(outputs(raise({ type: "echo" })), [0, ["echoed", undefined]]);
   });

@@ -67,7 +67,7 @@ describe("memoizing a function of the model's state saves calls without changing
   });
 });
 
-it("a memoized function's input counts as changed only if the part that it read differs or throws", () => {
+it("a memoized function sees its input as changed only if the part that it read differs or throws", () => {
   const parity = { of: (value: number) => value % 2 };
   const third = { of: (value: number) => value % 3 };
   const fails = {

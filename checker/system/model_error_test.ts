@@ -39,7 +39,7 @@ const move = (to: string, type: string): Move => ({
     state.local("it").matches("b") || type === "go" ? [{ to, event: { type } }] : undefined,
 });
 
-describe("an error in a model is reported with the actor or move that caused it", () => {
+describe("the model checker reports an error in a model with the actor or step that caused it", () => {
   const events: Readonly<Record<string, string>> = {
     go: 'Machine "walker" in state "b" fails on event "go": out of cheese',
     shout: 'System "two" has no actor "nobody", it has other, it',
@@ -51,7 +51,7 @@ describe("an error in a model is reported with the actor or move that caused it"
       'with "xstate." are XState\'s own',
   };
   for (const [type, what] of Object.entries(events)) {
-    it(`a model error on the event "${type}" names the actor, the cause and the path to it`, () => {
+    it(`if a model fails on the event "${type}", the error names the actor, the cause and the steps to it`, () => {
       const error = errorOf(walker, ...[...new Set([type, "go"])].map((each) => move("it", each)));
       assertEquals(error.message, `Actor "it": ${what} (on the path it.go it.${type})`);
       assertEquals(error.path, ["it.go", `it.${type}`]);
@@ -59,7 +59,7 @@ describe("an error in a model is reported with the actor or move that caused it"
     });
   }
 
-  it("a model error names the failing actor of a joint move, or the move whose plan throws", () => {
+  it("the model checker's error names the actor that failed in a multi-actor step, or the step that threw", () => {
     const both = ["other", "it"].map((to) => ({ to, event: { type: "go" } }));
     assertEquals(
       errorOf(walker, { name: "both.go", plan: () => both }).message,
@@ -71,7 +71,7 @@ describe("an error in a model is reported with the actor or move that caused it"
     );
   });
 
-  it("a model error names an actor that fails at start, or that sends to an unknown actor", () => {
+  it("the model checker's error names an actor that fails at start, or that sends to an unknown actor", () => {
     const needy = machine({ id: "needy", entry: assigns(bug) });
     const greeting = { type: "send", params: { to: "nobody", event: { type: "hello" } } };
     const first = 'Actor "it": Machine "needy" fails on entering its first state: out of cheese';
@@ -104,7 +104,7 @@ function going(transition: unknown, context: object = {}, b: object = {}): AnySt
 const ON_GO = 'Machine "m" in state "a" fails on event "go": ';
 const AT_FIRST = 'Machine "m" fails on entering its first state: ';
 
-describe("the model checker rejects machines that it cannot explore faithfully", () => {
+describe("the model checker rejects state machines that use features that it cannot explore correctly", () => {
   const push = assigns(({ context }) => {
     context.log.push(1);
     return {};
@@ -158,11 +158,11 @@ describe("the model checker rejects machines that it cannot explore faithfully",
     "a delayed transition": [going("b", {}, { after: { 1000: "a" } }), `${ON_GO}${delay}`],
   };
   for (const [what, [subject, message]] of Object.entries(cases)) {
-    it(`the model checker rejects a machine with ${what}`, () =>
+    it(`the model checker rejects a state machine with ${what}`, () =>
       assertStringIncludes(errorOnGo(subject).message, message));
   }
 
-  it("the model checker rejects a Map, Set, function or class in a context, event or params", () => {
+  it("the model checker rejects a Map, Set, function or class instance in a state machine's data or events", () => {
     for (const value of [new Map(), new Set(), () => {}, new (class Jug {})()]) {
       const key = "Cannot make a key";
       assertStringIncludes(errorOnGo(going("b", { held: value })).message, `${AT_FIRST}${key}`);
@@ -175,7 +175,7 @@ describe("the model checker rejects machines that it cannot explore faithfully",
     }
   });
 
-  it("a machine can raise the model checker's limit of 1,000 microsteps with `maxIterations`", () => {
+  it("`maxIterations` lets a state machine exceed the default limit of 1,000 internal transitions per step", () => {
     const guard = ({ context }: RuleInput) => context["n"]! < 1500;
     const chain = (options: object) =>
       machine({

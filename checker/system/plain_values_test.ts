@@ -49,8 +49,8 @@ const REFUSED: readonly (readonly [word: string, value: unknown])[] = [
   ["beside an array", Object.assign([1], { a: 1 })],
 ];
 
-describe("plain values share a state key exactly if they are equal, and other data is rejected", () => {
-  it("two values have the same state key and interned id if and only if they are deeply equal", () => {
+describe("the model checker gives plain values the same lookup key only if equal, and rejects other data", () => {
+  it("the model checker gives two values the same lookup key and id if and only if they are deeply equal", () => {
     const values = new ValueTable();
     const compare = (one: unknown, other: unknown) => {
       const isSame = isDeepStrictEqual(one, other);
@@ -61,7 +61,7 @@ describe("plain values share a state key exactly if they are equal, and other da
     for (const one of UNLIKE) for (const other of UNLIKE) compare(one, other);
   });
 
-  it("a value's state key and interned id do not depend on field order or on freezing", () => {
+  it("the model checker's lookup key and id for a value do not depend on field order or on freezing", () => {
     const values = new ValueTable();
     fc.assert(
       fc.property(anyPlainValue, (value) => {
@@ -77,7 +77,7 @@ describe("plain values share a state key exactly if they are equal, and other da
   });
 
   for (const [word, value] of REFUSED) {
-    it(`state keys reject data that is not plain, at any depth, with an error that says "${word}"`, () => {
+    it(`the model checker rejects non-plain data at any depth of a state, with an error that says "${word}"`, () => {
       const values = new ValueTable();
       assertThrows(() => deepFreeze({ at: [{ depth: value }] }), TypeError, word);
       for (const wrong of [value, { at: [{ depth: value }] }, [value]]) {
@@ -90,8 +90,8 @@ describe("plain values share a state key exactly if they are equal, and other da
   }
 });
 
-describe("interning a plain value yields one shared, deeply frozen instance", () => {
-  it("interning replaces equal nested values with one instance, so that states share memory", () => {
+describe("deduplicating (interning) a plain value yields one shared, deeply frozen instance", () => {
+  it("deduplicating (interning) makes equal nested values one instance, so that model states share memory", () => {
     const values = new ValueTable();
     const [first, second] = [0, 1].map((n) => ({ log: [{ lsn: 1 }], n }));
     values.of(first);
@@ -99,7 +99,7 @@ describe("interning a plain value yields one shared, deeply frozen instance", ()
     assert(first!.log === second!.log);
   });
 
-  it("interning freezes a value at every depth, even if its top level is already frozen", () => {
+  it("deduplicating (interning) a value freezes it at every depth, even if its top level is already frozen", () => {
     for (const value of [{ log: [{ lsn: 1 }] }, Object.freeze({ log: [{ lsn: 1 }] })]) {
       for (const keep of [deepFreeze, (value: object) => new ValueTable().of(value)]) {
         const copy = Object.isFrozen(value) ? Object.freeze(structuredClone(value)) : { ...value };
@@ -110,7 +110,7 @@ describe("interning a plain value yields one shared, deeply frozen instance", ()
     }
   });
 
-  it("interning rejects a non-enumerable field, even if the visible fields equal a known value", () => {
+  it("deduplicating (interning) rejects an object with a non-enumerable field, even if it looks like a known one", () => {
     const values = new ValueTable();
     values.of({ a: 1 });
     const wrong = Object.defineProperty({ a: 1 }, "b", { value: 2 });

@@ -41,18 +41,18 @@ it("the model checker rejects a property that names a state or tag that does not
   }
 });
 
-it("a property may name states and tags that exist but are never reached", () => {
+it("the model checker accepts a property that names states and tags that exist but are never reached", () => {
   const values = ["busy", "busy.disk.full", { busy: "net" }, { busy: { disk: "full", net: {} } }];
   for (const value of values) assert(isNeverTrue(nested, (state) => state.matches(value)));
   assert(isNeverTrue(nested, (state) => state.hasTag("bad")));
 });
 
-it("a property may name a state whose name contains a dot", () => {
+it("the model checker accepts a property that refers to a state whose name contains a dot", () => {
   const dotted = createMachine({ initial: "old", states: { old: {}, "v1.2": {} } });
   assert(isNeverTrue(dotted, (state) => state.matches("v1.2")));
 });
 
-it("a misspelled state name is an error in safety properties, liveness properties and moves", () => {
+it("the model checker reports a misspelled state name in safety properties, liveness properties and steps", () => {
   const conditions = (name: string) => [
     (state: GlobalState) => !state.local("tm").matches(name),
     (state: GlobalState) => !state.part("tm", (local) => local.matches(name)),

@@ -5,6 +5,7 @@
  * @module
  */
 import type { AnyStateMachine } from "xstate";
+import type { ActorStep } from "./actor_network.ts";
 import { StateNames } from "./state_names.ts";
 import { EMIT, MachineTransitions, type Output, REFUSED } from "./machine_transitions.ts";
 import { MemoizedRule, ReadSets, type ReadVariable } from "./memoized_rule.ts";
@@ -281,6 +282,43 @@ class StateVectorView implements GlobalState {
     const part = this.model.machines[variable]!.part(of);
     return part.value(this.read(variable, part)) as T;
   }
+}
+
+/** Gives an event to an actor, after the earlier events of one move. Undefined if it is rejected. */
+export type Stepper = (delivery: Delivery) => ActorStep | undefined;
+
+/** A stepper that looks steps up instead of running XState. Undefined outside of a search. */
+export function memoizedStepper(state: GlobalState): Stepper | undefined {
+  if (!(state instanceof StateVectorView)) return undefined;
+  const { model, read } = state;
+  const reached = new Map<string, number>();
+  return ({ to: actor, event, routes }) => {
+    const variable = model.variable(actor);
+    const table = model.machines[variable]!;
+    const id = table.eventId(event);
+    const reply = routes && !reached.has(actor) ? table.reply(id) : undefined;
+    const asked = reply?.stateWith(read(variable, reply));
+    const local = asked ?? reached.get(actor) ?? read(variable);
+    const next = table.next(local, id);
+    if (next === REFUSED) return undefined;
+    const sent = table.outputs(local, id).filter(({ type }) => type === EMIT)
+      .map(({ params }) => params as Event);
+    const step = { actor, machine: table.id, event, sent };
+    if (asked === undefined) {
+      reached.set(actor, next);
+      return { ...step, before: table.snapshot(local), after: table.snapshot(next) };
+    }
+    return {
+      ...step,
+      isQuery: true,
+      get before() {
+        return state.local(actor);
+      },
+      get after() {
+        return state.local(actor);
+      },
+    };
+  };
 }
 
 /**

@@ -43,19 +43,19 @@ function namesAfter(system: System, ...path: string[]): string[] {
   return enabled(end).map(({ name }) => name);
 }
 
-describe("a move delivers its events to all of its actors or to none, and a malformed move is an error", () => {
-  it("a move of several actors is enabled only if every actor accepts its event", () => {
+describe("a model step delivers its events to all of its actors or to none, and a malformed step is an error", () => {
+  it("a model step that involves several actors is possible only if every actor accepts its event", () => {
     const system = lights(move("both", ["one", "on"], ["other", "on"]), move("one", ["one", "on"]));
     assertEquals(namesAfter(system), ["both", "one"]);
     assertEquals([namesAfter(system, "one"), namesAfter(system, "both")], [[], []]);
   });
 
-  it("a move may deliver several events to one actor in sequence, or no event at all", () => {
+  it("one model step may deliver several events to one actor in sequence, or no event at all", () => {
     const system = lights(move("flash", ["one", "on"], ["one", "off"]), move("wait"));
     assertEquals(namesAfter(system, "flash", "wait"), ["flash", "wait"]);
   });
 
-  it("a move with an unknown actor, a plan that throws or a duplicate name is a model error", () => {
+  it("the model checker rejects a step that names an unknown actor, throws, or has a duplicate name", () => {
     const absent = 'System "lights" has no actor "two", it has one, other';
     assertThrows(() => namesAfter(lights(move("x", ["two", "on"]))), ModelError, absent);
     const plan = () => {
@@ -69,7 +69,7 @@ describe("a move delivers its events to all of its actors or to none, and a malf
   });
 });
 
-describe("the model checker can deliver a sent message repeatedly, through a uniquely named move", () => {
+describe("the model checker can deliver a sent message repeatedly, as a step with a unique name", () => {
   const ear = machine({ id: "ear", on: { hear: { actions: "listen" } } });
   const speaking = (...params: unknown[]): System => ({
     name: "speech",
@@ -91,14 +91,14 @@ describe("the model checker can deliver a sent message repeatedly, through a uni
     assertEquals(namesAfter(system, ...both, "s0.speaks"), both);
   });
 
-  it("an actor can send a message on entering its initial state", () => {
+  it("in the model checker, an actor can send a message on entering its initial state", () => {
     const host = machine({
       entry: { type: "send", params: { to: "ear", event: { type: "hear" } } },
     });
     assertEquals(namesAfter({ name: "greeting", actors: { host, ear }, moves: [] }), ["ear.hear"]);
   });
 
-  it("a malformed message, or a message to an unknown actor, is a model error", () => {
+  it("the model checker reports an error for a malformed message, or a message to an unknown actor", () => {
     for (const params of [undefined, {}, { to: "ear" }, { to: "ear", event: { word: 1 } }]) {
       const why = 'The params of "send" are { to: actor, event: { type, ... } }, not';
       assertThrows(() => namesAfter(speaking(params)), ModelError, why);
@@ -119,12 +119,12 @@ describe("the model checker can deliver a sent message repeatedly, through a uni
     'ear.{"at":{"lsn":1n},"type":"hear"}': { at: { lsn: 1n } },
   };
   for (const [name, fields] of Object.entries(names)) {
-    it(`the move that delivers a message is named after its receiver and fields: ${name}`, () => {
+    it(`the model step that delivers a message is named after the message's receiver and fields: ${name}`, () => {
       assertEquals(messageName({ to: "ear", event: { type: "hear", ...fields } }), name);
     });
   }
 
-  it("the moves that deliver different messages never have the same name", () => {
+  it("the model steps that deliver different messages never have the same name", () => {
     const word = fc.constantFrom("a", "b", "a.b", "", "1", "-1", "true", "null", '{"a":1}', "a.1");
     const value = fc.oneof(
       word,
@@ -150,8 +150,8 @@ describe("the model checker can deliver a sent message repeatedly, through a uni
   });
 });
 
-describe("the model checker tries moves in a fixed order, whatever order messages were sent in", () => {
-  it("the model checker tries declared moves first, then deliveries sorted by message", () => {
+describe("the model checker tries steps in a fixed order, whatever order messages were sent in", () => {
+  it("the model checker tries the model's own steps first, then message deliveries in sorted order", () => {
     const order = new MoveOrder();
     for (const move of [0, 1]) order.declare(move);
     for (const [move, key] of [[2, "m"], [3, "z"], [4, "a"], [5, "n"]] as const) {
@@ -161,7 +161,7 @@ describe("the model checker tries moves in a fixed order, whatever order message
     assertEquals(order.moves.map((move) => order.ranks[move]), [0, 1, 2, 3, 4, 5]);
   });
 
-  it("the choice between equally short counterexamples does not depend on the order of sending", () => {
+  it("the model checker picks the same shortest counterexample whatever order messages were sent in", () => {
     const send = (type: string) => ({ type: "send", params: { to: "hearer", event: { type } } });
     const sender = machine({ entry: [send("z"), send("a")] });
     const hearer = machine({
@@ -220,7 +220,7 @@ const heard = (state: GlobalState) => state.local("client").context.heard;
 describe("an event that an actor emits is delivered to its configured receiver within the same step", () => {
   const asked = office({ routes: { answer: "client" }, lossy: true });
 
-  it("an emitted event reaches its routed receiver in the same step, with the sender's name", () => {
+  it("an event that a model actor emits reaches its receiver in the same step, with the sender's name", () => {
     const { transitions } = replay(asked, ["asks", "asks"]);
     assertEquals(transitions.map(({ after }) => heard(after)), [
       ["1 from clerk"],
@@ -229,13 +229,13 @@ describe("an event that an actor emits is delivered to its configured receiver w
     assertEquals(transitions[0]?.deliveries.map(({ to }) => to), ["clerk", "client"]);
   });
 
-  it("if the receiver on a lossy link rejects an event, the event is dropped and the sender still moves", () => {
+  it("if a model actor rejects an event on a lossy link, the event is dropped and the sender proceeds", () => {
     const { transitions } = replay(asked, ["asks", "asks", "asks"]);
     assertEquals(transitions.map(({ after }) => heard(after).length), [1, 2, 2]);
     assertEquals(explore(asked).states, 4);
   });
 
-  it("if the receiver on a reliable link rejects an event, the sender's step cannot happen", () => {
+  it("if a model actor rejects an event on a reliable link, the sender's step cannot happen", () => {
     const strict = office({ routes: { answer: ["client", "client"] } });
     assertEquals([replay(strict, ["asks", "asks"]).impossible?.step, explore(strict).states], [
       2,
@@ -243,18 +243,18 @@ describe("an event that an actor emits is delivered to its configured receiver w
     ]);
   });
 
-  it("an emitted event with no configured receiver is dropped, and the sender still moves", () => {
+  it("an event that a model actor emits with no configured receiver is dropped, and the sender proceeds", () => {
     const { transitions } = replay(office({}), ["asks"]);
     assertEquals(transitions.map(({ after }) => heard(after)), [[]]);
     assertEquals(explore(office({})).states, 4);
   });
 
-  it("a counterexample that depends on routed events is found and confirmed by replay", () => {
+  it("the model checker finds and reproduces a violation that depends on events passed between actors", () => {
     const properties = stateProperties({ "two answers are enough": (at) => heard(at).length < 2 });
     assertEquals(explore(asked, { properties }).violation?.path, ["asks", "asks"]);
   });
 
-  it("the model checker caches one transition for all states that answer a read-only request alike", () => {
+  it("the model checker shares one cached transition among states that give the same reply to a read-only query", () => {
     const door = setup({
       types: {
         context: {} as { readonly passed: number },

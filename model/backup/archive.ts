@@ -19,7 +19,7 @@ export const archive = (config: ArchiveConfig) =>
     initial: "staging",
     context: { base: EMPTY_IMAGE, baseTime: 0, log: [], snapshots: {}, staged: {} },
     on: {
-      ...ignoring("takeSnapshot restoreTo restoreSnapshot"),
+      ...ignoring("expire takeSnapshot restoreTo restoreSnapshot"),
       staged: { actions: "keepLog" },
       refresh: { actions: ["advanceLatest", "dropExpired", "advanceEarliest"] },
     },
@@ -27,6 +27,8 @@ export const archive = (config: ArchiveConfig) =>
       staging: { always: { guard: "hasWindow", target: "restorable" } },
       restorable: {
         on: {
+          // The retention period also passes while the volume is stopped, and sends no marks.
+          expire: { actions: ["dropExpired", "advanceEarliest"] },
           takeSnapshot: { guard: "isStaged", actions: "keepSnapshot" },
           restoreTo: { guard: "isInWindow", actions: "sendContents" },
           restoreSnapshot: { guard: "hasSnapshot", actions: "sendContents" },
@@ -108,6 +110,7 @@ export type ArchiveEvent =
     /** The log position at the end of each completed tick, in order. */
     readonly over: readonly LogMark[];
   }
+  | { readonly type: "expire"; readonly now: Tick }
   | { readonly type: "takeSnapshot"; readonly name: string; readonly mark: LogMark }
   | RestoreRequest;
 
@@ -164,7 +167,7 @@ function rules({ retention }: ArchiveConfig) {
         return latest < 0 ? {} : { latest };
       }),
       dropExpired: assign(({ context, event }) => {
-        if (event.type !== "refresh") return {};
+        if (!("now" in event)) return {};
         const baseTime = baseTimeAt(context, event.now, retention);
         return baseTime > context.baseTime ? { baseTime, ...withBaseAt(context, baseTime) } : {};
       }),

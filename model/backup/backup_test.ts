@@ -40,19 +40,19 @@ const windowAfter = (...events: readonly ArchiveEvent[]) => {
   return [earliest, latest];
 };
 
-describe("a restore contains exactly the records up to the last consistency point at its target time", () => {
-  it("a restore to a time ends at the last consistency point written by that time", () => {
+describe("a point-in-time restore contains exactly the atomic write batches completed by its target time", () => {
+  it("a point-in-time restore ends at the last atomic write batch that was complete by that time", () => {
     assertEquals([0, 1, 9].map((time) => consistentPointAt(contents, time)), [1n, 3n, 3n]);
     assertEquals(consistentPointAt({ ...contents, log: log.slice(0, 2) }, 9), 1n);
     assertEquals(consistentPointAt({ ...contents, log: [] }, 9), 0n);
   });
 
-  it("a restore gives each page its last record at or below the restore point", () => {
+  it("a restore gives each page its latest version at or below the target LSN", () => {
     assertEquals(replayLog({}, log, 1n), { x: 1n });
     assertEquals(replayLog({ x: 1n, z: 1n }, log, 3n), { x: 2n, y: 3n, z: 1n });
   });
 
-  it("a restore point names the last record that it needs from each protection group", () => {
+  it("a restore point lists the last log record that it needs from each shard of the volume", () => {
     assertEquals(markOf(log, 3n), { at: 3n, last: { p1: 2n, p2: 3n } });
     assertEquals(markOf(log, 0n), { at: 0n, last: {} });
   });
@@ -66,13 +66,22 @@ describe("the backup store restores only to times and snapshots whose log it hol
     assertEquals(windowAfter(staged("p1"), refresh(1)), [0, 0]);
   });
 
-  it("the latest restorable time advances only past times for which every group's log is backed up", () => {
+  it("the backup store drops expired log while the volume is stopped, and offers no newer time", () => {
+    const backedUp = [staged("p1"), staged("p2"), refresh(1), refresh(2)];
+    const window = (...events: ArchiveEvent[]) => {
+      const { earliest, latest } = play(archive({ retention: 2 }), ...backedUp, ...events).context;
+      return [earliest, latest];
+    };
+    assertEquals([window(), window({ type: "expire", now: 3 })], [[0, 1], [1, 1]]);
+  });
+
+  it("the latest restorable time advances only when the log of every shard is backed up to that time", () => {
     assertEquals(windowAfter(staged("p1"), refresh(2)), [0, 0]);
     assertEquals(windowAfter(staged("p1"), staged("p2"), refresh(2)), [1, 1]);
     assertEquals(windowAfter(staged("p1"), staged("p2"), refresh(1)), [0, 0]);
   });
 
-  it("the backup store folds expired log into its base image, but keeps the latest restorable time", () => {
+  it("the backup store merges expired log records into its base image, but always keeps a restorable time", () => {
     const { base, log: kept } = play(
       archive({ retention: 1 }),
       staged("p1"),
@@ -84,7 +93,7 @@ describe("the backup store restores only to times and snapshots whose log it hol
     assertEquals(windowAfter(staged("p1"), refresh(9)), [0, 0]);
   });
 
-  it("a snapshot completes once its log is staged, and outlives the retention period", () => {
+  it("a snapshot completes only once its log is backed up, and outlives the retention period", () => {
     const before = [staged("p1"), refresh(1)];
     const take: ArchiveEvent = { type: "takeSnapshot", name: "s1", mark: markOf(log, 3n) };
     assertFalse(play(archive({ retention: 1 }), ...before).can(take));
@@ -106,7 +115,7 @@ describe("the backup store restores only to times and snapshots whose log it hol
 describe("the backup model's database writes a well-formed log, and a restore never overwrites it", () => {
   const restore: DatabaseEvent = { type: "restore", wanted: { time: 1 }, contents, since: 3n };
 
-  it("the backup model's database links records within each group and marks mini-transaction ends", () => {
+  it("in the backup model, each log record links to its shard's previous one, and flags the end of a batch", () => {
     assertEquals(log.map(({ lsn, prev, cpl }) => [lsn, prev, cpl]), [
       [1n, 0n, true],
       [2n, 1n, false],
@@ -131,7 +140,7 @@ describe("the backup model's database writes a well-formed log, and a restore ne
   });
 });
 
-it("a storage node stages each record for backup once, and garbage-collects only staged records", () => {
+it("a storage node backs up each log record once, and garbage-collects only backed-up records", () => {
   const collect = { type: "collect" };
   const store = { type: "store", records: [{ lsn: 2n }] };
   const stage = { type: "stage" };
@@ -157,7 +166,7 @@ describe("every reachable state of the backup model has a valid restorable windo
   };
 
   for (const [name, { bounds }] of sampleOf(backupScopes, "backup")) {
-    it(`the backup model (${name}) always has a past restorable window and a consistent base image`, () => {
+    it(`in every state of the backup model (${name}), restorable times are past and the base image is consistent`, () => {
       const properties = stateProperties({ isConsistent });
       const { complete, violation } = explore(
         backupSystem(name, bounds),

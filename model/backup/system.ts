@@ -76,6 +76,18 @@ export const backupScopes: Scopes<BackupBounds> = {
       stops: false,
     },
   },
+  "backup-stopped": {
+    summary: "The retention period passes while the volume is stopped.",
+    bounds: {
+      groups: ["p1"],
+      workload: [[{ pg: "p1", page: "x", commits: "T1" }]],
+      ticks: 3,
+      retention: 1,
+      snapshots: 0,
+      restores: 1,
+      stops: true,
+    },
+  },
 };
 
 /** Describes the bounds in one line, for printing with results. */
@@ -171,6 +183,7 @@ function backupMoves(bounds: BackupBounds): BackupMove[] {
     ),
     ...[...stagingSegments(bounds).keys()].flatMap((segment) => [stage(segment), collect(segment)]),
     refresh,
+    ...stops ? [expire] : [],
     ...Array.from({ length: snapshots }, (_, nth) => takeSnapshot(`s${nth + 1}`)),
     ...[...restoredVolumeNames(bounds), SOURCE]
       .flatMap((as) => restoreTargets(bounds).map((wanted) => restore(as, wanted))),
@@ -208,6 +221,14 @@ function collect(segment: SegmentId): BackupMove {
 const refresh: BackupMove = move("archive.refreshes", { action: "refresh" }, (state) => [
   to(SOURCE, "tellMarks", { now: nowIn(state) }, { refresh: "archive" }),
 ]);
+
+/** While the source is stopped, the backup store only drops what is older than the retention. */
+const expire: BackupMove = move(
+  "archive.expires",
+  { action: "refresh" },
+  (state) =>
+    state.part(SOURCE, isRunning) ? undefined : [to("archive", "expire", { now: nowIn(state) })],
+);
 
 function takeSnapshot(name: string): BackupMove {
   return move(`archive.takes.${name}`, { action: "snapshot", name }, (state) => {

@@ -27,7 +27,7 @@ function after(...path: readonly string[]) {
   return pageTableIn(walkPath(cloneSystem("two pages", TWO_PAGES), path).at(-1)!.after);
 }
 
-describe("a clone shares its source's pages until either writes, unless the sharing limit is reached", () => {
+describe("a clone shares its source's pages until either writes, unless too many clones already share them", () => {
   it("a new clone shares all pages of its source and uses no extra storage", () => {
     const { pointers, contents, charged } = after(...FIRST_MTR, "v2.clones.v1");
     assertEquals(pointers["v2"], { p1: "v1.p1.1", p2: "v1.p2.2" });
@@ -51,7 +51,7 @@ describe("a clone shares its source's pages until either writes, unless the shar
     assertEquals(charged, { v1: 4 });
   });
 
-  it("a clone starts at the VDL of its source, even if VCL is higher", () => {
+  it("a clone starts at its source's durable LSN, and leaves out a partly stored atomic write batch", () => {
     const system = cloneSystem("VCL ahead", {
       ...TWO_PAGES,
       volumes: { ...TWO_PAGES.volumes, v1: { workload: [["p1"], ["p1", "p2"]] } },
@@ -65,7 +65,7 @@ describe("a clone shares its source's pages until either writes, unless the shar
     assertEquals(pagesAt(source, 3n), { p1: 2n, p2: 3n });
   });
 
-  it("a clone beyond the sharing limit gets a full copy of its source's pages", () => {
+  it("a clone gets a full copy of its source's pages when the limit on page-sharing clones is reached", () => {
     const system = cloneSystem("no sharing", { ...TWO_PAGES, sharing: 0 });
     const { after } = walkPath(system, [...FIRST_MTR, "v2.clones.v1"]).at(-1)!;
     const { pointers, contents, sources, charged } = pageTableIn(after);

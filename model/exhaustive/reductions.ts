@@ -24,7 +24,7 @@ const merged: LocalView = (snapshot, actor) => {
   return [snapshot.value, durableRecords(snapshot.context).map(({ lsn }) => lsn)];
 };
 
-it("merging a segment's receive, persist and sort steps preserves the reachable durable states", () => {
+it("modelling a storage node's write as one step instead of three reaches the same durable states", () => {
   const bounds = { ...three, faults: { azs: 0, copies: 1 } };
   const names = new Names();
   const one = reachableSets(withoutSymmetry("merged", bounds), merged, names);
@@ -40,17 +40,17 @@ it("merging a segment's receive, persist and sort steps preserves the reachable 
   assertEquals([...one.steps.difference(many.steps)], []);
 });
 
-describe("symmetry reduction over segments and AZs keeps one state of each equivalence class", () => {
+describe("symmetry reduction keeps one of all states that differ only in the names of storage segments and AZs", () => {
   const { volume, ...rest } = { ...six, workload: commits(1) };
   const cases: Record<string, Bounds> = {
-    "a mini-transaction of two records": storageScopes["mtr"]!.bounds,
+    "an atomic batch of two records": storageScopes["mtr"]!.bounds,
     "three segments": three,
     "three segments, unmerged steps": { ...three, workload: commits(1), steps: "apart" },
     "three segments, one down": { ...three, faults: { azs: 0, copies: 1 } },
     "three segments, garbage collection": { ...three, workload: commits(1), background: true },
     "six segments": { volume, ...rest },
-    "full and tail segments": { ...rest, volume: { groups: { "1": "fullAndTail" } } },
-    "two groups": {
+    "full and log-only segments": { ...rest, volume: { groups: { "1": "fullAndTail" } } },
+    "two shards": {
       ...rest,
       volume: { groups: { "1": "threeCopies", "2": "threeCopies" } },
       workload: [...commits(1), [{ pg: "2", commits: "T2" }]],
@@ -156,7 +156,7 @@ const look: LocalView = (
 ) => [value, context];
 
 for (const { summary, bounds, heard } of cases) {
-  it(`dropping superseded acknowledgements from the model's network loses no state (${summary})`, () => {
+  it(`dropping outdated acknowledgements from the model's network loses no reachable state (${summary})`, () => {
     const system = storageSystem(summary, bounds);
     const names = new Names();
     const merged = reachableSets(onlyHearing(system, heard), look, names);

@@ -7,7 +7,7 @@
  */
 import { and, assign, emit, setup } from "xstate";
 import { guardsSay, ignoring } from "../bounded_system.ts";
-import { type InstanceId, type NameSet, withNames, withoutNames } from "../terms.ts";
+import { type InstanceId, MAX_REPLICAS, type NameSet, withNames, withoutNames } from "../terms.ts";
 
 /** A status in which the cluster is busy with a single operation. */
 const BUSY = { on: { settle: "available" } } as const;
@@ -62,7 +62,8 @@ export const lifecycle = ({ relations, protection }: LifecycleConfig) =>
       available: {
         on: {
           backUp: "backing-up",
-          backtrack: "backtracking",
+          backtrack: { guard: "isUnreplicated", target: "backtracking" },
+          failOver: { guard: "hasReaders", target: "failing-over", actions: "dropWriter" },
           maintain: "maintenance",
           modify: "modifying",
           promote: { guard: "isReplica", target: "promoting" },
@@ -75,7 +76,7 @@ export const lifecycle = ({ relations, protection }: LifecycleConfig) =>
           snapshot: { actions: "passToStore" },
           write: { guard: "isWriter", actions: "passToStore" },
           attend: { guard: "isRunning", actions: "sendOperation" },
-          add: { guard: "isNew", actions: ["noteAdded", "sendAdd"] },
+          add: { guard: and(["isNew", "hasRoom"]), actions: ["noteAdded", "sendAdd"] },
           join: { guard: "isMember", actions: "noteJoined" },
           remove: [
             {
@@ -90,7 +91,8 @@ export const lifecycle = ({ relations, protection }: LifecycleConfig) =>
           loseKey: "inaccessible-encryption-credentials-recoverable",
         },
       },
-      "backing-up": BUSY,
+      // A backup does not interrupt the writer.
+      "backing-up": { on: { ...BUSY.on, write: { guard: "isWriter", actions: "passToStore" } } },
       backtracking: BUSY,
       maintenance: BUSY,
       modifying: BUSY,
@@ -153,6 +155,9 @@ export const lifecycle = ({ relations, protection }: LifecycleConfig) =>
       isUnprotected: "A protected cluster is not deleted (User Guide: Deleting clusters).",
       hasNoInstances: "A cluster is deleted after its instances (User Guide: Deleting clusters).",
       isNew: "The instance must not be in the cluster yet (a choice of the model).",
+      hasRoom: "A cluster has a writer and at most 15 readers (S17 §4.2.4).",
+      isUnreplicated:
+        "A cluster that replicates, or is global, is not backtracked (User Guide: Backtracking).",
       isMember: "The instance must be in the cluster (a choice of the model).",
       isRunning: "The instance must be running (a choice of the model).",
       isHalted: "The instance must not be running (a choice of the model).",
@@ -183,6 +188,7 @@ export type Origin = "create" | "restore" | "clone";
 export const CLUSTER_TASKS = [
   "backUp",
   "backtrack",
+  "failOver",
   "maintain",
   "modify",
   "promote",
@@ -251,6 +257,9 @@ function rules() {
       isUnprotected: ({ context }) => !context.isProtected,
       hasNoInstances: ({ context }) => Object.keys(context.members).length === 0,
       isNew: ({ context, event }) => !(instanceOf(event) in context.members),
+      hasRoom: ({ context }) => Object.keys(context.members).length <= MAX_REPLICAS,
+      isUnreplicated: ({ context: { relations } }) =>
+        !relations.includes("global") && !relations.includes("replication"),
       isMember: ({ context, event }) => instanceOf(event) in context.members,
       isRunning: ({ context, event }) => instanceOf(event) in context.running,
       isHalted: ({ context, event }) => !(instanceOf(event) in context.running),
@@ -294,6 +303,7 @@ function rules() {
       noteRunning: assign(({ context, event }) => ({
         running: withNames(context.running, instanceOf(event)),
       })),
+      dropWriter: assign({ writer: [] }),
       noteWriter: assign(({ event }) => ({ writer: [instanceOf(event)] })),
       passToStore: emit(({ event }) => event),
       sendAdd: emit({ type: "add" }),

@@ -18,7 +18,7 @@ function clusterAfter(
   return play(lifecycle({ relations, protection: false }), ...events);
 }
 
-describe("a cluster keeps at most one writer, and starts and stops only in the permitted ways", () => {
+describe("a cluster has at most one writer, stops its readers first, and accepts no change while stopped", () => {
   it("the first instance to join a cluster becomes its only writer", () => {
     const { context } = clusterAfter(two);
     assertEquals(context.writer, ["i1"]);
@@ -36,6 +36,30 @@ describe("a cluster keeps at most one writer, and starts and stops only in the p
     assertEquals(empty.can(of("add", "i1")), true);
   });
 
+  it("a cluster with a reader fails over on request, and keeps its old writer as a reader", () => {
+    const failOver = { type: "failOver" } as const;
+    const { context } = clusterAfter([...two, failOver, { type: "takeOver", instance: "i2" }]);
+    assertEquals([context.writer, context.running], [["i2"], { i1: true, i2: true }]);
+    assertEquals(clusterAfter([...two, of("remove", "i2")]).can(failOver), false);
+  });
+
+  it("a cluster accepts writes while it is being backed up", () => {
+    const backingUp = clusterAfter([...two, { type: "backUp" }]);
+    assertEquals(backingUp.can({ type: "write", instance: "i1" }), true);
+  });
+
+  it("a cluster accepts a writer and 15 readers, and rejects a further instance", () => {
+    const readers = Array.from({ length: 14 }, (_, nth) => of("add", `i${nth + 3}`));
+    assertEquals(clusterAfter([...two, ...readers.slice(1)]).can(readers[0]!), true);
+    assertEquals(clusterAfter([...two, ...readers]).can(of("add", "i17")), false);
+  });
+
+  it("a cluster cannot be backtracked while it is in a global database or is replicating", () => {
+    const can = (...relations: ClusterRelation[]) =>
+      clusterAfter(two, relations).can({ type: "backtrack" });
+    assertEquals([can(), can("global"), can("replication")], [true, false, false]);
+  });
+
   it("a stopping cluster stops its readers before its writer", () => {
     const stopping = clusterAfter([...two, { type: "stop" }]);
     assertEquals(stopping.can(of("halt", "i1")), false);
@@ -45,7 +69,7 @@ describe("a cluster keeps at most one writer, and starts and stops only in the p
     assertEquals(last.can(settle), false);
   });
 
-  it("a cluster cannot be stopped while it is global, replicating or serverless", () => {
+  it("a cluster cannot be stopped while it is in a global database, is replicating or is serverless", () => {
     for (const relation of ["global", "replication", "serverless"] as const) {
       assertEquals(clusterAfter(two, [relation]).can({ type: "stop" }), false);
     }

@@ -64,7 +64,7 @@ const PLAIN: LifecycleBounds = {
 /** The scopes of the cluster lifecycle. */
 export const lifecycleScopes: Scopes<LifecycleBounds> = {
   "life-statuses": {
-    summary: "Every status of a cluster: three origins, ten operations, a lost encryption key.",
+    summary: "Every status of a cluster: three origins, eleven operations, a lost encryption key.",
     bounds: {
       ...PLAIN,
       instances: { i1: "A" },
@@ -79,6 +79,7 @@ export const lifecycleScopes: Scopes<LifecycleBounds> = {
     bounds: {
       ...PLAIN,
       instances: { i1: "A" },
+      tasks: ["backUp"],
       commits: 1,
       protection: true,
       snapshots: ["s1", "s2"],
@@ -99,8 +100,8 @@ export const lifecycleScopes: Scopes<LifecycleBounds> = {
     },
   },
   "life-instances": {
-    summary: "Instances are added, removed, modified and rebooted, down to none; the data stay.",
-    bounds: { ...PLAIN, instanceOperations: ["modify", "reboot"], commits: 2 },
+    summary: "Instances are added, removed, modified, rebooted and failed over; the data stay.",
+    bounds: { ...PLAIN, tasks: ["failOver"], instanceOperations: ["modify", "reboot"], commits: 2 },
   },
 };
 

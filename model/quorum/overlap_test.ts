@@ -39,7 +39,7 @@ describe("the search for disjoint quorums gives the right answer, or gives up on
     );
   });
 
-  it("the search for disjoint quorums decides correctly whether quorums over 400 segments overlap", () => {
+  it("the search for disjoint quorums decides correctly whether quorums over 400 storage segments overlap", () => {
     const members = crowd(400);
     const names = (from: number, to: number) => members.slice(from, to).map(segmentOf);
     const thirds = [names(0, 130), names(130, 260), names(260, 400)];
@@ -62,7 +62,7 @@ describe("the search for disjoint quorums gives the right answer, or gives up on
     }
   });
 
-  it("the search for disjoint quorums gives up on rules that count too many different sets", () => {
+  it("the search for non-overlapping quorums reports 'too complex' for rules over too many different node sets", () => {
     const members = crowd(60);
     const copy = (i: number) => members[i % 60]!.segment;
     const somewhere = members.map((_, i): QuorumRule => ({
@@ -82,7 +82,7 @@ describe("the search for disjoint quorums gives the right answer, or gives up on
   });
 });
 
-it("a set of segments blocks a quorum rule exactly if the other segments do not meet the rule", () => {
+it("a set of failed storage segments counts as blocking exactly when the others cannot form a quorum", () => {
   fc.assert(
     fc.property(anyRule(six), anyMembers, (rule, members) => {
       const blocking = blockingRule(rule, members);

@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import { groupFor, segmentSet, withReplacement } from "../membership/membership_state.ts";
+import { groupFor, segmentSet, withReplacement } from "../membership/configuration.ts";
 import type { Member } from "../terms.ts";
 import { disjointPairs, minimalSets } from "../testing/quorum_sets.ts";
 import { runs } from "../testing/samples.ts";
@@ -88,43 +88,43 @@ const table: [
 
 for (const [name, members, rule, plain, met] of table) {
   const subsets = subsetsOf(members.map(({ segment }) => segment).join(""));
-  it(`the quorum rule "${name}" is met by the expected ${met} of ${subsets.length} sets of segments`, () => {
+  it(`the quorum rule "${name}" is met by exactly ${met} of the ${subsets.length} subsets of the storage copies`, () => {
     const found = subsets.filter((set) => meets(rule, set, members));
     assertEquals(found, subsets.filter(plain));
     assertEquals(found.length, met);
   });
 }
 
-describe("a quorum counts each current member once, and no other segment", () => {
-  it("a segment that responds twice counts once towards a quorum", () => {
+describe("a quorum counts each current member once, and no other storage segment", () => {
+  it("a storage segment that responds twice counts once towards a quorum", () => {
     assertEquals(meets(fourOfSix.write, "AAAA", six), false);
     assertEquals(meets(fourOfSix.write, "ABCC", six), false);
     assertEquals(meets(fourOfSix.write, "ABCCD", six), true);
   });
 
-  it("a segment listed twice as a member counts once towards a quorum", () => {
+  it("a storage segment listed twice as a member counts once towards a quorum", () => {
     assertEquals(meets(fourOfSix.write, "ABC", [...six, six[0]!]), false);
   });
 
-  it("a segment that is not a member does not count towards a quorum", () => {
+  it("a storage segment that is not a member does not count towards a quorum", () => {
     assertEquals(meets(fourOfSix.write, "ABCG", six), false);
     assertEquals(meets(fourOfSix.write, "ABCDG", six), true);
   });
 
-  it("a retired segment does not count towards a quorum, even if the rule names it", () => {
+  it("a retired storage segment does not count towards a quorum, even if the rule names it", () => {
     assertEquals(meets({ count: 3, of: [..."ABF"] }, "ABF", six), true);
     assertEquals(meets({ count: 3, of: [..."ABF"] }, "ABF", membersDrawn("AB CD E")), false);
   });
 
-  it("a joint read quorum does not count a new segment that is left out of the member list", () => {
+  it("during a membership change, a read quorum does not count a new copy that the member list omits", () => {
     assertEquals(meets(oneFault.read, "ABG", seven), true);
     assertEquals(meets(oneFault.read, "ABG", six), false);
     assertEquals(meets(oneFault.read, "ABC", six), true);
   });
 });
 
-describe("quorum rules behave as monotone Boolean formulas", () => {
-  it("a quorum stays a quorum when a segment is added", () => {
+describe("quorum rules combine by AND and OR, and adding a node never breaks a quorum", () => {
+  it("a quorum stays a quorum when a storage segment is added", () => {
     fc.assert(
       fc.property(
         fc.constantFrom(...table),
@@ -153,13 +153,13 @@ function apart(write: string[][], read: string[][]): string[] {
   return disjointPairs(write, read).map((pair) => pair.map((set) => set.join("")).join("/")).sort();
 }
 
-describe("write and read quorums always overlap only if their sizes add up to more than the group", () => {
+describe("write and read quorums always overlap only if their sizes add up to more than the number of copies", () => {
   it("every 4-of-6 write quorum overlaps every 3-of-6 read quorum", () => {
     assertEquals([writes.length, reads.length], [15, 20]);
     assertEquals(apart(writes, reads), []);
   });
 
-  it("any two 4-of-6 write quorums share at least two segments", () => {
+  it("any two 4-of-6 write quorums share at least two storage segments", () => {
     const shared = writes.flatMap((one) =>
       writes.map((other) => one.filter((copy) => other.includes(copy)).length)
     );
@@ -181,33 +181,33 @@ describe("write and read quorums always overlap only if their sizes add up to mo
   });
 });
 
-describe("with three full and three log-only segments, every read quorum overlaps every write quorum", () => {
+describe("with three full and three log-only copies, every read quorum overlaps every write quorum", () => {
   const mixed = membersDrawn("AB CD EF", "ACE");
   const write = minimalSets(fullAndTail.write, mixed);
   const read = minimalSets(fullAndTail.read, mixed);
 
-  it("with three full and three log-only segments, a write needs any four or all three full ones", () => {
+  it("with three full and three log-only copies, a write needs any four copies or all three full ones", () => {
     assertEquals(write.length, 13);
     assertEquals(write.filter((set) => set.length === 4).length, 12);
     assertEquals(setsAsWords(write.filter((set) => set.length === 3)), ["ACE"]);
   });
 
-  it("with three full and three log-only segments, any three that include a full one can serve a read", () => {
+  it("with three full and three log-only copies, any three that include a full one form a read quorum", () => {
     assertEquals(setsAsWords(read), setsAsWords(reads).filter((set) => set !== "BDF"));
     assertEquals(read.length, 19);
   });
 
-  it("in a group with log-only segments, each write quorum has a full segment and meets all read quorums", () => {
+  it("with three full and three log-only copies, each write quorum has a full copy and overlaps all read quorums", () => {
     assertEquals(apart(write, read), []);
     assertEquals(write.every((set) => set.some((copy) => "ACE".includes(copy))), true);
   });
 
-  it("a read quorum of only log-only (tail) segments would miss a write to the three full segments", () => {
+  it("a read quorum of only the three log-only copies would miss a write to the three full copies", () => {
     assertEquals(apart(write, reads), ["ACE/BDF"]);
   });
 });
 
-describe("while one segment is replaced, quorums overlap only if they cover the old and new membership", () => {
+describe("while a storage segment is replaced, quorums overlap only if they cover the old and new membership", () => {
   const sets = fReplaced.map(Object.keys);
   const { write, read } = oneFault;
   const jointWrites = minimalSets(write, seven);
@@ -215,16 +215,16 @@ describe("while one segment is replaced, quorums overlap only if they cover the 
   const parts = (count: number): QuorumRule[] => sets.map((of) => ({ count, of }));
   const sevenOf = (rule: QuorumRule) => minimalSets(rule, seven);
 
-  it("while one segment is replaced, every joint write quorum overlaps every joint read quorum", () => {
+  it("while one storage segment is being replaced, every write quorum overlaps every read quorum", () => {
     assertEquals([jointWrites.length, jointReads.length], [15, 30]);
     assertEquals(apart(jointWrites, jointReads), []);
   });
 
-  it("a joint write quorum overlaps every read quorum of the old and of the new membership", () => {
+  it("a write quorum during a membership change overlaps every read quorum of the old and of the new members", () => {
     for (const rule of parts(3)) assertEquals(apart(jointWrites, sevenOf(rule)), []);
   });
 
-  it("a write quorum from before a segment's replacement can miss a read quorum of the new membership", () => {
+  it("a write quorum from before a storage segment's replacement can miss a read quorum of the new membership", () => {
     const missed = [
       "ABCF/DEG",
       "ABDF/CEG",
@@ -241,31 +241,31 @@ describe("while one segment is replaced, quorums overlap only if they cover the 
     assertEquals(apart(writes, sevenOf(parts(3)[1]!)), missed);
   });
 
-  it("a write quorum from before a replacement overlaps any read that covers both memberships", () => {
+  it("a write made before a membership change is seen by any read with a quorum of both old and new members", () => {
     assertEquals(apart(writes, sevenOf({ and: parts(3) })), []);
   });
 
-  it("during a replacement, a write to only one of the two memberships can miss a joint read quorum", () => {
+  it("during a membership change, a read quorum can miss a write that reached only the old or the new quorum", () => {
     assertEquals(apart(sevenOf({ or: parts(4) }), jointReads).length, 20);
   });
 });
 
-describe("while two segments are replaced, joint quorums still overlap and writes remain possible", () => {
+describe("while two storage segments are being replaced, quorums still overlap and writes remain possible", () => {
   const { write, read } = twoFaults;
   const jointWrites = minimalSets(write, eight);
 
-  it("while two segments are replaced, the four unaffected segments are the only write quorum of four", () => {
+  it("while two of six copies are being replaced, the other four are the only write quorum of size four", () => {
     const sizes = jointWrites.map((set) => set.length).sort();
     assertEquals(sizes, [4, ...Array(8).fill(5), ...Array(6).fill(6)]);
     assertEquals(setsAsWords(jointWrites.filter((set) => set.length === 4)), ["ABCD"]);
   });
 
-  it("while two segments are replaced, every joint write quorum overlaps every joint read quorum", () => {
+  it("while two storage segments are being replaced, every write quorum overlaps every read quorum", () => {
     assertEquals(apart(jointWrites, minimalSets(read, eight)), []);
   });
 });
 
-describe("after an AZ is removed, the smaller quorums overlap each other but not all six-segment quorums", () => {
+describe("after an AZ is removed, quorums of the four remaining copies overlap, but can miss quorums of all six", () => {
   const four = membersDrawn("AB CD");
   const degradedWrites = minimalSets(threeOfFour.write, four);
   const degradedReads = minimalSets(threeOfFour.read, four);
@@ -287,7 +287,7 @@ describe("after an AZ is removed, the smaller quorums overlap each other but not
   });
 });
 
-describe("enumerating a rule's minimal quorums yields exactly the sets with no segment to spare", () => {
+describe("listing the minimal quorums of a rule yields exactly the quorums with no node to spare", () => {
   it("minimal quorums are the sets that meet a rule and contain no smaller set that does", () => {
     const mixed = membersDrawn("AB CD EF", "ACE");
     const isWritten = (set: string) =>
@@ -301,7 +301,7 @@ describe("enumerating a rule's minimal quorums yields exactly the sets with no s
     );
   });
 
-  it("a rule of 0 segments has the empty set as its minimal quorum, and a rule of 7 of 6 has none", () => {
+  it("a quorum rule that needs 0 of 6 copies is met by the empty set, and one that needs 7 of 6 by no set", () => {
     assertEquals(minimalSets({ count: 0, of: "all" }, sixSegments), [[]]);
     assertEquals(minimalSets({ count: 7, of: "all" }, sixSegments), []);
   });

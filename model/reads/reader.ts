@@ -12,6 +12,7 @@ import {
   type Epoch,
   type Lsn,
   maxLsn,
+  type MembershipStamp,
   minLsn,
   NO_LSN,
   omit,
@@ -110,7 +111,7 @@ export type ReaderEvent =
   | { readonly type: "reopen"; readonly vdl: Lsn }
   | { readonly type: "openView"; readonly vdl: Lsn; readonly pages: readonly PageId[] }
   | { readonly type: "ask"; readonly page: PageId; readonly vdl: Lsn; readonly needs: Lsn }
-  | { readonly type: "tellRequest"; readonly page: PageId; readonly epoch: Epoch }
+  | { readonly type: "tellRequest"; readonly page: PageId; readonly epoch: Epoch } & MembershipStamp
   | { readonly type: "answer"; readonly page: PageId; readonly at: Lsn; readonly block: Block }
   | { readonly type: "look" | "evict"; readonly page: PageId; readonly vdl: Lsn }
   | { readonly type: "apply"; readonly records: readonly RedoRecord[] }

@@ -7,15 +7,10 @@
  */
 import { and, assign, emit, setup } from "xstate";
 import { guardsSay, ignoring } from "../bounded_system.ts";
-import {
-  isReadable,
-  knownEpoch,
-  knownGroup,
-  type VolumeGroups,
-} from "../membership/membership_state.ts";
+import { knownEpoch, knownGroup, oldGroup } from "../membership/configuration.ts";
 import { meets } from "../quorum/quorum.ts";
 import { sortedByLsn } from "../segment/segment_state.ts";
-import { FIRST_EPOCH, membershipStamp, type PgId, type SegmentId, withNames } from "../terms.ts";
+import { FIRST_EPOCH, membershipStamp, type PgId, withNames } from "../terms.ts";
 import { inFlightTransactions, withoutChange, type WriterConfig } from "../writer/writer_state.ts";
 import {
   AFTER_CRASH,
@@ -61,7 +56,7 @@ export const recovery = (config: RecoveryConfig) =>
       fencing: {
         on: {
           ...RESTART_ON_NEW_MEMBERS,
-          fenced: { guard: "isOfThisEpoch", actions: "noteFenced" },
+          fenced: { guard: and(["isOfThisEpoch", "isOfThisMembership"]), actions: "noteFenced" },
           crash: { target: "closed", actions: "forget" },
         },
         always: { guard: "isFenced", target: "collecting" },
@@ -75,7 +70,7 @@ export const recovery = (config: RecoveryConfig) =>
             actions: "noteAnswer",
           },
           compute: {
-            guard: and(["hasReadQuorum", "isHydrated"]),
+            guard: "hasReadQuorum",
             target: "repairing",
             actions: ["computePoints", "cutAtTarget", "listInFlight", "noteHolders"],
           },
@@ -86,7 +81,10 @@ export const recovery = (config: RecoveryConfig) =>
         on: {
           ...RESTART_ON_NEW_MEMBERS,
           tellRecord: { guard: "isLacking", actions: "sendRecord" },
-          writtenBack: { guard: "isOfThisEpoch", actions: "noteWrittenBack" },
+          writtenBack: {
+            guard: and(["isOfThisEpoch", "isOfThisMembership"]),
+            actions: "noteWrittenBack",
+          },
           crash: { target: "closed", actions: "forget" },
         },
         always: { guard: "isWrittenBack", target: "truncating", actions: "decideTruncation" },
@@ -94,7 +92,10 @@ export const recovery = (config: RecoveryConfig) =>
       truncating: {
         on: {
           ...RESTART_ON_NEW_MEMBERS,
-          truncated: { guard: "isOfThisEpoch", actions: "noteTruncated" },
+          truncated: {
+            guard: and(["isOfThisEpoch", "isOfThisMembership"]),
+            actions: "noteTruncated",
+          },
           open: {
             guard: "isTruncated",
             target: "open",
@@ -123,14 +124,13 @@ export const recovery = (config: RecoveryConfig) =>
         "First a write quorum is fenced, so that no older writer can complete a write (derived from S18 §2.4).",
       isOfThisEpoch: "An answer to a recovery that crashed does not count (a choice of the model).",
       isUnanswered: "Each segment answers once (a choice of the model).",
-      hasReadQuorum: "A read quorum of every group must have answered (S18 §2.4).",
+      hasReadQuorum:
+        "A read quorum of every group must have answered (S18 §2.4): during a change, of its old members (derived from S18 §4.1).",
       isNewMembership: "Only a newer membership replaces the known one (a choice of the model).",
       isOfThisMembership:
-        "A newcomer may have answered an earlier request before it was hydrated (derived from S18 §4.1).",
+        "A newcomer may have replied to an earlier request before it had caught up (derived from S18 §4.1).",
       isNotUnderRepair:
         "A group without a write quorum is repaired before it is recovered (S18 §2.4).",
-      isHydrated:
-        "A newcomer counts once it has the durable records and truncations from before it joined (derived from S18 §4.1).",
       isWrittenBack:
         "Each recovered record must be on a write quorum, or the next recovery could miss the record (derived from S18 §2.4).",
       hasBegun:
@@ -151,27 +151,34 @@ export type RecoveryConfig = Pick<WriterConfig, "groups" | "lal" | "placement">;
 type GroupRequest = Extract<RecoveryEvent, { readonly pg: PgId; readonly epoch: number }>;
 
 function rules(config: RecoveryConfig) {
-  const areQuorum = (rule: "read" | "write", copies: object, { members }: RecoveryContext) => {
-    const groups = Object.keys(config.groups).map((pg) => [pg, knownGroup(config, members, pg)]);
-    return meetEveryQuorum(rule, Object.keys(copies), { groups: Object.fromEntries(groups) });
-  };
+  const pgs = Object.keys(config.groups);
+  const areWriteQuorums = (segments: object, { members: known }: RecoveryContext) =>
+    pgs.every((pg) => {
+      const { write, members } = knownGroup(config, known, pg);
+      return meets(write, Object.keys(segments), members);
+    });
   return setup({
     types: { context: {} as RecoveryContext, events: {} as RecoveryEvent },
     guards: {
-      isFenced: ({ context }) => areQuorum("write", context.fenced, context),
+      isFenced: ({ context }) => areWriteQuorums(context.fenced, context),
       isOfThisEpoch: ({ context, event }) => "epoch" in event && event.epoch === context.epoch,
       isUnanswered: ({ context, event }) =>
         event.type === "answer" && context.answers[event.from] === undefined,
-      hasReadQuorum: ({ context }) => areQuorum("read", context.answers, context),
+      hasReadQuorum: ({ context }) =>
+        pgs.every((pg) => {
+          const { read, members } = oldGroup(config, context.members, pg);
+          return meets(read, Object.keys(context.answers), members);
+        }),
       isNewMembership: ({ context, event }) =>
         event.type === "learn" && event.membership > knownEpoch(context.members, event.pg),
       isOfThisMembership: ({ context, event }) =>
-        event.type === "answer" &&
-        (event.membership ?? FIRST_EPOCH) === knownEpoch(context.members, event.answer.pg),
+        "from" in event &&
+        pgs.some((pg) =>
+          (event.membership ?? FIRST_EPOCH) === knownEpoch(context.members, pg) &&
+          knownGroup(config, context.members, pg).members.some((one) => one.segment === event.from)
+        ),
       isNotUnderRepair: ({ context, event }) =>
         "pg" in event && !context.members[event.pg]?.configuration.isUnderRepair,
-      isHydrated: ({ context: { answers, members } }) =>
-        Object.values(members).every((known) => isReadable(answers, known, config.placement!)),
       isWrittenBack: ({ context: { recovered, recordsBySegment, members: known } }) =>
         recovered.records.every(({ lsn, pg }) => {
           const { write, members } = knownGroup(config, known, pg);
@@ -185,7 +192,7 @@ function rules(config: RecoveryConfig) {
       isLacking: ({ context, event }) => lackingRecord(context, event) !== undefined,
       isDecided: ({ context, event }) => truncationOf(context, event) !== undefined,
       isClean: ({ context }) => context.inFlight.length === 0,
-      isTruncated: ({ context }) => areQuorum("write", context.truncatedSegments, context),
+      isTruncated: ({ context }) => areWriteQuorums(context.truncatedSegments, context),
     },
     actions: {
       enterEpoch: assign(({ event }) => {
@@ -196,8 +203,8 @@ function rules(config: RecoveryConfig) {
       }),
       learnMembers: assign(({ context, event }) => {
         if (event.type !== "learn") return {};
-        const { pg, membership, configuration, newMembers } = event;
-        const members = { ...context.members, [pg]: { membership, configuration, newMembers } };
+        const { pg, membership, configuration } = event;
+        const members = { ...context.members, [pg]: { membership, configuration } };
         return { ...restarted(context), members };
       }),
       noteFenced: assign(({ context, event }) =>
@@ -281,15 +288,6 @@ function rules(config: RecoveryConfig) {
       forget: assign(() => AFTER_CRASH),
     },
   });
-}
-
-/** Do these segments meet the read or write quorum of every group? */
-export function meetEveryQuorum(
-  rule: "read" | "write",
-  copies: readonly SegmentId[],
-  { groups }: VolumeGroups,
-): boolean {
-  return Object.values(groups).every((group) => meets(group[rule], copies, group.members));
 }
 
 /** The recovered record that an event names, unless the segment is known to hold that record. */

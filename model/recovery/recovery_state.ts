@@ -5,11 +5,7 @@
  * @module
  */
 import { completeUpto, vclOf, vdlOf } from "../log_points.ts";
-import {
-  type KnownMembers,
-  type MembersReply,
-  segmentSet,
-} from "../membership/membership_state.ts";
+import { type KnownMembers, type MembersReply, segmentSet } from "../membership/configuration.ts";
 import type { Rewind } from "../quorum/volume.ts";
 import type { RecoveryAnswer, RecoveryReply } from "../segment/messages.ts";
 import { sortedByLsn } from "../segment/segment_state.ts";
@@ -48,7 +44,7 @@ export interface RecoveryContext {
   /** The segments that know what is annulled. */
   readonly truncatedSegments: SegmentSet;
   /** The group members that the recovery has learned. */
-  readonly members: KnownMembers<Omit<MembersReply, "type" | "pg">>;
+  readonly members: KnownMembers;
   /** The last epoch that segments were asked to enter. The request may arrive late. */
   readonly lastEpochAsked: Epoch;
   /** Every truncation sent so far. Any of these truncations may arrive late. */
@@ -279,8 +275,6 @@ export function newWriterStart(context: RecoveryContext): WriterStart {
   const { epoch, recovered, sentTruncations, inFlight, order: { keepFrom } } = context;
   const { vdl, records, collected, inBlocks } = recovered;
   const annulled = sentTruncations.at(-1)!.ranges;
-  const members = Object.entries(context.members)
-    .map(([pg, { membership, configuration }]) => [pg, { membership, configuration }]);
   return {
     epoch,
     vdl,
@@ -290,7 +284,7 @@ export function newWriterStart(context: RecoveryContext): WriterStart {
     inBlocks,
     inFlight,
     annulled,
-    members: Object.fromEntries(members),
+    members: context.members,
     ...keepFrom !== undefined && { keepFrom },
   };
 }

@@ -45,14 +45,14 @@ const points = (answers: Record<string, RecoveryAnswer>) => {
   return { vcl, vdl, records: records.map(({ lsn }) => lsn) };
 };
 
-describe("a recovery keeps the gap-free log up to its last consistency point, and annuls the rest", () => {
-  it("a recovery assembles a complete log from segments that each have gaps", () => {
+describe("crash recovery keeps the gap-free log up to its last whole atomic write batch, and discards the rest", () => {
+  it("a recovery assembles a complete log from storage segments that each have gaps", () => {
     const records = chain([1n, 2n, 3n]);
     const answers = { b1: answering(records, [1n, 3n]), c1: answering(records, [2n]) };
     assertEquals(points(answers), { vcl: 3n, vdl: 3n, records: [1n, 2n, 3n] });
   });
 
-  it("a recovery truncates at the last consistency point, not inside a mini-transaction", () => {
+  it("crash recovery truncates the log at the end of the last whole atomic write batch, never inside one", () => {
     const records = chain([1n, 2n, 3n], [1n, 3n]);
     const seen = answering(records, [1n, 2n]);
     assertEquals(points({ a1: seen, b1: seen }), { vcl: 2n, vdl: 1n, records: [1n] });
@@ -62,20 +62,20 @@ describe("a recovery keeps the gap-free log up to its last consistency point, an
     }]);
   });
 
-  it("a recovery keeps an unacknowledged record that only one segment has", () => {
+  it("a recovery keeps an unacknowledged record that only one storage segment has", () => {
     const records = chain([1n, 2n, 3n], [1n, 3n]);
     const answers = { a1: answering(records, [1n, 2n]), b1: answering(records, [3n]) };
     assertEquals(points(answers), { vcl: 3n, vdl: 3n, records: [1n, 2n, 3n] });
   });
 
-  it("a recovery stops at a missing record, even if another group has later records", () => {
+  it("crash recovery ends the log at a missing record, even if another shard has later records", () => {
     const [one] = chain([1n]);
     const [two] = chain([2n], [2n], "2");
     const answers = { a1: answering([one!], []), a2: answering([two!], [2n], "2") };
     assertEquals(points(answers), { vcl: 0n, vdl: 0n, records: [] });
   });
 
-  it("a recovery applies the annulled ranges of the segment that knows the latest truncation", () => {
+  it("when storage segments disagree on which LSNs were truncated, recovery follows the latest truncation", () => {
     const records = chain([1n, 2n]);
     const old = answering(records, [1n, 2n]);
     const told: RecoveryAnswer = {
@@ -90,7 +90,7 @@ describe("a recovery keeps the gap-free log up to its last consistency point, an
     ]);
   });
 
-  it("a second recovery continues past the first annulled range, and annuls a new range above VDL", () => {
+  it("a second crash recovery reads past the LSN range the first discarded, and truncates at the new durable LSN", () => {
     const first = { from: 1n, to: 11n };
     const records = [...chain([1n]), { lsn: 12n, pg: "1", prev: 1n, cpl: true }];
     const answer = { ...answering(records, [1n, 12n]), truncationEpoch: 2, annulled: [first] };
@@ -119,7 +119,7 @@ describe("a recovery keeps the gap-free log up to its last consistency point, an
   });
 });
 
-describe("a recovery finds a durable record from any read quorum, even if no segment's SCL covers it", () => {
+describe("crash recovery finds a durable record from any read quorum, even if each copy has a gap before it", () => {
   const records = chain([100n, 102n, 104n, 106n]);
   const held = {
     A: [100n, 102n, 104n, 106n],
@@ -140,11 +140,11 @@ describe("a recovery finds a durable record from any read quorum, even if no seg
     return { three: three.join(""), pgcl: recoveredPgcls(Object.values(answers))["1"]!, scl };
   });
 
-  it("a recovery finds the last durable record from every read quorum, even if segments have gaps", () => {
+  it("a recovery finds the last durable record from every read quorum, even if storage segments have gaps", () => {
     assertEquals([found.length, found.filter(({ pgcl }) => pgcl < 104n)], [20, []]);
   });
 
-  it("the highest SCL in a read quorum can be below the last durable LSN if segments have gaps", () => {
+  it("the longest gap-free log in a read quorum can end below the last durable LSN if the copies have gaps", () => {
     const short = found.filter(({ scl }) => scl < 104n).map(({ three }) => three);
     assertEquals(short, ["BCD", "BCE", "BDE", "CDE"]);
   });
@@ -171,8 +171,8 @@ const answer = (collected: Lsn, records: readonly RedoRecord[], pg = "1") => ({
   inBlocks: [one, two].filter(({ lsn }) => pg === "1" && lsn <= collected),
 });
 
-describe("a recovery of a garbage-collected log starts from each group's highest collection point", () => {
-  it("a recovery starts from the highest garbage collection point that any segment reports", () => {
+describe("crash recovery of a garbage-collected log starts from each shard's highest garbage-collected LSN", () => {
+  it("a recovery starts from the highest garbage collection point that any storage segment reports", () => {
     const { vdl, records, collected, inBlocks } = recoverFrom({
       a1: answer(2n, []),
       b1: answer(0n, [one]),
@@ -185,7 +185,7 @@ describe("a recovery of a garbage-collected log starts from each group's highest
     });
   });
 
-  it("a recovery writes back only the records above the highest garbage collection point", () => {
+  it("crash recovery rewrites to the storage segments only records above the highest garbage-collected LSN", () => {
     const three = record(3n, 2n);
     const answers = { a1: answer(2n, []), b1: answer(1n, [two, three]) };
     const { vdl, records } = recoverFrom(answers);
@@ -193,7 +193,7 @@ describe("a recovery of a garbage-collected log starts from each group's highest
     assertEquals(recordsHeldBySegment(answers, records), { a1: [], b1: [3n] });
   });
 
-  it("a recovery uses a separate garbage collection point for each group", () => {
+  it("crash recovery tracks how far the log was garbage-collected separately for each shard", () => {
     const other = record(3n, 0n, { pg: "2" });
     const { vdl, records, collected } = recoverFrom({
       a1: answer(2n, []),
@@ -202,7 +202,7 @@ describe("a recovery of a garbage-collected log starts from each group's highest
     assertEquals([vdl, records, collected], [3n, [other], { "1": 2n, "2": 0n }]);
   });
 
-  it("a recovery skips several annulled ranges that start at the same LSN", () => {
+  it("crash recovery reads past several truncated LSN ranges that start at the same LSN", () => {
     const ranges = [{ from: 1n, to: 3n }, { from: 1n, to: 5n }];
     const log = [one, record(6n, 1n)];
     assertEquals(recordsBeforeGap(log, ranges, 0n).map(({ lsn }) => lsn), [1n, 6n]);
@@ -214,23 +214,23 @@ const coalesce: SegmentEvent = { type: "coalesce" };
 const stage: SegmentEvent = { type: "stage" };
 const cut: SegmentEvent = { type: "truncate", epoch: 2, ranges: [{ from: 1n, to: 3n }] };
 
-describe("garbage collection after a recovery preserves no annulled record and obeys only the new writer", () => {
+describe("garbage collection after a recovery keeps no truncated record, and obeys only the new writer", () => {
   const next = record(4n, 1n, { commits: "T4" });
   const life = [store(one), store(two), coalesce, coalesce, cut, store(next, 2), coalesce, stage];
   const collect = (epoch: number): SegmentEvent => ({ type: "collect", pgmrpl: 4n, epoch });
   const collected = play(segment, ...life, collect(2));
 
-  it("a segment does not claim to hold annulled LSNs below its garbage collection point", () => {
+  it("after garbage collection, a storage segment does not claim to hold LSNs that recovery discarded", () => {
     const held = [1n, 2n, 3n, 4n].filter((lsn) => holds(collected.context, lsn));
     assertEquals([collected.context.collected, held], [4n, [1n, 4n]]);
   });
 
-  it("after garbage collection, a segment's blocks keep the commits but no annulled record", () => {
+  it("after garbage collection, a storage segment's data has the commits but no record that recovery discarded", () => {
     const { inBlocks, applied, hotLog } = collected.context;
     assertEquals([inBlocks, applied, hotLog], [[one, next], [1n, 4n], []]);
   });
 
-  it("a segment garbage-collects only at the request of the writer of its own epoch", () => {
+  it("a storage segment garbage-collects only at the request of the writer of its own epoch", () => {
     assertEquals([1, 2, 3].filter((epoch) => play(segment, ...life).can(collect(epoch))), [2]);
     assertEquals(play(segment, store(one), coalesce, stage).can(collect(2)), false);
     const fenced = play(segment, store(one), coalesce, stage, { type: "fence", epoch: 2 });
@@ -269,7 +269,7 @@ describe("a new writer continues correctly from a log whose start was garbage-co
     }]);
   });
 
-  it("a new writer learns from a segment's SCL how much of the garbage-collected log it holds", () => {
+  it("a new writer learns from a storage segment's gap-free LSN how much of the garbage-collected log it holds", () => {
     const told = (lsn: Lsn, scl: Lsn) =>
       contextAfter({ type: "allocate" }, ...acks("1", lsn, scl, "a1")).acks["a1"];
     assertEquals([told(13n, 0n), told(13n, 1n), told(13n, 13n)], [[13n], [1n, 13n], [2n, 13n]]);
@@ -284,7 +284,7 @@ const within = (lal: bigint): Bounds => ({
   lal,
 });
 
-it("the model rejects an allocation limit so small that the old and new writer could share an LSN", () => {
+it("the model rejects a limit on in-flight LSNs so small that the old and the new writer could share an LSN", () => {
   const why =
     "LAL 1 is too small for a recovery: LSN 2 of group p1 may be a record of the first writer, " +
     "or of the next. 2, the records of the first, is enough";

@@ -20,22 +20,22 @@ const record = (lsn: Lsn, prev = lsn - 1n): RedoRecord => ({
   page: "x",
 });
 
-describe("the metadata service allows a backtrack only within its window, and remembers it for recovery", () => {
+describe("the metadata service allows a rewind only within the retention window, and remembers it for recovery", () => {
   const create = { type: "create", plan: { groups: { "1": "threeCopies" } }, keepFrom: 1n };
   const backtrack = (target: Lsn) => ({ type: "backtrack", target });
 
-  it("the metadata service starts a backtrack only to an LSN within the backtrack window", () => {
+  it("the metadata service starts a rewind (backtrack) only to an LSN within the retention window", () => {
     assertEquals(answers(volume, [create], backtrack(0n)), []);
     assertEquals(answers(volume, [create], backtrack(1n)).length, 1);
   });
 
-  it("the metadata service passes the last backtrack to a later recovery", () => {
+  it("the metadata service tells a later crash recovery about the last rewind (backtrack)", () => {
     assertEquals(answers(volume, [create, backtrack(1n)], { type: "raiseEpoch" }), [
       { type: "start", epoch: 3, keepFrom: 1n, rewind: { epoch: 2, target: 1n } },
     ]);
   });
 
-  it("only the current writer can move the backtrack window", () => {
+  it("only the current writer can move the oldest LSN to which the database can be rewound", () => {
     const windowAfter = (epoch: number) =>
       play(volume, create, backtrack(1n), { type: "narrowWindow", point: 2n, epoch }).context
         .keepFrom;
@@ -43,7 +43,7 @@ describe("the metadata service allows a backtrack only within its window, and re
   });
 });
 
-describe("a recovery completes an interrupted backtrack, and keeps what was written after a finished one", () => {
+describe("crash recovery completes an interrupted rewind, and keeps what was written after a finished one", () => {
   const machine = recovery({ groups: { "1": groupOf(layoutOf("threeCopies", 0)) }, lal: 2n });
   const recover = (log: Pick<RecoveryAnswer, "records" | "truncationEpoch" | "annulled">) => {
     const answer = { pg: "1", scl: 0n, collected: 0n, inBlocks: [], ...log };
@@ -58,32 +58,32 @@ describe("a recovery completes an interrupted backtrack, and keeps what was writ
     return [recovered.vdl, sentTruncations[0]!.ranges.at(-1)];
   };
 
-  it("a recovery finishes an interrupted backtrack, and annuls all LSNs the old writer could have used", () => {
+  it("crash recovery finishes an interrupted rewind, and discards all later LSNs the old writer could have used", () => {
     const found = recover({ records: [record(1n), record(2n)], truncationEpoch: 1, annulled: [] });
     assertEquals(found, [1n, { from: 1n, to: 4n }]);
   });
 
-  it("a recovery keeps records that were written after a completed backtrack", () => {
+  it("crash recovery keeps records that were written after a completed rewind (backtrack)", () => {
     const annulled = [{ from: 1n, to: 4n }];
     const found = recover({ records: [record(1n), record(5n, 1n)], truncationEpoch: 2, annulled });
     assertEquals(found, [5n, { from: 5n, to: 7n }]);
   });
 });
 
-describe("a segment can be cloned only at an LSN that it still holds, and passes on its data up to there", () => {
+describe("a storage segment can be cloned only at an LSN that it still holds, and passes on its data up to there", () => {
   const written = [1n, 2n].flatMap((lsn): SegmentEvent[] => [
     { type: "store", record: record(lsn), epoch: 1 },
     { type: "coalesce" },
   ]);
   const fork = { type: "fork", at: 1n, epoch: 1, ranges: [] };
 
-  it("a cloned segment inherits records and blocks up to the fork point, but no acknowledgements", () => {
+  it("a cloned storage segment inherits its source's data up to the clone's LSN, but no acknowledgements", () => {
     const [inherit] = answers(segment, written, fork) as SegmentEvent[];
     const { hotLog, scl, blocks, sentAcks }: SegmentContext = play(segment, inherit!).context;
     assertEquals([hotLog, scl, blocks, sentAcks], [[record(1n)], 1n, { x: [1n] }, []]);
   });
 
-  it("a segment rejects a clone whose fork point is garbage-collected or annulled by a backtrack", () => {
+  it("a storage segment refuses to be cloned at an LSN that was garbage-collected or discarded by a rewind", () => {
     const collects = [{ type: "stage" }, { type: "collect", pgmrpl: 2n }];
     const rewinds = { type: "truncate", epoch: 2, ranges: [{ from: 0n, to: 4n }] };
     assertEquals(answers(segment, [...written, ...collects], fork), []);
@@ -91,7 +91,7 @@ describe("a segment can be cloned only at an LSN that it still holds, and passes
   });
 });
 
-describe("a writer trims only log records that are durable and outside the backtrack window", () => {
+describe("the writer trims only log records that are durable and too old to rewind to", () => {
   const trimmedWith = (window: { readonly keepFrom?: Lsn }): WriterContext =>
     play(
       writer(configOf([])),
@@ -104,12 +104,12 @@ describe("a writer trims only log records that are durable and outside the backt
       { type: "submit", mtr: commit("1", "T3") },
     ).context;
 
-  it("a writer that trims its log drops the records below VDL, and links the next record to VDL", () => {
+  it("trimming the writer's log drops the records below the durable LSN, and keeps the next record linked", () => {
     const { log, batch } = trimmedWith({});
     assertEquals([...log, ...batch].map(({ lsn, prev }) => [lsn, prev]), [[2n, 1n], [3n, 2n]]);
   });
 
-  it("a writer that trims its log keeps the records of the backtrack window", () => {
+  it("trimming the writer's log keeps the records that a rewind (backtrack) may still need", () => {
     assertEquals(trimmedWith({ keepFrom: 1n }).log.map(({ lsn }) => lsn), [1n, 2n]);
   });
 });

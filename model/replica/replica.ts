@@ -4,13 +4,18 @@
  *
  * @module
  */
-import { assign, emit, setup } from "xstate";
+import { and, assign, emit, setup } from "xstate";
 import { guardsSay, ignoring } from "../bounded_system.ts";
-import { pageOfRecord } from "../segment/segment_state.ts";
+import { knownEpoch, type KnownMembers, type MembersReply } from "../membership/configuration.ts";
+import { blockAsOf } from "../reads/reader.ts";
+import type { BlockReply } from "../segment/messages.ts";
+import { type Block, pageLsn, pageOfRecord } from "../segment/segment_state.ts";
 import {
   type Epoch,
   FIRST_EPOCH,
   type Lsn,
+  maxLsn,
+  membershipStamp,
   NO_LSN,
   omit,
   type PageAnswer,
@@ -22,6 +27,7 @@ import {
 /** The context of a replica that has not opened the volume yet, or has crashed. */
 export const NEW_REPLICA: ReplicaContext = {
   epoch: FIRST_EPOCH,
+  members: {},
   vdl: NO_LSN,
   received: NO_LSN,
   groupEnds: {},
@@ -56,9 +62,25 @@ export const replica = rules().createMachine({
     attached: {
       initial: "serving",
       on: {
-        stream: { guard: "isNext", actions: ["takeChunk", ...APPLY_RECORDS] },
-        learn: { guard: "isHigher", actions: ["adoptVdl", ...APPLY_RECORDS] },
-        note: { guard: "isVisible", actions: "noteCommit" },
+        // After a failover the replica asks the new writer for admission, and keeps its cache.
+        open: { actions: "sendJoin" },
+        attach: {
+          guard: "isOfANewerWriter",
+          target: ".serving",
+          actions: ["catchUpCache", "endReads", "startAtVdl"],
+        },
+        stream: {
+          guard: and(["isOfItsWriter", "isNext"]),
+          actions: ["takeChunk", ...APPLY_RECORDS],
+        },
+        learn: [
+          { guard: "isNewMembership", actions: "learnMembership" },
+          {
+            guard: and(["isOfItsWriter", "isHigher", "isReceived"]),
+            actions: ["adoptVdl", ...APPLY_RECORDS],
+          },
+        ],
+        note: { guard: and(["isOfItsWriter", "isVisible"]), actions: "noteCommit" },
         openView: { guard: "isNew", actions: "anchorView" },
         closeView: { guard: "isOpen", actions: "dropView" },
         read: { guard: "isReadable", actions: "answerRead" },
@@ -90,7 +112,12 @@ export const replica = rules().createMachine({
     promoted: {},
   },
   meta: guardsSay({
-    isNext: "The stream comes in the order of the log (S18 §3.3).",
+    isOfANewerWriter: "A replica never goes back to an older writer (derived from S18 §2.4).",
+    isOfItsWriter:
+      "The stream of a replaced writer is rejected: it may have annulled records (derived from S18 §2.4).",
+    isNext: "The stream is taken in the order of the log, without a gap (S18 §3.3).",
+    isNewMembership: "Only a newer membership replaces the known one (a choice of the model).",
+    isReceived: "A VDL is taken only after the records that it covers (derived from S18 §3.4).",
     isHigher: "The VDL of a replica only rises (derived from S18 §3.4).",
     isVisible: "A commit is visible only together with its records (derived from S18 §3.4).",
     isAbsent: "Storage is asked only for a page that is not cached (S17 §4.2.3).",
@@ -105,8 +132,18 @@ export const replica = rules().createMachine({
 /** The last record of each non-empty group. */
 type GroupEnds = Readonly<Record<PgId, Lsn>>;
 
+/** Consecutive records of a writer's log. */
+export interface LogChunk {
+  /** The volume epoch of the writer. */
+  readonly epoch: Epoch;
+  /** The LSN that the records follow in the writer's log. */
+  readonly prev: Lsn;
+  readonly records: readonly RedoRecord[];
+}
+
 /** A request for a page to storage. */
 export interface PageFetch {
+  readonly pg: PgId;
   /** The read point: the VDL at the time of the request. */
   readonly at: Lsn;
   /**
@@ -123,6 +160,8 @@ export interface PageFetch {
 export interface ReplicaContext {
   /** The volume epoch of the writer that the replica follows. */
   readonly epoch: Epoch;
+  /** The members of the groups that have changed, as far as the replica knows. */
+  readonly members: KnownMembers;
   /** The latest VDL received from the writer. */
   readonly vdl: Lsn;
   /** The last record received. Records arrive as whole mini-transactions, in log order. */
@@ -135,8 +174,8 @@ export interface ReplicaContext {
   readonly applied: Lsn;
   /** The highest SCN among the commits that are visible on the replica. */
   readonly noted: Lsn;
-  /** The cache, as the last record applied to each page. */
-  readonly pages: Readonly<Record<PageId, Lsn>>;
+  /** The cached pages. */
+  readonly pages: Readonly<Record<PageId, Block>>;
   /** The pending page requests. */
   readonly fetching: Readonly<Record<PageId, PageFetch>>;
   /** The read point of each open read view. */
@@ -152,24 +191,32 @@ export interface ReadPointReport {
   readonly readPoint: Lsn;
 }
 
+/** A replica asks a writer for admission. */
+export interface JoinRequest {
+  readonly type: "join";
+  /** The LSN up to which the replica's cache is current. Absent if the cache is empty. */
+  readonly after?: Lsn;
+}
+
 export type ReplicaEvent =
-  /** The writer admits the replica and sends the current VDL. */
-  | {
+  /** A writer admits the replica, and sends its VDL and the durable records that the cache lacks. */
+  | LogChunk & {
     readonly type: "attach";
     readonly vdl: Lsn;
     readonly groupEnds: GroupEnds;
-    readonly epoch: Epoch;
+    readonly members: KnownMembers;
   }
   /** The records of one mini-transaction arrive. */
-  | { readonly type: "stream"; readonly records: readonly RedoRecord[] }
+  | LogChunk & { readonly type: "stream" }
   /** A control record announces a new VDL. */
-  | { readonly type: "learn"; readonly vdl: Lsn }
+  | { readonly type: "learn"; readonly vdl: Lsn; readonly epoch: Epoch }
+  | MembersReply
   /** The writer says that a commit was acknowledged. */
-  | { readonly type: "note"; readonly scn: Lsn }
+  | { readonly type: "note"; readonly scn: Lsn; readonly epoch: Epoch }
   /** The replica requests a page, receives a page, or evicts a page. */
   | { readonly type: "fetch"; readonly page: PageId; readonly pg: PgId }
   | { readonly type: "tellRequest" | "evict"; readonly page: PageId }
-  | { readonly type: "answer"; readonly page: PageId; readonly at: Lsn }
+  | BlockReply
   /** The replica asks the writer for admission, or reports its lowest read point. */
   | { readonly type: "open" | "report" }
   | { readonly type: "openView" | "closeView"; readonly view: string }
@@ -185,12 +232,16 @@ function rules() {
     types: {
       context: {} as ReplicaContext,
       events: {} as ReplicaEvent,
-      emitted: {} as PageAnswer | ReadPointReport | { readonly type: "join" | "serve" },
+      emitted: {} as PageAnswer | ReadPointReport | JoinRequest | { readonly type: "serve" },
     },
     guards: {
-      isNext: ({ context, event }) =>
-        event.type === "stream" && (event.records[0]?.lsn ?? NO_LSN) > context.received,
-      isHigher: ({ context, event }) => event.type === "learn" && event.vdl > context.vdl,
+      isOfANewerWriter: ({ context, event }) => "epoch" in event && event.epoch > context.epoch,
+      isOfItsWriter: ({ context, event }) => "epoch" in event && event.epoch === context.epoch,
+      isNext: ({ context, event }) => event.type === "stream" && event.prev === context.received,
+      isNewMembership: ({ context, event }) =>
+        "membership" in event && event.membership > knownEpoch(context.members, event.pg),
+      isHigher: ({ context, event }) => "vdl" in event && event.vdl > context.vdl,
+      isReceived: ({ context, event }) => "vdl" in event && event.vdl <= context.received,
       isVisible: ({ context, event }) => event.type === "note" && event.scn <= context.vdl,
       isAbsent: ({ context, event }) => event.type === "fetch" && !(event.page in context.pages),
       isAwaited: ({ context, event }) =>
@@ -206,10 +257,28 @@ function rules() {
         context.views[event.view] !== undefined,
     },
     actions: {
+      // The pending records of an earlier writer are dropped, because they may be annulled.
       startAtVdl: assign(({ event }) => {
         if (event.type !== "attach") return {};
-        const { vdl, groupEnds, epoch } = event;
-        return { vdl, received: vdl, noted: vdl, groupEnds, epoch };
+        const { vdl, groupEnds, epoch, members } = event;
+        return { vdl, received: vdl, noted: vdl, pending: [], groupEnds, epoch, members };
+      }),
+      // If the new writer's records do not continue from the replica's VDL, any page may be stale.
+      catchUpCache: assign(({ context, event }) =>
+        event.type === "attach" && event.prev === context.vdl
+          ? { pages: withRecordsInCache(context, event.records).pages }
+          : { pages: {} }
+      ),
+      // The new writer has not held back garbage collection for reads that began before.
+      endReads: assign(({ context: { views, closed } }) => ({
+        views: {},
+        closed: [...closed, ...Object.keys(views)].sort(),
+        fetching: {},
+        applied: NO_LSN,
+      })),
+      learnMembership: assign(({ context: { members }, event }) => {
+        const { pg, membership, configuration } = event as MembersReply;
+        return { members: { ...members, [pg]: { membership, configuration } } };
       }),
       takeChunk: assign(({ context, event }) =>
         event.type === "stream"
@@ -220,7 +289,7 @@ function rules() {
           : {}
       ),
       // A replica receives no acknowledgements from segments, and so cannot compute VDL itself.
-      adoptVdl: assign(({ event }) => event.type === "learn" ? { vdl: event.vdl } : {}),
+      adoptVdl: assign(({ event }) => "vdl" in event ? { vdl: event.vdl } : {}),
       holdForFetch: assign(({ context }) => ({
         fetching: withRecordsForFetches(context, applicableRecords(context)),
       })),
@@ -236,23 +305,27 @@ function rules() {
       noteCommit: assign(({ event }) => event.type === "note" ? { noted: event.scn } : {}),
       askForPage: assign(({ context: { fetching, vdl, groupEnds }, event }) => {
         if (event.type !== "fetch") return {};
-        const needs = groupEnds[event.pg] ?? NO_LSN;
-        return { fetching: { ...fetching, [event.page]: { at: vdl, needs, held: [] } } };
+        const { page, pg } = event;
+        const needs = groupEnds[pg] ?? NO_LSN;
+        return { fetching: { ...fetching, [page]: { pg, at: vdl, needs, held: [] } } };
       }),
-      sendJoin: emit({ type: "join" }),
-      sendRequest: emit(({ context: { fetching, epoch }, event }) => {
-        const { at, needs } = Object.values(fetching)[0]!;
-        return { ...event, type: "serve", at, needs, epoch } as const;
+      sendJoin: emit(({ context: { pages, vdl } }) =>
+        ({ type: "join", ...Object.keys(pages).length > 0 && { after: vdl } }) as const
+      ),
+      sendRequest: emit(({ context: { fetching, epoch, members }, event }) => {
+        const { pg, at, needs } = Object.values(fetching)[0]!;
+        const stamp = membershipStamp(knownEpoch(members, pg));
+        return { ...event, type: "serve", at, needs, epoch, ...stamp } as const;
       }),
       keepPage: assign(({ context: { pages }, event }) =>
-        event.type === "answer" ? { pages: { ...pages, [event.page]: event.at } } : {}
+        event.type === "answer" ? { pages: { ...pages, [event.page]: event.block } } : {}
       ),
       applyHeld: assign(({ context: { pages, applied, fetching }, event }) => {
-        const last = event.type === "answer" ? fetching[event.page]?.held.at(-1) : undefined;
-        if (last === undefined || event.type !== "answer") return {};
+        if (event.type !== "answer") return {};
+        const { held } = fetching[event.page]!;
         return {
-          pages: { ...pages, [event.page]: last },
-          applied: last > applied ? last : applied,
+          pages: { ...pages, [event.page]: [...pages[event.page]!, ...held] },
+          applied: maxLsn(applied, ...held),
         };
       }),
       endFetch: assign(({ context, event }) =>
@@ -269,9 +342,10 @@ function rules() {
           ? { views: omit(views, event.view), closed: [...closed, event.view].sort() }
           : {}
       ),
-      answerRead: emit(({ context: { pages }, event }): PageAnswer => {
-        const { page } = event as Extract<ReplicaEvent, { readonly type: "read" }>;
-        return { type: "page", page, lsn: pages[page]! };
+      // The changes above the view's read point are undone in the answer. Source: S18 §3.4.
+      answerRead: emit(({ context: { pages, views }, event }): PageAnswer => {
+        const { page, view } = event as Extract<ReplicaEvent, { readonly type: "read" }>;
+        return { type: "page", page, lsn: pageLsn(blockAsOf(pages[page]!, views[view]!)) };
       }),
       sendReadPoint: emit(({ context }) =>
         ({ type: "hear", readPoint: readPointOf(context) }) as const
@@ -314,10 +388,12 @@ export function withRecordsInCache(
   records: readonly RedoRecord[],
 ): Pick<ReplicaContext, "pages" | "applied"> {
   const own = records.filter((record) => pageOfRecord(record) in pages);
-  return {
-    pages: { ...pages, ...Object.fromEntries(own.map((one) => [pageOfRecord(one), one.lsn])) },
-    applied: own.at(-1)?.lsn ?? applied,
-  };
+  const changed = { ...pages };
+  for (const record of own) {
+    const page = pageOfRecord(record);
+    changed[page] = [...changed[page]!, record.lsn];
+  }
+  return { pages: changed, applied: own.at(-1)?.lsn ?? applied };
 }
 
 /** Adds newly durable records to the pending request for each record's page. */
@@ -346,9 +422,9 @@ function completePages(
   { pages }: ReplicaContext,
   records: readonly RedoRecord[],
 ): ReplicaContext["pages"] {
-  const isWhole = (page: PageId, upto: Lsn) =>
-    records.every((record) => pageOfRecord(record) !== page || record.lsn <= upto);
-  return Object.fromEntries(Object.entries(pages).filter(([page, upto]) => isWhole(page, upto)));
+  const isWhole = ([page, block]: [PageId, Block]) =>
+    records.every((record) => pageOfRecord(record) !== page || record.lsn <= pageLsn(block));
+  return Object.fromEntries(Object.entries(pages).filter(isWhole));
 }
 
 /** The lowest read point that a replica may still use. Source: S17 §4.2.3, S18 §3.4. */

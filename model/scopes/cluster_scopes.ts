@@ -54,6 +54,26 @@ export const clusterScopes: Scopes<Bounds> = {
       },
     },
   },
+  "failover-follow": {
+    summary: "A replica that is not promoted follows the new writer, and keeps its cache.",
+    bounds: {
+      ...tiny,
+      workload: [[{ pg: "p1", page: "x", commits: "T1" }]],
+      lal: 1n,
+      silent: ["c1"],
+      leftOut: [
+        "cluster.points",
+        "w1.attaches",
+        "writer.hears",
+        "r1.notes",
+        "r1.drops",
+        "r1.closes",
+      ],
+      replicas: { count: 1, pages: ["x"], views: 1, crash: false },
+      recovery: { ...ONCE, workload: [[{ pg: "p1", page: "y", commits: "T2" }]] },
+      cluster: { instances: { ...three, r2: { az: "C", tier: 0, size: 2 } }, ...quiet },
+    },
+  },
   "failover-choice": {
     summary: "The failover target is chosen by tier, then size; readers are lost, tiers change.",
     bounds: {

@@ -36,6 +36,34 @@ const one: Bounds = { ...tiny, workload: ONE_COMMIT, lal: 1n };
 const six: Bounds = { ...one, volume: { groups: { p1: "sixCopies" } } };
 const replacing = { ...ONE_CHANGE, replacements: replacedBy({ c1: "c2" }) };
 
+/** The first recovery annuls a record and tells only c2. The second recovery keeps the record. */
+const truncatedLate: Bounds = {
+  ...six,
+  membership: { ...ONE_CHANGE, replacements: replacedBy({ c1: "c3" }) },
+  recovery: {
+    attempts: 2,
+    writer: "dead",
+    workload: [[{ pg: "p1", commits: "T2" }]],
+    missedBy: [["a1", "a2", "c3"], ["c2", "c3"]],
+  },
+  leftOut: [
+    // Only a1 has the first record. The record is written back to c1, which forwards the record
+    // to c3.
+    ...movesOf("a2 b1 b2", "stores.1"),
+    ...movesOf("c1 c2 c3", "stores", "acks"),
+    ...movesOf("a1 a2 b1 b2 c1 c2", "learns", "truncates.like"),
+    ...movesOf("a1 b2 c2 c3", "takes"),
+    ...movesOf("c3", "learns.3", ...movesOf("learns.1.from", "a1", "a2", "b1", "b2", "c2")),
+    // Only c2 has the first truncation, and c1 has no truncation.
+    ...movesOf("b1 b2", "truncates.at.epoch.2"),
+    ...movesOf("c3.truncates.like", "a2", "b1", "b2"),
+    ...movesOf("b1 c3", "answers"),
+    ...["c1.truncates", "b2.enters.epoch.3", "a1.acks.1"],
+    // The next writer continues only if the first record survives.
+    ...movesOf("a1 a2 b1 b2", "stores.2"),
+  ],
+};
+
 export const lossScopes: Scopes<Bounds> = {
   "recovery-joint-alive": {
     summary: "A segment is replaced while the volume is recovered and its old writer lives.",
@@ -71,30 +99,17 @@ export const lossScopes: Scopes<Bounds> = {
   },
   "replacement-truncated-late": {
     summary: "A truncation that was overruled reaches a newcomer after it has replaced a segment.",
+    bounds: truncatedLate,
+  },
+  "replacement-collected": {
+    summary: "An overruled truncation reaches a newcomer, when a member has collected the record.",
     bounds: {
-      ...six,
-      membership: { ...ONE_CHANGE, replacements: replacedBy({ c1: "c3" }) },
-      recovery: {
-        attempts: 2,
-        writer: "dead",
-        workload: [[{ pg: "p1", commits: "T2" }]],
-        missedBy: [["a1", "a2", "c3"], ["c2", "c3"]],
-      },
+      ...truncatedLate,
+      background: "merged",
       leftOut: [
-        // Only a1 has the first record. The record is written back to c1, which forwards the record
-        // to c3.
-        ...movesOf("a2 b1 b2", "stores.1"),
-        ...movesOf("c1 c2 c3", "stores", "acks"),
-        ...movesOf("a1 a2 b1 b2 c1 c2", "learns", "truncates.like"),
-        ...movesOf("a1 b2 c2 c3", "takes"),
-        ...movesOf("c3", "learns.3", ...movesOf("learns.1.from", "a1", "a2", "b1", "b2", "c2")),
-        // Only c2 has the first truncation, and c1 has no truncation.
-        ...movesOf("b1 b2", "truncates.at.epoch.2"),
-        ...movesOf("c3.truncates.like", "a2", "b1", "b2"),
-        ...movesOf("b1 c3", "answers"),
-        ...["c1.truncates", "b2.enters.epoch.3", "a1.acks.1"],
-        // The next writer continues only if the first record survives.
-        ...movesOf("a1 a2 b1 b2", "stores.2"),
+        ...truncatedLate.leftOut!,
+        ...movesOf("a2 b1 b2 c1 c2 c3", "collects"),
+        ...movesOf("a2 b1 c1", "takes.a.baseline"),
       ],
     },
   },
@@ -120,6 +135,9 @@ export const lossScopes: Scopes<Bounds> = {
       leftOut: [
         ...firstRecordTo("c1", "c2"),
         ...["a3", "a4", "b3", "b4", "c3", "c4"].map((newcomer) => `${newcomer}.stores`),
+        ...movesOf("b2.c1.c2 a1.a2.b1", "at.epoch.2").map((end) =>
+          `membership.repairs.without.${end}`
+        ),
       ],
     },
   },
@@ -129,11 +147,37 @@ export const lossScopes: Scopes<Bounds> = {
     bounds: {
       ...six,
       workload: [[{ pg: "p1", page: "x", commits: "T1" }]],
-      destroyed: ["b2", "c1", "c2"],
+      destroyed: [["b2", "c1", "c2"]],
       membership: { ...ONE_CHANGE, repairs: [WITHOUT_C] },
       recovery: { ...ONCE, workload: [[{ pg: "p1", commits: "T2" }]], absent: ["a1", "a2"] },
       reads: { pages: { x: "p1" } },
       leftOut: [...firstRecordTo("a1", "a2"), "b1.answers", "reader.opens", "reader.announces"],
+    },
+  },
+  "az-plus-one-during-change": {
+    summary: "A disk is destroyed, and at any moment of its replacement a whole AZ is destroyed.",
+    bounds: {
+      ...six,
+      destroyed: [["c1"], ["a1", "a2"]],
+      membership: { ...ONE_CHANGE, replacements: replacedBy({ c1: "c3" }) },
+      leftOut: [...movesOf("a1 a2 b1 b2 c1 c2", "learns"), "a2.stores", "c3.stores"],
+    },
+  },
+  "az-plus-one-idle": {
+    summary: "An empty volume loses a disk, an AZ and a newcomer in any order, and is repaired.",
+    bounds: {
+      ...six,
+      workload: [],
+      destroyed: [["c1"], ["a1", "a2"], ["c3"]],
+      membership: {
+        ...ONE_CHANGE,
+        replacements: replacedBy({ c1: "c3" }),
+        repairs: [
+          replacedBy({ a1: "a3", a2: "a4", c1: "c4" }),
+          replacedBy({ a1: "a3", a2: "a4", c3: "c4" }),
+        ],
+        transitions: 4,
+      },
     },
   },
 };

@@ -280,6 +280,32 @@ export const narrowScopes: Scopes<Bounds> = {
       replicas: { count: 1, pages: [], views: 1, crash: false },
     },
   },
+  "replica-gap": {
+    summary: "A part of the stream is lost, or overtaken by a later part or by a VDL.",
+    bounds: {
+      ...oneGroup,
+      workload: [...PAGE_COMMIT, [{ pg: "p1", page: "y", commits: "T2" }]],
+      leftOut: ["writer.hears", "r1.notes", "r1.drops", "r1.closes"],
+      replicas: { count: 1, pages: ["x"], views: 1, crash: false },
+    },
+  },
+  "reads-replacement": {
+    summary: "The writer and a replica read a page while the members of its group change.",
+    bounds: {
+      ...tiny,
+      workload: [[{ pg: "p1", page: "x" }]],
+      leftOut: ["writer.allocates", "reader.opens"],
+      reads: { pages: { x: "p1" } },
+      replicas: { count: 1, pages: ["x"], views: 0, crash: false },
+      membership: {
+        replacements: [{ suspect: "c1", newcomer: "c2" }],
+        transitions: 1,
+        steps: "apart",
+        reversals: false,
+        discards: false,
+      },
+    },
+  },
   "replacement-of-six": {
     summary: "One of only four segments that know of a recovery is replaced.",
     bounds: {

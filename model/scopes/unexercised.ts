@@ -29,7 +29,6 @@ const SIMULATED_PARTS: Readonly<Record<string, readonly string[]>> = {
       .map((event) => `online --${event}--> online`),
     "crashed --destroy--> destroyed",
   ],
-  membership: ["joint --repair [isCurrentEpoch]--> joint", "joint --always--> repairing"],
 };
 
 /** Every part of the charts that no scope exercises. */
@@ -37,12 +36,6 @@ export const unexercised: readonly Unexercised[] = [
   ...Object.entries(SIMULATED_PARTS).flatMap(([machine, parts]) =>
     parts.map((part) => ({ machine, part, why: ONLY_SIMULATED }))
   ),
-  {
-    machine: "membership",
-    part: "joint --discard [isRepaired]--> joint",
-    why:
-      "nothing is thrown away while two memberships are in effect: only a mutant passes the guard",
-  },
   ...["modify [mayBeChanged]", "add [mayBeChanged]"].map((event) => ({
     machine: "lifecycle",
     part: `stopped --${event}--> stopped`,

@@ -5,7 +5,6 @@
  *
  * @module
  */
-import type { Link } from "../log_points.ts";
 import {
   type Annulment,
   type Epoch,
@@ -116,14 +115,20 @@ export function repairReply(copy: SegmentContext, event: SegmentEvent): RepairRe
   return { type: "repair", page, block: blockAt(copy, page, at), isGood };
 }
 
-/** A reply of a segment to a recovery. */
+/** A reply of a segment to a recovery, with the membership epoch of the request. */
 export type RecoveryReply =
   & { readonly epoch: Epoch }
+  & MembershipStamp
   & (
     | { readonly type: "fenced" | "truncated" }
-    | { readonly type: "answer"; readonly answer: RecoveryAnswer } & MembershipStamp
+    | { readonly type: "answer"; readonly answer: RecoveryAnswer }
     | { readonly type: "writtenBack"; readonly lsn: Lsn }
   );
+
+/** The membership epoch of a request, which the reply repeats. */
+export function stampOf(request: SegmentEvent): MembershipStamp {
+  return membershipStamp("membership" in request ? request.membership : FIRST_EPOCH);
+}
 
 // Computing the records, log points and annulled range from segment replies. Source: S17 §4.3, S18
 // §2.4.
@@ -148,13 +153,10 @@ export interface RecoveryAnswer {
 /** Replies to a recovery with the segment's contents. */
 export function logReply(copy: SegmentContext, event: SegmentEvent): RecoveryReply {
   const { scl, collected, truncationEpoch, annulled, inBlocks } = copy;
-  const { pg, epoch, membership = FIRST_EPOCH } = event as Extract<
-    SegmentEvent,
-    { type: "report" }
-  >;
+  const { pg, epoch } = event as Extract<SegmentEvent, { type: "report" }>;
   const records = durableRecords(copy);
   const answer = { pg, records, scl, collected, truncationEpoch, annulled, inBlocks };
-  return { type: "answer", epoch, answer, ...membershipStamp(membership) };
+  return { type: "answer", epoch, answer, ...stampOf(event) };
 }
 
 /** The report that a segment sends on entering a membership epoch, or on request. */
@@ -169,7 +171,7 @@ export interface SegmentReport extends RecoveryKnowledge {
    */
   readonly scl: Lsn;
   /** The records in the segment's log. */
-  readonly records: readonly Link[];
+  readonly lsns: readonly Lsn[];
   /** The segment's log is garbage-collected up to this LSN. */
   readonly collected: Lsn;
   /** The LSN ranges that the segment knows to be annulled. */
@@ -187,8 +189,8 @@ export interface RecoveryKnowledge {
 /** Reports the segment's contents to the group's membership machine. */
 export function reportOf(copy: SegmentContext): SegmentReport {
   const { scl, collected, epoch, truncationEpoch, annulled } = copy;
-  const records = durableRecords(copy).map(({ lsn, prev }) => ({ lsn, prev }));
-  return { scl, records, collected, epoch, truncationEpoch, annulled };
+  const lsns = durableRecords(copy).map(({ lsn }) => lsn);
+  return { scl, lsns, collected, epoch, truncationEpoch, annulled };
 }
 
 /**
@@ -203,7 +205,7 @@ export function enteredReply(copy: SegmentContext, event: SegmentEvent): Segment
 /** Confirms to a recovery that a written-back record is durable. */
 export function writtenBackReply({ epoch }: SegmentContext, event: SegmentEvent): RecoveryReply {
   const { record } = event as SegmentEvent & { readonly record: RedoRecord };
-  return { type: "writtenBack", epoch, lsn: record.lsn };
+  return { type: "writtenBack", epoch, lsn: record.lsn, ...stampOf(event) };
 }
 
 /** A baseline: blocks as of an LSN, which replace the log up to that LSN. */

@@ -16,6 +16,7 @@ import {
   repairReply,
   reportOf,
   type SegmentReply,
+  stampOf,
   withLatestAcks,
   withLatestOffers,
   withoutOldMessages,
@@ -106,18 +107,25 @@ export const segment = rules().createMachine({
         writeBack: [
           {
             guard: and(["isOfThisRecovery", "recoveryKnowsMembers", "isMissing"]),
-            actions: ["keepWrittenBack", "advanceScl", "sendWrittenBack"],
+            actions: ["enterMembership", "keepWrittenBack", "advanceScl", "sendWrittenBack"],
           },
-          { guard: and(["isOfThisRecovery", "recoveryKnowsMembers"]), actions: "sendWrittenBack" },
+          {
+            guard: and(["isOfThisRecovery", "recoveryKnowsMembers"]),
+            actions: ["enterMembership", "sendWrittenBack"],
+          },
         ],
-        report: { guard: and(["isOfThisEpoch", "recoveryKnowsMembers"]), actions: "sendLog" },
+        report: {
+          guard: and(["isOfThisEpoch", "recoveryKnowsMembers"]),
+          actions: ["enterMembership", "sendLog"],
+        },
         fence: {
           guard: and(["isNoOlderEpoch", "recoveryKnowsMembers"]),
-          actions: ["enterEpoch", "dropOlderWrites", "sendFenced"],
+          actions: ["enterMembership", "enterEpoch", "dropOlderWrites", "sendFenced"],
         },
         truncate: {
           guard: and(["isNoOlderTruncation", "recoveryKnowsMembers"]),
           actions: [
+            "enterMembership",
             "enterEpoch",
             "dropOlderWrites",
             "learnTruncation",
@@ -141,20 +149,14 @@ export const segment = rules().createMachine({
           actions: ["advanceGcPoint", "dropCollected"],
         },
         serve: {
-          guard: and(["isCurrentRead", "isComplete", "isKept", "isIntact"]),
-          actions: "sendBlock",
+          guard: and(["isCurrentRead", "readerKnowsMembers", "isComplete", "isKept", "isIntact"]),
+          actions: ["enterMembership", "sendBlock"],
         },
         damage: { guard: and(["hasBlock", "isUndamaged"]), actions: "damageBlock" },
         scrub: { guard: and(["hasBlock", "isUnsuspected"]), actions: "checkBlock" },
         repair: { guard: and(["isSuspected", "isGoodSource"]), actions: "repairBlock" },
-        enter: [
-          {
-            guard: "isNewMembership",
-            actions: ["enterMembership", "sendAcks", "offerToPeers", "sendEntered"],
-          },
-          // The segment may already have learned the epoch from an earlier request.
-          { actions: "sendEntered" },
-        ],
+        // A segment that has learned the epoch from another request answers too.
+        enter: { actions: ["enterMembership", "sendAcks", "offerToPeers", "sendEntered"] },
         describe: { actions: "sendReport" },
         discard: { target: "retired", actions: "dropAll" },
         destroy: { target: "destroyed", actions: "dropAll" },
@@ -191,9 +193,9 @@ export const segment = rules().createMachine({
       "A request may bring a newer membership epoch, but no older one (derived from S18 §4.1).",
     recoveryKnowsMembers:
       "A recovery that counts quorums of older members is rejected, like a writer (S18 §4.1).",
+    readerKnowsMembers: "A read of an older membership epoch is rejected, like a write (S18 §4.1).",
     hasForkPoint:
       "A segment is cloned only if the fork point is neither garbage-collected nor rewound (derived from S18 §3.4).",
-    isNewMembership: "A segment enters each membership epoch once (a choice of the model).",
     isNotAnnulled: "An annulled record is ignored, whenever it arrives (S18 §2.4).",
     isNew: "A duplicate record is stored once (a choice of the model).",
     isCompleteUpToBlock:
@@ -251,11 +253,10 @@ function rules() {
         "truncationEpoch" in event && event.truncationEpoch <= context.truncationEpoch,
       isOfThisMembership: isOfNoOlderMembership,
       recoveryKnowsMembers: isOfNoOlderMembership,
+      readerKnowsMembers: isOfNoOlderMembership,
       hasForkPoint: ({ context: { collected, truncationEpoch, annulled }, event }) =>
         event.type === "fork" && collected <= event.at &&
         (truncationEpoch <= event.epoch || !isAnnulled(annulled, event.at)),
-      isNewMembership: ({ context, event }) =>
-        event.type === "enter" && event.membership > context.membership,
       // Compares LSNs, not epochs, because records written before a crash may still be needed.
       isNotAnnulled: ({ context, event }) =>
         "record" in event && !isAnnulled(context.annulled, event.record.lsn),
@@ -327,12 +328,16 @@ function rules() {
       ),
       sendBaseline: emit(({ context, event }) => baselineReply(context, event)),
       sendGoodBlock: emit(({ context, event }) => repairReply(context, event)),
-      sendFenced: emit(({ context: { epoch } }) => ({ type: "fenced", epoch }) as const),
+      sendFenced: emit(({ context: { epoch }, event }) =>
+        ({ type: "fenced", epoch, ...stampOf(event) }) as const
+      ),
       sendLog: emit(({ context, event }) => logReply(context, event)),
       sendWrittenBack: emit(({ context, event }) => writtenBackReply(context, event)),
       sendEntered: emit(({ context, event }) => enteredReply(context, event)),
       sendReport: emit(({ context }) => ({ type: "reported", report: reportOf(context) }) as const),
-      sendTruncated: emit(({ context: { epoch } }) => ({ type: "truncated", epoch }) as const),
+      sendTruncated: emit(({ context: { epoch }, event }) =>
+        ({ type: "truncated", epoch, ...stampOf(event) }) as const
+      ),
       applyNext: assign(({ context }) => {
         const next = nextToApply(context);
         return next === undefined ? {} : { applied: [...context.applied, next] };

@@ -96,7 +96,7 @@ export type SegmentEvent =
     /** The group's last record at or below the read point. */
     readonly needs: Lsn;
     readonly epoch: Epoch;
-  }
+  } & MembershipStamp
   | { readonly type: "damage" | "scrub" | "askForBlock"; readonly page: PageId }
   | {
     readonly type: "repair";

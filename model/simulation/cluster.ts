@@ -8,13 +8,7 @@
  */
 import { ActorNetwork, type ActorStep, type Event, type Machine } from "../../checker/mod.ts";
 import { to } from "../bounded_system.ts";
-import {
-  groupFor,
-  type MembershipContext,
-  segmentSet,
-  withRepair,
-  withReplacement,
-} from "../membership/membership_state.ts";
+import { oldGroup } from "../membership/configuration.ts";
 import type { Group } from "../quorum/quorum.ts";
 import {
   groupOf,
@@ -27,6 +21,7 @@ import {
   type AzId,
   FIRST_EPOCH,
   type Lsn,
+  type Member,
   NO_LSN,
   type PageId,
   type PgId,
@@ -43,7 +38,11 @@ export type ClusterEvent =
   | { readonly type: "crash" | "restart" | "destroy"; readonly node: SegmentId }
   | { readonly type: "loseAz" | "regainAz"; readonly az: AzId }
   | { readonly type: "create" | "delete"; readonly volume: SimulatedVolume }
-  | { readonly type: "kill"; readonly volume: SimulatedVolume; readonly instance: string };
+  | {
+    readonly type: "kill" | "close";
+    readonly volume: SimulatedVolume;
+    readonly instance: string;
+  };
 
 /** Receives every event and actor step of a cluster. */
 export interface ClusterObserver {
@@ -100,6 +99,8 @@ export class SimulatedCluster {
   records = 0;
   /** How many commits were acknowledged. */
   commits = 0;
+  /** How many times a recovery or a membership has entered another state of its chart. */
+  phases = 0;
   readonly #options: ClusterOptions;
   readonly #observer: ClusterObserver;
   readonly #counts = new Map<string, number>();
@@ -131,6 +132,8 @@ export class SimulatedCluster {
     const { lal, mutate = (machine) => machine, volume: plan, hasQueues = false } = this.#options;
     const onStep = (step: ActorStep) => {
       if (step.machine === "writer" && step.event.type === "ack") this.#noteCommits(volume, step);
+      const hasPhases = step.machine === "recovery" || step.machine === "membership";
+      if (hasPhases && step.before.value !== step.after.value) this.phases++;
       this.#observer.onStep(volume, step);
     };
     const volume = new SimulatedVolume(this.#next("v"), { groups, lal, hasQueues, mutate, onStep });
@@ -191,15 +194,17 @@ export class SimulatedCluster {
   /** A writer asks a segment for a page, or a replica answers from its cache or asks a segment. */
   read(volume: SimulatedVolume, instance: string, page: PageId, segment: SegmentId): boolean {
     const pg = groupOfPage(page);
+    if (!volume.isFull(segment)) return false;
     if (volume.writer(instance)) {
       return volume.give(to(instance, "tellRead", { page, pg }, { serve: segment }));
     }
     if (!volume.is(instance, "attached")) return false;
     if (page in volume.context<ReplicaContext>(instance).pages) {
-      const view = this.#next("q");
-      return ["openView", "read", "closeView"].every((type) =>
-        volume.give(to(instance, type, { view, page }))
-      );
+      // A read view lasts for two reads, so that the second may find a page that has changed since.
+      const [open] = Object.keys(volume.context<ReplicaContext>(instance).views);
+      const view = open ?? this.#next("q");
+      const events = open === undefined ? ["openView", "read"] : ["read", "closeView"];
+      return events.every((type) => volume.give(to(instance, type, { view, page })));
     }
     volume.give(to(instance, "fetch", { page, pg }));
     return page in volume.context<ReplicaContext>(instance).fetching &&
@@ -214,13 +219,13 @@ export class SimulatedCluster {
   }
 
   /**
-   * Stops the replicas, and recovers the volume as of `target`, which must be in `volume.marks`.
+   * Closes the replicas, and recovers the volume as of `target`, which must be in `volume.marks`.
    */
   backtrack(volume: SimulatedVolume, target: Lsn): boolean {
     if (!volume.marks.includes(target)) return false;
     if (!volume.actors.local("volume")!.can({ type: "backtrack", target })) return false;
     volume.marks = volume.marks.filter((mark) => mark <= target);
-    for (const replica of volume.replicas) this.kill(volume, replica);
+    for (const replica of volume.replicas) this.#stop("close", volume, replica);
     return this.#startInstance(volume, "backtrack", { target });
   }
 
@@ -265,12 +270,13 @@ export class SimulatedCluster {
     const [fork] = source.actors.give(to(writer, "tellFork", { vdl }, { fork: "" }))!;
     const request: Event = fork!.event;
     const groups = Object.fromEntries(source.groups.map((pg) => {
-      const memberships = context.members[pg]?.configuration.memberships.slice(0, 1);
       return [
         pg,
-        memberships
-          ? groupFor({ memberships, writes: "every" }, placement)
-          : source.options.groups[pg]!,
+        oldGroup(
+          { groups: source.options.groups, placement: source.placement },
+          context.members,
+          pg,
+        ),
       ];
     }));
     const window = this.#options.hasWindow && { keepFrom: vdl };
@@ -304,40 +310,18 @@ export class SimulatedCluster {
     return true;
   }
 
-  /** Starts replacing members: a joint change for one member, or a repair for several members. */
-  replace(volume: SimulatedVolume, pg: PgId, suspects: readonly SegmentId[]): boolean {
-    const { epoch: seenEpoch, configuration: { memberships }, proposal } = volume.context<
-      MembershipContext
-    >(pg);
-    const isSettled = proposal === null && memberships.length === 1;
-    if (!isSettled || !this.hasSpares || !suspects.every((one) => memberships[0]![one])) {
-      return false;
-    }
-    const replacements = suspects.map((suspect) => ({
-      suspect,
-      newcomer: this.#next(suspect[0]!, FIRST_SPARE),
-    }));
-    for (const { newcomer } of replacements) {
-      volume.addSegment(newcomer, pg);
-      if (this.#isDown(newcomer)) volume.give(to(newcomer, "crash"));
-    }
-    return volume.give(
-      suspects.length === 1
-        ? to(pg, "suspect", { seenEpoch, to: withReplacement(memberships, replacements[0]!) })
-        : to(pg, "repair", { seenEpoch, to: withRepair(memberships, replacements) }),
-    );
+  /** Creates an empty segment of a kind on an unused node of an AZ, and returns its name. */
+  addNewcomer(volume: SimulatedVolume, pg: PgId, place: Omit<Member, "segment">): SegmentId {
+    const newcomer = this.#next(place.az!.toLowerCase(), FIRST_SPARE);
+    if (volume.placement[newcomer]!.kind !== place.kind) return this.addNewcomer(volume, pg, place);
+    volume.addSegment(newcomer, pg);
+    if (this.#isDown(newcomer)) volume.give(to(newcomer, "crash"));
+    return newcomer;
   }
 
   /** True if every AZ has enough unused nodes for the repairs that may be needed. */
   get hasSpares(): boolean {
-    return ["a", "b", "c"].every((az) => (this.#counts.get(az) ?? 0) < NODES_PER_AZ - 10);
-  }
-
-  /** Reverses a pending replacement. */
-  reverse(volume: SimulatedVolume, pg: PgId): boolean {
-    const { epoch: seenEpoch, configuration, proposal } = volume.context<MembershipContext>(pg);
-    const old = segmentSet(Object.keys(configuration.memberships[0]!));
-    return proposal === null && volume.give(to(pg, "reverse", { seenEpoch, to: [old] }));
+    return ["a", "b", "c"].every((az) => (this.#counts.get(az) ?? 0) < NODES_PER_AZ - 20);
   }
 
   /** Discards a segment that is no longer a member. */
@@ -355,6 +339,10 @@ export class SimulatedCluster {
 
   /** Kills an instance or a replica, and drops its in-flight messages. */
   kill(volume: SimulatedVolume, instance: string): boolean {
+    return this.#stop("kill", volume, instance);
+  }
+
+  #stop(type: "kill" | "close", volume: SimulatedVolume, instance: string): boolean {
     if (!/^[wr]\d/.test(instance) || volume.actors.local(instance) === undefined) return false;
     if (volume.replicas.includes(instance)) {
       const { epoch } = volume.context<ReplicaContext>(instance);
@@ -365,7 +353,7 @@ export class SimulatedCluster {
     volume.replicas = volume.replicas.filter((name) => name !== instance);
     const others = volume.inFlight.filter(({ from }) => instanceOf(from) !== instance);
     volume.inFlight.splice(0, Infinity, ...others);
-    this.#observer.onEvent({ type: "kill", volume, instance });
+    this.#observer.onEvent({ type, volume, instance });
     return true;
   }
 

@@ -12,6 +12,13 @@ export {
   SimulatedCluster,
 } from "./cluster.ts";
 export { clusterOptionsOf, describePlan, type Fault, FAULTS, FULL, type Plan } from "./plan.ts";
-export { isHealthy, lostMembers, Scheduler } from "./scheduler.ts";
+export { isHealthy, lostMembers } from "./control_plane.ts";
+export { Scheduler } from "./scheduler.ts";
 export { assertWellFormed, takeStep } from "./steps.ts";
-export { type Envelope, instanceOf, placement, type SimulatedVolume } from "./volume.ts";
+export {
+  type Envelope,
+  instanceOf,
+  placement,
+  placementFor,
+  type SimulatedVolume,
+} from "./volume.ts";

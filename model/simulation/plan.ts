@@ -5,16 +5,18 @@
  */
 import { plural } from "../bounded_system.ts";
 import type { ClusterOptions } from "./cluster.ts";
+import type { Unevenness } from "./pace.ts";
 
 /**
  * The kinds of injected faults and operations: message loss and duplication, node crash, AZ outage,
- * link or node partition, disk destruction (up to AZ+1), failover while the old instance is alive,
- * instance crash, replacement of a possibly healthy member, and backtrack, cloning and deletion of
- * volumes.
+ * link or node partition, destruction of disks (while a read quorum is left), failover while the old
+ * instance is alive, instance crash, replacement of a possibly healthy member (also during another
+ * change, which may instead be reversed or completed in part), giving up an AZ or taking it back,
+ * and backtrack, cloning and deletion of volumes.
  */
 export const FAULTS = [
   ...["loss", "duplicate", "crash", "az", "partition", "disk", "failover", "kill"] as const,
-  ...["replacement", "backtrack", "clone"] as const,
+  ...["replacement", "resize", "backtrack", "clone"] as const,
 ];
 
 /** One of the {@link FAULTS}. */
@@ -26,6 +28,12 @@ export interface Plan {
   readonly groups: 1 | 2;
   /** The number of segments in each group. */
   readonly copies: 3 | 6;
+  /** Whether three of six segments are tail segments. */
+  readonly tails?: boolean;
+  /** Whether segments queue, persist and sort a record in three steps instead of one. */
+  readonly queues?: boolean;
+  /** The number of pages that clients use in each group. Default: 4. */
+  readonly pages?: number;
   /** LSN Allocation Limit. Unit: records. */
   readonly lal: number;
   /** The maximum number of records that clients write. Default: no limit. */
@@ -53,6 +61,8 @@ export interface Plan {
   readonly lossy?: Readonly<Record<string, number>>;
   /** A message type whose arrival often triggers a fault, to interrupt an operation midway. */
   readonly trigger?: string | undefined;
+  /** How uneven the speeds of actors, links and kinds of steps are. Default: all are equal. */
+  readonly pace?: Unevenness | undefined;
 }
 
 /** The full system: every mechanism and every fault, on two groups of six. */
@@ -74,16 +84,22 @@ export const FULL: Plan = {
     failover: 2,
     kill: 1,
     replacement: 2,
+    resize: 1,
     backtrack: 2,
     clone: 2,
   },
 };
 
 /** The cluster that a plan runs on. */
-export function clusterOptionsOf({ groups, copies, lal, rates }: Plan): ClusterOptions {
-  const shape = copies === 6 ? "sixCopies" : "threeCopies";
-  const volume = { groups: groups === 1 ? { p1: shape } : { p1: shape, p2: shape } } as const;
-  return { volume, lal: BigInt(lal), hasWindow: Boolean(rates.backtrack) } as ClusterOptions;
+export function clusterOptionsOf(plan: Plan): ClusterOptions {
+  const { groups, copies, tails, queues = false, lal, rates } = plan;
+  const shape = copies === 3 ? "threeCopies" : tails ? "fullAndTail" : "sixCopies";
+  return {
+    volume: { groups: groups === 1 ? { p1: shape } : { p1: shape, p2: shape } },
+    lal: BigInt(lal),
+    hasWindow: Boolean(rates.backtrack),
+    hasQueues: queues,
+  };
 }
 
 /** Describes a plan in one line, for printing with results. */
@@ -104,6 +120,8 @@ export function describePlan(plan: Plan): string {
   const faults = FAULTS.filter((fault) => rates[fault]).map((fault) => `${fault} ${rates[fault]}`);
   return [
     `${plural(groups, "group")} of ${copies}`,
+    ...plan.tails && copies === 6 ? ["3 of them tails"] : [],
+    ...plan.queues ? ["queues"] : [],
     `LAL ${lal}`,
     ...records === undefined ? [] : [plural(records, "record")],
     ...gc ? ["GC"] : [],
@@ -113,5 +131,6 @@ export function describePlan(plan: Plan): string {
     ...Object.entries(lossy).map(([type, percent]) => `${percent}% of ${type} lost`),
     ...slow.length > 0 ? [`rarely ${slow.join(", ")}`] : [],
     ...trigger ? [`faults after ${trigger}`] : [],
+    ...plan.pace ? ["uneven speeds"] : [],
   ].join("; ");
 }

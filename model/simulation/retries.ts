@@ -14,19 +14,23 @@ import {
   knownEpoch,
   knownGroup,
   type KnownMembers,
-  type MembershipContext,
-} from "../membership/membership_state.ts";
+} from "../membership/configuration.ts";
+import type { MembershipContext } from "../membership/membership.ts";
 import type { RecoveryContext } from "../recovery/recovery_state.ts";
 import type { ReplicaContext } from "../replica/replica.ts";
 import { holds, nextToApply, type SegmentContext } from "../segment/segment_state.ts";
 import { minLsn, type PgId, type SegmentId } from "../terms.ts";
-import { holders } from "../writer/writer_state.ts";
-import { type Envelope, instanceOf, placement, type SimulatedVolume } from "./volume.ts";
+import { holders, pgmrplOf } from "../writer/writer_state.ts";
+import { type Envelope, instanceOf, type SimulatedVolume } from "./volume.ts";
 
 /** The members of a group, as far as a writer or a recovery has learned them. */
 export function knownMembers(volume: SimulatedVolume, actor: string, pg: PgId): SegmentId[] {
   const { members } = volume.context<{ members: KnownMembers }>(actor);
-  const group = knownGroup({ groups: volume.options.groups, placement }, members, pg);
+  const group = knownGroup(
+    { groups: volume.options.groups, placement: volume.placement },
+    members,
+    pg,
+  );
   return group.members.map(({ segment }) => segment);
 }
 
@@ -46,7 +50,7 @@ export function sendRecords(volume: SimulatedVolume, writer: string, after?: big
   });
 }
 
-/** A writer or a recovery whose requests are rejected asks the metadata service for the members. */
+/** An instance whose requests are rejected asks the metadata service for the members. */
 export function askForMembers(volume: SimulatedVolume, actor: string, pg: PgId): boolean {
   const known = volume.actors.local(actor)?.context.members;
   return known !== undefined &&
@@ -62,7 +66,7 @@ export function arrive(volume: SimulatedVolume, message: Envelope): void {
   const { to: actor } = message;
   const stage = volume.actors.local(actor)?.value;
   volume.deliver(message);
-  if (message.event.type === "entered" && volume.actors.local(actor)?.value !== stage) {
+  if (message.event.type === "entered" && volume.give(to(actor, "adopt"))) {
     volume.give(
       to(actor, "tellMembers", {}, {
         learn: volume.instances.map((one) => volume.activeActor(one)),
@@ -129,7 +133,7 @@ export function gossip(volume: SimulatedVolume, from: SegmentId, peer: SegmentId
   if (own!.truncationEpoch > other!.truncationEpoch) {
     return volume.give(to(from, "tellTruncation", {}, { truncate: peer }));
   }
-  if (own!.collected > other!.scl) {
+  if (own!.collected > other!.scl && volume.isFull(from)) {
     return volume.give(to(from, "tellBaseline", {}, { hydrate: peer }));
   }
   const offers = own!.sentRecords.filter(({ record: { lsn } }) =>
@@ -142,7 +146,8 @@ export function gossip(volume: SimulatedVolume, from: SegmentId, peer: SegmentId
 /** A segment applies its records to blocks, stages its log, and drops its obsolete messages. */
 export function coalesce(volume: SimulatedVolume, segment: SegmentId): boolean {
   const isDue = () =>
-    volume.is(segment, "online") && nextToApply(volume.context(segment)) !== undefined;
+    volume.is(segment, "online") && volume.isFull(segment) &&
+    nextToApply(volume.context(segment)) !== undefined;
   let count = 0;
   while (isDue()) {
     const isTaken = volume.give(to(segment, "coalesce"));
@@ -152,11 +157,22 @@ export function coalesce(volume: SimulatedVolume, segment: SegmentId): boolean {
   return count > 0 && any(["stage", "expire"], (type) => volume.give(to(segment, type)));
 }
 
-/** A writer tells the segments how far to garbage-collect, and prunes its own log accordingly. */
+/**
+ * A writer tells the full segments how far to garbage-collect, and prunes its own log accordingly.
+ *
+ * In a group with tail segments, the writer waits until every full segment has the records. A tail
+ * that falls behind the GC point skips those records, and so cannot give them to a full segment.
+ */
 export function collect(volume: SimulatedVolume, writer: string): boolean {
-  if (volume.writer(writer) === undefined) return false;
+  const context = volume.writer(writer);
+  if (context === undefined) return false;
   for (const pg of volume.groups) {
-    volume.give(to(writer, "tellPgmrpl", { pg }, { collect: knownMembers(volume, writer, pg) }));
+    const members = knownMembers(volume, writer, pg);
+    const full = members.filter((one) => volume.isFull(one));
+    const isReady = (one: SegmentId) =>
+      volume.actors.local(one)?.context.scl >= pgmrplOf(context, pg);
+    if (full.length < members.length && !full.every(isReady)) continue;
+    volume.give(to(writer, "tellPgmrpl", { pg }, { collect: full }));
   }
   return volume.give(to(writer, "trim"));
 }
@@ -165,14 +181,14 @@ export function collect(volume: SimulatedVolume, writer: string): boolean {
  * A group's membership machine advances its transition, or informs a member of the last transition.
  */
 export function pursueChange(volume: SimulatedVolume, pg: PgId): boolean {
-  const { proposal, entered, configuration, epoch } = volume.context<MembershipContext>(pg);
+  const { proposal, entered, caughtUp, configuration, epoch } = volume.context<MembershipContext>(
+    pg,
+  );
   const tell = (membership: number, enter: readonly SegmentId[]) =>
     enter.length > 0 && volume.give(to(pg, "tellEpoch", { membership }, { enter, entered: pg }));
   if (proposal !== null) {
-    const asked = proposal.isRepair
-      ? proposal.to.slice(-1)
-      : [...configuration.memberships, ...proposal.to];
-    const members = Object.keys(allMembers({ memberships: asked }));
+    const memberships = [...configuration.memberships, ...proposal.configuration.memberships];
+    const members = Object.keys(allMembers({ memberships }));
     return tell(proposal.epoch, members.filter((one) => !entered[one]));
   }
   const isBehind = (one: SegmentId) =>
@@ -180,23 +196,34 @@ export function pursueChange(volume: SimulatedVolume, pg: PgId): boolean {
   const hasTold = tell(epoch, volume.membersOf(pg).filter(isBehind));
   if (configuration.memberships.length === 1) return hasTold;
   const last = configuration.memberships.slice(-1);
-  if (volume.give(to(pg, "complete", { seenEpoch: epoch, to: last }))) return true;
-  const describe = Object.keys(last[0]!);
-  for (const segment of configuration.isUnderRepair ? describe : []) {
-    volume.give(to(pg, "tellFence", { segment }, { fence: segment }));
-  }
-  return volume.give(to(pg, "askForReport", {}, { describe, reported: pg }));
+  if (volume.give(to(pg, "propose", { seenEpoch: epoch, to: last }))) return true;
+  return any(
+    Object.keys(last[0]!).filter((one) => !caughtUp[one]),
+    (one) => volume.give(to(pg, "askForReport", {}, { describe: one, reported: pg, fence: one })),
+  );
 }
 
-/** A writer streams its log to a replica, and receives the replica's read point. */
+/** A replica joins the newest writer, if that writer has replaced the replica's own. */
+function follow(volume: SimulatedVolume, replica: string): boolean {
+  const writer = volume.writers.at(-1);
+  const { epoch } = volume.context<ReplicaContext>(replica);
+  return writer !== undefined && volume.writer(writer)!.start.epoch > epoch &&
+    volume.call(to(replica, "open", {}, { join: writer, attach: replica }));
+}
+
+/**
+ * A replica learns of a new writer or of new members. Otherwise its writer streams the log to it,
+ * and receives its read point.
+ */
 export function stream(volume: SimulatedVolume, replica: string): boolean {
   if (!volume.is(replica, "attached")) return false;
+  if (follow(volume, replica)) return true;
+  const hasAsked = any(volume.groups, (pg) => askForMembers(volume, replica, pg));
   const { epoch, received, vdl: known } = volume.context<ReplicaContext>(replica);
   const writer = `w${epoch}`;
-  // A control record is sent after the records that it covers.
   const vdl = minLsn(volume.writer(writer)?.vdl ?? known, received);
   const hasSent = volume.give(to(writer, "tellMtr", { after: received }, { stream: replica }));
-  return vdl <= known ? hasSent : any([
+  return vdl <= known ? hasSent || hasAsked : any([
     to(writer, "tellVdl", { vdl }, { learn: replica }),
     to(replica, "report", {}, { hear: writer }),
   ], (delivery) => volume.give(delivery));

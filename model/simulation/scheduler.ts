@@ -4,16 +4,23 @@
  * @module
  */
 import { Random } from "../../checker/mod.ts";
-import type { MembershipContext } from "../membership/membership_state.ts";
-import { meets } from "../quorum/quorum.ts";
 import type { VolumeContext } from "../quorum/volume.ts";
 import type { ReplicaContext } from "../replica/replica.ts";
 import type { SegmentContext } from "../segment/segment_state.ts";
 import type { PgId, SegmentId } from "../terms.ts";
 import type { SimulatedCluster } from "./cluster.ts";
+import {
+  type GroupAt,
+  isHealthy,
+  lostMembers,
+  membershipsOf,
+  neededProposal,
+  survivesLossOf,
+} from "./control_plane.ts";
+import { Pace } from "./pace.ts";
 import { type Fault, FAULTS, type Plan } from "./plan.ts";
 import { takeStep } from "./steps.ts";
-import { type Envelope, placement, type SimulatedVolume } from "./volume.ts";
+import { AZS, type Envelope, placement, type SimulatedVolume } from "./volume.ts";
 
 /** The probability that a step is a delivery, if any message can be delivered. */
 const DELIVERY_SHARE = 0.8;
@@ -36,23 +43,7 @@ const MAX_VIEWS = 32;
 /** A proposed step, or a falsy value if there is nothing to propose. */
 type Proposal = string | false | undefined;
 
-/** The members of a group that will never answer again. */
-export function lostMembers(volume: SimulatedVolume, pg: PgId): SegmentId[] {
-  const isLost = (one: SegmentId) =>
-    volume.segments.has(one) ? volume.is(one, "destroyed") : !volume.origin?.waiting.has(one);
-  return volume.membersOf(pg).filter(isLost);
-}
-
-/**
- * Checks that no member is lost or waiting to be cloned, and that no membership change is pending.
- */
-export function isHealthy(volume: SimulatedVolume): boolean {
-  return !volume.origin?.waiting.size &&
-    volume.groups.every((pg) =>
-      volume.is(pg, "stable") && volume.context<MembershipContext>(pg).proposal === null &&
-      lostMembers(volume, pg).length === 0
-    );
-}
+type Routine = (volume: SimulatedVolume) => Proposal;
 
 /** Drives a cluster at random. The same seed and plan give the same steps. */
 export class Scheduler {
@@ -62,7 +53,12 @@ export class Scheduler {
   readonly #plan: Plan;
   readonly #random: Random;
   readonly #faultShare: number;
+  /** The faults that the arrival of a message can trigger. */
+  readonly #lastingFaults: readonly Fault[];
   readonly #allows: (step: string) => boolean;
+  readonly #uneven: Pace | undefined;
+  /** The routines to pick from. With drawn speeds, some are busy and are listed several times. */
+  readonly #mix: readonly Routine[];
   #steps = 0;
   #recoveries = 0;
   #isTriggered = false;
@@ -78,6 +74,13 @@ export class Scheduler {
     this.#cluster = cluster;
     this.#plan = plan;
     this.#random = new Random(seed);
+    this.#uneven = plan.pace && new Pace(plan.pace, this.#random);
+    this.#mix = this.#routines.flatMap((routine) =>
+      Array<Routine>(plan.pace && this.#chance(0.3) ? 5 : 1).fill(routine)
+    );
+    this.#lastingFaults = FAULTS.filter((fault) =>
+      plan.rates[fault] && fault !== "loss" && fault !== "duplicate"
+    );
     this.#faultShare = FAULTS.reduce((sum, fault) => sum + (plan.rates[fault] ?? 0), 0) / 10_000;
   }
 
@@ -87,6 +90,7 @@ export class Scheduler {
    */
   step(tries = 2000): string | undefined {
     for (; tries > 0; tries--) {
+      this.#uneven?.tick(this.#cluster.phases);
       const step = this.#propose(this.#pick([...this.#cluster.volumes.values()])!);
       if (!step || !this.#allows(step) || !takeStep(this.#cluster, step)) continue;
       if (/^(fail-over|backtrack)/.test(step)) this.#recoveries++;
@@ -117,6 +121,11 @@ export class Scheduler {
     return this.isSettling || this.#steps % (storm + LULL) >= storm;
   }
 
+  /** The drawn speeds. While the cluster settles, all speeds are equal. */
+  get #pace(): Pace | undefined {
+    return this.isSettling ? undefined : this.#uneven;
+  }
+
   #chance(probability: number): boolean {
     return this.#random.fraction() < probability;
   }
@@ -127,9 +136,14 @@ export class Scheduler {
 
   #propose(volume: SimulatedVolume): Proposal {
     const { down, cuts } = this.#cluster;
-    const faultShare = this.#isTriggered && this.#faultShare > 0 ? 0.5 : this.#faultShare;
-    this.#isTriggered = false;
-    if (!this.#isCalm && this.#chance(faultShare)) return this.#fault(volume, this.#drawFault());
+    if (this.#isTriggered && this.#chance(0.4)) {
+      this.#isTriggered = false;
+      const fault = !this.#isCalm && this.#pick(this.#lastingFaults);
+      if (fault) return this.#fault(volume, fault);
+    }
+    if (!this.#isCalm && this.#chance(this.#faultShare)) {
+      return this.#fault(volume, this.#drawFault());
+    }
     if (
       down.size + cuts.size > 0 &&
       this.#chance(this.#isCalm ? 1 : (down.size + cuts.size) / this.#plan.outage)
@@ -140,19 +154,39 @@ export class Scheduler {
     }
     const { inFlight, name } = volume;
     if (inFlight.length > MAX_IN_FLIGHT) return `drop ${name} ${this.#pick(inFlight)!.name}`;
-    if (this.#chance(DELIVERY_SHARE)) {
-      const open = this.#openMessages(volume);
-      if (open.length > 0) return this.#arrival(volume, this.#pick(open)!);
-    }
-    const routine = this.#pick(this.#routines)!(volume);
+    const message = this.#chance(DELIVERY_SHARE) && this.#nextMessage(volume);
+    if (message) return this.#arrival(volume, message);
+    const routine = this.#pick(this.#mix)!(volume);
     const isSlow = routine && !this.#isCalm && this.#plan.slow?.includes(routine.split(" ")[0]!);
-    return (!isSlow || this.#chance(0.1)) && routine;
+    return (!isSlow || this.#chance(0.1)) && this.#atItsSpeed(routine);
   }
 
-  #arrival(volume: SimulatedVolume, { name, event: { type } }: Envelope): string {
+  /** Lets a step through with a probability that is its speed. */
+  #atItsSpeed(step: Proposal): Proposal {
+    return step && (!this.#pace || this.#chance(this.#pace.speedOfStep(step))) && step;
+  }
+
+  /** Picks a message in proportion to its speed. If all messages are slow, often picks none. */
+  #nextMessage(volume: SimulatedVolume): Envelope | undefined {
+    const open = this.#openMessages(volume);
+    const pace = this.#pace;
+    if (pace === undefined) return open.length > 0 ? this.#pick(open) : undefined;
+    const speeds = open.map((message) => pace.speedOf(message));
+    let left = this.#random.fraction() * Math.max(1, speeds.reduce((a, b) => a + b, 0));
+    for (const [nth, message] of open.entries()) {
+      left -= speeds[nth]!;
+      if (left < 0) return message;
+    }
+    return undefined;
+  }
+
+  #arrival(volume: SimulatedVolume, message: Envelope): string {
+    const { name, event: { type } } = message;
     const { lossy, trigger } = this.#plan;
-    const isLost = !this.#isCalm && this.#chance((lossy?.[type] ?? 0) / 100);
-    this.#isTriggered = !isLost && type === trigger;
+    const loss = Math.max((lossy?.[type] ?? 0) / 100, this.#pace?.lossOf(message) ?? 0);
+    const isLost = !this.#isCalm && this.#chance(loss);
+    this.#isTriggered ||= !isLost &&
+      (type === trigger || this.#pace?.triggersFault(message) === true);
     return `${isLost ? "drop" : "deliver"} ${volume.name} ${name}`;
   }
 
@@ -168,7 +202,7 @@ export class Scheduler {
   /**
    * The actions of clients, timers and the control plane. An entry listed twice is twice as likely.
    */
-  readonly #routines: readonly ((volume: SimulatedVolume) => Proposal)[] = [
+  readonly #routines: readonly Routine[] = [
     (volume) => this.#commit(volume),
     (volume) => this.#commit(volume),
     (volume) => this.#chance(0.5) && this.#read(volume),
@@ -186,7 +220,9 @@ export class Scheduler {
 
   /** Timeouts usually fire only after the in-flight messages have had time to arrive. */
   #isQuiet({ inFlight }: SimulatedVolume): boolean {
-    return this.#chance(inFlight.length < 8 ? 0.7 : 0.15);
+    const pace = this.#pace;
+    const moving = pace ? inFlight.filter((one) => pace.speedOf(one) === 1) : inFlight;
+    return this.#chance(moving.length < 8 ? 0.7 : 0.15);
   }
 
   #onWriter(volume: SimulatedVolume, verb: string, rest = ""): Proposal {
@@ -195,13 +231,16 @@ export class Scheduler {
   }
 
   #page(volume: SimulatedVolume): string {
-    return `${this.#pick(volume.groups)}.${Math.floor(this.#random.fraction() * 4)}`;
+    const { pages = 4 } = this.#plan;
+    return `${this.#pick(volume.groups)}.${Math.floor(this.#random.fraction() * pages)}`;
   }
 
   #commit(volume: SimulatedVolume): Proposal {
     const { records = Infinity, lal } = this.#plan;
     const left = this.isSettling ? 1 : Math.min(records - this.#cluster.records, lal, 3);
-    if (left <= 0) return false;
+    // Changes of members finish in fewer steps under a light load.
+    const isLight = this.isSettling && !this.#cluster.volumes.values().every(isHealthy);
+    if (left <= 0 || isLight && this.#chance(0.9)) return false;
     const length = 1 + Math.floor(this.#random.fraction() ** 2 * left);
     return this.#onWriter(
       volume,
@@ -213,6 +252,10 @@ export class Scheduler {
   #read(volume: SimulatedVolume): Proposal {
     const instance = this.#plan.reads && this.#pick([...volume.writers, ...volume.replicas]);
     if (!instance) return false;
+    const isReplica = volume.replicas.includes(instance);
+    if (isReplica && this.#chance(0.3)) {
+      return `evict ${volume.name} ${instance} ${this.#page(volume)}`;
+    }
     const [awaited] = Object.keys(volume.context<Partial<ReplicaContext>>(instance).fetching ?? {});
     const page = awaited ?? this.#page(volume);
     const segment = this.#pick(volume.membersOf(page.split(".")[0]!));
@@ -227,7 +270,7 @@ export class Scheduler {
     const { name, instances } = volume;
     const { epoch } = volume.context<VolumeContext>("volume");
     if (!instances.includes(epoch)) return `fail-over ${name}`;
-    const chosen = this.#chance(0.5) ? epoch : this.#pick(instances)!;
+    const chosen = this.#chance(0.7) ? epoch : this.#pick(instances)!;
     const isOver = instances.length > MAX_INSTANCES ||
       this.#chance(4 / this.#plan.outage);
     if (chosen < epoch && isOver) return `kill ${name} w${chosen}`;
@@ -254,7 +297,7 @@ export class Scheduler {
 
   #background(volume: SimulatedVolume): Proposal {
     if (!this.#plan.gc) return false;
-    if (this.#chance(0.05)) return this.#onWriter(volume, "collect");
+    if (this.#chance(this.#plan.pace ? 0.25 : 0.05)) return this.#onWriter(volume, "collect");
     if (this.#chance(0.1)) return this.#onWriter(volume, "narrow-window", `${WINDOW}`);
     return `coalesce ${volume.name} ${this.#pick([...volume.segments.keys()])}`;
   }
@@ -262,24 +305,17 @@ export class Scheduler {
   /** The control plane replaces lost members, completes changes, and discards replaced segments. */
   #repairGroup(volume: SimulatedVolume, pg: PgId): Proposal {
     const { name } = volume;
-    const { proposal, configuration } = volume.context<MembershipContext>(pg);
-    if (proposal !== null || configuration.memberships.length > 1 || this.#chance(0.5)) {
-      return (proposal !== null || this.#chance(0.3)) && this.#isQuiet(volume) &&
+    const needed = neededProposal({ cluster: this.#cluster, volume, pg });
+    if (needed) return needed;
+    if (!volume.is(pg, "stable") || this.#chance(0.5)) {
+      // Without drawn speeds, the joint phase is stretched, so that faults can hit it.
+      const isPrompt = volume.is(pg, "sealing") || this.isSettling || this.#pace !== undefined;
+      return (isPrompt || this.#chance(0.3)) && this.#isQuiet(volume) &&
         `reconfigure ${name} ${pg}`;
     }
     const members = volume.membersOf(pg);
-    const lost = lostMembers(volume, pg);
-    if (lost.length === 0) {
-      const left = [...volume.segments].find(([one, of]) => of === pg && !members.includes(one));
-      return left && this.#chance(0.1) && `discard ${name} ${left[0]}`;
-    }
-    if (volume.origin?.waiting.size) return false;
-    const alive = members.filter((one) => !lost.includes(one));
-    const hasQuorum = (rule: "read" | "write") =>
-      meets(volume.options.groups[pg]![rule], alive, members.map((one) => placement[one]!));
-    // Only a clone can lack a read quorum here, when too few source segments had the fork point.
-    if (!hasQuorum("read")) return `delete ${name}`;
-    return `replace ${name} ${pg} ${hasQuorum("write") ? lost[0] : lost}`;
+    const left = [...volume.segments].find(([one, of]) => of === pg && !members.includes(one));
+    return left && this.#chance(0.1) && `discard ${name} ${left[0]}`;
   }
 
   /** A replica follows its writer, or restarts after the writer is replaced. */
@@ -323,17 +359,18 @@ export class Scheduler {
         return `cut ${this.#pick([toSegment, toSegment, `${segment}>${one}`, segment, one])}`;
       }
       case "disk":
-        return this.#destruction(segment);
+        return this.#destruction(volume, pg);
       case "failover":
         return mayRecover && `fail-over ${name}`;
       case "kill":
         return mayRecover && `kill ${name} ${instance}`;
       case "replacement":
-        if (lostMembers(volume, pg).length > 0 || volume.origin?.waiting.size) return false;
-        if (volume.is(pg, "joint")) return this.#chance(0.02) && `reverse ${name} ${pg}`;
-        return `replace ${name} ${pg} ${
-          members.length === 6 && this.#chance(0.2) ? this.#azPlusOne(members) : segment
-        }`;
+        return this.#change({ cluster: this.#cluster, volume, pg }, segment);
+      case "resize":
+        if (volume.origin?.waiting.size) return false;
+        return members.length === 4
+          ? `take-az-back ${name} ${pg}`
+          : `give-up-az ${name} ${pg} ${this.#pick(AZS)}`;
       case "backtrack":
         return mayRecover && volume.marks.length > 0 &&
           `backtrack ${name} ${this.#pick(volume.marks.slice(-WINDOW))}`;
@@ -342,6 +379,27 @@ export class Scheduler {
           ? this.#onWriter(volume, "clone")
           : this.#deletion(volume);
     }
+  }
+
+  /** Proposes to replace a member that may be healthy, or to interfere with a change. */
+  #change(group: GroupAt, segment: SegmentId): Proposal {
+    const { volume, pg } = group;
+    if (volume.origin?.waiting.size || neededProposal(group)) return false;
+    const where = `${volume.name} ${pg}`;
+    const members = volume.membersOf(pg);
+    const lost = lostMembers(volume, pg);
+    const replace = (suspects: SegmentId[]) =>
+      `replace ${where} ${[...new Set([...lost, ...suspects])]}`;
+    const { length } = membershipsOf(group);
+    if (length === 1) {
+      const isRepair = members.length === 6 && this.#chance(0.2);
+      return replace(isRepair ? this.#azPlusOne(members) : [segment]);
+    }
+    if (length > 2 && this.#chance(0.8)) return `complete ${where} ${segment}`;
+    // Most changes are left to finish.
+    if (this.#chance(0.7)) return false;
+    const second = length === 2 && replace([segment]);
+    return this.#pick([second, second, second, `reverse ${where}`, `reseal ${where}`]);
   }
 
   /** Proposes deleting a volume, but only if another volume is healthy. */
@@ -358,15 +416,17 @@ export class Scheduler {
   }
 
   /**
-   * Proposes destroying one disk, or an AZ plus one disk. Requires spare nodes and healthy volumes,
-   * because an additional loss could destroy a read quorum.
+   * Proposes destroying one disk of a group, the disks of an AZ, or those and one more. Newcomers
+   * and former members can be hit too, at any time, as long as every volume keeps a read quorum.
    */
-  #destruction(segment: SegmentId): Proposal {
-    const volumes = [...this.#cluster.volumes.values()];
-    if (!this.#cluster.hasSpares || !volumes.every(isHealthy)) return false;
-    const nodes = [...new Set(volumes.flatMap(({ segments }) => [...segments.keys()]))];
-    return `destroy ${
-      this.#plan.copies === 6 && this.#chance(0.6) ? this.#azPlusOne(nodes) : segment
-    }`;
+  #destruction(volume: SimulatedVolume, pg: PgId): Proposal {
+    const { hasSpares, destroyed } = this.#cluster;
+    const nodes = [...volume.segments.keys()].filter((one) => !destroyed.has(one));
+    const one = this.#pick(nodes.filter((node) => volume.segments.get(node) === pg));
+    if (!hasSpares || one === undefined) return false;
+    const az = this.#pick(AZS);
+    const inAz = nodes.filter((node) => placement[node]!.az === az);
+    const lost = this.#pick([[one], [one], inAz, [...new Set([...inAz, one])]])!;
+    return lost.length > 0 && survivesLossOf(this.#cluster, lost) && `destroy ${lost}`;
   }
 }

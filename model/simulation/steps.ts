@@ -4,7 +4,9 @@
  *
  * @module
  */
+import { to } from "../bounded_system.ts";
 import { groupOfPage, type SimulatedCluster } from "./cluster.ts";
+import { complete, giveUpAz, replace, reseal, reverse, takeAzBack } from "./control_plane.ts";
 import {
   arrive,
   askForMembers,
@@ -59,6 +61,7 @@ const VOLUME_VERBS: Readonly<Record<string, Verb<InVolume>>> = {
   commit: ({ cluster, volume }, writer, pages) => cluster.commit(volume, writer, pages.split(",")),
   read: ({ cluster, volume }, instance, page, segment) =>
     cluster.read(volume, instance, page, segment),
+  evict: ({ volume }, replica, page) => volume.give(to(replica, "evict", { page })),
   resend: ({ volume }, writer) => sendRecords(volume, writer),
   "ask-members": ({ volume }, actor, pg) => askForMembers(volume, actor, pg),
   "fail-over": ({ cluster, volume }) => cluster.failOver(volume),
@@ -70,8 +73,12 @@ const VOLUME_VERBS: Readonly<Record<string, Verb<InVolume>>> = {
   gossip: ({ volume }, from, peer) => gossip(volume, from, peer),
   coalesce: ({ volume }, segment) => coalesce(volume, segment),
   collect: ({ volume }, writer) => collect(volume, writer),
-  replace: ({ cluster, volume }, pg, suspects) => cluster.replace(volume, pg, suspects.split(",")),
-  reverse: ({ cluster, volume }, pg) => cluster.reverse(volume, pg),
+  replace: (place, pg, suspects) => replace({ ...place, pg }, suspects.split(",")),
+  reverse: (place, pg) => reverse({ ...place, pg }),
+  complete: (place, pg, newcomer) => complete({ ...place, pg }, newcomer),
+  reseal: (place, pg) => reseal({ ...place, pg }),
+  "give-up-az": (place, pg, az) => giveUpAz({ ...place, pg }, az),
+  "take-az-back": (place, pg) => takeAzBack({ ...place, pg }),
   reconfigure: ({ volume }, pg) => pursueChange(volume, pg),
   discard: ({ cluster, volume }, segment) => cluster.discard(volume, segment),
   "add-replica": ({ cluster, volume }, writer) => cluster.addReplica(volume, writer),
@@ -97,6 +104,7 @@ const FORMS: readonly (readonly [verbs: string, words: string])[] = [
   ["deliver drop duplicate", "VOLUME MESSAGE"],
   ["commit", "VOLUME INSTANCE PAGES"],
   ["read", "VOLUME INSTANCE PAGE NODE"],
+  ["evict", "VOLUME INSTANCE PAGE"],
   ["resend kill collect add-replica stream clone", "VOLUME INSTANCE"],
   ["ask-members", "VOLUME ACTOR GROUP"],
   ["fail-over delete", "VOLUME"],
@@ -106,11 +114,14 @@ const FORMS: readonly (readonly [verbs: string, words: string])[] = [
   ["gossip", "VOLUME NODE NODE"],
   ["coalesce discard fork", "VOLUME NODE"],
   ["replace", "VOLUME GROUP NODES"],
-  ["reverse reconfigure", "VOLUME GROUP"],
+  ["complete", "VOLUME GROUP NODE"],
+  ["give-up-az", "VOLUME GROUP AZ"],
+  ["reverse reseal take-az-back reconfigure", "VOLUME GROUP"],
 ];
 
 const PATTERNS: Readonly<Record<string, RegExp>> = {
   VOLUME: /^v\d+$/,
+  AZ: /^[ABC]$/,
   INSTANCE: /^[wr]\d+$/,
   RECOVERY: /^recovery\d+$/,
   ACTOR: /^(w|recovery)\d+$/,
@@ -124,7 +135,7 @@ function isOfKind(word: string, kind: string, groups: readonly string[]): boolea
   if (kind.endsWith("S")) {
     return word.split(",").every((one) => isOfKind(one, kind.slice(0, -1), groups));
   }
-  if (kind === "PLACE") return /^[ABC]$/.test(word) || isOfKind(word, "NODE", groups);
+  if (kind === "PLACE") return isOfKind(word, "AZ", groups) || isOfKind(word, "NODE", groups);
   if (kind === "NODE") return Object.hasOwn(placement, word);
   if (kind === "PAGE") return /^\w+\.\d+$/.test(word) && groups.includes(groupOfPage(word));
   return kind === "GROUP" ? groups.includes(word) : PATTERNS[kind]!.test(word);

@@ -14,19 +14,24 @@ import {
   type Event,
   type Machine,
 } from "../../checker/mod.ts";
-import { membership } from "../membership/membership.ts";
-import {
-  allMembers,
-  type MembershipContext,
-  type Placement,
-} from "../membership/membership_state.ts";
+import { membership, type MembershipContext } from "../membership/membership.ts";
+import { allMembers, type Placement } from "../membership/configuration.ts";
 import { ackEvent } from "../system/network.ts";
 import type { Group } from "../quorum/quorum.ts";
 import { recovery } from "../recovery/recovery.ts";
 import { replica } from "../replica/replica.ts";
 import { segment } from "../segment/segment.ts";
 import type { SegmentContext } from "../segment/segment_state.ts";
-import type { Epoch, Lsn, PgId, RedoRecord, SegmentId, VolumeId } from "../terms.ts";
+import type {
+  AzId,
+  Epoch,
+  Lsn,
+  PgId,
+  RedoRecord,
+  SegmentId,
+  SegmentKind,
+  VolumeId,
+} from "../terms.ts";
 import { volume, type VolumeContext } from "../quorum/volume.ts";
 import { writer } from "../writer/writer.ts";
 import type { WriterContext } from "../writer/writer_state.ts";
@@ -34,15 +39,29 @@ import type { WriterContext } from "../writer/writer_state.ts";
 /** How many nodes each AZ has. A node that is lost or replaced is not used again. */
 export const NODES_PER_AZ = 2000;
 
-/** The placement of every node. As in the scopes, a node's name is its AZ letter and a number. */
-export const placement: Placement = Object.fromEntries(
-  ["A", "B", "C"].flatMap((az) =>
+/** The availability zones of the cluster. */
+export const AZS: readonly AzId[] = ["A", "B", "C"];
+
+/** As in the scopes, a node's name is its AZ letter and a number. */
+function placementBy(kindOf: (number: number) => SegmentKind): Placement {
+  return Object.fromEntries(AZS.flatMap((az) =>
     Array.from({ length: NODES_PER_AZ }, (_, nth) => {
       const name = `${az.toLowerCase()}${nth + 1}`;
-      return [name, { segment: name, az, kind: "full" }];
+      return [name, { segment: name, az, kind: kindOf(nth + 1) }];
     })
-  ),
-);
+  ));
+}
+
+/** The placement of every node, in a cluster without tail segments. */
+export const placement: Placement = placementBy(() => "full");
+
+const PLACEMENT_WITH_TAILS = placementBy((number) => number % 2 === 0 ? "tail" : "full");
+
+/** The placement of every node. If the groups have tail segments, even numbers are tails. */
+export function placementFor(groups: Readonly<Record<PgId, Group>>): Placement {
+  const members = Object.values(groups).flatMap((group) => group.members);
+  return members.some(({ kind }) => kind === "tail") ? PLACEMENT_WITH_TAILS : placement;
+}
 
 /** A message in flight. */
 export interface Envelope extends Delivery {
@@ -83,6 +102,8 @@ export class SimulatedVolume {
   readonly name: VolumeId;
   readonly actors: ActorNetwork;
   readonly options: VolumeOptions;
+  readonly placement: Placement;
+  readonly groups: readonly PgId[];
   readonly inFlight: Envelope[] = [];
   /** The volume epochs of the instances that run, oldest first. */
   instances: Epoch[] = [];
@@ -95,11 +116,16 @@ export class SimulatedVolume {
    */
   marks: Lsn[] = [];
   origin: Origin | undefined;
+  /** For each segment that was added as a newcomer, the segment that it is to replace. */
+  readonly suspects = new Map<SegmentId, SegmentId>();
   readonly #machines: Readonly<Record<"segment" | "writer" | "recovery" | "replica", Machine>>;
 
   constructor(name: VolumeId, options: VolumeOptions) {
     const { groups, lal, mutate, onStep } = options;
+    const placement = placementFor(groups);
     const config = { groups, lal, placement, workload: [] };
+    this.placement = placement;
+    this.groups = Object.keys(groups);
     this.name = name;
     this.options = options;
     this.actors = new ActorNetwork(onStep);
@@ -116,10 +142,6 @@ export class SimulatedVolume {
     }
   }
 
-  get groups(): PgId[] {
-    return Object.keys(this.options.groups);
-  }
-
   /** The context of an actor that exists. */
   context<Context>(actor: string): Context {
     return this.actors.local(actor)!.context;
@@ -128,6 +150,11 @@ export class SimulatedVolume {
   /** Checks whether an actor exists and is in the given state. */
   is(actor: string, state: string): boolean {
     return this.actors.local(actor)?.matches(state) ?? false;
+  }
+
+  /** Does a segment build blocks? A tail segment keeps only the log. */
+  isFull(segment: SegmentId): boolean {
+    return this.placement[segment]!.kind === "full";
   }
 
   /** The segments that count in the quorums of a group. */
@@ -195,11 +222,18 @@ export class SimulatedVolume {
     return messages !== undefined;
   }
 
-  /** Puts a message in flight. */
+  /**
+   * Puts a message in flight. Of the messages with one name, only the oldest and the newest stay, so
+   * that retries do not pile up on a slow link.
+   */
   post(from: string, delivery: Delivery): void {
     const { type, record, lsn, epoch = "", membership = "" } = delivery.event;
     const detail = (record as RedoRecord | undefined)?.lsn ?? lsn ?? (epoch || membership);
-    this.inFlight.push({ ...delivery, from, name: `${from}>${delivery.to}:${type}${detail}` });
+    const name = `${from}>${delivery.to}:${type}${detail}`;
+    const isSame = (other: Envelope) => other.to === delivery.to && other.name === name;
+    const newest = this.inFlight.findLastIndex(isSame);
+    if (newest > 0 && this.inFlight.findIndex(isSame) < newest) this.inFlight.splice(newest, 1);
+    this.inFlight.push({ ...delivery, from, name });
   }
 
   /** Delivers a message. For a write, also sends the segment's acknowledgement of that write. */

@@ -21,10 +21,10 @@ export interface Bounds {
   /** The maximum number of AZs and segments that may be down at once. */
   readonly faults: FaultBudget;
   /**
-   * Segments whose disks are permanently destroyed, all together and at any moment. Repair and
-   * recovery begin only after the loss. Default: no disk is lost.
+   * Lists of segments whose disks are permanently destroyed, each list at once and at any moment.
+   * Changes of members and recoveries begin only after the first list. Default: no disk is lost.
    */
-  readonly destroyed?: readonly SegmentId[];
+  readonly destroyed?: readonly (readonly SegmentId[])[];
   /** Segments that never respond, and so add no states. Default: none. */
   readonly silent?: readonly SegmentId[];
   /**
@@ -164,7 +164,7 @@ export function describeBounds(bounds: Bounds): string {
     faults.azs + faults.copies === 0
       ? "no faults"
       : `down at once: ${faults.azs} AZ and ${faults.copies} copy besides`,
-    ...destroyed ? [`the disks of ${destroyed.join(", ")} are destroyed`] : [],
+    ...(destroyed ?? []).map((disks) => `the disks of ${disks.join(", ")} are destroyed`),
     ...silent ? [`nothing is heard of ${silent.join(" and ")}`] : [],
     steps === "merged"
       ? "receive, persist and sort in one step"

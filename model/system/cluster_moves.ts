@@ -59,8 +59,8 @@ export function withCluster(
 /**
  * Checks whether a move attaches a single replica. In a cluster, all replicas attach at creation.
  */
-function opensAlone({ label }: StorageMove): boolean {
-  return label.action === "replica" && label.step === "attach";
+function opensAlone({ name }: StorageMove): boolean {
+  return name.endsWith(".opens.the.volume");
 }
 
 /** Extends a move of the volume with the deliveries to the cluster and its replicas. */
@@ -80,7 +80,7 @@ function withClusterPart(move: StorageMove, bounds: Bounds): StorageMove {
     case "volume.creates":
       return withDeliveries(move, () => [
         to("cluster", "create"),
-        ...replicas.map(joinVolume),
+        ...replicas.map((replica) => joinVolume(replica)),
       ]);
     case "recovery.starts":
       return withDeliveries(

@@ -60,15 +60,23 @@ export function faultMoves(
 const isDestroyed = (segment: LocalState): boolean => segment.matches("destroyed");
 const isAvailable = (volume: LocalState): boolean => volume.matches("available");
 
-/** Checks whether the disks named in the bounds are destroyed. True if the bounds name no disks. */
-export function hasLostDisks(state: GlobalState, { destroyed = [] }: Bounds): boolean {
-  return destroyed.every((segment) => state.part(segment, isDestroyed));
+/** The segments whose disks are destroyed. */
+export function destroyedIn(state: GlobalState, { destroyed = [] }: Bounds): SegmentId[] {
+  return destroyed.flat().filter((segment) => state.part(segment, isDestroyed));
+}
+
+/** Has the first loss of disks in the bounds happened? True if the bounds name no disks. */
+export function hasLostDisks(
+  state: GlobalState,
+  { destroyed: [first = []] = [] }: Bounds,
+): boolean {
+  return first.every((segment) => state.part(segment, isDestroyed));
 }
 
 /** Permanently destroys the disks of some segments. */
 export function destroyDisks(segments: readonly SegmentId[]): StorageMove {
   return fault(
-    "disks.are.destroyed",
+    `disks.${segments.join(".")}.are.destroyed`,
     { action: "destroy", segments },
     (state) =>
       state.part("volume", isAvailable) ? segments.map((one) => to(one, "destroy")) : undefined,

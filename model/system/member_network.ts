@@ -6,7 +6,7 @@
  */
 import { type GlobalState, type LocalState, memoizeByName } from "../../checker/mod.ts";
 import { move, to } from "../bounded_system.ts";
-import { allMembers, type KnownMembers } from "../membership/membership_state.ts";
+import { allMembers, type KnownMembers } from "../membership/configuration.ts";
 import { type Epoch, FIRST_EPOCH, type Lsn, membershipStamp, type SegmentId } from "../terms.ts";
 import type { Bounds, MembershipBounds } from "./bounds.ts";
 import type { StorageMove } from "./labels.ts";

@@ -13,17 +13,15 @@ import {
 import { lossy, move, to } from "../bounded_system.ts";
 import {
   allMembers,
-  groupFor,
   type KnownMembers,
-  type MembershipContext,
   type Placement,
   type QuorumConfig,
-  segmentSet,
   withoutAz,
   withRepair,
   withReplacement,
-} from "../membership/membership_state.ts";
-import { meets, type Replacement } from "../quorum/quorum.ts";
+} from "../membership/configuration.ts";
+import type { MembershipContext } from "../membership/membership.ts";
+import type { Replacement } from "../quorum/quorum.ts";
 import {
   type AzId,
   type Epoch,
@@ -54,7 +52,7 @@ function quorumConfigAt(
   at: Epoch,
 ): Pick<QuorumConfig, "memberships"> | undefined {
   if (at === epoch) return configuration;
-  return proposal?.epoch === at ? { memberships: proposal.to } : past[at - FIRST_EPOCH];
+  return proposal?.epoch === at ? proposal.configuration : past[at - FIRST_EPOCH];
 }
 
 /** Checks whether a segment is a member in an epoch. The argument has the form `SEGMENT EPOCH`. */
@@ -81,7 +79,12 @@ export function membershipMoves(
     ...membership.steps === "apart"
       ? own.flatMap(({ segment }) => epochs.map((epoch) => all.entering(segment, epoch + 1)))
       : [],
-    ...membership.steps === "apart" ? learnersIn(bounds).map(learnMembers) : [],
+    ...membership.steps === "apart"
+      ? [
+        move("membership.adopts", { action: "propose" }, () => [ADOPT]),
+        ...learnersIn(bounds).map(learnMembers),
+      ]
+      : [],
     ...membership.repairs && bounds.recovery ? own.map(({ segment }) => passOnFence(segment)) : [],
     ...membership.discards ? [...new Set(named)].map(discardSegment) : [],
   ];
@@ -142,33 +145,30 @@ class TransitionMoves {
     const next = seen && to(seen.memberships);
     if (next === undefined || !this.#areThere(state, next)) return undefined;
     const reports = type === "complete" ? [reportsOf(state, next)] : [];
-    const asked = { type, seenEpoch, to: next };
-    if (this.#limits.steps === "apart") return [...reports, { to: "membership", event: asked }];
-    const voters = this.#voters(state, next, type === "repair");
-    return voters && [
-      ...reports,
-      { to: "membership", event: { ...asked, awaited: segmentSet(voters) } },
-      enterEpoch(voters, seenEpoch + 1),
-      // These segments form a quorum, so the transition has taken effect before the members are
-      // announced.
+    const event = { type: "propose", seenEpoch, to: next, isRepair: type === "repair" };
+    const proposal = [...reports, { to: "membership", event }];
+    if (this.#limits.steps === "apart") return proposal;
+    return [
+      ...proposal,
+      enterEpoch(this.#reached(state, next, type === "repair"), seenEpoch + 1),
+      ADOPT,
       tellMembers(...learnersIn(this.#bounds)),
     ];
   }
 
   /**
-   * The segments that enter an epoch in the step that proposes the epoch: all running segments, if
-   * there are enough. A repair does not reach the segments that it replaces.
+   * The segments that enter an epoch in the step that proposes the epoch: all running members. A
+   * repair does not reach the segments that it replaces.
    */
-  #voters(state: GlobalState, to: readonly SegmentSet[], isRepair: boolean) {
+  #reached(state: GlobalState, to: readonly SegmentSet[], isRepair: boolean): SegmentId[] {
     const { configuration } = membershipIn(state);
     const isShort = isRepair || configuration.isUnderRepair;
-    const memberships = isShort ? to.slice(-1) : [...configuration.memberships, ...to];
-    const voters = this.#locations.map(({ segment }) => segment).filter((segment) =>
-      state.part(segment, isOnline) && !this.#bounds.silent?.includes(segment) &&
-      allMembers({ memberships })[segment]
+    const members = allMembers({
+      memberships: isShort ? to.slice(-1) : [...configuration.memberships, ...to],
+    });
+    return this.#locations.map(({ segment }) => segment).filter((segment) =>
+      members[segment] && state.part(segment, isOnline) && !this.#bounds.silent?.includes(segment)
     );
-    const { read, write, members } = groupFor(configuration, this.#placement);
-    return meets(isShort ? read : write, voters, members) ? voters : undefined;
   }
 
   #areThere(state: GlobalState, memberships: readonly SegmentSet[]): boolean {
@@ -176,6 +176,8 @@ class TransitionMoves {
     return copies.every((copy) => !state.part(copy, isRetired));
   }
 }
+
+const ADOPT = to("membership", "adopt");
 
 /** Segments enter a membership epoch, and report their contents at that moment. */
 function enterEpoch(enter: readonly SegmentId[], membership: Epoch): Delivery {
@@ -185,7 +187,7 @@ function enterEpoch(enter: readonly SegmentId[], membership: Epoch): Delivery {
 /** The running segments that will remain members report their contents. */
 function reportsOf(state: GlobalState, memberships: readonly SegmentSet[]): Delivery {
   const up = Object.keys(allMembers({ memberships })).filter((copy) => state.part(copy, isOnline));
-  return to("membership", "askForReport", {}, { describe: up, reported: "membership" });
+  return lossy(to("membership", "askForReport", {}, { describe: up, reported: "membership" }));
 }
 
 /** The actors that stamp their requests with a membership epoch. */
@@ -200,15 +202,16 @@ function learnMembers(learner: string): StorageMove {
   return move(`${learner}.learns.the.membership`, { action: "learn" }, () => [ask]);
 }
 
-/**
- * A repair requests a segment's report, and fences the segment if only the volume epoch is missing.
- */
+/** A segment reports that it lacks only the volume epoch, and the membership machine fences it. */
 function passOnFence(segment: SegmentId): StorageMove {
-  const steps = [
-    to("membership", "askForReport", {}, { describe: segment, reported: "membership" }),
-    to("membership", "tellFence", { segment }, { fence: segment }),
-  ];
-  return move(`${segment}.is.fenced.by.the.repair`, { action: "fence", segment }, () => steps);
+  const routes = { describe: segment, reported: "membership", fence: segment };
+  const isUnfenced = (state: GlobalState) =>
+    state.part(segment, volumeEpochOf) < membershipIn(state).required.epoch;
+  return move(
+    `${segment}.is.fenced.by.the.repair`,
+    { action: "fence", segment },
+    (state) => isUnfenced(state) ? [to("membership", "askForReport", {}, routes)] : undefined,
+  );
 }
 
 function discardSegment(segment: SegmentId): StorageMove {
@@ -237,6 +240,7 @@ export function tellMembers(...learn: readonly string[]): Delivery {
 
 const isAvailable = (volume: LocalState): boolean => volume.matches("available");
 const isOnline = (copy: LocalState): boolean => copy.matches("online");
+const volumeEpochOf = ({ context }: LocalState): Epoch => context.epoch;
 const isRetired = (copy: LocalState): boolean => copy.matches("retired");
 
 /**
@@ -269,8 +273,8 @@ export function interchangeableSegments(
 interface MonitorRequest {
   /** A readable name for the request. */
   readonly name: string;
-  /** The kind of transition. */
-  readonly type: "suspect" | "complete" | "reverse" | "giveUp" | "takeBack" | "repair";
+  /** The purpose of the request. */
+  readonly type: "begin" | "complete" | "reverse" | "repair";
   /** Computes the requested memberships. Returns undefined if the request does not apply. */
   readonly to: (seen: readonly SegmentSet[]) => readonly SegmentSet[] | undefined;
 }
@@ -284,7 +288,7 @@ function replacementRequests(suspect: SegmentId, newcomer: SegmentId): MonitorRe
   return [
     {
       name: `suspects.${suspect}`,
-      type: "suspect",
+      type: "begin",
       to: (seen) =>
         seen.every((each) => each[suspect])
           ? withReplacement(seen, { suspect, newcomer })
@@ -298,18 +302,20 @@ function replacementRequests(suspect: SegmentId, newcomer: SegmentId): MonitorRe
 /** The requests that replace all segments outside one read quorum. */
 function repairRequests(replacements: readonly Replacement[]): MonitorRequest[] {
   const lost = replacements.map(({ suspect }) => suspect).join(".");
-  const { suspect, newcomer } = replacements[0]!;
+  const isRepairing = (seen: readonly SegmentSet[]) =>
+    replacements.every(({ newcomer }) => seen[1]?.[newcomer]);
+  const mayBegin = (seen: readonly SegmentSet[]) =>
+    !isRepairing(seen) && replacements.every(({ suspect }) => seen[0]![suspect]);
   return [
     {
       name: `repairs.without.${lost}`,
       type: "repair",
-      to: (seen) =>
-        seen.length === 1 && seen[0]![suspect] ? withRepair(seen, replacements) : undefined,
+      to: (seen) => mayBegin(seen) ? withRepair(seen, replacements) : undefined,
     },
     {
       name: `goes.on.without.${lost}`,
       type: "complete",
-      to: (seen) => seen[1]?.[newcomer] ? seen.slice(1) : undefined,
+      to: (seen) => isRepairing(seen) ? seen.slice(1) : undefined,
     },
   ];
 }
@@ -325,7 +331,7 @@ function azRequests(az: AzId, placement: Placement): MonitorRequest[] {
   return [
     {
       name: `suspects.${az}`,
-      type: "giveUp",
+      type: "begin",
       to: ([one, ...others]) =>
         has(one) && others.length === 0 ? [one!, withoutAz(one!, az, placement)] : undefined,
     },
@@ -341,7 +347,7 @@ function azRequests(az: AzId, placement: Placement): MonitorRequest[] {
     },
     {
       name: `prepares.${az}`,
-      type: "takeBack",
+      type: "begin",
       to: ([one, ...others]) => !has(one) && others.length === 0 ? [one!, whole] : undefined,
     },
     {

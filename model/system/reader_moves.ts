@@ -5,8 +5,9 @@
  */
 import type { Delivery, GlobalState, LocalState } from "../../checker/mod.ts";
 import { move, to } from "../bounded_system.ts";
+import { knownEpoch } from "../membership/configuration.ts";
 import type { ReaderContext } from "../reads/reader.ts";
-import type { Lsn, PageId, PgId, RedoRecord } from "../terms.ts";
+import { type Lsn, membershipStamp, type PageId, type PgId, type RedoRecord } from "../terms.ts";
 import {
   lastLsnOf,
   nextCompensation,
@@ -122,8 +123,11 @@ function serveMoves(
     name: `${segment}.serves.${page}`,
     label: { action: "serve", segment, page },
     plan(state) {
-      const epoch = state.part(readingWriter(state, bounds), epochOfWriter);
-      return [to("reader", "tellRequest", { page, epoch }, { serve: segment, answer: "reader" })];
+      const writer = readingWriter(state, bounds);
+      const epoch = state.part(writer, epochOfWriter);
+      const stamp = membershipStamp(knownEpoch(state.part(writer, membersOf), pg));
+      const routes = { serve: segment, answer: "reader" };
+      return [to("reader", "tellRequest", { page, epoch, ...stamp }, routes)];
     },
   }));
 }
@@ -148,6 +152,7 @@ const isClosed = (writer: LocalState): boolean => writer.matches("closed");
 const vdlOf = ({ context }: Writer): Lsn => context.vdl;
 const logOf = ({ context }: Writer): readonly RedoRecord[] => context.log;
 const collectedOf = ({ context }: Writer): WriterStart["collected"] => context.start.collected;
+const membersOf = ({ context }: Writer): WriterContext["members"] => context.members;
 const batchOf = ({ context }: Writer): readonly RedoRecord[] => context.batch;
 const compensationOf = ({ context }: Writer): readonly RedoRecord[] => nextCompensation(context);
 const recoveredVdl = ({ context }: LocalState): Lsn => context.recovered.vdl;

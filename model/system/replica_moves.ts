@@ -9,9 +9,10 @@ import type { Delivery, GlobalState } from "../../checker/mod.ts";
 import { fault, move, to } from "../bounded_system.ts";
 import type { ReplicaContext } from "../replica/replica.ts";
 import { pageOfRecord } from "../segment/segment_state.ts";
-import type { InstanceId, PageId } from "../terms.ts";
+import { FIRST_EPOCH, type InstanceId, type PageId } from "../terms.ts";
 import type { Bounds, ReplicaBounds } from "./bounds.ts";
 import type { ReplicaAction, StorageMove } from "./labels.ts";
+import type { WriterRole } from "./network.ts";
 import type { SegmentLocation } from "./segment_locations.ts";
 
 /** The replicas of a system of these bounds: `r1`, `r2`, ... */
@@ -29,6 +30,11 @@ export function isAttached(state: GlobalState, replica: InstanceId): boolean {
   return state.local(replica).matches("attached");
 }
 
+/** The writer whose stream a replica takes. */
+export function followedWriter(state: GlobalState, replica: InstanceId): WriterRole {
+  return replicaIn(state, replica).epoch === FIRST_EPOCH ? "writer" : "newWriter";
+}
+
 /** All moves that involve replicas. */
 export function replicaMoves(
   locations: readonly SegmentLocation[],
@@ -40,6 +46,8 @@ export function replicaMoves(
   return replicas.flatMap((replica, nth) => [
     attach(replica, replicas.slice(0, nth)),
     ...streamMoves(replica, bounds),
+    ...bounds.recovery ? followMoves(replica) : [],
+    ...bounds.membership ? [learnMembers(replica)] : [],
     ...pages.flatMap((page) => pageMoves(replica, page, locations, bounds)),
     ...views.flatMap((view) => viewMoves(replica, view, pages)),
     reportReadPoint(replica),
@@ -70,42 +78,70 @@ function attach(replica: InstanceId, before: readonly InstanceId[]): StorageMove
     `${replica}.opens.the.volume`,
     label(replica, { step: "attach" }),
     (state) =>
-      before.every((other) => isAttached(state, other)) ? [joinVolume(replica)] : undefined,
+      !isAttached(state, replica) && before.every((other) => isAttached(state, other))
+        ? [joinVolume(replica)]
+        : undefined,
   );
 }
 
 /** A replica asks the writer for admission, and starts at VDL. */
-export function joinVolume(replica: InstanceId): Delivery {
-  return to(replica, "open", {}, { join: "writer", attach: replica });
+export function joinVolume(replica: InstanceId, writer: WriterRole = "writer"): Delivery {
+  return to(replica, "open", {}, { join: writer, attach: replica });
+}
+
+/** A replica that was not promoted joins the new writer, and takes that writer's stream. */
+function followMoves(replica: InstanceId): StorageMove[] {
+  return [
+    move(`${replica}.follows.newWriter`, label(replica, { step: "attach" }), () => [
+      joinVolume(replica, "newWriter"),
+    ]),
+    move(`${replica}.receives.an.MTR.of.newWriter`, label(replica, { step: "stream" }), (state) => [
+      sendMtr("newWriter", replica, replicaIn(state, replica).received),
+    ]),
+    move(`${replica}.is.told.the.VDL.of.newWriter`, label(replica, { step: "learn" }), (state) => [
+      to("newWriter", "tellVdl", { vdl: replicaIn(state, replica).received }, { learn: replica }),
+    ]),
+  ];
+}
+
+function sendMtr(writer: WriterRole, replica: InstanceId, after: bigint): Delivery {
+  return to(writer, "tellMtr", { after }, { stream: replica });
+}
+
+/** A replica whose reads are rejected asks the metadata service for the members. */
+function learnMembers(replica: InstanceId): StorageMove {
+  return move(`${replica}.learns.the.membership`, label(replica, { step: "learn" }), () => [
+    to("membership", "tellMembers", {}, { learn: replica }),
+  ]);
 }
 
 /** The stream from the writer: records, control records with VDL, and acknowledged commits. */
 function streamMoves(replica: InstanceId, { workload }: Bounds): StorageMove[] {
   const cpls = workload.map((_, nth) => BigInt(workload.slice(0, nth + 1).flat().length));
   return [
-    move(
-      `${replica}.receives.an.MTR`,
-      label(replica, { step: "stream" }),
-      (
-        state,
-      ) => [
-        to("writer", "tellMtr", { after: replicaIn(state, replica).received }, { stream: replica }),
-      ],
-    ),
-    // A control record arrives after the records that it covers.
-    ...cpls.map((vdl) =>
-      move(
-        `${replica}.is.told.VDL.${vdl}`,
-        label(replica, { step: "learn" }),
+    move(`${replica}.receives.an.MTR`, label(replica, { step: "stream" }), (state) => [
+      sendMtr("writer", replica, replicaIn(state, replica).received),
+    ]),
+    // A later part of the stream overtakes an earlier part. Only a mutant accepts this move.
+    ...cpls.slice(0, -1).map((lost) =>
+      fault(
+        `${replica}.misses.LSN.${lost}`,
+        label(replica, { step: "stream" }),
         (state) =>
-          vdl <= replicaIn(state, replica).received
-            ? [to("writer", "tellVdl", { vdl }, { learn: replica })]
+          lost > replicaIn(state, replica).received
+            ? [sendMtr("writer", replica, lost)]
             : undefined,
       )
     ),
-    move(`${replica}.notes.a.commit`, label(replica, { step: "note" }), (state) => [
-      to("writer", "tellCommit", { after: replicaIn(state, replica).noted }, { note: replica }),
-    ]),
+    ...cpls.map((vdl) =>
+      move(`${replica}.is.told.VDL.${vdl}`, label(replica, { step: "learn" }), () => [
+        to("writer", "tellVdl", { vdl }, { learn: replica }),
+      ])
+    ),
+    move(`${replica}.notes.a.commit`, label(replica, { step: "note" }), (state) => {
+      const after = replicaIn(state, replica).noted;
+      return [to(followedWriter(state, replica), "tellCommit", { after }, { note: replica })];
+    }),
   ];
 }
 
@@ -171,6 +207,6 @@ function reportReadPoint(replica: InstanceId): StorageMove {
   return move(
     `writer.hears.of.${replica}`,
     label(replica, { step: "hear" }),
-    () => [to(replica, "report", {}, { hear: "writer" })],
+    (state) => [to(replica, "report", {}, { hear: followedWriter(state, replica) })],
   );
 }

@@ -150,7 +150,7 @@ function storageMoves(locations: readonly SegmentLocation[], bounds: Bounds): St
     ...reachable.flatMap((location) => pipelineMoves(location, bounds)),
     ...background ? reachable.flatMap((location) => backgroundMoves(location, bounds)) : [],
     ...bounds.faults.azs + bounds.faults.copies > 0 ? faultMoves(reachable, bounds) : [],
-    ...bounds.destroyed ? [destroyDisks(bounds.destroyed)] : [],
+    ...(bounds.destroyed ?? []).map(destroyDisks),
     ...recovery ? recoveryMoves(reachable, bounds, recovery) : [],
     ...recovery ? newWriterMoves(reachable, bounds) : [],
     ...reads ? readMoves(reachable, bounds, reads) : [],

@@ -69,7 +69,7 @@ describe("the storage model has exactly the state counts that were derived by ha
     assertEquals(states, 1 + 1 + 3 ** 3 + 7 * 3 ** 3);
   });
 
-  it("symmetry reduction of six segments gives the state count that Burnside's lemma predicts", () => {
+  it("symmetry reduction of six storage segments gives the state count that Burnside's lemma predicts", () => {
     assertEquals(exchanges.length, 48);
     const { states, symmetry } = explore(storageSystem("six", six));
     assertEquals(symmetry, 48);
@@ -77,7 +77,7 @@ describe("the storage model has exactly the state counts that were derived by ha
   });
 });
 
-it("symmetry reduction never exchanges a full segment with a tail segment", () => {
+it("the model checker's symmetry reduction never treats a full copy and a log-only copy as interchangeable", () => {
   const bounds: Bounds = {
     ...six,
     volume: { groups: { "1": "fullAndTail" } },
@@ -89,7 +89,7 @@ it("symmetry reduction never exchanges a full segment with a tail segment", () =
   assertEquals(explore(withoutSymmetry("full and tail", bounds)).states, 2 + 3 ** 6);
 });
 
-it("in every state, exactly the crashed segments and those of a lost AZ are down, at most three", () => {
+it("in every model state, exactly the crashed copies and those of a lost AZ are down, at most three of six", () => {
   const bounds: Bounds = { ...six, workload: commits(1), faults: { azs: 1, copies: 1 } };
   const members = Object.entries(layoutOf("sixCopies", 0).members);
 
@@ -117,7 +117,7 @@ it("in every state, exactly the crashed segments and those of a lost AZ are down
   assertEquals(Object.values(witnesses).map((path) => path?.length), [2, 2]);
 });
 
-it("a tail segment stages its log, but never coalesces or garbage-collects", () => {
+it("a log-only storage segment backs up its log, but never builds pages or garbage-collects", () => {
   const bounds: Bounds = { ...six, volume: { groups: { "1": "fullAndTail" } }, background: true };
   const inBackground = (copy: string) =>
     storageSystem("full and tail", bounds).moves.flatMap(({ label }) =>
@@ -176,7 +176,7 @@ const examples: Readonly<Record<string, Bounds>> = {
 
 describe("the storage model rejects unsupported configurations and accepts supported ones", () => {
   for (const [name, { why }] of Object.entries(unsupportedBounds)) {
-    it(`the storage model rejects bounds with ${name}`, () => {
+    it(`the storage model rejects as unsupported a configuration with ${name}`, () => {
       const bounds = examples[name]!;
       const message = `System "both" has ${name}, which is not modelled: ${why}`;
       assertThrows(() => storageSystem("both", bounds), ModelError, message);
@@ -188,7 +188,7 @@ describe("the storage model rejects unsupported configurations and accepts suppo
     assertEquals(Object.keys(unsupportedBounds), Object.keys(examples));
   });
 
-  it("the storage model accepts crashes with membership changes if no segment is replaced", () => {
+  it("the storage model accepts a configuration with crashes and membership changes if no copy is replaced", () => {
     const { membership } = boundsOf("repair");
     const faults = { azs: 0, copies: 1 };
     const staying = { ...membership!, replacements: [] };
@@ -222,19 +222,19 @@ describe("the storage model treats segments and AZs as interchangeable only if t
     )
       .map((renaming) => Object.keys(renaming).sort().join(" "));
 
-  it("segments in one AZ are interchangeable, and so are AZs with equally many segments", () => {
+  it("the model checker treats copies in one AZ as interchangeable, and also AZs with equally many copies", () => {
     assertEquals(names([]), ["a1 a2", "b1 b2", "c1 c2", "A B a1 a2 b1 b2", "B C b1 b2 c1 c2"]);
   });
 
-  it("an AZ with an absent segment is not interchangeable with the other AZs", () => {
+  it("the model checker does not treat an AZ with a missing copy as interchangeable with the other AZs", () => {
     assertEquals(names(["c1"]), ["a1 a2", "b1 b2", "A B a1 a2 b1 b2"]);
   });
 });
 
-describe("replaying random paths of the storage model through XState gives the model checker's states", () => {
+describe("the XState library and the model checker reach the same states on random runs of the storage model", () => {
   const choices = fc.array(fc.nat(1000), { maxLength: 40 });
   for (const scope of Object.keys(storageScopes)) {
-    it(`replaying random paths with XState gives the model checker's states in scope ${scope}`, () => {
+    it(`the XState library and the model checker reach the same states on random runs of the model "${scope}"`, () => {
       const system = storageSystem(scope, storageScopes[scope]!.bounds);
       const print = (state: GlobalState) =>
         Object.keys(system.actors).map((actor) => {
@@ -259,7 +259,7 @@ describe("replaying random paths of the storage model through XState gives the m
   }
 });
 
-Deno.test("a new segment copies its initial data blocks only from full segments, never log-only ones", () => {
+Deno.test("a new storage segment copies its initial data blocks only from full segments, never log-only ones", () => {
   const membership = {
     ...boundsOf("tail-replaced").membership!,
     replacements: [{ suspect: "c1", newcomer: "c3" }],

@@ -138,19 +138,19 @@ export function machineLaws(
 ): void {
   const any = fc.oneof(...events);
 
-  it(`the ${name} machine handles or explicitly ignores each of its events in every state`, () => {
+  it(`the model's "${name}" state machine handles or explicitly ignores each of its events in every state`, () => {
     const types = new Set(fc.sample(any, { seed: 33, numRuns: 2000 }).map(({ type }) => type));
     assertEquals([...machine.events].sort(), [...types].sort());
     assertEquals(unanswered(machine, [...types]), []);
     assertNotEquals(unanswered(machine, ["surprise"]), []);
   });
 
-  it(`the ${name} machine has no unused event and no action without effect`, () => {
+  it(`the model's "${name}" state machine has no unused event and no action without effect`, () => {
     assertEquals(deadParts(machine), { events: [], actions: [] });
   });
 
   // Contexts and events are frozen, and `keyOf` takes plain values only.
-  it(`the ${name} machine is deterministic and never mutates its state under random events`, () => {
+  it(`the model's "${name}" state machine is deterministic and never mutates a state in place`, () => {
     fc.assert(
       fc.property(fc.array(any, { maxLength: 20 }), (events) => {
         const keys = () =>

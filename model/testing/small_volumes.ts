@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { Placement } from "../membership/membership_state.ts";
+import type { Placement } from "../membership/configuration.ts";
 import { groupOf, layoutOf } from "../quorum/volume.ts";
 import type { Lsn, Member, PgId, RedoRecord, SegmentId } from "../terms.ts";
 import type { WriterEvent } from "../writer/writer.ts";

@@ -7,9 +7,9 @@
 import { and, assign, emit, setup } from "xstate";
 import { guardsSay, ignoring } from "../bounded_system.ts";
 import { vclOf, vdlOf } from "../log_points.ts";
-import { knownEpoch, type MembersReply } from "../membership/membership_state.ts";
+import { knownEpoch, type MembersReply } from "../membership/configuration.ts";
 import type { VolumeEvent } from "../quorum/volume.ts";
-import type { ReadPointReport, ReplicaEvent } from "../replica/replica.ts";
+import type { JoinRequest, ReadPointReport, ReplicaEvent } from "../replica/replica.ts";
 import type { SegmentEvent } from "../segment/segment_state.ts";
 import {
   FIRST_EPOCH,
@@ -17,6 +17,7 @@ import {
   type Lsn,
   MAX_REPLICAS,
   type MembershipStamp,
+  membershipStamp,
   NO_LSN,
   omit,
   type PageId,
@@ -26,6 +27,7 @@ import {
   acknowledgeCommitsWhere,
   type Acknowledgement,
   allocationLimit,
+  chunkAfter,
   groupEndsAt,
   hasQuorum,
   knownAfterAck,
@@ -154,7 +156,7 @@ export type WriterEvent =
   | MembersReply
   | ({ readonly type: "ack" } & Acknowledgement & MembershipStamp)
   /** A replica opens the volume, reports its read point, or is gone. */
-  | { readonly type: "join"; readonly from: InstanceId }
+  | JoinRequest & { readonly from: InstanceId }
   | ReadPointReport & { readonly from: InstanceId }
   | { readonly type: "miss"; readonly replica: InstanceId }
   | PgmrplRequest
@@ -295,13 +297,16 @@ function rules(config: WriterConfig) {
         const readPoint = event.type === "hear" ? event.readPoint : vdl;
         return { replicaReadPoints: { ...replicaReadPoints, [event.from]: readPoint } };
       }),
-      sendStart: emit(({ context, context: { vdl, start: { epoch } } }) =>
-        ({ type: "attach", vdl, groupEnds: groupEndsAt(context, vdl), epoch }) as const
-      ),
-      sendRead: emit(({ context, context: { vdl: at, start: { epoch } }, event }) => {
+      sendStart: emit(({ context, context: { vdl, members }, event }) => {
+        const chunk = chunkAfter(context, (event as JoinRequest).after ?? vdl, vdl);
+        const groupEnds = groupEndsAt(context, vdl);
+        return { type: "attach", vdl, groupEnds, members, ...chunk } as const;
+      }),
+      sendRead: emit(({ context, context: { vdl: at, start: { epoch }, members }, event }) => {
         const { page, pg } = event as Asked<"tellRead">;
         const needs = groupEndsAt(context, at)[pg] ?? NO_LSN;
-        return { type: "serve", page, at, needs, epoch } as const;
+        const stamp = membershipStamp(knownEpoch(members, pg));
+        return { type: "serve", page, at, needs, epoch, ...stamp } as const;
       }),
       sendWindow: emit(({ context: { start: { epoch } }, event }) =>
         ({ type: "narrowWindow", point: (event as Asked<"tellWindow">).vdl, epoch }) as const
@@ -327,15 +332,17 @@ function rules(config: WriterConfig) {
       }),
       sendMtr: emit(({ context, event }) => {
         const { after } = event as Asked<"tellMtr">;
-        return { type: "stream", records: mtrAfter(context, after) } as const;
+        const cpl = mtrAfter(context, after).at(-1)!.lsn;
+        return { type: "stream", ...chunkAfter(context, after, cpl) } as const;
       }),
-      sendVdl: emit(({ event }) => {
+      sendVdl: emit(({ context: { start: { epoch } }, event }) => {
         const { vdl } = event as Asked<"tellVdl">;
-        return { type: "learn", vdl } as const;
+        return { type: "learn", vdl, epoch } as const;
       }),
       sendCommit: emit(({ context, event }) => {
         const { after } = event as Asked<"tellCommit">;
-        return { type: "note", scn: nextAcknowledged(context, after)! } as const;
+        const scn = nextAcknowledged(context, after)!;
+        return { type: "note", scn, epoch: context.start.epoch } as const;
       }),
     },
   });

@@ -10,8 +10,9 @@ import {
   knownGroup,
   type KnownMembers,
   type Placement,
-} from "../membership/membership_state.ts";
+} from "../membership/configuration.ts";
 import { type Group, meets } from "../quorum/quorum.ts";
+import type { LogChunk } from "../replica/replica.ts";
 import { transactionRecords } from "../segment/segment_state.ts";
 import {
   type Annulment,
@@ -294,6 +295,18 @@ export function trimmed(context: WriterContext): Pick<WriterContext, "log" | "st
 export function mtrAfter({ log }: WriterContext, after: Lsn): readonly RedoRecord[] {
   const records = log.filter(({ lsn }) => lsn > after);
   return records.slice(0, records.findIndex(({ cpl }) => cpl) + 1);
+}
+
+/**
+ * The records above `after` and up to `upto`. If the writer has pruned some of them, or `after` is
+ * not in its log, then `prev` differs from `after`, and the replica sees the gap.
+ */
+export function chunkAfter(context: WriterContext, after: Lsn, upto: Lsn): LogChunk {
+  return {
+    epoch: context.start.epoch,
+    prev: maxLsn(NO_LSN, ...Object.values(groupEndsAt(context, after))),
+    records: context.log.filter(({ lsn }) => lsn > after && lsn <= upto),
+  };
 }
 
 /** The SCN of the first acknowledged commit above an LSN. */

@@ -5,6 +5,7 @@ import { completeUpto } from "../log_points.ts";
 import { fourOfSix } from "../quorum/quorum.ts";
 import { segment } from "../segment/segment.ts";
 import type { Lsn, PgId, RedoRecord } from "../terms.ts";
+import type { LogChunk } from "../replica/replica.ts";
 import { answers, play, statesOf } from "../testing/machines.ts";
 import { runs } from "../testing/samples.ts";
 import {
@@ -43,32 +44,32 @@ function opened(workload: WorkloadRecord[][], lal: Lsn, ...events: WriterEvent[]
 const after = (workload: WorkloadRecord[][], ...events: WriterEvent[]): WriterContext =>
   opened(workload, 100n, ...events).context;
 
-describe("the writer allocates consecutive, back-linked LSNs to each mini-transaction without waiting", () => {
+describe("the writer gives each atomic write batch consecutive LSNs, without waiting for earlier batches", () => {
   const mtrs: WorkloadRecord[][] = [[{ pg: "1" }, { pg: "2" }, { pg: "1", commits: "T1" }], [{
     pg: "2",
   }]];
   const { log, batch } = after(mtrs, allocate, allocate);
 
-  it("the writer gives each mini-transaction consecutive LSNs from one sequence for all groups", () => {
+  it("the writer gives each atomic write batch consecutive LSNs from one sequence shared by all shards", () => {
     assertEquals(log.map(({ lsn, pg }) => `${lsn} ${pg}`), ["1 1", "2 2", "3 1", "4 2"]);
     assertEquals(after(mtrs, allocate).log.length, 3);
     assertEquals(batch, []);
   });
 
-  it("the writer marks only the last record of a mini-transaction as a consistency point (CPL)", () => {
+  it("the writer flags only the last log record of an atomic write batch as a consistency point", () => {
     assertEquals(log.map(({ cpl }) => cpl), [false, false, true, true]);
   });
 
-  it("the writer links each record to the previous record of the same protection group", () => {
+  it("the writer links each log record to the previous record of the same shard", () => {
     assertEquals(log.map(({ prev }) => prev), [0n, 0n, 1n, 2n]);
   });
 
-  it("the writer queues a commit with its LSN and keeps allocating without waiting", () => {
+  it("the writer queues a commit with its LSN, and goes on writing without waiting for it to be durable", () => {
     assertEquals(after(mtrs, allocate).commitQueue, [{ txn: "T1", scn: 3n }]);
     assert(opened(mtrs, 100n, allocate).can(allocate));
   });
 
-  it("the writer does nothing before it opens, and allocates nothing after its workload ends", () => {
+  it("the writer does nothing before it opens the volume, and writes nothing after its workload ends", () => {
     const closed = play(writer(configOf(mtrs)));
     assertFalse(closed.can(allocate));
     for (const ack of acks("1", 1n, 1n, "a1")) assertFalse(closed.can(ack));
@@ -76,26 +77,26 @@ describe("the writer allocates consecutive, back-linked LSNs to each mini-transa
   });
 });
 
-describe("the writer never allocates an LSN more than the allocation limit above VDL", () => {
+describe("the writer never runs more than a configured number of LSNs ahead of the durable LSN", () => {
   const mtrs: WorkloadRecord[][] = [commit("1", "T1"), [{ pg: "1" }, { pg: "1", commits: "T2" }]];
 
-  it("the writer allocates LSNs up to and including VDL plus the allocation limit", () => {
+  it("the writer may assign LSNs up to exactly the configured limit ahead of the durable LSN", () => {
     assert(opened(mtrs, 3n, allocate).can(allocate));
     assertFalse(opened(mtrs, 2n, allocate).can(allocate));
   });
 
-  it("the writer does not start a mini-transaction that would end above the allocation limit", () => {
+  it("the writer does not start an atomic write batch that would end too far ahead of the durable LSN", () => {
     assertFalse(opened([[{ pg: "1" }, { pg: "1" }]], 1n).can(allocate));
     assert(opened([[{ pg: "1" }, { pg: "1" }]], 2n).can(allocate));
   });
 
-  it("a writer blocked by the allocation limit resumes when VDL advances", () => {
+  it("a writer that is blocked for running too far ahead of the durable LSN resumes when that LSN advances", () => {
     const waiting = [allocate, ...acks("1", 1n, 1n, "a1 a2 b1")];
     assertFalse(opened(mtrs, 2n, ...waiting).can(allocate));
     assert(opened(mtrs, 2n, ...waiting, ...acks("1", 1n, 1n, "b2")).can(allocate));
   });
 
-  it("the writer's allocation limit advances with VDL, not with VCL", () => {
+  it("a writer blocked by its limit on in-flight LSNs stays blocked while a write batch is only partly durable", () => {
     const workload: WorkloadRecord[][] = [[{ pg: "1" }, { pg: "1" }], [{ pg: "1" }]];
     const { context } = opened(workload, 2n, allocate, ...acks("1", 1n, 1n, four));
     assertEquals(pointsShown(context), { pgcl: [1, 0], vcl: 1, vdl: 0, acknowledged: "" });
@@ -103,25 +104,25 @@ describe("the writer never allocates an LSN more than the allocation limit above
   });
 });
 
-describe("the writer advances VCL and VDL only over records that a write quorum has acknowledged", () => {
+describe("the writer advances its durable LSN only over records that a write quorum has acknowledged", () => {
   const T1 = commit("1", "T1");
   const T2 = commit("1", "T2");
   const T3 = commit("2", "T3");
 
-  it("the writer advances VDL when each record has a write quorum, even of different segments", () => {
+  it("the writer advances its durable LSN when each record has a write quorum, even of different copies", () => {
     const events = [...acks("1", 1n, 1n, four), ...acks("1", 2n, 0n, "b1 b2 c1 c2")];
     const context = after([T1, T2], allocate, allocate, ...events);
     assertEquals(pointsShown(context), { pgcl: [2, 0], vcl: 2, vdl: 2, acknowledged: "T1 T2" });
   });
 
-  it("the writer takes a segment's SCL to acknowledge all earlier records of that group only", () => {
+  it("a storage segment's gap-free LSN acknowledges all earlier records of its own shard, and of no other", () => {
     const mtrs = [T1, commit("2", "T2"), commit("1", "T3")];
     const context = after(mtrs, allocate, allocate, allocate, ...acks("1", 3n, 3n, four));
     assertEquals(context.acks["a1"], [1n, 3n]);
     assertEquals(pointsShown(context), { pgcl: [3, 0], vcl: 1, vdl: 1, acknowledged: "T1" });
   });
 
-  it("the writer advances VCL past an idle group, but not past a group's unacknowledged record", () => {
+  it("the writer's durable LSN is not held back by an idle shard, but is by a shard's unacknowledged record", () => {
     const allocated = [allocate, allocate, allocate];
     const idle = after([T1, T2, T3], ...allocated, ...acks("1", 2n, 2n, four));
     assertEquals(pointsShown(idle), { pgcl: [2, 0], vcl: 2, vdl: 2, acknowledged: "T1 T2" });
@@ -129,7 +130,7 @@ describe("the writer advances VCL and VDL only over records that a write quorum 
     assertEquals(pointsShown(gap), { pgcl: [3, 0], vcl: 0, vdl: 0, acknowledged: "" });
   });
 
-  it("the writer sets VDL to the highest consistency point at or below VCL", () => {
+  it("the writer's durable LSN stops at the end of the last atomic write batch that is wholly acknowledged", () => {
     const mtrs: WorkloadRecord[][] = [T1, [{ pg: "1" }, { pg: "1", commits: "T2" }]];
     const events = [...acks("1", 2n, 2n, four), ...acks("1", 3n, 3n, "a1 a2")];
     const context = after(mtrs, allocate, allocate, ...events);
@@ -142,7 +143,7 @@ describe("the writer advances VCL and VDL only over records that a write quorum 
     assertEquals(after([T1], allocate, ...three, ...three, ...others).vcl, 0n);
   });
 
-  it("a late acknowledgement with an older SCL does not change the writer's state", () => {
+  it("a storage segment's late acknowledgement with an older LSN does not change the writer's state", () => {
     const events = [...acks("1", 2n, 2n, four), ...acks("1", 2n, 0n, four)];
     const once = after([T1, T2], allocate, allocate, ...events.slice(0, 4));
     assertEquals(after([T1, T2], allocate, allocate, ...events), once);
@@ -173,7 +174,7 @@ describe("the writer acknowledges each commit once, in order, and only when it i
     assertEquals(commitQueue, [{ txn: "T2", scn: 2n }]);
   });
 
-  it("the writer acknowledges a commit only when its whole mini-transaction is durable", () => {
+  it("the writer acknowledges a commit only when the whole atomic write batch that contains it is durable", () => {
     const mtrs: WorkloadRecord[][] = [[{ pg: "1", commits: "T1" }, { pg: "1" }]];
     const durable = after(mtrs, allocate, ...acks("1", 1n, 1n, four));
     assertEquals(pointsShown(durable), { pgcl: [1, 0], vcl: 1, vdl: 0, acknowledged: "" });
@@ -201,40 +202,53 @@ const LOG = [
   record(7n, { txn: "T3", undoes: 6n }),
 ];
 
-describe("the writer streams its log to replicas, and announces only the VDL and commits it has reached", () => {
+describe("the writer streams its log to read replicas, and announces only LSNs and commits that are durable", () => {
   const mtrs = [[{ pg: "1" }, ...commit("1", "T1")], commit("1", "T2")];
   const machine = writer(configOf(mtrs));
   const written = [open, allocate, allocate, ...acks("1", 2n, 2n, four)];
   const join = (nth: number): WriterEvent => ({ type: "join", from: `r${nth}` });
 
-  it("the writer attaches up to 15 replicas, each at the current VDL", () => {
+  it("the writer attaches up to 15 read replicas, each starting at the current durable LSN", () => {
     const fifteen = Array.from({ length: 15 }, (_, nth) => join(nth));
     assertEquals(answers(machine, written, join(1)), [{
       type: "attach",
       vdl: 2n,
       groupEnds: { "1": 2n },
+      members: {},
       epoch: 1,
+      prev: 2n,
+      records: [],
     }]);
     assert(play(machine, open, ...fifteen.slice(1)).can(join(0)));
     assertFalse(play(machine, open, ...fifteen).can(join(15)));
   });
 
-  it("the writer streams whole mini-transactions to replicas, durable or not, even once deposed", () => {
+  it("the writer streams whole write batches to read replicas, durable or not, even after it is deposed", () => {
     const deposed = [...written, { type: "depose" }];
     const sent = [0n, 2n, 3n].map((after) => answers(machine, deposed, { type: "tellMtr", after }));
     const { log } = play(machine, ...written).context;
     assertEquals(sent, [
-      [{ type: "stream", records: log.slice(0, 2) }],
-      [{ type: "stream", records: log.slice(2) }],
+      [{ type: "stream", epoch: 1, prev: 0n, records: log.slice(0, 2) }],
+      [{ type: "stream", epoch: 1, prev: 2n, records: log.slice(2) }],
       [],
     ]);
   });
 
-  it("the writer sends replicas only a VDL that it has reached, and only acknowledged commits", () => {
+  it("the writer sends a joining replica the durable records that it lacks, and shows if some are pruned", () => {
+    const chunkAfter = (...events: readonly WriterEvent[]) => {
+      const [attach] = answers(machine, events, { type: "join", from: "r1", after: 0n });
+      const { prev, records } = attach as LogChunk & { type: string };
+      return [prev, records.map(({ lsn }) => lsn)];
+    };
+    assertEquals(chunkAfter(...written), [0n, [1n, 2n]]);
+    assertEquals(chunkAfter(...written, { type: "trim" }), [1n, [2n]]);
+  });
+
+  it("the writer announces to read replicas only a durable LSN it has reached, and only acknowledged commits", () => {
     const tellVdl = (vdl: Lsn) => answers(machine, written, { type: "tellVdl", vdl });
-    assertEquals([tellVdl(2n), tellVdl(3n)], [[{ type: "learn", vdl: 2n }], []]);
+    assertEquals([tellVdl(2n), tellVdl(3n)], [[{ type: "learn", vdl: 2n, epoch: 1 }], []]);
     const tellCommit = (after: Lsn) => answers(machine, written, { type: "tellCommit", after });
-    assertEquals([tellCommit(0n), tellCommit(2n)], [[{ type: "note", scn: 2n }], []]);
+    assertEquals([tellCommit(0n), tellCommit(2n)], [[{ type: "note", scn: 2n, epoch: 1 }], []]);
   });
 });
 
@@ -253,7 +267,7 @@ describe("undo after a crash reverses each change of an uncommitted transaction 
     );
   });
 
-  it("the list of changes not yet undone includes those of committed transactions", () => {
+  it("the scan of the log for changes that were never undone also lists those of committed transactions", () => {
     assertEquals(changesToUndo(LOG).map(({ txn }) => txn), ["T1", "T2", "T3"]);
   });
 
@@ -311,7 +325,7 @@ describe("after a recovery, the writer undoes each uncommitted change once, alon
     assertEquals(lsns("undo", "undo").length, 2);
   });
 
-  it("the writer after a recovery delays undo records that would exceed the allocation limit", () => {
+  it("after a crash, the writer delays rollback records whose LSN would be too far ahead of durable data", () => {
     const machine = writer({ ...configOf(workload), lal: 1n });
     const { log } = play(machine, open, { type: "allocate" }, { type: "undo" }).context;
     assertEquals(log.length, 2);
@@ -345,8 +359,8 @@ function again(wrote: number, found: (log: readonly RedoRecord[]) => readonly Re
   return context;
 }
 
-describe("a restarted writer keeps the records that survived its crash apart from those that were lost", () => {
-  it("a restarted writer sends surviving records in the new epoch, and lost records in the old", () => {
+describe("a restarted writer tells the log records that survived its crash from those that were lost", () => {
+  it("after a writer restarts, surviving records carry the new epoch, and lost ones still in flight the old", () => {
     const context = again(2, (log) => log.slice(0, 1));
     const sent = (lsn: Lsn, pg = "1") => recordRequest(context, { lsn, pg });
     assertEquals([sent(2n)?.epoch, sent(3n)?.epoch, sent(3n)?.record.commits], [3, 2, "T3"]);
@@ -368,7 +382,7 @@ describe("a restarted writer keeps the records that survived its crash apart fro
 
 const openEvent: WriterEvent = { type: "open" };
 
-describe("the writer and segment machines reproduce the example log of the 2018 Aurora paper", () => {
+describe("the modelled writer and storage segments reproduce the example log of the 2018 Aurora paper", () => {
   // The model's log starts at LSN 1 and the figure's log at LSN 100, so the offset is 99.
   const figure: Record<PgId, Record<string, [holds: number[], scl: number]>> = {
     pg1: {
@@ -411,14 +425,14 @@ describe("the writer and segment machines reproduce the example log of the 2018 
     })
   );
 
-  it("modelled segments report the SCLs that the 2018 Aurora paper publishes for its example log", () => {
+  it("modelled storage segments report the gap-free LSNs (SCL) of the example in the 2018 Aurora paper", () => {
     assertEquals(copies.length, 12);
     for (const { copy, scl, letter, pg } of copies) {
       assertEquals(Number(copy.scl) + 99, scl, `${letter} of ${pg}`);
     }
   });
 
-  it("the modelled writer reaches the 2018 Aurora paper's example VCL, and acknowledges commits up to it", () => {
+  it("on the 2018 Aurora paper's example, the writer reaches the published LSN and acknowledges commits up to it", () => {
     const events = copies.flatMap(({ pg, letter, records, copy }) =>
       records.flatMap(({ lsn }) => acks(pg, lsn, copy.scl, letter + pg.at(-1)))
     );
@@ -511,8 +525,8 @@ function plainly(log: readonly RedoRecord[], acks: readonly WriterEvent[]) {
   };
 }
 
-describe("the writer computes correct log points however acknowledgements are ordered or duplicated", () => {
-  it("under random acknowledgements, the writer's log points and commits match their definitions", () => {
+describe("the writer computes the correct durable LSN however acknowledgements are ordered or duplicated", () => {
+  it("under random acknowledgements, the writer's durable LSN and commits match a reference implementation", () => {
     let moved = 0;
     holdsFor((past) => {
       const states = statesOf(writer(configOf(past.workload)), eventsOf(past));
@@ -525,7 +539,7 @@ describe("the writer computes correct log points however acknowledgements are or
     assert(moved > runs(300), `VDL moved in ${moved} states only`);
   });
 
-  it("under random acknowledgements, the writer never lowers a log point or retracts a commit", () => {
+  it("under random acknowledgements, the writer never lowers its durable LSN or retracts a commit", () => {
     holdsFor((past) => {
       const told = statesOf(writer(configOf(past.workload)), eventsOf(past))
         .map(({ context }) => pointsShown(context));

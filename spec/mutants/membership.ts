@@ -4,8 +4,46 @@
  * @module
  */
 import { assign } from "xstate";
-import { areHydrated, FIRST_EPOCH, hasRecord, newcomersIn } from "../../model/basics.ts";
-import type { StorageMutant } from "./mutant.ts";
+import {
+  hasRequiredRecords,
+  isCaughtUp,
+  isMadeUp,
+  type QuorumConfig,
+  type Requirement,
+  type SegmentReport,
+  type SegmentSet,
+} from "../../model/basics.ts";
+import { placement } from "../../model/simulation/mod.ts";
+import type { Replacement, StorageMutant } from "./mutant.ts";
+
+/** Replaces the test of whether a segment is caught up. */
+const caughtUpIf = (
+  test: (report: SegmentReport, required: Requirement) => boolean,
+): Replacement<StorageMutant, "membership.isCaughtUp"> =>
+({ context, event }) => event.type === "reported" && test(event.report, context.required);
+
+/** Lets the next members take over by the correct rule, and also if a test passes. */
+const alsoMadeUpIf = (
+  test: (old: SegmentSet, next: SegmentSet, caughtUp: SegmentSet) => boolean,
+): Replacement<StorageMutant, "membership.isMadeUp"> =>
+({ context: { configuration, caughtUp }, event }) => {
+  if (event.type !== "propose") return false;
+  const old = configuration.memberships[0]!;
+  const next = event.to[0]!;
+  return test(old, next, caughtUp) || isMadeUp(old, next, caughtUp, placement);
+};
+
+/** Proposes another configuration than the one that the control plane has requested. */
+const proposing = (
+  configurationOf: (memberships: readonly SegmentSet[]) => QuorumConfig,
+): Replacement<StorageMutant, "membership.noteProposal"> =>
+  assign(({ event }) =>
+    event.type === "propose"
+      ? { proposal: { epoch: event.seenEpoch + 1, configuration: configurationOf(event.to) } }
+      : {}
+  );
+
+const sizeOf = (segments: SegmentSet) => Object.keys(segments).length;
 
 export const membershipMutants: readonly StorageMutant[] = [
   {
@@ -32,10 +70,8 @@ export const membershipMutants: readonly StorageMutant[] = [
     summary: "While two memberships are in effect, a write quorum of one of them is enough.",
     scope: "replacement",
     caughtBy: "M2",
-    rule: "membership.writeToEvery",
-    replacement: assign(({ context: { configuration } }) => ({
-      configuration: { ...configuration, writes: "any" as const },
-    })),
+    rule: "membership.noteProposal",
+    replacement: proposing((memberships) => ({ memberships, writes: "any" })),
   },
   {
     name: "single-step-change",
@@ -43,13 +79,25 @@ export const membershipMutants: readonly StorageMutant[] = [
     summary: "One segment takes the place of another in a single transition.",
     scope: "replacement",
     caughtBy: "M3",
-    rule: "membership.adopt",
-    replacement: assign(({ context: { configuration, proposal } }) => ({
-      configuration: { ...configuration, memberships: proposal!.to.slice(-1) },
-      proposal: null,
-      entered: {},
-      recordsAtEntry: [],
-    })),
+    rule: "membership.noteProposal",
+    replacement: proposing((all) => ({ memberships: all.slice(-1), writes: "every" })),
+  },
+  {
+    name: "sealed-by-one-segment",
+    summary: "A change takes effect once one old member has entered its epoch.",
+    scope: "replacement",
+    caughtBy: "M3",
+    rule: "membership.isSealed",
+    replacement: ({ context }) => sizeOf(context.entered) > 0,
+  },
+  {
+    name: "change-needs-a-write-quorum",
+    summary: "A change takes effect only once a write quorum of the old members has entered it.",
+    scope: "az-plus-one-idle",
+    caughtBy: "M8",
+    liveness: true,
+    rule: "membership.isSealed",
+    replacement: ({ context }) => sizeOf(context.entered) >= 4,
   },
   {
     name: "switch-before-hydration",
@@ -57,7 +105,7 @@ export const membershipMutants: readonly StorageMutant[] = [
     summary: "A newcomer takes the place of another segment before it has every durable record.",
     scope: "replacement",
     caughtBy: "M3",
-    rule: "membership.isHydrated",
+    rule: "membership.isMadeUp",
     replacement: () => true,
   },
   {
@@ -65,10 +113,10 @@ export const membershipMutants: readonly StorageMutant[] = [
     summary: "A repair ends while its newcomers are still empty.",
     scope: "repair-by-halves",
     caughtBy: "M3",
-    rule: "membership.isHydrated",
-    replacement: ({ context, event }) =>
-      context.configuration.isUnderRepair ??
-        (event.type === "complete" && areHydrated(event.to, context)),
+    rule: "membership.isMadeUp",
+    replacement: alsoMadeUpIf((old, next) =>
+      Object.keys(next).filter((one) => !old[one]).length > 2
+    ),
   },
   {
     name: "hydrated-by-an-old-truncation",
@@ -76,31 +124,35 @@ export const membershipMutants: readonly StorageMutant[] = [
       "A newcomer needs no record that it takes for annulled, though a recovery kept it since.",
     scope: "replacement-overruled",
     caughtBy: "M3",
-    rule: "membership.isHydrated",
-    replacement: ({ context, event }) =>
-      event.type === "complete" &&
-      areHydrated(event.to, {
-        ...context,
-        lastKnownRecovery: { ...context.lastKnownRecovery, truncationEpoch: FIRST_EPOCH },
-      }),
+    rule: "membership.isCaughtUp",
+    replacement: caughtUpIf((report, required) =>
+      report.annulled.length > 0
+        ? hasRequiredRecords(report, required)
+        : isCaughtUp(report, required)
+    ),
   },
   {
     name: "hydrated-before-the-truncation",
     summary: "A newcomer counts once it has every record, though an older truncation can drop one.",
     scope: "replacement-truncated-late",
     caughtBy: "D1e",
-    rule: "membership.isHydrated",
-    replacement({ context, event }) {
-      const { truncationEpoch } = context.lastKnownRecovery;
-      const reports = Object.entries(context.reports).map(([segment, report]) => [
-        segment,
-        report.truncationEpoch < truncationEpoch
-          ? { ...report, truncationEpoch, annulled: [] }
-          : report,
-      ]);
-      return event.type === "complete" &&
-        areHydrated(event.to, { ...context, reports: Object.fromEntries(reports) });
-    },
+    rule: "membership.isCaughtUp",
+    replacement: caughtUpIf((report, required) =>
+      isCaughtUp(report, required) ||
+      report.lsns.length > 0 && hasRequiredRecords({ ...report, annulled: [] }, required)
+    ),
+  },
+  {
+    name: "no-truncation-for-collected-records",
+    summary: "A newcomer needs the latest truncation only while a required record is in a log.",
+    scope: "replacement-collected",
+    caughtBy: "D1e",
+    rule: "membership.isCaughtUp",
+    replacement: caughtUpIf((report, required) =>
+      required.requiredScl > 0n && required.requiredLsns.length === 0
+        ? report.scl >= required.requiredScl
+        : isCaughtUp(report, required)
+    ),
   },
   {
     name: "hydrated-without-a-baseline",
@@ -108,14 +160,10 @@ export const membershipMutants: readonly StorageMutant[] = [
       "A newcomer counts once it has what is left in the logs, whatever was collected before.",
     scope: "hydration",
     caughtBy: "M3",
-    rule: "membership.isHydrated",
-    replacement: ({ context: { past, requiredLsns, reports }, event }) =>
-      event.type === "complete" &&
-      newcomersIn(event.to, past).every((copy) =>
-        requiredLsns.every((lsn) =>
-          reports[copy] !== undefined && hasRecord(reports[copy], lsn, FIRST_EPOCH)
-        )
-      ),
+    rule: "membership.isCaughtUp",
+    replacement: caughtUpIf((report, required) =>
+      isCaughtUp(report, { ...required, requiredScl: 0n })
+    ),
   },
   {
     name: "hydrated-up-to-the-gc-point",
@@ -123,38 +171,29 @@ export const membershipMutants: readonly StorageMutant[] = [
       "A newcomer counts once it has what its peers have collected, and not the records above.",
     scope: "hydration-above",
     caughtBy: "M3",
-    rule: "membership.isHydrated",
-    replacement: ({ context: { past, requiredScl, reports }, event }) =>
-      event.type === "complete" &&
-      newcomersIn(event.to, past).every((copy) => {
-        const { scl = 0n } = reports[copy] ?? {};
-        return scl > 0n && scl >= requiredScl;
-      }),
+    rule: "membership.isCaughtUp",
+    replacement: caughtUpIf((report, required) =>
+      isCaughtUp(report, report.scl > 0n ? { ...required, requiredLsns: [] } : required)
+    ),
   },
   {
     name: "switch-before-truncation",
     summary: "A newcomer replaces a segment that knows what is annulled, and does not know it.",
     scope: "recovery-replacement",
     caughtBy: "R9",
-    rule: "membership.isFenced",
-    replacement: () => true,
+    rule: "membership.isCaughtUp",
+    replacement: caughtUpIf(hasRequiredRecords),
   },
   {
     name: "new-members-fenced-on-read-quorum",
     summary: "A change completes once a read quorum of the new members knows the last recovery.",
     scope: "replacement-of-six",
     caughtBy: "R9",
-    rule: "membership.isFenced",
-    replacement: ({ context: { lastKnownRecovery: last, reports }, event }) =>
-      event.type === "complete" && event.to.every((membership) => {
-        const members = Object.keys(membership);
-        const aware = members.filter((segment) => {
-          const { epoch = FIRST_EPOCH, truncationEpoch = FIRST_EPOCH } = reports[segment] ?? {};
-          return epoch >= last.epoch && truncationEpoch >= last.truncationEpoch;
-        });
-        // Half of the members, rounded up, are a read quorum: 3 of 6, 2 of 4, 2 of 3.
-        return 2 * aware.length >= members.length;
-      }),
+    rule: "membership.isMadeUp",
+    // Half of the members, rounded up, are a read quorum: 3 of 6, 2 of 4, 2 of 3.
+    replacement: alsoMadeUpIf((_, next, caughtUp) =>
+      2 * Object.keys(next).filter((one) => caughtUp[one]).length >= sizeOf(next)
+    ),
   },
   {
     name: "az-given-up-without-spreading",
@@ -162,8 +201,8 @@ export const membershipMutants: readonly StorageMutant[] = [
     summary: "Four segments go on alone before each record is on three of them.",
     scope: "az-given-up",
     caughtBy: "M3",
-    rule: "membership.isSpread",
-    replacement: () => true,
+    rule: "membership.isMadeUp",
+    replacement: alsoMadeUpIf((old, next) => sizeOf(next) < sizeOf(old)),
   },
   {
     name: "az-back-without-hydration",
@@ -171,8 +210,8 @@ export const membershipMutants: readonly StorageMutant[] = [
     summary: "Segments that were away count again before they have what was written meanwhile.",
     scope: "az-given-up",
     caughtBy: "M3",
-    rule: "membership.isReturned",
-    replacement: () => true,
+    rule: "membership.isMadeUp",
+    replacement: alsoMadeUpIf((old, next) => sizeOf(next) > sizeOf(old)),
   },
   {
     name: "thrown-away-before-repair",

@@ -8,7 +8,7 @@ import type { AnyStateMachine } from "xstate";
 import type { Bounds, WriterConfig } from "../../model/basics.ts";
 import type * as model from "../../model/mod.ts";
 import { writerConfig } from "../../model/mod.ts";
-import { placement } from "../../model/simulation/mod.ts";
+import { placementFor } from "../../model/simulation/mod.ts";
 
 /** A bug in one rule of one machine, and the invariant that catches the bug. */
 export interface Mutant {
@@ -77,7 +77,8 @@ type ReplacedRule<Name extends string, Rules, Bounds> = {
 
 /** The configuration of a writer or a recovery, also for membership changes beyond the bounds. */
 export function configOf(bounds: Bounds): WriterConfig {
-  return { placement, ...writerConfig(bounds) };
+  const config = writerConfig(bounds);
+  return { placement: placementFor(config.groups), ...config };
 }
 
 /** Applies a mutant: returns the machines with the mutant's rule replaced. */

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { assign, emit } from "xstate";
+import { assign } from "xstate";
 import {
   type Annulment,
   annulmentsAfter,
@@ -17,7 +17,6 @@ import {
   knownGroup,
   type Lsn,
   meets,
-  newMembersOf,
   NO_LSN,
   recoveredBefore,
   recoveredPgcls,
@@ -30,8 +29,7 @@ import {
   vclOf,
   vdlOf,
 } from "../../model/basics.ts";
-import { membershipConfig } from "../../model/mod.ts";
-import { configOf, type StorageMutant } from "./mutant.ts";
+import { configOf, type Replacement, type StorageMutant } from "./mutant.ts";
 import { servesOutdatedRecovery } from "./segment.ts";
 
 /** The answers of all segments, with some fields changed. */
@@ -74,6 +72,16 @@ function highestSclByGroup(answers: readonly RecoveryAnswer[]): Record<string, L
   }, {});
 }
 
+/** The paper's read rule during a change: a read quorum of the old or of the new members. */
+function readsAnyMembership(bounds: Bounds): Replacement<StorageMutant, "recovery.hasReadQuorum"> {
+  const config = configOf(bounds);
+  return ({ context }) =>
+    Object.keys(config.groups).every((pg) => {
+      const { read, members } = knownGroup(config, context.members, pg);
+      return meets(read, Object.keys(context.answers), members);
+    });
+}
+
 export const recoveryMutants: readonly StorageMutant[] = [
   {
     name: "epoch-taken-twice",
@@ -99,31 +107,24 @@ export const recoveryMutants: readonly StorageMutant[] = [
     summary: "A recovery counts a newcomer that lacks records which were durable before it came.",
     scope: "recovery-joint",
     caughtBy: "M3",
-    rule: "recovery.isHydrated",
-    replacement: () => true,
+    rule: "recovery.hasReadQuorum",
+    replacementFor: readsAnyMembership,
   },
   {
     name: "four-read-before-spreading",
     summary: "While an AZ is being given up, a recovery reads two of the four other segments.",
     scope: "az-given-up-recovery",
     caughtBy: "M3",
-    rule: "recovery.isHydrated",
-    replacement: () => true,
+    rule: "recovery.hasReadQuorum",
+    replacementFor: readsAnyMembership,
   },
   {
     name: "newcomer-read-before-truncation",
     summary: "A recovery counts a newcomer that does not know what an earlier one annulled.",
     scope: "recovery-joint-twice",
     caughtBy: "R5",
-    rule: "membership.sendMembers",
-    replacementFor: (bounds) =>
-      emit(({ context }) => ({
-        type: "learn",
-        pg: membershipConfig(bounds).pg,
-        membership: context.epoch,
-        configuration: context.configuration,
-        newMembers: { ...newMembersOf(context), truncationEpoch: FIRST_EPOCH },
-      })),
+    rule: "recovery.hasReadQuorum",
+    replacementFor: readsAnyMembership,
   },
   {
     name: "recovery-from-one-copy",

@@ -4,7 +4,7 @@
  * @module
  */
 import { assign, emit } from "xstate";
-import { pageOfRecord } from "../../model/basics.ts";
+import { pageLsn, pageOfRecord } from "../../model/basics.ts";
 import {
   applicableRecords,
   NEW_REPLICA,
@@ -74,7 +74,7 @@ export const replicaMutants: readonly StorageMutant[] = [
     replacement: assign(({ context }) => {
       const records = applicableRecords(context);
       const blank = Object.fromEntries(
-        records.map((one) => [pageOfRecord(one), context.vdl]),
+        records.map((one) => [pageOfRecord(one), []]),
       );
       return withRecordsInCache(
         { ...context, pages: { ...blank, ...context.pages } },
@@ -90,6 +90,49 @@ export const replicaMutants: readonly StorageMutant[] = [
     caughtBy: "E4",
     rule: "replica.applyRecovered",
     replacement: assign(({ context }) => withRecordsInCache(context, context.pending)),
+  },
+  {
+    name: "newest-version-in-any-view",
+    summary: "A replica answers with the newest version in its cache, whatever the read view.",
+    scope: "replica-narrow",
+    caughtBy: "P1a",
+    rule: "replica.answerRead",
+    replacement: emit(({ context: { pages }, event }) => {
+      const { page } = event as { readonly page: string };
+      return { type: "page", page, lsn: pageLsn(pages[page]!) } as const;
+    }),
+  },
+  {
+    name: "gap-in-the-stream",
+    summary: "A replica takes any later part of the stream, though an earlier part is missing.",
+    scope: "replica-gap",
+    caughtBy: "P1a",
+    rule: "replica.isNext",
+    replacement: ({ context, event }) => event.type === "stream" && event.prev >= context.received,
+  },
+  {
+    name: "vdl-ahead-of-the-stream",
+    summary: "A replica takes a VDL before it has received the records up to that VDL.",
+    scope: "replica-narrow",
+    caughtBy: "P1a",
+    rule: "replica.isReceived",
+    replacement: () => true,
+  },
+  {
+    name: "stream-of-the-old-writer",
+    summary: "A replica that follows a new writer still takes records from the old writer.",
+    scope: "failover-follow",
+    caughtBy: "P1a",
+    rule: "replica.isOfItsWriter",
+    replacement: () => true,
+  },
+  {
+    name: "cache-behind-the-new-writer",
+    summary: "A replica starts at the VDL of a new writer, and keeps its cache as it was.",
+    scope: "failover-follow",
+    caughtBy: "P1a",
+    rule: "replica.catchUpCache",
+    replacement: () => {},
   },
   {
     name: "read-point-of-the-newest-view",

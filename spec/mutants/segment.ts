@@ -277,6 +277,14 @@ export const segmentMutants: readonly StorageMutant[] = [
     rule: "segment.isOfThisMembership",
     replacement: () => true,
   },
+  {
+    name: "read-of-older-members",
+    summary: "A segment serves reads of a membership epoch that it has left.",
+    scope: "reads-replacement",
+    caughtBy: "M7",
+    rule: "segment.readerKnowsMembers",
+    replacement: () => true,
+  },
 
   // Blocks, and garbage collection of the applied log.
   {

@@ -64,7 +64,9 @@ export const acksArriveFairly: readonly Fairness[] = [weakEach(isAction("ack"))]
 
 /** Fairness: a started membership transition reaches every segment, and then the writer. */
 function membershipChangesArrive({ membership }: Bounds): Fairness[] {
-  return membership?.steps === "apart" ? [weakEach(isAction("enter", "learn"))] : [];
+  return membership?.steps === "apart"
+    ? [weakEach(isAction("enter", "learn")), weak("membership.adopts")]
+    : [];
 }
 
 /** Fairness: every writer that can allocate LSNs eventually does so. */
@@ -312,6 +314,32 @@ export const writesGoOnWhileMembersChange: LivenessRequirement = {
   ) => [...recordsArrive(bounds), ...acksArriveFairly, ...membershipChangesArrive(bounds)],
 };
 
+/** AZ+1 in the order of the paper's argument: the AZ fails while a disk is being replaced. */
+const writesResumeAfterRepair: LivenessRequirement = {
+  id: "writes-resume-after-repair",
+  code: "M8",
+  statement: "While a read quorum of a group is intact, the group regains a write quorum and " +
+    "acknowledges its commits, in whichever order disks are destroyed and replaced.",
+  source: "S17 §2.1, §2.2",
+  scopes: ["az-plus-one-idle", "az-plus-one-during-change"],
+  catches: ["change-needs-a-write-quorum"],
+  goals: (bounds) =>
+    bounds.destroyed === undefined ? [] : [...writesGoOnWhileMembersChange.goals(bounds), {
+      of: "a write quorum",
+      from: ({ availability }) => availability.areWriteQuorumsUp() === false,
+      goal: ({ availability }) => availability.areWriteQuorumsUp() === true,
+    }],
+  assumes: () =>
+    "records and acknowledgements arrive, and the control plane replaces lost segments " +
+    "(weak fairness)",
+  fairness: (bounds) => [
+    ...bounds.workload.length > 0
+      ? [...recordsArrive(bounds), ...gossipArrives(bounds), ...acksArriveFairly]
+      : [],
+    weakEach(isAction("propose")),
+  ],
+};
+
 /** Every page read must be answered, because the reader blocks until the page arrives. */
 const pageIsReadEventually: LivenessRequirement = {
   id: "page-is-read-at-last",
@@ -398,6 +426,7 @@ function hasRollbackToDo({ changes, availability }: Facts): boolean {
 
 export const livenessRequirements: readonly LivenessRequirement[] = [
   writesGoOnWhileMembersChange,
+  writesResumeAfterRepair,
   copyIsCompleteEventually,
   holeIsClosedByGossip,
   durableCommitIsAcknowledgedEventually,

@@ -31,14 +31,14 @@ function requirementOf(code: string): LivenessRequirement {
   return livenessRequirements.find((requirement) => requirement.code === code)!;
 }
 
-describe("the model's liveness requirements hold with fairness assumptions, and fail without them", () => {
+describe("the storage model always makes progress under fair scheduling, and can stall without it", () => {
   for (const scope of quickLivenessScopes) {
-    it(`the liveness requirements hold in the scope ${scope}, under their fairness assumptions`, () =>
+    it(`the bounded model ${scope} always makes progress if scheduling is fair`, () =>
       assertHappensEventually(scope));
   }
 
   for (const requirement of livenessRequirements) {
-    it(`the liveness requirement ${requirement.id} fails without fairness assumptions`, () => {
+    it(`the progress guarantee ${requirement.id} fails if scheduling may be unfair`, () => {
       const { verdict, lasso } = firstOn(
         { ...requirement, fairness: () => [] },
         smallestOf(requirement.scopes),
@@ -47,7 +47,7 @@ describe("the model's liveness requirements hold with fairness assumptions, and 
     });
   }
 
-  it("a liveness check gives a separate verdict for each goal, such as each commit", () => {
+  it("a liveness check gives a separate verdict for each thing that must finish, such as each commit", () => {
     assertEquals(verdictsOn(requirementOf("C4"), "tiny").map(({ property }) => property), [
       "the acknowledgement of T1",
       "the acknowledgement of T2",
@@ -56,7 +56,7 @@ describe("the model's liveness requirements hold with fairness assumptions, and 
   });
 });
 
-describe("commits complete despite segment crashes only if segments persist what they receive", () => {
+describe("commits complete despite storage node crashes only if the nodes persist what they receive", () => {
   const bounds: Bounds = {
     ...storageScopes["pipeline"]!.bounds,
     workload: [[{ pg: "p1", commits: "T1" }]],
@@ -68,13 +68,13 @@ describe("commits complete despite segment crashes only if segments persist what
       [...new Set(liveness.verdicts.map(({ verdict }) => verdict))].join()
     );
 
-  it("the liveness requirements hold if segments can crash between receiving and storing a record", () => {
+  it("the model still makes progress if storage nodes can crash between receiving and storing a record", () => {
     const asked = livenessRequirements.filter(({ scopes }) => scopes.includes("tiny"));
     assertEquals(asked.map(({ code }) => code), ["L2", "L12", "C4", "C5"]);
     assertEquals(verdicts(asked), ["holds", "holds", "holds", "holds"]);
   });
 
-  it("a client can wait forever if segments need not persist the records that they receive", () => {
+  it("a client can wait forever if storage segments need not persist the records that they receive", () => {
     const fairness =
       () => [strongEach("*.receives.*"), weakEach("*.restarts"), ...acksArriveFairly];
     const lazy = livenessRequirements.map((requirement): LivenessRequirement => ({
@@ -85,7 +85,7 @@ describe("commits complete despite segment crashes only if segments persist what
   });
 });
 
-describe("progress is not guaranteed if segments crash repeatedly or never restart", () => {
+describe("progress is not guaranteed if storage nodes crash repeatedly or never restart", () => {
   const weakly = (requirement: LivenessRequirement): LivenessRequirement => ({
     ...requirement,
     fairness: (bounds) =>
@@ -98,7 +98,7 @@ describe("progress is not guaranteed if segments crash repeatedly or never resta
   const isReturn = (action: unknown) =>
     typeof action === "function" && action({ label: { action: "restart" } });
 
-  it("weak fairness does not guarantee gossip or commits if segments crash repeatedly", () => {
+  it("under weak fairness, commits and peer catch-up can stall forever if storage nodes keep crashing", () => {
     const cycles = ["L12", "C4", "C5"].map((code) =>
       firstOn(weakly(requirementOf(code)), "outage").lasso?.cycle
     );
@@ -109,7 +109,7 @@ describe("progress is not guaranteed if segments crash repeatedly or never resta
     ]);
   });
 
-  it("gossip is not guaranteed to fill a gap in the log if a crashed segment never restarts", () => {
+  it("peer-to-peer catch-up may never fill a gap in the log if a crashed storage node never restarts", () => {
     const { lasso } = firstOn(withoutReturn(requirementOf("L12")), "outage");
     assertEquals([lasso?.stem.at(-1), lasso?.cycle], ["a1.crashes", []]);
   });
@@ -122,7 +122,7 @@ describe("the liveness requirements catch planted bugs that prevent progress", (
     }
   });
 
-  it("a segment that gossips with only one peer can miss a record forever", () => {
+  it("a storage node that catches up from only one peer can miss a log record forever", () => {
     const { property, lasso } = firstOn(requirementOf("L12"), "tiny", "gossip-with-one-peer");
     assertEquals([property, lasso!.cycle], ["record 1 on a1", []]);
     assert(lasso!.stem.includes("b1.stores.1") && !lasso!.stem.includes("a1.stores.1"));

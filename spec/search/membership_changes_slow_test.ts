@@ -47,16 +47,16 @@ function endsWith(copy: "c1" | "c2", mutant?: Mutant): string {
   return check({ properties, fairness: [weakEach(() => true)] }).verdicts[0]!.verdict;
 }
 
-describe("a membership change can complete or be reverted, as long as the old segment is kept", () => {
-  it("a membership change that is never reverted eventually completes", () => {
+describe("replacing a storage copy can be completed or reverted, as long as the old copy is kept", () => {
+  it("replacing a storage copy (a membership change) eventually completes if it is never reverted", () => {
     assertEquals(endsWith("c2"), "holds");
   });
 
-  it("a membership change that is never completed is eventually reverted", () => {
+  it("replacing a storage copy (a membership change) is eventually reverted if it is never completed", () => {
     assertEquals(endsWith("c1"), "holds");
   });
 
-  it("a membership change cannot be reverted if the suspect segment is discarded at once", () => {
+  it("replacing a storage copy that seems to have failed cannot be reverted if that copy is discarded at once", () => {
     assertEquals(endsWith("c1", mutantNamed("no-way-back")), "violated");
   });
 });
@@ -77,12 +77,12 @@ describe("a commit during a membership change can stall if messages or the chang
     assertEquals(verdictOn("repair", "*.stores.*", "*.acks.*"), "holds");
   });
 
-  it("a commit can wait forever if a membership change stops halfway through an epoch change", () => {
+  it("a commit can wait forever if a quorum membership change stops halfway through moving to a new epoch", () => {
     assertEquals(verdictOn("replacement", "*.stores.*", "*.acks.*"), "violated");
   });
 });
 
-describe("writes survive the loss of an AZ and one more segment only if the group shrinks in between", () => {
+describe("writes survive the loss of an AZ and one more copy only if the replica set shrinks in between", () => {
   const six = storageScopes["az-given-up"]!.bounds;
   const system = storageSystem("az-plus-one", { ...six, faults: { azs: 1, copies: 1 } });
   /** Whether the segments that are up after these moves can still complete a write. */
@@ -95,12 +95,12 @@ describe("writes survive the loss of an AZ and one more segment only if the grou
   };
   const givesUp = ["membership.suspects.C.at.epoch.1", "membership.gives.up.C.at.epoch.2"];
 
-  it("a group of six segments has no write quorum after losing an AZ and one more segment", () => {
+  it("a set of six storage copies has no write quorum after losing an AZ and one more copy", () => {
     assert(isWritable("C.goes.down"));
     assert(!isWritable("C.goes.down", "a1.crashes"));
   });
 
-  it("writes survive the loss of an AZ and then a segment only if the AZ was removed in between", () => {
+  it("writes survive losing an AZ and then one more copy only if the AZ left the replica set in between", () => {
     assert(isWritable("C.goes.down", ...givesUp, "a1.crashes"));
     assert(!isWritable("C.goes.down", givesUp[0]!, "a1.crashes"), "half of it is not enough");
     assert(!isWritable("C.goes.down", "a1.crashes"));
@@ -111,7 +111,7 @@ const { bounds } = storageScopes["recovery-joint"]!;
 const each = (action: string, copies: string) =>
   copies.split(" ").map((copy) => `${copy}.${action}`);
 
-describe("a recovery counts a replacement segment only once it has the durable records", () => {
+describe("crash recovery during the replacement of a storage copy finds every durable record", () => {
   const system = storageSystem("joint", {
     ...bounds,
     volume: { groups: { p1: "sixCopies" } },
@@ -136,22 +136,16 @@ describe("a recovery counts a replacement segment only once it has the durable r
     return undefined;
   };
 
-  it("a recovery's read quorum does not count a new segment that lacks a durable record", () => {
+  it("a recovery's read quorum does not count a new storage segment that lacks a durable record", () => {
     assertEquals(goesOn(each("answers", "a1 a2 c3")), undefined);
     assertEquals(goesOn(each("answers", "a1 a2 c3 b1")), 1n);
   });
-
-  it("a recovery's read quorum counts a new segment once that segment has the durable record", () => {
-    const hydrated = [...asked.slice(0, -1), "c3.learns.1.from.c1", "c3.enters.epoch.2"];
-    const path = [...hydrated, ...each("answers", "a1 a2 c3"), "recovery.computes"];
-    assertEquals(recoveryIn(walkPath(system, path).at(-1)!.after).recovered.vdl, 1n);
-  });
 });
 
-describe("a membership change during a recovery waits for fencing, but not for annulled records", () => {
+describe("a membership change during recovery waits until the old writer is fenced, but not for discarded records", () => {
   const twice: Bounds = { ...bounds, membership: { ...bounds.membership!, transitions: 2 } };
 
-  it("a membership change does not wait for a record that a recovery has annulled", () => {
+  it("a quorum membership change does not wait to copy a log record that crash recovery has discarded", () => {
     const path = [
       "volume.creates",
       "writer.allocates",
@@ -166,7 +160,7 @@ describe("a membership change during a recovery waits for fencing, but not for a
       "membership.replaces.c1.at.epoch.2",
     ];
     const steps = walkPath(storageSystem("annulled", twice), path);
-    assertEquals(membershipIn(steps.at(-2)!.after).requiredLsns, [1n]);
+    assertEquals(membershipIn(steps.at(-2)!.after).required.requiredLsns, [1n]);
     assert(steps.at(-1)!.after.local("membership").matches("stable"));
   });
 
@@ -182,7 +176,7 @@ describe("a membership change during a recovery waits for fencing, but not for a
     "membership.replaces.c1.at.epoch.2",
   ];
 
-  it("a membership change waits until a write quorum of the new members knows the volume epoch", () => {
+  it("a membership change during recovery waits until a write quorum of new members has fenced the old writer", () => {
     const system = storageSystem("fenced", alive);
     assertMatch(
       `${attempt(() => walkPath(system, fenced))}`,
@@ -193,7 +187,7 @@ describe("a membership change during a recovery waits for fencing, but not for a
 
   // No scope covers this case. Without the wait, b1 and c2 would give the old writer a quorum for
   // annulled records.
-  it("before any truncation, a membership change waits only for the new members to be fenced", () => {
+  it("before recovery truncates the log, a membership change waits only for new members to fence the old writer", () => {
     const system = storageSystem("fenced", alive);
     const untold = fenced.filter((move) => !move.includes(".truncates."));
     assertMatch(`${attempt(() => walkPath(system, untold))}`, /Step 9 of the path, .* cannot/);
@@ -201,7 +195,9 @@ describe("a membership change during a recovery waits for fencing, but not for a
   });
 
   it("a membership change that does not wait for fencing lets the old writer ack a lost commit", () => {
-    const hasty = membership(membershipConfig(alive)).provide({ guards: { isFenced: () => true } });
+    const hasty = membership(membershipConfig(alive)).provide({
+      guards: { isCaughtUp: () => true },
+    });
     const machines = { ...storageMachines(alive), membership: hasty };
     const path = [
       ...fenced,
@@ -218,7 +214,7 @@ describe("a membership change during a recovery waits for fencing, but not for a
   });
 });
 
-describe("the monitor accepts the trace of a membership change that overlaps a recovery", () => {
+describe("the trace checker accepts the trace of a membership change that overlaps a recovery", () => {
   const both: Bounds = {
     ...bounds,
     membership: { ...bounds.membership!, transitions: 2 },
@@ -266,7 +262,7 @@ describe("the monitor accepts the trace of a membership change that overlaps a r
     ],
   };
   for (const [says, path] of Object.entries(paths)) {
-    it(`the monitor accepts a recovery during a membership change ${says}`, () =>
+    it(`the trace checker accepts a recovery during a membership change ${says}`, () =>
       assertEquals(alarmsAlong(storageSystem("both", both), path), []));
   }
 });

@@ -26,14 +26,14 @@ import { refutedClaims, witnesses } from "../witnesses/catalogue.ts";
 
 describe("an exhaustive search of the model's smallest configurations finds no violation", () => {
   for (const scope of quickScopes) {
-    it(`the model checker finds no violation in any state of the scope ${scope}`, () => {
+    it(`the model checker finds no violation in any state of the bounded model ${scope}`, () => {
       assertScopeHolds(scope);
     });
   }
 });
 
-describe("the recorded state counts match the model's current configurations", () => {
-  it("the recorded state counts list every default scope, with its current bounds", () => {
+describe("the saved state counts of the bounded models match the models' current configurations", () => {
+  it("the file of saved state counts lists every default bounded model, with its current size limits", () => {
     const recorded = recordedRuns.map(({ scope }) => scope);
     const due = Object.keys(scopes)
       .filter((scope) => recorded.includes(scope) || !largeScopes.includes(scope));
@@ -56,12 +56,12 @@ describe("the recorded state counts match the model's current configurations", (
   });
 });
 
-Deno.test("every situation that a search must reach is assigned to model configurations that exist", () => {
+Deno.test("every scenario that the model checker is required to reach refers to model configurations that exist", () => {
   const promised = new Set(witnesses.flatMap((witness) => witness.scopes));
   assertEquals([...promised].filter((scope) => !(scope in scopes)), []);
 });
 
-it("with five segments, a record that one recovery annulled on a segment can survive the next", () => {
+it("with five storage copies, a log record that one recovery discarded on one copy can survive the next", () => {
   const first = ["b1", "c1", "d1"];
   const second = ["b1", "c1", "e1"];
   const path = [
@@ -84,9 +84,9 @@ it("with five segments, a record that one recovery annulled on a segment can sur
   assertEquals(seen.at(-1), "annulled-on-a-copy-and-alive-after-all");
 });
 
-describe("each plausible but false claim about the protocol has a shortest counterexample on record", () => {
+describe("each plausible but false claim about the storage protocol has a shortest counterexample on record", () => {
   for (const { id, scope, path, holds } of refutedClaims) {
-    it(`the false claim ${id} first fails at the last step of its counterexample`, () => {
+    it(`the false protocol claim ${id} first fails at the last step of its saved counterexample`, () => {
       const system = systemOfScope(scope);
       const factsIn = stateFactsOf(system);
       const verdicts = walkPath(system, path).map(({ after }) => holds(factsIn(after)) === true);
@@ -95,19 +95,19 @@ describe("each plausible but false claim about the protocol has a shortest count
   }
 
   for (const claim of quicklyRefuted) {
-    it(`the recorded counterexample to the false claim ${claim.id} is a shortest one`, () =>
+    it(`no counterexample to the false protocol claim ${claim.id} is shorter than the saved one`, () =>
       assertRefutedByNoShorterPath(claim));
   }
 });
 
-describe("invariants give the same results on the model's states as on the traces that it emits", () => {
+describe("checking invariants on the model's states agrees with checking them on the model's event log", () => {
   for (const scope of quickScopes) {
-    it(`invariants give the same results on states and on traces in random walks of the scope ${scope}`, () => {
+    it(`checking invariants on states agrees with checking the event log, in random runs of the model ${scope}`, () => {
       assertEquals(agreedAlarmsOnWalks(systemOfScope(scope), 3), []);
     });
   }
 
-  it("comparing invariant results on states and on traces fails if the trace omits an event kind", () => {
+  it("cross-checking the model's states against its event log fails if the log omits one type of event", () => {
     const system = systemOfScope("tiny");
     const path = "volume.creates writer.allocates a1.stores.1 b1.stores.1 a1.acks.1 b1.acks.1";
     const steps = walkPath(system, path.split(" "));
@@ -122,14 +122,14 @@ describe("invariants give the same results on the model's states as on the trace
 
 const all = [...mutants, ...livenessMutants];
 
-describe("planted bugs are caught by the expected invariants, and exercise nearly all of them", () => {
+describe("each planted bug is caught by the expected invariant, and nearly every invariant catches a bug", () => {
   for (const mutant of quickMutants) {
-    it(`the model checker and the monitor find that the bug ${mutant.name} violates ${catcherOf(mutant)}`, () => {
+    it(`model checker and trace checker both find that the planted bug ${mutant.name} violates ${catcherOf(mutant)}`, () => {
       assertMutantIsCaught(mutant);
     });
   }
 
-  it("every invariant catches a planted bug, except those listed that only traces can violate", () => {
+  it("every invariant catches a bug planted in the model, except a list that only recorded traces can violate", () => {
     const by = new Set(mutants.map(({ caughtBy }) => caughtBy));
     assertEquals(
       allInvariants.map(({ code }) => code).filter((code) => !by.has(code)).join(" "),
@@ -146,7 +146,7 @@ describe("planted bugs are caught by the expected invariants, and exercise nearl
     assertEquals(missing, [26, 87, 88, 90, 91, 92]);
   });
 
-  it("every planted bug has a unique name and a recorded counterexample length", () => {
+  it("every bug planted in the model has a unique name, and the length of its counterexample is on record", () => {
     const names = all.map(({ name }) => name);
     assertEquals(new Set(names).size, names.length);
     const hint = "they are recorded by deno task mutants --ledger spec/mutants/caught.json";
@@ -154,7 +154,7 @@ describe("planted bugs are caught by the expected invariants, and exercise nearl
   });
 });
 
-it("the writer, the segments and a recovery exchange data only through messages", () => {
+it("in the model, the writer, the storage nodes and crash recovery exchange data only through messages", () => {
   const { madeUpByAMove, carriedByAMove } = messageFlawsIn([systemOfScope("recovery-mid-mtr")]);
   assertEquals([madeUpByAMove, carriedByAMove], [[], []]);
 });
@@ -163,7 +163,7 @@ neighbourMachineLaws([neighbourScopes["keys"]!]);
 
 describe("the trace events of non-Aurora models are unchanged by printing and parsing", () => {
   for (const [name, scope] of Object.entries(neighbourScopes)) {
-    it(`the trace events of the scope ${name} are unchanged by printing and parsing`, () => {
+    it(`the trace events of the bounded model ${name} are unchanged by printing and parsing`, () => {
       const system = scope.system();
       const walk = randomWalk(system, Array.from({ length: 40 }, (_, nth) => nth ** 3 % 101));
       const events = [...system.header!, ...walk.flatMap((step) => system.eventsOf(step))];
@@ -172,7 +172,7 @@ describe("the trace events of non-Aurora models are unchanged by printing and pa
   }
 });
 
-Deno.test("the model checker reaches the same verdict with and without symmetry reduction", () => {
+Deno.test("the model checker reaches the same verdict whether or not it skips symmetric states", () => {
   const reduced = verify("tiny");
   const whole = verify("tiny", { symmetry: false });
   assertEquals(whole.exploration.states, reduced.exploration.statesWithoutSymmetry);

@@ -6,7 +6,6 @@
 import {
   FIRST_EPOCH,
   isMetBy,
-  meets,
   type Member,
   type QuorumRule,
   type SegmentId,
@@ -136,28 +135,6 @@ export const membershipWitnesses: readonly WitnessDefinition[] = [
     scopes: ["recovery-joint", "recovery-replacement"],
     on: "recovery",
     seen: (facts) => groupOf(facts).isJoint,
-  },
-  {
-    id: "hydrated-newcomer-read",
-    summary: "A hydrated new member counts in the read quorum of a recovery.",
-    scopes: ["recovery-joint"],
-    on: "recovery",
-    seen: (facts, { from, responders = [] }) =>
-      from > 0n && groupOf(facts).isJoint &&
-      groupOf(facts).memberships.some((members) =>
-        members.some(({ segment }) => !firstMembers(facts).includes(segment)) &&
-        members.filter(({ segment }) => responders.includes(segment)).length === 2
-      ),
-  },
-  {
-    id: "newcomer-completes-a-read-quorum",
-    summary: "While members change, a recovery hears a read quorum of the new membership only.",
-    scopes: ["recovery-replacement", "recovery-joint-twice"],
-    on: "recovery",
-    seen: (facts, { responders = [] }) => {
-      const { isJoint, readRules, members } = groupOf(facts);
-      return isJoint && !meets(readRules[0]!, responders, members);
-    },
   },
   {
     id: "recovery-asks-again",
@@ -398,7 +375,7 @@ export const refutedAboutMembership: readonly RefutedClaim[] = [
       "While two memberships are in effect, a read quorum of either finds every record that is durable.",
     claimedBy: "S18 §4.1, where a read needs three of the old members or three of the new ones",
     instead:
-      "What was durable before may miss a newcomer: it counts only once it is hydrated (derived).",
+      "What was durable before may miss a newcomer: a recovery reads the old members (derived).",
     scope: "replacement",
     path: [
       "volume.creates",
@@ -408,6 +385,7 @@ export const refutedAboutMembership: readonly RefutedClaim[] = [
       "membership.suspects.c1.at.epoch.1",
       "b1.enters.membership.2",
       "a1.enters.membership.2",
+      "membership.adopts",
     ],
     holds: (facts) =>
       all(groupOf(facts).readRules, (rule) => findsAllDurable(facts, (members) => members, rule)),
