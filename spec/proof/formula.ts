@@ -8,11 +8,12 @@ import { memoizeByName } from "../../checker/mod.ts";
 
 /** The sorts, each with the letters that name its variables. */
 export const SORTS = {
-  Segment: "n",
+  Segment: "nm",
   Epoch: "eftub",
   Lsn: "xyv",
-  WriteQuorum: "w",
-  ReadQuorum: "r",
+  Group: "g",
+  Membership: "cdk",
+  Quorum: "wrz",
 } as const;
 
 /** The name of a sort. */

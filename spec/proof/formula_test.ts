@@ -27,7 +27,7 @@ function worldOf(before: readonly string[], after: readonly string[]): World {
   const isTrue = (relation: string, values: readonly Value[], isAfter: boolean) =>
     (isAfter ? after : before).includes(relation + values.join(""));
   return {
-    domains: { Lsn: LSNS, Epoch: [], Segment: [], WriteQuorum: [], ReadQuorum: [] },
+    domains: { Lsn: LSNS, Epoch: [], Segment: [], Group: [], Membership: [], Quorum: [] },
     isTrue,
     added: (relation) =>
       LSNS.flatMap((x) => LSNS.map((y) => [x, y]))
@@ -68,7 +68,7 @@ const texts = fc.letrec<{ text: string }>((tie) => ({
 })).text;
 
 describe("the evaluator of proof formulas computes their truth, and gives counterexamples", () => {
-  it("the formula evaluator agrees with a naive reference evaluator on random formulas", () => {
+  it("the evaluator of logic formulas agrees with a naive reference evaluator on random formulas", () => {
     const facts = fc.subarray(
       [..."pq"].flatMap((r) => LSNS.flatMap((x) => LSNS.map((y) => r + x + y))),
     );
@@ -82,7 +82,7 @@ describe("the evaluator of proof formulas computes their truth, and gives counte
     );
   });
 
-  it("the formula evaluator reports a counterexample, and whether the premises were met", () => {
+  it("the evaluator of logic formulas gives a counterexample, and says whether the premises were ever met", () => {
     const evaluate = evaluatorOf("new p(x, y) -> q(y, x)");
     assertEquals(evaluate(worldOf(["p12"], ["p12"])), { isTriggered: false });
     assertEquals(evaluate(worldOf(["q21"], ["p12"])), { isTriggered: true });

@@ -4,25 +4,12 @@
  * The idea is that of Lamport's proof of Paxos. A record is *viable* in an epoch while it is
  * durable there or can still become so. Viability is never regained. A recovery finds a gap only at
  * a record that is no longer viable, so no truncation annuls a viable record, and no segment drops
- * one.
+ * one. `invariant_of_members.ts` has the part that carries this across changes of members.
  *
  * @module
  */
-import type { Statement } from "./rules.ts";
-
-/** A statement that the solver proves. */
-export interface Proposition extends Omit<Statement, "source"> {
-  /**
-   * An invariant holds initially and is preserved by every step. A lemma or a theorem follows from
-   * the statements in `uses`, without induction.
-   */
-  readonly kind: "invariant" | "lemma" | "theorem";
-  /**
-   * The rules, assumptions, opaque definitions, invariants and earlier lemmas that the proof uses.
-   * A name with a prime stands for the statement after the step, which must be proved already.
-   */
-  readonly uses: readonly string[];
-}
+import { CATCHING_UP, SUCCESSION } from "./invariant_of_members.ts";
+import type { Proposition } from "./rules.ts";
 
 /** Basic invariants that follow directly from the rules, and a lemma about backtracks. */
 const BOOKKEEPING: readonly Proposition[] = [
@@ -31,23 +18,24 @@ const BOOKKEEPING: readonly Proposition[] = [
     name: "speakers-are-fenced",
     says: "A segment that has spoken in an epoch rejects all earlier epochs.",
     formula: `
-      voted(n, e, x) -> fenced(n, e);
-      answered(n, f, t) -> fenced(n, f);
-      lacked(n, f, t, x) -> fenced(n, f)`,
+      voted(n, c, e, x) -> fenced(n, e);
+      confirmedFence(n, c, f) -> fenced(n, f);
+      answered(n, c, f, t) -> fenced(n, f);
+      lacked(n, c, f, t, x) -> fenced(n, f)`,
     uses: ["epochs-only-rise", "vote-in-own-epoch", "fence-before-answering"],
   },
   {
     kind: "invariant",
     name: "truncations-are-known",
     says: "A segment that has applied a truncation knows that one, or a later one.",
-    formula: "truncated(n, e) -> decided(e) and (knowsAtMost(n, t) -> e <= t)",
+    formula: "truncated(n, c, e) -> decided(e) and (knowsAtMost(n, t) -> e <= t)",
     uses: ["epochs-only-rise", "remember-truncation"],
   },
   {
     kind: "invariant",
     name: "truncations-are-reported",
     says: "Such a segment tells every later recovery of that truncation, or of a later one.",
-    formula: "truncated(n, e) and answered(n, f, t) and e < f -> e <= t",
+    formula: "truncated(n, c, e) and answered(n, d, f, t) and e < f -> e <= t",
     uses: [
       ...["truncations-are-known", "speakers-are-fenced", "epochs-only-rise"],
       ...["remember-truncation", "answer-in-full", "fence-before-answering"],
@@ -57,8 +45,10 @@ const BOOKKEEPING: readonly Proposition[] = [
     kind: "invariant",
     name: "opened-after-truncation",
     says: "The truncation of an opened epoch is on a write quorum.",
-    formula: `opened(e) ->
-      decided(e) and exists w: forall n: inWriteQuorum(n, w) -> truncated(n, e)`,
+    formula: `
+      opened(e) -> decided(e) and exists c: openedUnder(g, c, e);
+      openedUnder(g, c, e) -> proposed(g, c) and
+        exists w: writes(g, c, w) and forall n: in(n, w) -> truncated(n, c, e)`,
     uses: ["truncate-before-opening"],
   },
   {
@@ -114,28 +104,31 @@ const VIABILITY: readonly Proposition[] = [
     name: "closed-stays-closed",
     says: "An epoch that can no longer open never can again.",
     formula: "canOpen'(e) -> canOpen(e)",
-    uses: ["canOpen", "epochs-only-rise", "remember-truncation"],
+    uses: ["canOpen", "truncations-run-out"],
   },
   {
     kind: "lemma",
     name: "viability-is-not-regained",
     says: "A record that is no longer viable never is again.",
     formula: "viable'(e, x) -> viable(e, x)",
-    uses: ["viable", "closed-stays-closed", "epochs-only-rise", "vote-in-own-epoch"],
+    uses: ["viable", "closed-stays-closed", "votes-run-out"],
   },
   {
     kind: "lemma",
     name: "opened-can-open",
     says: "An opened epoch is one that can open.",
     formula: "opened(e) -> canOpen(e) and decided(e)",
-    uses: ["canOpen", "opened-after-truncation"],
+    uses: ["canOpen", "opened-after-truncation", "opened-can-truncate"],
   },
   {
     kind: "lemma",
     name: "durable-is-viable",
     says: "A durable record is viable.",
     formula: "durable(e, x) -> viable(e, x) and decided(e)",
-    uses: ["viable", "opened-can-open", "durable-has-quorums", "durable-is-a-prefix"],
+    uses: [
+      ...["viable", "opened-can-open", "durable-has-quorums", "durable-is-a-prefix"],
+      "voted-can-vote",
+    ],
   },
   {
     kind: "lemma",
@@ -152,14 +145,23 @@ const VIABILITY: readonly Proposition[] = [
 const RECOVERY: readonly Proposition[] = [
   {
     kind: "lemma",
+    name: "read-quorum-meets-truncation",
+    says: "If an epoch can open, each read quorum of a later recovery has a segment that says so.",
+    formula: `canTruncate(g, c, e) and e < f and fencedUnder(g, d, f) and reads(g, d, r) ->
+      exists n: in(n, r) and forall t: answered(n, d, f, t) -> decided(e) and e <= t`,
+    uses: [
+      ...["canTruncate", "described", "quorums-meet-across-changes", "fenced-by-a-quorum"],
+      ...["truncations-are-reported", "truncations-are-known", "speakers-are-fenced"],
+      "heirs-know-truncations",
+    ],
+  },
+  {
+    kind: "lemma",
     name: "recovery-sees-truncation",
     says: "If an epoch can open, a later recovery builds on its truncation, or on a later one.",
     formula: `canOpen(e) and e < f and new decided(f) ->
       decided(e) and exists t: new buildsOn(f, t) and decided(t) and e <= t and t < f`,
-    uses: [
-      ...["canOpen", "quorums-meet", "ask-a-read-quorum"],
-      ...["truncations-are-reported", "truncations-are-known", "speakers-are-fenced"],
-    ],
+    uses: ["canOpen", "ask-a-read-quorum", "read-quorum-meets-truncation"],
   },
   {
     kind: "invariant",
@@ -172,23 +174,36 @@ const RECOVERY: readonly Proposition[] = [
   {
     kind: "invariant",
     name: "voters-hold-viable-records",
-    says: "A segment keeps a viable record that it has voted for, unless a backtrack undoes it.",
-    formula: `viable(e, x) and voted(n, e, x) and not holds(n, x) and not lost(n) ->
+    says: "A segment keeps a viable record that it has vouched for, unless a backtrack undoes it.",
+    formula: `viable(e, x) and e <= f and vouched(n, f, x) and not holds(n, x) and not lost(n) ->
       not stands(e, x) and (knowsAtMost(n, t) -> undone(e, t, x))`,
     uses: [
       ...["viable-records-are-spared", "viability-is-not-regained", "viable-is-a-prefix"],
-      ...["speakers-are-fenced", "backtracks-compose", "stands"],
-      ...["only-truncation-drops", "vote-after-storing", "epochs-only-rise"],
+      ...["vouchers-are-fenced", "new-vouchers-hold", "backtracks-compose", "stands"],
+      ...["only-truncation-drops", "epochs-only-rise"],
     ],
   },
   {
     kind: "invariant",
     name: "voters-report-viable-records",
     says: "Such a segment reports the record to every later recovery.",
-    formula: "viable(e, x) and voted(n, e, x) and lacked(n, f, t, x) and e < f -> undone(e, t, x)",
+    formula: `viable(e, x) and voted(n, c, e, x) and lacked(n, d, f, t, x) and e < f ->
+      undone(e, t, x)`,
     uses: [
       ...["voters-hold-viable-records", "viability-is-not-regained", "speakers-are-fenced"],
       ...["answer-in-full", "fence-before-answering", "vote-in-own-epoch", "epochs-only-rise"],
+      "vouched",
+    ],
+  },
+  {
+    kind: "lemma",
+    name: "read-quorum-has-a-holder",
+    says: "Each read quorum of a later recovery has a segment that reports a viable record.",
+    formula: `viable(e, x) and canVote(g, c, e, x) and e < f and fencedUnder(g, d, f) and
+      reads(g, d, r) -> exists n: in(n, r) and forall t: lacked(n, d, f, t, x) -> undone(e, t, x)`,
+    uses: [
+      ...["canVote", "denied", "quorums-meet-across-changes", "fenced-by-a-quorum"],
+      ...["voters-report-viable-records", "speakers-are-fenced", "heirs-report-viable-records"],
     ],
   },
   {
@@ -197,7 +212,7 @@ const RECOVERY: readonly Proposition[] = [
     says: "No later recovery finds a gap at a viable record that has votes of its own.",
     formula:
       "viable(e, x) and not inherits(e, x) and e < f and missing(f, t, x) -> undone(e, t, x)",
-    uses: ["viable", "quorums-meet", "voters-report-viable-records", "speakers-are-fenced"],
+    uses: ["viable", "missing", "read-quorum-has-a-holder", "votes-follow-truncation"],
   },
   {
     kind: "lemma",
@@ -217,7 +232,7 @@ const RECOVERY: readonly Proposition[] = [
       not missing(f, t, y)`,
     uses: [
       ...["viable-is-not-missing", "viable-is-a-prefix", "ranges-are-kept"],
-      ...["undone-is-annulled", "canWrite"],
+      ...["undone-is-annulled", "canWrite", "missing"],
     ],
   },
   {
@@ -302,25 +317,43 @@ const HOLDERS: readonly Proposition[] = [
     kind: "invariant",
     name: "votes-are-for-written-records",
     says: "Every vote is for a record that was written.",
-    formula: "voted(n, e, x) -> exists f: wrote(f, x)",
+    formula: "voted(n, c, e, x) -> exists f: wrote(f, x)",
     uses: ["vote-for-written-records"],
+  },
+  {
+    kind: "lemma",
+    name: "durable-has-an-origin",
+    says: "A durable record that no backtrack undoes became durable by votes in some epoch.",
+    formula: `durable(f, x) and stands(f, x) ->
+      exists e: durable(e, x) and stands(e, x) and not inherits(e, x)`,
+    uses: [
+      ...["durable-has-quorums", "inherited-has-an-origin", "opened-can-open"],
+      ...["stands", "backtracks-compose"],
+    ],
+  },
+  {
+    kind: "lemma",
+    name: "current-members-hold",
+    says: "Every read quorum of the latest members has a record that has votes and stands.",
+    formula: "viable(e, x) and stands(e, x) and hasQuorum(e, x) -> isReadable(x)",
+    uses: [
+      ...["quorums-meet-across-changes", "voted-can-vote", "vouched", "isReadable"],
+      ...["voters-hold-viable-records", "heirs-hold-viable-records"],
+    ],
   },
   {
     kind: "lemma",
     name: "durable-has-keepers",
     says: "A durable record that no backtrack undoes has a write quorum that keeps it.",
     formula: "durable(f, x) and stands(f, x) -> exists w: keeps(w, x)",
-    uses: [
-      ...["keeps", "durable-has-quorums", "inherited-has-an-origin", "opened-can-open"],
-      ...["stands", "backtracks-compose"],
-    ],
+    uses: ["keeps", "durable-has-an-origin", "durable-has-quorums"],
   },
   {
     kind: "lemma",
     name: "keepers-hold",
     says: "A write quorum that keeps a record has it on each disk that is intact.",
-    formula: "keeps(w, x) and inWriteQuorum(n, w) and stores(n, x) -> holds(n, x) or lost(n)",
-    uses: ["keeps", "durable-is-viable", "voters-hold-viable-records"],
+    formula: "keeps(w, x) and in(n, w) -> holds(n, x) or lost(n)",
+    uses: ["keeps", "vouched", "durable-is-viable", "voters-hold-viable-records"],
   },
   {
     kind: "lemma",
@@ -341,7 +374,7 @@ const HOLDERS: readonly Proposition[] = [
     name: "keepers-share-with-clones",
     says: "A write quorum that keeps a durable record passes it on to every clone.",
     formula: `durable(f, x) and stands(f, x) -> exists w:
-      keeps(w, x) and forall n: inWriteQuorum(n, w) and stores(n, x) -> not leftOut(n, f, x)`,
+      keeps(w, x) and forall n: in(n, w) -> not leftOut(n, f, x)`,
     uses: [
       ...["durable-has-keepers'", "keepers-hold", "keepers-stay"],
       ...["clones-leave-out-durable-only", "share-the-fork-point"],
@@ -352,8 +385,10 @@ const HOLDERS: readonly Proposition[] = [
 /** The invariants and the lemmas, in the order in which they are proved. */
 export const INVARIANT: readonly Proposition[] = [
   ...BOOKKEEPING,
+  ...SUCCESSION,
   ...VIABILITY,
   ...RECOVERY,
+  ...CATCHING_UP,
   ...ALLOCATION,
   ...HOLDERS,
 ];

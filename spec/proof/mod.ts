@@ -7,7 +7,15 @@
 export { type Binding, evaluatorOf, type Value, type World } from "./evaluate.ts";
 export { type Obligation, obligations } from "./obligations.ts";
 export { ASSUMPTIONS, QUORUMS_MEET, RULES, START, type Statement } from "./rules.ts";
-export { type Breach, runIn, runScript, simplestRunScript, type SmallRun } from "./small_world.ts";
+export {
+  type Breach,
+  REPLACEMENT,
+  runIn,
+  runScript,
+  simplestRunScript,
+  type SmallRun,
+  worldWithout,
+} from "./small_world.ts";
 export { NOT_PROVED, THEOREMS } from "./theorems.ts";
-export { CHECKED, COVERED, PRESUPPOSITIONS, UNCOVERED } from "./tie.ts";
+export { CHECKED, COVERED, PRESUPPOSITIONS } from "./tie.ts";
 export { tieOfScope } from "./tie_of_scopes.ts";

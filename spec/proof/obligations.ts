@@ -5,9 +5,17 @@
  * @module
  */
 import { after, atomsOf, type Formula, parseFormula, sortOf, SORTS } from "./formula.ts";
-import { INVARIANT, type Proposition } from "./invariant.ts";
+import { INVARIANT } from "./invariant.ts";
 import { quorumObligations } from "./real_quorums.ts";
-import { ARITHMETIC, ASSUMPTIONS, RULES, START, type Statement } from "./rules.ts";
+import {
+  ARITHMETIC,
+  ASSUMPTIONS,
+  type Proposition,
+  QUORUMS_MEET,
+  RULES,
+  START,
+  type Statement,
+} from "./rules.ts";
 import { THEOREMS } from "./theorems.ts";
 import { DECISIONS, DEFINITIONS, FIXED, MESSAGES, signatureOf, STATE } from "./vocabulary.ts";
 
@@ -57,7 +65,9 @@ const bindingsOf = (variables: readonly string[]) =>
 function smtOf(formula: Formula): string {
   switch (formula.kind) {
     case "atom": {
-      const name = formula.relation === "<=" ? "atMost" : formula.relation;
+      const name = formula.relation === "<="
+        ? `atMost${sortOf(formula.args[0]!)}`
+        : formula.relation;
       const [before, then] = [name, symbolAfter(name)].map((symbol) =>
         `(${symbol} ${formula.args.join(" ")})`
       );
@@ -96,7 +106,10 @@ function declarations(revealed: readonly string[]): string[] {
     );
   });
   const sorts = Object.keys(SORTS).map((sort) => `(declare-sort ${sort} 0)`);
-  return [...sorts, "(declare-fun atMost (Epoch Epoch) Bool)", ...words];
+  const orders = ["Epoch", "Membership"].map((sort) =>
+    `(declare-fun atMost${sort} (${sort} ${sort}) Bool)`
+  );
+  return [...sorts, ...orders, ...words];
 }
 
 /** The SMT assertion of the statement that a name in `uses` refers to; none for a definition. */
@@ -150,6 +163,9 @@ export function assertNotCircular(proposition: Proposition, all = PROPOSITIONS):
   if (wrong) throw new RangeError(`${name} uses ${wrong} before that is proved`);
 }
 
+/** The opaque definitions that the first state says something about. */
+const REVEALED_AT_START = ["undone", "keeps", "spoke", "described", "denied", "vouched"];
+
 function obligationsOf(proposition: Proposition): Obligation[] {
   assertNotCircular(proposition);
   const { name, kind, says, uses } = proposition;
@@ -159,7 +175,7 @@ function obligationsOf(proposition: Proposition): Obligation[] {
   };
   if (kind === "invariant") {
     return [
-      ask("start", [START.name, "undone", "keeps"], goal),
+      ask("start", [START.name, QUORUMS_MEET.name, ...REVEALED_AT_START], goal),
       ask("step", [FACTS_STAY.name, name, ...uses], after(goal)),
     ];
   }

@@ -1,9 +1,9 @@
 import { assert, assertEquals, assertThrows } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { after, type Formula, parseFormula } from "./formula.ts";
-import { INVARIANT, type Proposition } from "./invariant.ts";
+import { INVARIANT } from "./invariant.ts";
 import { assertNotCircular, obligations } from "./obligations.ts";
-import { RULES } from "./rules.ts";
+import { type Proposition, RULES } from "./rules.ts";
 import { THEOREMS } from "./theorems.ts";
 import { DEFINITIONS, MESSAGES, signatureOf } from "./vocabulary.ts";
 
@@ -20,7 +20,7 @@ function negatedIn(formula: Formula, isNegated = false): string[] {
   return isNegated === (formula.time === "new") ? [] : [formula.relation];
 }
 
-it("no rule of the proof depends on a message not being sent, so each is checkable on one node", () => {
+it("no protocol rule in the safety proof requires that a message was not sent, which no node could know", () => {
   const messages = MESSAGES.map((word) => signatureOf(word).name);
   const asked = (text: string) =>
     negatedIn(parseFormula(text)).filter((relation) => messages.includes(relation));
@@ -28,8 +28,8 @@ it("no rule of the proof depends on a message not being sent, so each is checkab
   assertEquals(asked("new decided(f) -> not missing(f, t, x)"), ["lacked"]);
 });
 
-describe("the proof obligations use every lemma and rule, without circular reasoning", () => {
-  it("proof obligations have unique names, and the proof uses every lemma, invariant and rule", () => {
+describe("the protocol's safety proof uses all of its lemmas and rules, without circular reasoning", () => {
+  it("the steps of the safety proof have unique names, and use every lemma, invariant and protocol rule", () => {
     const names = obligations().map(({ name, kind }) => `${name}.${kind}`);
     assertEquals(names, [...new Set(names)]);
     const used = [...INVARIANT, ...THEOREMS].flatMap(({ uses }) =>

@@ -32,21 +32,21 @@ function termOf(rule: QuorumRule, members: readonly Member[], quorum: string): s
 }
 
 /**
- * A solver query for a write quorum and a read quorum of a group that have no segment in common.
+ * A solver query for a write quorum and another quorum of a group that have no segment in common.
  */
 export function quorumObligation(name: string, { members, write, read }: Group) {
-  const says = "Every write quorum and every read quorum of these rules have a segment in common.";
+  const says = "A write quorum of these rules shares a segment with every read or write quorum.";
   const lines = members.flatMap(({ segment }) => [
     `(declare-const write.${segment} Bool)`,
-    `(declare-const read.${segment} Bool)`,
-    `(assert (not (and write.${segment} read.${segment})))`,
+    `(declare-const other.${segment} Bool)`,
+    `(assert (not (and write.${segment} other.${segment})))`,
   ]);
   const script = [
     `; quorums ${name}: ${says}`,
     "(set-logic QF_LIA)",
     ...lines,
     `(assert ${termOf(write, members, "write")})`,
-    `(assert ${termOf(read, members, "read")})`,
+    `(assert (or ${termOf(read, members, "other")} ${termOf(write, members, "other")}))`,
     "(check-sat)\n",
   ].join("\n");
   return { name, kind: "quorums" as const, says, script };

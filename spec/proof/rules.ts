@@ -16,6 +16,20 @@ export interface Statement {
   readonly formula: string;
 }
 
+/** A statement that the solver proves. */
+export interface Proposition extends Omit<Statement, "source"> {
+  /**
+   * An invariant holds initially and is preserved by every step. A lemma or a theorem follows from
+   * the statements in `uses`, without induction.
+   */
+  readonly kind: "invariant" | "lemma" | "theorem";
+  /**
+   * The rules, assumptions, opaque definitions, invariants and earlier lemmas that the proof uses.
+   * A name with a prime stands for the statement after the step, which must be proved already.
+   */
+  readonly uses: readonly string[];
+}
+
 /** The arithmetic axioms, which hold because epochs and LSNs are natural numbers. */
 export const ARITHMETIC: Statement = {
   name: "numbers-are-ordered",
@@ -25,17 +39,22 @@ export const ARITHMETIC: Statement = {
     e <= f or f <= e;
     e <= f and f <= e -> e = f;
     e <= f and f <= t -> e <= t;
+    c <= d or d <= c;
+    c <= d and d <= c -> c = d;
+    c <= d and d <= k -> c <= k;
     needs(x, x);
     needs(x, y) and needs(y, v) -> needs(x, v);
     withinLal(x, x)`,
 };
 
-/** The quorum axiom: every write quorum overlaps every read quorum. */
+/** The quorum axiom: within one membership, a write quorum overlaps every other quorum. */
 export const QUORUMS_MEET: Statement = {
   name: "quorums-meet",
-  says: "In each group, every write quorum and every read quorum have a segment in common.",
+  says: "Within one membership, a write quorum shares a segment with every read or write quorum.",
   source: "S17 §2.1",
-  formula: "exists n: inWriteQuorum(n, w) and inReadQuorum(n, r) and stores(n, x)",
+  formula: `
+    writes(g, c, w) -> oldWrites(g, c, w);
+    oldWrites(g, c, w) and (reads(g, c, r) or oldWrites(g, c, r)) -> exists n: in(n, w) and in(n, r)`,
 };
 
 /** All assumptions about what is fixed in a run. */
@@ -47,11 +66,16 @@ export const START: Statement = {
   says: "Only the first epoch has begun. Its log is empty, or is a fork point on write quorums.",
   source: "User Guide (Cloning a volume)",
   formula: `
-    decided(e) or truncated(n, e) -> opened(e);
-    opened(e) -> e <= f and decided(e) and truncated(n, e) and not inherits(e, x);
-    not answered(n, f, t) and not lacked(n, f, t, x) and not leftOut(n, f, x);
-    not omitted(e, x);
-    voted(n, e, x) -> wrote(e, x) and (holds(n, x) or lost(n));
+    decided(e) or truncated(n, c, e) or openedUnder(g, c, e) -> opened(e);
+    opened(e) -> e <= f and decided(e) and not inherits(e, x) and exists c: openedUnder(g, c, e);
+    openedUnder(g, c, e) -> proposed(g, c) and
+      exists w: writes(g, c, w) and forall n: in(n, w) -> truncated(n, c, e);
+    proposed(g, c) or truncated(n, c, e) or voted(n, c, e, x) -> c <= d;
+    not answered(n, c, f, t) and not lacked(n, c, f, t, x) and not leftOut(n, f, x);
+    not entered(n, c, f, t) and not enteredWithout(n, c, t, x) and not left(n, c);
+    not reported(n, f, t) and not had(n, f, x) and not confirmedFence(n, c, f);
+    not omitted(e, x) and not fencedUnder(g, c, e) and not caughtUp(g, n, c);
+    voted(n, c, e, x) -> wrote(e, x) and (holds(n, x) or lost(n));
     wrote(e, x) or acked(e, x) -> durable(e, x);
     durable(e, x) -> opened(e) and not annuls(e, x) and hasQuorum(e, x);
     durable(e, x) and needs(x, y) and not annuls(e, y) -> durable(e, y)`,
@@ -64,6 +88,7 @@ const SEGMENT_RULES: readonly Statement[] = [
     source: "S18 §2.4",
     formula: `
       rejects(n, e) -> rejects'(n, e);
+      left(n, c) -> left'(n, c);
       knowsAtMost'(n, t) -> knowsAtMost(n, t);
       lost(n) -> lost'(n)`,
   },
@@ -79,41 +104,42 @@ const SEGMENT_RULES: readonly Statement[] = [
     name: "vote-in-own-epoch",
     says: "A segment acknowledges a record only in the epoch that it is in.",
     source: "S18 §2.4",
-    formula: "new voted(n, e, x) -> fenced'(n, e) and not rejects'(n, e)",
+    formula: "new voted(n, c, e, x) -> fenced'(n, e) and not rejects'(n, e)",
   },
   {
     name: "vote-after-storing",
     says: "A segment acknowledges only records that it has on disk.",
     source: "S17 §3.3",
-    formula: "new voted(n, e, x) -> holds'(n, x)",
+    formula: "new voted(n, c, e, x) -> holds'(n, x)",
   },
   {
     name: "vote-for-written-records",
     says: "A segment acknowledges only records that a writer of its volume has written.",
     source: "S17 §3.3",
-    formula: "new voted(n, e, x) -> exists f: wrote(f, x)",
+    formula: "new voted(n, c, e, x) -> exists f: wrote(f, x)",
   },
   {
     name: "fence-before-answering",
     says: "A segment answers a recovery only once it rejects all earlier epochs.",
     source: "derived from S18 §2.4",
     formula: `
-      new answered(n, f, t) -> fenced(n, f);
-      new lacked(n, f, t, x) -> fenced(n, f)`,
+      new confirmedFence(n, c, f) -> fenced'(n, f);
+      new answered(n, c, f, t) -> fenced(n, f);
+      new lacked(n, c, f, t, x) -> fenced(n, f)`,
   },
   {
     name: "answer-in-full",
     says: "An answer has every record of the segment, and the latest truncation that it knows.",
     source: "S17 §4.3",
     formula: `
-      new answered(n, f, t) -> knowsAtMost(n, t);
-      new lacked(n, f, t, x) -> knowsAtMost(n, t) and not holds(n, x) and not lost(n)`,
+      new answered(n, c, f, t) -> knowsAtMost(n, t);
+      new lacked(n, c, f, t, x) -> knowsAtMost(n, t) and not holds(n, x) and not lost(n)`,
   },
   {
     name: "remember-truncation",
     says: "A segment confirms a truncation only if it is current, and then remembers it.",
     source: "S17 §4.3",
-    formula: `new truncated(n, t) ->
+    formula: `new truncated(n, c, t) ->
       decided(t) and not rejects'(n, t) and forall u: knowsAtMost'(n, u) -> t <= u`,
   },
   {
@@ -128,10 +154,12 @@ const RECOVERY_RULES: readonly Statement[] = [
   {
     name: "ask-a-read-quorum",
     says:
-      "A recovery hears from a read quorum of every group, and builds on their latest truncation.",
+      "A recovery hears from a read quorum of the old members of every group that it has fenced, " +
+      "and builds on their latest truncation.",
     source: "S17 §4.3",
     formula: `new decided(f) -> exists t: new buildsOn(f, t) and t < f and decided(t) and
-      exists r: forall n: inReadQuorum(n, r) -> answered(n, f, t)`,
+      forall g: exists c, r: fencedUnder(g, c, f) and reads(g, c, r) and
+      forall n: in(n, r) -> answered(n, c, f, t)`,
   },
   {
     name: "keep-earlier-ranges",
@@ -171,8 +199,10 @@ const RECOVERY_RULES: readonly Statement[] = [
     name: "truncate-before-opening",
     says: "The volume opens only after a write quorum of every group has applied the truncation.",
     source: "derived from S17 §4.3",
-    formula: `new opened(e) ->
-      decided(e) and exists w: forall n: inWriteQuorum(n, w) -> truncated(n, e)`,
+    formula: `
+      new opened(e) -> decided(e) and forall g: exists c: openedUnder'(g, c, e);
+      new openedUnder(g, c, e) -> proposed(g, c) and
+        exists w: writes(g, c, w) and forall n: in(n, w) -> truncated(n, c, e)`,
   },
 ];
 
@@ -192,7 +222,8 @@ const WRITER_RULES: readonly Statement[] = [
   },
   {
     name: "vdl-needs-a-write-quorum",
-    says: "VDL passes a record only when a write quorum of its group has acknowledged the record.",
+    says: "VDL passes a record only when a write quorum of every membership in effect has " +
+      "acknowledged the record, all in the same membership epoch.",
     source: "S17 §4.1, S18 §2.3",
     formula: `new durable(e, x) ->
       opened'(e) and not annuls(e, x) and (inherits(e, x) or hasQuorum'(e, x))`,
@@ -211,5 +242,83 @@ const WRITER_RULES: readonly Statement[] = [
   },
 ];
 
+/** The rules that matter only if members change. */
+export const MEMBERSHIP_RULES: readonly Statement[] = [
+  {
+    name: "stamp-with-own-membership",
+    says: "A segment confirms a request only in the membership epoch that it is in.",
+    source: "S18 §4.1",
+    formula: `
+      new voted(n, c, e, x) -> reached'(n, c) and not left'(n, c);
+      new truncated(n, c, t) -> reached'(n, c) and not left'(n, c);
+      new confirmedFence(n, c, f) -> not left'(n, c);
+      new answered(n, c, f, t) -> reached'(n, c);
+      new lacked(n, c, f, t, x) -> reached'(n, c)`,
+  },
+  {
+    name: "enter-only-proposed-epochs",
+    says: "A segment enters only a membership epoch that its group has proposed.",
+    source: "S18 §4.1",
+    formula:
+      "left'(n, c) and not left(n, c) and inGroup(n, g) -> exists d: c < d and proposed(g, d)",
+  },
+  {
+    name: "report-all-on-entering",
+    says: "A segment that enters a membership epoch reports its epoch, truncation and records.",
+    source: "derived from S18 §4.1",
+    formula: `
+      new entered(n, c, f, t) -> reached'(n, c) and not rejects(n, f) and knowsAtMost(n, t);
+      new enteredWithout(n, c, t, x) ->
+        reached'(n, c) and knowsAtMost(n, t) and not holds(n, x) and not lost(n)`,
+  },
+  {
+    name: "report-only-what-is-stored",
+    says: "A segment that is catching up reports no epoch, truncation or record that it lacks.",
+    source: "derived from S18 §4.1",
+    formula: `
+      new reported(n, f, t) ->
+        fenced'(n, f) and t <= f and decided(t) and forall u: knowsAtMost'(n, u) -> t <= u;
+      new had(n, f, x) -> fenced'(n, f) and holds'(n, x)`,
+  },
+  {
+    name: "fence-a-write-quorum",
+    says: "A recovery first fences a write quorum of every membership in effect.",
+    source: "derived from S18 §2.4, §4.1",
+    formula: `new fencedUnder(g, c, f) -> proposed(g, c) and
+      exists w: writes(g, c, w) and forall n: in(n, w) -> confirmedFence'(n, c, f)`,
+  },
+  {
+    name: "catch-up-with-a-read-quorum",
+    says: "A segment is caught up only if it has the epoch, truncation and records that a read " +
+      "quorum of the old members had on entering the latest membership epoch.",
+    source: "derived from S18 §4.1",
+    formula: `new caughtUp(g, n, k) -> inGroup(n, g) and latest(g, k) and
+      exists f, t, r: reported(n, f, t) and seals(g, k, r) and forall m: in(m, r) ->
+        entered(m, k, f, t) and
+        forall x: stores(g, x) -> had(n, f, x) or annuls(t, x) or enteredWithout(m, k, t, x)`,
+  },
+  {
+    name: "take-over-from-joint-quorums",
+    says: "Membership epochs follow one another, and only members that every write of the last " +
+      "epoch had to reach become the old members of the next.",
+    source: "S18 §4.1",
+    formula: `new proposed(g, d) -> exists c: latest(g, c) and follows(c, d) and
+      forall w: writes(g, c, w) -> oldWrites(g, d, w)`,
+  },
+  {
+    name: "make-up-for-those-who-leave",
+    says: "Each write quorum of the old members, with the caught-up segments, has a write quorum " +
+      "of the members that take over.",
+    source: "derived from S18 §4.1",
+    formula: `new proposed(g, d) and follows(c, d) and oldWrites(g, c, w) ->
+      exists z: oldWrites(g, d, z) and forall n: in(n, z) -> in(n, w) or caughtUp(g, n, c)`,
+  },
+];
+
 /** The rules that every step obeys. */
-export const RULES: readonly Statement[] = [...SEGMENT_RULES, ...RECOVERY_RULES, ...WRITER_RULES];
+export const RULES: readonly Statement[] = [
+  ...SEGMENT_RULES,
+  ...RECOVERY_RULES,
+  ...WRITER_RULES,
+  ...MEMBERSHIP_RULES,
+];

@@ -1,38 +1,46 @@
 /**
- * The rules in a world of three segments, three epochs and three LSNs. In this finite world every
- * formula is propositional, so a solver can find whole runs.
+ * The rules in a world of three epochs, three LSNs and at most three segments. In this finite world
+ * every formula is propositional, so a solver can find whole runs.
  *
  * @module
  */
 import { type Binding, evaluatorOf, type Value, type World } from "./evaluate.ts";
 import { type Atom, type Formula, parseFormula, type Sort, sortOf } from "./formula.ts";
-import type { Proposition } from "./invariant.ts";
 import { FACTS_STAY, INVARIANTS, isChanging } from "./obligations.ts";
-import { ASSUMPTIONS, QUORUMS_MEET, RULES, START, type Statement } from "./rules.ts";
+import {
+  ASSUMPTIONS,
+  MEMBERSHIP_RULES,
+  type Proposition,
+  QUORUMS_MEET,
+  RULES,
+  START,
+  type Statement,
+} from "./rules.ts";
 import { DEFINITIONS, signatureOf } from "./vocabulary.ts";
 import { range } from "./volume_history.ts";
 
-const PAIRS = ["ab", "ac", "bc"];
+/** Relations with fixed values. `undefined` lets the solver choose. */
+type Given = Readonly<Record<string, (...values: never[]) => boolean | undefined>>;
 
-/**
- * The values of each sort. A quorum is two of three segments; without the quorum axiom, a read
- * quorum is a single segment.
- */
-function domainsWithout(dropped: string | undefined): Record<Sort, readonly Value[]> {
-  const segments = ["a", "b", "c"];
-  const ReadQuorum = dropped === QUORUMS_MEET.name ? segments : PAIRS;
-  return { Segment: segments, Epoch: [1, 2, 3], Lsn: [0, 1, 2, 3], WriteQuorum: PAIRS, ReadQuorum };
+/** The values of each sort, and the fixed relations. A set of segments is a string of names. */
+export interface SmallWorld {
+  /** The segments and their quorums, in words. */
+  readonly says: string;
+  readonly domains: Readonly<Record<Sort, readonly Value[]>>;
+  readonly given: Given;
 }
 
+const DOMAINS = { Epoch: [1, 2, 3], Lsn: [0, 1, 2, 3], Group: ["g"] };
+
 /**
- * The fixed relations: one group, single-record mini-transactions, an allocation limit of 1, and a
- * volume that is open in epoch 1. LSN 0 is not a record. `undefined` lets the solver choose.
+ * What is fixed in every small world: one group, single-record mini-transactions, an allocation
+ * limit of 1, and a volume that is open in epoch 1. LSN 0 is not a record.
  */
-const GIVEN: Readonly<Record<string, (...values: never[]) => boolean | undefined>> = {
+const GIVEN: Given = {
   "<=": (e: number, f: number) => e <= f,
   "=": (e: number, f: number) => e === f,
-  inWriteQuorum: (n: string, w: string) => w.includes(n),
-  inReadQuorum: (n: string, r: string) => r.includes(n),
+  in: (n: string, w: string) => w.includes(n),
+  inGroup: () => true,
   stores: () => true,
   needs: (x: number, y: number) => y <= x,
   withinLal: (x: number, v: number) => x <= v + 1,
@@ -40,9 +48,53 @@ const GIVEN: Readonly<Record<string, (...values: never[]) => boolean | undefined
   reserves: (e: number, x: number) => x === 0 || e === 1 ? x === 0 : undefined,
   rewinds: (b: number, x: number) => x === 0 || b === 1 ? false : undefined,
   rejects: (_: string, e: number) => e === 3 ? false : undefined,
-  truncated: (_: string, t: number) => t === 1 || undefined,
+  truncated: (_: string, c: number, t: number) => t === 1 ? c === 1 : undefined,
   opened: (e: number) => e === 1 || undefined,
+  proposed: (_: string, c: number) => c === 1 || undefined,
 };
+
+/** Three segments that stay the members. A write needs two, and a read needs `read`. */
+function threeSegments(read: 1 | 2): SmallWorld {
+  const Segment = ["a", "b", "c"];
+  const Quorum = ["ab", "ac", "bc", ...read === 1 ? Segment : []];
+  const hasSize = (size: number) => (_: string, __: number, set: string) => set.length === size;
+  const never = ["left", "entered", "enteredWithout", "reported", "had", "caughtUp"];
+  return {
+    says: `three segments, of which ${
+      read === 1 ? "a write needs two, and a read one" : "any two are a quorum"
+    }`,
+    domains: { ...DOMAINS, Segment, Quorum, Membership: [1] },
+    given: {
+      ...GIVEN,
+      ...Object.fromEntries(never.map((relation) => [relation, () => false])),
+      writes: hasSize(2),
+      oldWrites: hasSize(2),
+      reads: hasSize(read),
+    },
+  };
+}
+
+const hasOldMember = (_: string, c: number, set: string) => set.includes(c < 3 ? "a" : "b");
+
+/** A replacement. The solver chooses whether a write in the joint epoch needs the newcomer. */
+export const REPLACEMENT: SmallWorld = {
+  says: "segment a, which b joins in membership epoch 2, and replaces in membership epoch 3",
+  domains: { ...DOMAINS, Segment: ["a", "b"], Quorum: ["a", "b", "ab"], Membership: [1, 2, 3] },
+  given: {
+    ...GIVEN,
+    left: (_: string, c: number) => c === 3 ? false : undefined,
+    writes: (g: string, c: number, w: string) =>
+      c === 2 && w === "a" ? undefined : hasOldMember(g, c, w),
+    oldWrites: hasOldMember,
+    reads: hasOldMember,
+  },
+};
+
+/** The world in which to look for a run without a rule. */
+export function worldWithout(dropped: string | undefined): SmallWorld {
+  if (MEMBERSHIP_RULES.some(({ name }) => name === dropped)) return REPLACEMENT;
+  return threeSegments(dropped === QUORUMS_MEET.name ? 1 : 2);
+}
 
 /** Constraints that hold in every state of the machines. They only keep examples realistic. */
 const NATURAL = `
@@ -51,7 +103,8 @@ const NATURAL = `
   rejects(n, e) and f <= e -> rejects(n, f);
   knowsAtMost(n, t) and t <= u -> knowsAtMost(n, u);
   rejects(n, t) or knowsAtMost(n, t);
-  lacked(n, f, t, x) -> answered(n, f, t)`;
+  left(n, d) and c <= d -> left(n, c);
+  lacked(n, c, f, t, x) -> answered(n, c, f, t)`;
 
 /** The initial state of a small run. */
 const NEW_VOLUME = `
@@ -67,6 +120,7 @@ const PLAUSIBLE = [
   "not rewinds(b, x)",
   "not inherits(e, x)",
   "not lost(n)",
+  "writes(g, c, w) and follows(c, d) and follows(k, c) -> oldWrites(g, d, w)",
 ];
 
 /** The name of the Boolean that represents a relation of some values after `step` steps. */
@@ -89,10 +143,10 @@ class GroundScript {
   /** The declared Booleans. */
   readonly constants = new Set<string>();
   readonly #defined = new Set<string>();
-  readonly #domains: Record<Sort, readonly Value[]>;
+  readonly #world: SmallWorld;
 
-  constructor(dropped: string | undefined) {
-    this.#domains = domainsWithout(dropped);
+  constructor(world: SmallWorld) {
+    this.#world = world;
   }
 
   assert(term: string): void {
@@ -120,7 +174,7 @@ class GroundScript {
         const bindings = formula.variables.reduce(
           (all, name) =>
             all.flatMap((one) =>
-              this.#domains[sortOf(name)].map((value) => ({ ...one, [name]: value }))
+              this.#world.domains[sortOf(name)].map((value) => ({ ...one, [name]: value }))
             ),
           [binding],
         );
@@ -132,7 +186,7 @@ class GroundScript {
 
   #atom({ relation, args, time }: Atom, binding: Binding, step: number): string {
     const values = args.map((name) => binding[name]!);
-    const given = GIVEN[relation]?.(...values as never[]);
+    const given = this.#world.given[relation]?.(...values as never[]);
     const at = (when: number) => `${given ?? this.#constant(relation, values, when)}`;
     if (time === "new") return connected("and", [at(step + 1), negated(at(step))]);
     return at(time === "after" ? step + 1 : step);
@@ -160,8 +214,8 @@ const formulasOf = (statements: readonly Pick<Statement, "name" | "formula">[], 
   statements.filter(({ name }) => name !== dropped).map(({ formula }) => formula);
 
 /** A script for `steps` steps that obey all assumptions and rules except `dropped`. */
-function stepsWithout(dropped: string | undefined, steps: number): GroundScript {
-  const script = new GroundScript(dropped);
+function stepsWithout(dropped: string | undefined, steps: number, world: SmallWorld): GroundScript {
+  const script = new GroundScript(world);
   script.assert(script.all(formulasOf(ASSUMPTIONS, dropped), 0));
   for (let step = 0; step <= steps; step++) {
     script.assert(script.all([NATURAL], step));
@@ -171,16 +225,26 @@ function stepsWithout(dropped: string | undefined, steps: number): GroundScript 
 }
 
 /** A script for a run from a new volume, at the end of which a formula is false. */
-function runUntilFalse(formula: string, steps: number, dropped: string | undefined): GroundScript {
-  const script = stepsWithout(dropped, steps);
+function runUntilFalse(
+  formula: string,
+  steps: number,
+  dropped: string | undefined,
+  world = worldWithout(dropped),
+): GroundScript {
+  const script = stepsWithout(dropped, steps, world);
   script.assert(script.all([START.formula, NEW_VOLUME], 0));
   script.assert(negated(script.all([formula], steps)));
   return script;
 }
 
 /** A solver query for a run of `steps` steps from a new volume that makes a formula false. */
-export function runScript(formula: string, steps: number, dropped?: string): string {
-  return runUntilFalse(formula, steps, dropped).lines.join("\n");
+export function runScript(
+  formula: string,
+  steps: number,
+  dropped?: string,
+  world?: SmallWorld,
+): string {
+  return runUntilFalse(formula, steps, dropped, world).lines.join("\n");
 }
 
 /**
@@ -204,8 +268,9 @@ export function simplestRunScript(formula: string, steps: number, dropped: strin
 
 /** One step of a run, given the names of the Booleans that are true in the solver's model. */
 function worldOfStep(truths: ReadonlySet<string>, step: number, dropped: string): World {
+  const { domains, given } = worldWithout(dropped);
   const isTrue = (relation: string, values: readonly Value[], isAfter: boolean) =>
-    GIVEN[relation]?.(...values as never[]) ??
+    given[relation]?.(...values as never[]) ??
       truths.has(constantOf(relation, values, step + Number(isAfter)));
   const added = (relation: string) =>
     [...truths].filter((name) => name.startsWith(`${relation}_`) && name.endsWith(`@${step + 1}`))
@@ -213,7 +278,7 @@ function worldOfStep(truths: ReadonlySet<string>, step: number, dropped: string)
         name.split("_").slice(1, -1).map((part) => /\d/.test(part) ? Number(part) : part)
       )
       .filter((values) => !isTrue(relation, values, false));
-  return { domains: domainsWithout(dropped), isTrue, added };
+  return { domains, isTrue, added };
 }
 
 /** A statement that is false after a step of a run. */

@@ -3,8 +3,7 @@
  *
  * @module
  */
-import type { Proposition } from "./invariant.ts";
-import type { Statement } from "./rules.ts";
+import type { Proposition, Statement } from "./rules.ts";
 
 /** The theorems. Each holds in every state of every run that obeys the rules. */
 export const THEOREMS: readonly (Proposition & Statement)[] = [
@@ -40,15 +39,14 @@ export const THEOREMS: readonly (Proposition & Statement)[] = [
   {
     kind: "theorem",
     name: "commit-is-on-every-read-quorum",
-    says:
-      "Every read quorum of intact disks, such as the three of six that outlast an AZ and one " +
-      "more, has at least one copy of each record up to an acknowledged commit, unless a backtrack has undone the record.",
+    says: "Every read quorum of intact disks among the latest members (during a change, the old " +
+      "members), such as the three of six that outlast an AZ and one more, has each record up to " +
+      "an acknowledged commit, unless a backtrack has undone the record.",
     source: "S17 §2.1",
-    formula: `committed(e, x) and stands(e, x) ->
-      exists n: inReadQuorum(n, r) and stores(n, x) and (holds(n, x) or lost(n))`,
+    formula: "committed(e, x) and stands(e, x) -> isReadable(x)",
     uses: [
-      ...["acked-is-durable", "durable-is-a-prefix", "durable-has-keepers"],
-      ...["keepers-hold", "quorums-meet"],
+      ...["acked-is-durable", "durable-is-a-prefix", "durable-has-an-origin"],
+      ...["durable-has-quorums", "durable-is-viable", "current-members-hold"],
     ],
   },
   {
@@ -80,12 +78,12 @@ export const THEOREMS: readonly (Proposition & Statement)[] = [
     kind: "theorem",
     name: "clone-gets-its-fork-point",
     says:
-      "For each record of a fork point, no segment of some write quorum is cloned without it, " +
-      "unless a backtrack of the source undoes the record.",
+      "For each record of a fork point, no segment of some write quorum, of the members of its " +
+      "time, is cloned without it, unless a backtrack of the source undoes the record.",
     source: "User Guide (Cloning a volume)",
-    formula: `durable(e, x) and stands(e, x) -> exists w:
-      forall n: inWriteQuorum(n, w) and stores(n, x) -> not leftOut(n, e, x)`,
-    uses: ["keepers-share-with-clones"],
+    formula: `durable(e, x) and stands(e, x) -> exists g, c, w: stores(g, x) and
+      proposed(g, c) and writes(g, c, w) and forall n: in(n, w) -> not leftOut(n, e, x)`,
+    uses: ["keepers-share-with-clones", "keeps"],
   },
   {
     kind: "theorem",
@@ -104,22 +102,17 @@ export const THEOREMS: readonly (Proposition & Statement)[] = [
 /** The properties that the theorems do not cover. */
 export const NOT_PROVED: readonly { readonly name: string; readonly says: string }[] = [
   {
-    name: "membership",
-    says: "Changes of members, and so the repair after disks are destroyed. Quorums of different " +
-      "memberships need not meet, so the lemmas recovery-sees-truncation and " +
-      "read-quorum-meets-voters fail there.",
-  },
-  {
     name: "pages",
     says: "The contents of pages. The theorems are about records, and a garbage-collected record " +
       "counts as held. Reads, replicas, undo and the sharing of pages by clones are not covered.",
   },
-  { name: "progress", says: "Nothing says that a commit or a recovery ever ends." },
+  { name: "progress", says: "Nothing says that a commit, a recovery or a repair ever ends." },
   {
     name: "clones",
     says:
       "That the theorems hold for a clone, from its fork point on, is argued by hand. A segment " +
-      "that is never cloned counts as a lost disk of the clone.",
+      "that is never cloned counts as a lost disk of the clone. That a clone gets its fork point " +
+      "is not proved if the source has changed its members since.",
   },
   {
     name: "machines",

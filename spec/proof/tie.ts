@@ -9,11 +9,22 @@
  * @module
  */
 import type { ActorStep, LocalState } from "../../checker/mod.ts";
-import type { SegmentContext, SegmentId } from "../../model/mod.ts";
-import { ActorFacts, heldIn, logOf, recordsIn, stateBefore } from "./actor_facts.ts";
-import { type Binding, evaluatorOf, type Value, type World } from "./evaluate.ts";
+import { FIRST_EPOCH, type PgId, type SegmentId, type VolumeContext } from "../../model/mod.ts";
+import { getOrAdd } from "../monitor/collections.ts";
+import { ActorFacts, recordsIn, stateBefore } from "./actor_facts.ts";
+import { type Binding, evaluatorOf, type World } from "./evaluate.ts";
 import { FactSet } from "./fact_set.ts";
+import { sortOf } from "./formula.ts";
+import type { QuorumTable } from "./quorum_sets.ts";
 import { QUORUMS_MEET, RULES, START, type Statement } from "./rules.ts";
+import {
+  type Horizon,
+  horizonOf,
+  quorumsIn,
+  type SegmentState,
+  type Side,
+  worldOf,
+} from "./step_world.ts";
 import { MESSAGES, signatureOf } from "./vocabulary.ts";
 import { DECISIONS_OF, type VolumeHistory } from "./volume_history.ts";
 
@@ -33,9 +44,21 @@ export const PRESUPPOSITIONS = {
     name: "one-truncation-per-epoch",
     says: "An epoch has one recovery, which sends the truncation that it has computed.",
   },
+  configuration: {
+    name: "one-configuration-per-epoch",
+    says: "The memberships of a membership epoch never change.",
+  },
   message: {
     name: "no-invented-messages",
-    says: "A writer or a recovery knows of a segment only what that segment has said.",
+    says: "A writer, a recovery or a group knows of a segment only what that segment has said.",
+  },
+  backtrack: {
+    name: "backtrack-only-on-request",
+    says: "A volume notes a backtrack, with its epoch and target, only as an operator asks for it.",
+  },
+  discard: {
+    name: "discard-only-former-members",
+    says: "A group discards only a segment that is no member. Its disk then counts as lost.",
   },
 } as const;
 
@@ -47,12 +70,11 @@ export const CHECKED: readonly Pick<Statement, "name" | "says">[] = [
   ...RULES,
 ];
 
-/** The counter names for the steps that the proof covers, and for the steps that it does not. */
+/** The name under which all checked steps are counted. */
 export const COVERED = "covered";
-export const UNCOVERED = "uncovered";
 
 /** The names under which steps are counted. */
-export const COUNTED: readonly string[] = [COVERED, UNCOVERED, ...CHECKED.map(({ name }) => name)];
+export const COUNTED: readonly string[] = [COVERED, ...CHECKED.map(({ name }) => name)];
 
 const ON_EVERY_STEP = [COVERED, ...Object.values(PRESUPPOSITIONS).map(({ name }) => name)];
 
@@ -66,106 +88,34 @@ export interface BrokenRule {
 
 /** The result of checking the rules on one step. */
 export interface StepResult {
-  /** The names of the rules whose premises were met, and {@link COVERED} or {@link UNCOVERED}. */
+  /** The names of the rules whose premises were met, and {@link COVERED}. */
   readonly triggered: readonly string[];
   readonly broken?: BrokenRule;
 }
 
-type Relations = Readonly<Record<string, (...values: never[]) => boolean>>;
-
-/** The fixed relations. A quorum is represented by its index in the list of quorums. */
-function fixedRelations(history: VolumeHistory): Relations {
-  return {
-    inWriteQuorum: (n: SegmentId, w: number) => history.layout.write[w]!.has(n),
-    inReadQuorum: (n: SegmentId, r: number) => history.layout.read[r]!.has(n),
-    stores: (n: SegmentId, x: number) => history.stores(n, x),
-    needs: (x: number, y: number) => history.needs(x, y),
-    withinLal: (x: number, v: number) => x - v <= history.lal,
-    annuls: (e: number, x: number) => history.annuls(e, x),
-    reserves: (e: number, x: number) => history.reserves(e, x),
-    inherits: (e: number, x: number) => history.inherits(e, x),
-    rewinds: (b: number, x: number) => history.rewinds(b, x),
-  };
-}
-
-/** A segment at one moment. */
-interface SegmentState {
-  readonly context: SegmentContext;
-  readonly isLost: boolean;
-}
-
-/**
- * The state relations of some segments. All relations are false for other segments, so no rule can
- * depend on them.
- */
-function stateRelations(segments: Readonly<Record<SegmentId, SegmentState>>): Relations {
-  const held = new Map(Object.entries(segments).map(([n, one]) => [n, heldIn(logOf(one.context))]));
-  return {
-    rejects: (n: SegmentId, e: number) => n in segments && segments[n]!.context.epoch > e,
-    knowsAtMost: (n: SegmentId, t: number) =>
-      n in segments && segments[n]!.context.truncationEpoch <= t,
-    holds: (n: SegmentId, x: number) => held.get(n)?.(x) ?? false,
-    lost: (n: SegmentId) => segments[n]?.isLost ?? false,
-  };
-}
-
-/** The state before or after a step: the segments, and the facts that are known then. */
-interface Side {
-  readonly segments: Readonly<Record<SegmentId, SegmentState>>;
-  readonly facts: FactSet;
-}
-
-function worldOf(history: VolumeHistory, before: Side, after: Side): World {
-  const { epochs, lsns, layout: { write, read, groupOfSegment } } = history;
-  const fixed = fixedRelations(history);
-  const states = [before, after].map((side) => stateRelations(side.segments));
-  const added = after.facts.without(history.facts, before.facts);
-  return {
-    domains: {
-      Segment: [...groupOfSegment.keys()],
-      Epoch: epochs,
-      Lsn: lsns,
-      WriteQuorum: [...write.keys()],
-      ReadQuorum: [...read.keys()],
-    },
-    isTrue(relation, values, isAfter) {
-      const test = fixed[relation] ?? states[Number(isAfter)]![relation];
-      if (test) return test(...values as never[]);
-      return history.facts.has(relation, values) || before.facts.has(relation, values) ||
-        isAfter && after.facts.has(relation, values);
-    },
-    added: (relation) => added.get(relation) ?? [],
-  };
-}
-
 /** Formats the values of a counterexample, printing each quorum as its segments. */
-function bindingText(binding: Binding, { layout }: VolumeHistory): string {
-  const valueText = (name: string, value: Value) => {
-    const quorum = { w: layout.write, r: layout.read }[name]?.[value as number];
-    return quorum ? `{${[...quorum].join(" ")}}` : value;
-  };
-  return Object.entries(binding).map(([name, value]) => `${name} = ${valueText(name, value)}`)
-    .join(", ");
+function bindingText(binding: Binding, { quorums }: Horizon): string {
+  return Object.entries(binding).map(([name, value]) => {
+    const quorum = sortOf(name) === "Quorum" && quorums[value as number];
+    return `${name} = ${quorum ? `{${[...quorum].join(" ")}}` : value}`;
+  }).join(", ");
 }
 
-function evaluateAll(
-  statements: readonly Statement[],
-  world: World,
-  history: VolumeHistory,
-): StepResult {
+function evaluateAll(statements: readonly Statement[], world: World, horizon: Horizon): StepResult {
   const triggered: string[] = [];
   for (const { name, formula } of statements) {
     const { isTriggered, counterexample } = evaluatorOf(formula)(world);
     if (isTriggered) triggered.push(name);
     if (counterexample) {
-      return {
-        triggered,
-        broken: { property: name, why: `false for ${bindingText(counterexample, history)}` },
-      };
+      const why = `false for ${bindingText(counterexample, horizon)}`;
+      return { triggered, broken: { property: name, why } };
     }
   }
   return { triggered };
 }
+
+/** The other rules restrict only the state of a segment, which no other actor's step changes. */
+const RULES_ON_NEW_FACTS = RULES.filter(({ formula }) => /\bnew\b/.test(formula));
 
 const MESSAGE_FACTS = MESSAGES.map((word) => signatureOf(word).name);
 
@@ -182,29 +132,61 @@ function inventedMessage(world: World, actor: string): BrokenRule | undefined {
 }
 
 /**
- * Caches the quorum axiom, which depends only on the groups and takes seconds for two groups of
- * six.
+ * Detects a volume whose last backtrack is not the one that the operator has asked for. Its
+ * recoveries would undo commits that no backtrack may undo.
  */
-const quorumResults = new WeakMap<object, StepResult>();
+function strayBacktrack({ machine, event, before, after }: ActorStep): BrokenRule | undefined {
+  if (machine !== "volume") return undefined;
+  const textOf = (rewind: VolumeContext["rewind"]) =>
+    rewind ? `a backtrack to LSN ${rewind.target} in epoch ${rewind.epoch}` : "no backtrack";
+  const request = { epoch: before.context.epoch + 1, target: event["target"] };
+  const asked = textOf(event.type === "backtrack" ? request : before.context.rewind);
+  const noted = textOf(after.context.rewind);
+  const why = `it notes ${noted}, but the operator has asked for ${asked}`;
+  return noted === asked ? undefined : { property: PRESUPPOSITIONS.backtrack.name, why };
+}
 
-/** Checks the quorum axiom in the step that places the groups. */
-function checkQuorums({ event }: ActorStep, world: World, history: VolumeHistory): StepResult {
-  if (event.type !== "create") return { triggered: [] };
-  const oneOfEachGroup = { ...world.domains, Lsn: [...history.layout.groups.keys()] };
-  const result = quorumResults.get(history.layout) ??
-    evaluateAll([QUORUMS_MEET], { ...world, domains: oneOfEachGroup }, history);
-  quorumResults.set(history.layout, result);
-  return result;
+/** Detects a group that discards a member of its latest membership epoch. */
+function discardedMember(step: ActorStep, history: VolumeHistory): BrokenRule | undefined {
+  if (step.machine !== "membership" || step.event.type !== "discard") return undefined;
+  const segment = step.event["segment"] as SegmentId;
+  const g = history.groupOfActor(step.actor);
+  return history.quorumsOf(g, history.latestMembership(g))!.members.includes(segment)
+    ? { property: PRESUPPOSITIONS.discard.name, why: `${segment} is a member` }
+    : undefined;
+}
+
+/** Caches the quorum axiom, which depends only on the shape of the memberships. */
+const quorumResults = new WeakMap<QuorumTable, StepResult>();
+
+/** Checks the quorum axiom for the latest membership epoch of a group. */
+function checkQuorums(history: VolumeHistory, g: PgId): StepResult {
+  const c = history.latestMembership(g);
+  const sets = history.quorumsOf(g, c)!;
+  return getOrAdd(quorumResults, sets.table, () => {
+    const quorums = quorumsIn([sets], "writes", "oldWrites", "reads");
+    const horizon = { groups: [g], memberships: [c], ...quorums };
+    const side = { segments: {}, facts: new FactSet() };
+    return evaluateAll([QUORUMS_MEET], worldOf(history, horizon, side, side), horizon);
+  });
+}
+
+/** The groups whose members a step chooses. */
+function groupsPlacedBy({ actor, event }: ActorStep, history: VolumeHistory): readonly PgId[] {
+  if (event.type === "create") return history.groups;
+  return event.type === "propose" ? [history.groupOfActor(actor)] : [];
 }
 
 function sidesOf(step: ActorStep, history: VolumeHistory): [before: Side, after: Side] {
   const { actor, machine, event, sent } = step;
-  const sides = [stateBefore(step), step.after.context].map((context, i) => {
-    // Only a `destroy` event may lose a disk. If a segment enters `destroyed` on another event, its
-    // records count as dropped.
-    const isLost = step.before.matches("destroyed") || i === 1 && event.type === "destroy";
+  const wasLost = step.before.matches("destroyed") || step.before.matches("retired");
+  const sides = [stateBefore(step), step.after].map((state, i) => {
+    // Only these events may lose a disk. If a segment is emptied on another event, its records
+    // count as dropped.
+    const isLost = wasLost || i === 1 && ["destroy", "discard"].includes(event.type);
     const facts = new ActorFacts(history);
-    facts.noteState(machine, actor, context);
+    facts.noteState(machine, actor, state);
+    const { context } = state;
     return { segments: machine === "segment" ? { [actor]: { context, isLost } } : {}, facts };
   });
   const before = sides[0]!;
@@ -215,20 +197,35 @@ function sidesOf(step: ActorStep, history: VolumeHistory): [before: Side, after:
   return [before, after];
 }
 
+/** Adds what an actor decides in a step to the history, and returns the facts of the decisions. */
+function noteDecisions(history: VolumeHistory, step: ActorStep): FactSet {
+  const { actor, machine, event, before, after } = step;
+  // What a backtrack may undo is taken from the operator's event, not from the machine under test.
+  if (machine === "volume" && event.type === "backtrack") {
+    history.noteBacktrack(before.context.epoch + 1, event["target"] as bigint);
+  }
+  if (event.type === "compute") history.forgetUnsent(before.context.epoch);
+  const decided = new FactSet();
+  history.note(DECISIONS_OF[machine]?.(after) ?? {}, decided, actor);
+  history.compare(recordsIn(machine, after.context));
+  return decided;
+}
+
 /** Checks one step of an actor, and adds its decisions to the history. */
 export function checkStep(history: VolumeHistory, step: ActorStep): StepResult {
-  const decided = new FactSet();
-  history.note(DECISIONS_OF[step.machine]?.(step.after) ?? {}, decided);
-  if (!history.isCovered) return { triggered: [UNCOVERED] };
+  const decided = noteDecisions(history, step);
   const [before, after] = sidesOf(step, history);
   after.facts.addAll(decided);
-  const world = worldOf(history, before, after);
-  const assumed = checkQuorums(step, world, history);
-  const rules = evaluateAll(RULES, world, history);
-  const triggered = [...ON_EVERY_STEP, ...assumed.triggered, ...rules.triggered];
-  history.compare(recordsIn(step.machine, step.after.context));
+  const horizon = horizonOf(step, history);
+  const world = worldOf(history, horizon, before, after);
+  const results = [
+    ...groupsPlacedBy(step, history).map((g) => checkQuorums(history, g)),
+    evaluateAll(step.machine === "segment" ? RULES : RULES_ON_NEW_FACTS, world, horizon),
+  ];
+  const triggered = [...ON_EVERY_STEP, ...new Set(results.flatMap(({ triggered }) => triggered))];
   const { conflict } = history;
-  const broken = inventedMessage(world, step.actor) ?? assumed.broken ?? rules.broken ??
+  const broken = inventedMessage(world, step.actor) ?? strayBacktrack(step) ??
+    discardedMember(step, history) ?? results.find(({ broken }) => broken)?.broken ??
     (conflict && { property: PRESUPPOSITIONS[conflict.of].name, why: conflict.why });
   history.facts.addAll(decided);
   const where = `${step.actor} takes "${step.event.type}"`;
@@ -247,11 +244,16 @@ export function checkStart(history: VolumeHistory, actors: readonly FirstState[]
   const facts = new ActorFacts(history);
   const segments: Record<SegmentId, SegmentState> = {};
   for (const { actor, machine, state } of actors) {
-    history.note(DECISIONS_OF[machine]?.(state) ?? {}, history.facts);
-    facts.noteState(machine, actor, state.context);
-    if (machine === "segment") segments[actor] = { context: state.context, isLost: false };
+    history.note(DECISIONS_OF[machine]?.(state) ?? {}, history.facts, actor);
+    facts.noteState(machine, actor, state);
+    if (machine !== "segment") continue;
+    segments[actor] = { context: state.context, isLost: false };
+    facts.add("truncated", [actor, FIRST_EPOCH], [state.context.truncationEpoch]);
   }
-  const world = worldOf(history, { segments, facts }, { segments, facts });
-  const domains = { ...world.domains, Segment: Object.keys(segments) };
-  return evaluateAll([START], { ...world, domains }, history);
+  const { groups } = history;
+  const { quorums } = quorumsIn(groups.map((g) => history.quorumsOf(g, FIRST_EPOCH)), "writes");
+  const memberships = [FIRST_EPOCH, FIRST_EPOCH + 1];
+  const horizon = { groups, memberships, quorums, segments: Object.keys(segments) };
+  const side = { segments, facts };
+  return evaluateAll([START], worldOf(history, horizon, side, side), horizon);
 }

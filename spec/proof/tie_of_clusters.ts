@@ -4,10 +4,13 @@
  * @module
  */
 import type { ActorStep } from "../../checker/mod.ts";
-import type { Lsn, SegmentEvent } from "../../model/basics.ts";
+import type { SegmentEvent } from "../../model/basics.ts";
 import type { ClusterEvent, ClusterObserver, SimulatedVolume } from "../../model/simulation/mod.ts";
+import { getOrAdd } from "../monitor/collections.ts";
 import { type BrokenRule, checkStart, checkStep, COUNTED, type StepResult } from "./tie.ts";
 import { VolumeHistory } from "./volume_history.ts";
+
+const settingOf = ({ options, placement }: SimulatedVolume) => ({ ...options, placement });
 
 /** Checks the steps of a simulated cluster against the rules, separately for each volume. */
 export class ClusterTie implements ClusterObserver {
@@ -15,16 +18,11 @@ export class ClusterTie implements ClusterObserver {
   readonly checks = Object.fromEntries(COUNTED.map((name) => [name, 0]));
   /** The first rule that was broken. */
   broken: BrokenRule | undefined;
-  readonly #lal: Lsn;
   readonly #histories = new WeakMap<SimulatedVolume, VolumeHistory>();
 
-  constructor(lal: Lsn) {
-    this.#lal = lal;
-  }
-
   onStep(volume: SimulatedVolume, step: ActorStep): void {
-    if (!this.#histories.has(volume)) this.#histories.set(volume, new VolumeHistory(this.#lal));
-    this.#count(checkStep(this.#histories.get(volume)!, step), volume);
+    const history = getOrAdd(this.#histories, volume, () => new VolumeHistory(settingOf(volume)));
+    this.#count(checkStep(history, step), volume);
   }
 
   onEvent(event: ClusterEvent): void {
@@ -39,7 +37,8 @@ export class ClusterTie implements ClusterObserver {
     if (volume.origin) {
       const { source, request } = volume.origin;
       const { at, epoch, ranges } = request as unknown as Extract<SegmentEvent, { type: "fork" }>;
-      this.#histories.set(volume, this.#histories.get(source)!.forkAt(at, { epoch, ranges }));
+      const history = this.#histories.get(source)!.forkAt(at, { epoch, ranges }, settingOf(volume));
+      this.#histories.set(volume, history);
       return;
     }
     const segments = [...volume.segments.keys()]

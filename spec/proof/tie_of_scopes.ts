@@ -5,22 +5,35 @@
  */
 import {
   actorStepsOf,
-  type GlobalState,
+  keyOf,
+  type LocalState,
+  memoizeByName,
   type Properties,
   type PropertyResults,
   type System,
 } from "../../checker/mod.ts";
-import type { StorageSystem } from "../../model/mod.ts";
+import {
+  FIRST_EPOCH,
+  groupOf,
+  type StorageSystem,
+  type VolumeContext,
+  writerConfig,
+} from "../../model/mod.ts";
+import { getOrAdd } from "../monitor/collections.ts";
 import type { Mutant } from "../mutants/mutant.ts";
 import type { ObservableStorage } from "../refinement/storage.ts";
 import { systemOfScope } from "../search/scopes.ts";
-import { checkStart, checkStep, COUNTED, COVERED, type StepResult, UNCOVERED } from "./tie.ts";
-import { DECISIONS_OF, VolumeHistory } from "./volume_history.ts";
+import { checkStart, checkStep, COUNTED, type StepResult } from "./tie.ts";
+import {
+  type Decisions,
+  DECISIONS_OF,
+  VolumeHistory,
+  type VolumeSetting,
+} from "./volume_history.ts";
 
 /** Combines the results of the actor steps that make up one step of a scope. */
 function resultsOf(steps: readonly StepResult[]): PropertyResults {
   const names = new Set(steps.flatMap(({ triggered }) => triggered));
-  if (names.has(UNCOVERED)) names.delete(COVERED);
   const { property, why } = steps.find(({ broken }) => broken)?.broken ?? {};
   return {
     checks: COUNTED.map((name) => Number(names.has(name))),
@@ -29,48 +42,88 @@ function resultsOf(steps: readonly StepResult[]): PropertyResults {
   };
 }
 
+const layoutIn = (volume: LocalState): string => JSON.stringify(volume.context.groups);
+
+const groupsOf = memoizeByName((layout) => {
+  const groups = Object.entries(JSON.parse(layout) as VolumeContext["groups"]);
+  return Object.fromEntries(groups.map(([pg, one]) => [pg, groupOf(one)]));
+});
+
+/** The decisions of an actor. Equal decisions are the same object, with the same number. */
+type Numbered = Decisions & { readonly number: number; readonly hasBacktracked: boolean };
+
+/** Returns a function that reads the decisions in a state of a machine. */
+function numbering(machine: string): (state: LocalState) => Numbered {
+  const byValue = new Map<string, Numbered>();
+  const byState = new WeakMap<LocalState, Numbered>();
+  return (state) =>
+    getOrAdd(byState, state, () => {
+      const hasBacktracked = machine === "volume" && state.context.rewind !== undefined;
+      const decisions = { ...DECISIONS_OF[machine]!(state), hasBacktracked };
+      return getOrAdd(byValue, keyOf(decisions), () => ({ ...decisions, number: byValue.size }));
+    });
+}
+
+/** Rebuilds the history from one state, which works because the machines keep all past decisions. */
+function historyOf(
+  { bounds }: StorageSystem,
+  setting: VolumeSetting,
+  decided: ReadonlyMap<string, Numbered>,
+): VolumeHistory {
+  const history = new VolumeHistory(setting);
+  // The bounds say what the operator asks for, and the volume only whether that has happened:
+  // `backtrack-only-on-request` has checked every step that led here.
+  if (decided.get("volume")!.hasBacktracked) {
+    history.noteBacktrack(FIRST_EPOCH + 1, bounds.recovery!.backtrackTo!);
+  }
+  for (const [actor, decisions] of decided) history.note(decisions, history.facts, actor);
+  return history;
+}
+
 /** One property for each rule. A property's check count is the number of steps that trigger it. */
-function ruleProperties({ actors, bounds }: StorageSystem): Properties {
-  const machines = Object.entries(actors).map(([actor, { id }]) => ({ actor, machine: id }));
-  // The history can be rebuilt from one state, because the machines keep all past decisions.
-  const historyIn = (state: GlobalState) => {
-    const history = new VolumeHistory(bounds.lal);
-    for (const machine of ["volume", "recovery", "writer"]) {
-      for (const { actor } of machines.filter((one) => one.machine === machine)) {
-        history.note(state.part(actor, DECISIONS_OF[machine]!), history.facts);
-      }
-    }
-    return history;
-  };
+function ruleProperties(system: StorageSystem): Properties {
+  const machines = Object.entries(system.actors).map(([actor, { id }]) => ({ actor, machine: id }));
+  const readers = new Map(
+    Object.keys(DECISIONS_OF).flatMap((id) =>
+      machines.filter(({ machine }) => machine === id).map(({ actor }) => [actor, numbering(id)])
+    ),
+  );
+  const setting = writerConfig(system.bounds);
+  // A step of one actor recurs in many states, and is checked once for each set of decisions.
+  const results = new WeakMap<LocalState, Map<string, StepResult>>();
   return {
     always: COUNTED,
     sometimes: [],
     onInitialState(state) {
       const first = machines.map((one) => ({ ...one, state: state.local(one.actor) }));
-      return resultsOf([checkStart(new VolumeHistory(bounds.lal), first)]);
+      return resultsOf([checkStart(new VolumeHistory(setting), first)]);
     },
     onTransition(transition) {
-      const history = historyIn(transition.before);
-      return resultsOf(actorStepsOf(transition).map((step) => checkStep(history, step)));
+      const { before, after } = transition;
+      const layout = after.part("volume", layoutIn);
+      const groups = layout === "{}" ? setting.groups : groupsOf(layout);
+      const decided = new Map([...readers].map(([one, read]) => [one, before.part(one, read)]));
+      return resultsOf(
+        actorStepsOf(transition).map((step) => {
+          const numbers = [...decided.values()].map(({ number }) => number);
+          const key = `${step.actor} ${keyOf(step.event)} ${layout === "{}"} ${numbers}`;
+          const check = () => checkStep(historyOf(system, { ...setting, groups }, decided), step);
+          const result = getOrAdd(getOrAdd(results, step.before, () => new Map()), key, check);
+          if (readers.has(step.actor)) {
+            decided.set(step.actor, readers.get(step.actor)!(step.after));
+          }
+          return result;
+        }),
+      );
     },
   };
 }
 
-/**
- * The system of a storage scope, with one property for each rule of the proof. Paths end where a
- * membership change begins, because the proof does not cover membership changes.
- */
+/** The system of a storage scope, with one property for each rule of the proof. */
 export function tieOfScope(
   scope: string,
   mutant?: Mutant,
 ): { system: System; properties: Properties } {
-  const storage = systemOfScope(scope, mutant) as ObservableStorage;
-  const isCovered = (state: GlobalState) =>
-    !storage.bounds.membership ||
-    !state.part("membership", DECISIONS_OF["membership"]!).haveMembersChanged;
-  const moves = storage.moves.map((move) => ({
-    ...move,
-    plan: (state: GlobalState) => isCovered(state) ? move.plan(state) : undefined,
-  }));
-  return { system: { ...storage, moves }, properties: ruleProperties(storage) };
+  const system = systemOfScope(scope, mutant) as ObservableStorage;
+  return { system, properties: ruleProperties(system) };
 }

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { keyOf, type LocalState, memoizeByName } from "../../checker/mod.ts";
+import { keyOf, type LocalState } from "../../checker/mod.ts";
 import {
   type Annulment,
   annulmentsAfter,
@@ -12,10 +12,11 @@ import {
   type FinishedRecovery,
   FIRST_EPOCH,
   type Group,
-  groupOf,
+  groupOfMembership,
   isAnnulled,
+  knownEpoch,
+  type KnownMembers,
   type Lsn,
-  meets,
   type MembershipContext,
   NO_LSN,
   type PgId,
@@ -23,18 +24,27 @@ import {
   type RecoveryContext,
   type RedoRecord,
   type SegmentId,
-  type VolumeContext,
+  type SegmentSet,
+  type WriterConfig,
   type WriterContext,
 } from "../../model/mod.ts";
+import { getOrAdd } from "../monitor/collections.ts";
 import { FactSet } from "./fact_set.ts";
+import { QuorumSets } from "./quorum_sets.ts";
 
 type Truncation = Pick<FinishedRecovery, "epoch" | "ranges">;
 
 /** The decisions about a volume that the state of one actor reveals, as plain data. */
-export interface Decisions extends Partial<Pick<VolumeContext, "epoch" | "groups" | "rewind">> {
-  readonly haveMembersChanged?: boolean;
+export interface Decisions {
+  /** The latest volume epoch that has begun. */
+  readonly epoch?: Epoch;
+  /** The memberships in effect in each past, current or proposed epoch of the actor's group. */
+  readonly configurations?: readonly { epoch: Epoch; memberships: readonly SegmentSet[] }[];
   /** For each opened epoch, the records that its writer has written, and its VDL. */
   readonly logs?: readonly { epoch: Epoch; records: readonly RedoRecord[]; vdl: Lsn }[];
+  /** The members with which an epoch has opened. */
+  readonly opening?: { readonly epoch: Epoch; readonly members: KnownMembers };
+  /** The truncations that have been sent. */
   readonly truncations?: readonly Truncation[];
   /** The result of a recovery, once the recovery has computed it. */
   readonly recovered?:
@@ -42,73 +52,60 @@ export interface Decisions extends Partial<Pick<VolumeContext, "epoch" | "groups
     & { readonly epoch: Epoch };
 }
 
+/** Has a recovery computed its truncation from the answers to its latest requests? */
+export const hasComputed = (recovery: LocalState): boolean =>
+  ["repairing", "truncating", "open"].some((name) => recovery.matches(name));
+
 function decisionsOfWriter(writer: LocalState): Decisions {
   const { start, log, vdl, previousIncarnations }: WriterContext = writer.context;
   if (writer.matches("closed")) return {};
   const earlier = previousIncarnations.map(({ epoch, records, vdl }) => ({ epoch, records, vdl }));
   return {
     logs: [...earlier, { epoch: start.epoch, records: log.slice(start.records.length), vdl }],
+    opening: { epoch: start.epoch, members: start.members },
   };
 }
 
 function decisionsOfRecovery(recovery: LocalState): Decisions {
-  const { epoch, recovered, sentTruncations, finished }: RecoveryContext = recovery.context;
+  const { epoch, members, recovered, sentTruncations, finished }: RecoveryContext =
+    recovery.context;
   const { vdl, annulled, collected, rewoundFrom = vdl } = recovered;
-  const hasComputed = ["repairing", "truncating", "open"].some((name) => recovery.matches(name));
   return {
     logs: finished.map(({ epoch, vdl }) => ({ epoch, records: [], vdl })),
     truncations: sentTruncations,
-    ...hasComputed && { recovered: { epoch, vdl, annulled, collected, rewoundFrom } },
+    ...recovery.matches("open") && { opening: { epoch, members } },
+    ...hasComputed(recovery) && { recovered: { epoch, vdl, annulled, collected, rewoundFrom } },
+  };
+}
+
+function decisionsOfGroup({ context }: LocalState): Decisions {
+  const { epoch, past, configuration, proposal }: MembershipContext = context;
+  const all = [
+    ...past.map((configuration, nth) => ({ epoch: FIRST_EPOCH + nth, configuration })),
+    { epoch, configuration },
+    ...proposal ? [proposal] : [],
+  ];
+  return {
+    configurations: all.map(({ epoch, configuration: { memberships } }) => ({
+      epoch,
+      memberships,
+    })),
   };
 }
 
 /** The decisions in the state of an actor, by the id of its machine. */
 export const DECISIONS_OF: Readonly<Record<string, (state: LocalState) => Decisions>> = {
-  writer: decisionsOfWriter,
+  volume: ({ context: { epoch } }) => ({ epoch }),
+  membership: decisionsOfGroup,
   recovery: decisionsOfRecovery,
-  volume: ({ context: { epoch, groups, rewind } }) => ({ epoch, groups, ...rewind && { rewind } }),
-  membership({ context }) {
-    const { epoch, proposal }: MembershipContext = context;
-    return { haveMembersChanged: epoch > FIRST_EPOCH || proposal !== null };
-  },
+  writer: decisionsOfWriter,
 };
 
-/** The groups of a volume. Each quorum of the volume contains a minimal quorum of every group. */
-export interface Layout {
-  readonly groups: readonly PgId[];
-  readonly groupOfSegment: ReadonlyMap<SegmentId, PgId>;
-  readonly write: readonly ReadonlySet<SegmentId>[];
-  readonly read: readonly ReadonlySet<SegmentId>[];
-}
+/** The groups of a volume as it is created, the placement of newcomers, and the allocation limit. */
+export type VolumeSetting = Pick<WriterConfig, "groups" | "placement" | "lal">;
 
-/** Every union of one set from each list. */
-function unions(lists: readonly (readonly SegmentId[])[][]): SegmentId[][] {
-  return lists.reduce<SegmentId[][]>(
-    (sets, list) => list.flatMap((own) => sets.map((set) => [...set, ...own])),
-    [[]],
-  );
-}
-
-function leastQuorums({ members, ...rules }: Group, rule: "read" | "write"): SegmentId[][] {
-  const isQuorum = (some: readonly SegmentId[]) => meets(rules[rule], some, members);
-  return unions(members.map(({ segment }) => [[], [segment]]))
-    .filter((set) => isQuorum(set) && !set.some((_, i) => isQuorum(set.toSpliced(i, 1))));
-}
-
-const layoutOf: (groupsAsJson: string) => Layout = memoizeByName((json) => {
-  const groups = Object.entries(JSON.parse(json) as VolumeContext["groups"]);
-  const quorums = (rule: "read" | "write") =>
-    unions(groups.map(([, one]) => leastQuorums(groupOf(one), rule))).map((set) => new Set(set));
-  const members = groups.flatMap(([pg, one]) =>
-    Object.keys(one.members).map((n) => [n, pg] as const)
-  );
-  return {
-    groups: groups.map(([pg]) => pg),
-    groupOfSegment: new Map(members),
-    write: quorums("write"),
-    read: quorums("read"),
-  };
-});
+/** The quorums of a first group or of a list of memberships, computed once for each object. */
+const quorumSets = new WeakMap<Group | readonly SegmentSet[], QuorumSets>();
 
 /** The integers from `from` to `to`, inclusive. */
 export function range(from: number, to: number): number[] {
@@ -119,22 +116,22 @@ export function range(from: number, to: number): number[] {
 
 /** A conflict: something that the proof treats as constant has received a second value. */
 export interface Conflict {
-  readonly of: "record" | "mtr" | "truncation";
+  readonly of: "record" | "mtr" | "truncation" | "configuration";
   readonly why: string;
 }
 
 /** All decisions made so far about one volume, as relations of the proof. */
 export class VolumeHistory {
-  /** The facts `decided`, `opened`, `wrote` and `durable`. */
+  /** The facts `proposed`, `decided`, `opened`, `openedUnder`, `wrote` and `durable`. */
   readonly facts = new FactSet();
   /** LSN Allocation Limit. Unit: records. */
   readonly lal: Lsn;
-  /**
-   * False once a membership change has begun, since the proof does not cover membership changes.
-   */
-  isCovered = true;
+  readonly groups: readonly PgId[];
   conflict: Conflict | undefined;
-  layout = layoutOf("{}");
+  readonly #placement: VolumeSetting["placement"];
+  /** For each group, the quorums of each membership epoch, at the index of the epoch. */
+  readonly #quorums = new Map<PgId, QuorumSets[]>();
+  readonly #groupOfSegment = new Map<SegmentId, PgId>();
   #epochs: [first: Epoch, last: Epoch];
   #highestLsn = 0;
   readonly #records = new Map<number, RedoRecord>();
@@ -143,36 +140,64 @@ export class VolumeHistory {
   readonly #targets = new Map<Epoch, Lsn>();
 
   /** A new volume, or a clone that starts in the epoch and with the truncation of its source. */
-  constructor(lal: Lsn, first: Truncation = { epoch: FIRST_EPOCH, ranges: [] }) {
+  constructor(
+    { groups, placement, lal }: VolumeSetting,
+    first: Truncation = { epoch: FIRST_EPOCH, ranges: [] },
+  ) {
     this.lal = lal;
+    this.groups = Object.keys(groups);
+    this.#placement = placement;
     this.#epochs = [first.epoch, first.epoch];
+    for (const [g, group] of Object.entries(groups)) {
+      const quorums = getOrAdd(quorumSets, group, () => new QuorumSets([group]));
+      this.#noteQuorums(g, FIRST_EPOCH, quorums, this.facts);
+    }
     const logs = [{ epoch: first.epoch, records: [], vdl: NO_LSN }];
-    this.note({ truncations: [first], logs }, this.facts);
+    const opening = { epoch: first.epoch, members: {} };
+    this.note({ truncations: [first], logs, opening }, this.facts);
   }
 
   /** The history with which a clone starts: the log of one epoch, up to a point. */
-  forkAt(vdl: Lsn, truncation: Truncation): VolumeHistory {
-    const clone = new VolumeHistory(this.lal, truncation);
+  forkAt(vdl: Lsn, truncation: Truncation, setting: VolumeSetting): VolumeHistory {
+    const clone = new VolumeHistory(setting, truncation);
     const { epoch } = truncation;
     const records = [...this.#records.values()]
       .filter(({ lsn }) => lsn <= vdl && !this.annuls(epoch, Number(lsn)));
     clone.note({ logs: [{ epoch, records, vdl }] }, clone.facts);
-    clone.layout = this.layout;
-    clone.isCovered = this.isCovered;
     return clone;
   }
 
+  /** Notes that an operator has asked for a backtrack, which begins a volume epoch. */
+  noteBacktrack(epoch: Epoch, target: Lsn): void {
+    this.#targets.set(epoch, target);
+  }
+
+  /**
+   * Forgets what a recovery has computed, unless it has sent the truncation. A recovery that learns
+   * new members computes again, and only the result that it sends has any effect.
+   */
+  forgetUnsent(epoch: Epoch): void {
+    if (!this.facts.has("decided", [epoch])) this.#ranges.delete(epoch);
+  }
+
   /** Adds the decisions of an actor to the history, and the corresponding facts to a set. */
-  note(decisions: Decisions, facts: FactSet): void {
-    const { epoch = 0, groups, rewind, recovered, truncations = [], logs = [] } = decisions;
+  note(decisions: Decisions, facts: FactSet, actor = ""): void {
+    const { epoch = 0, configurations = [], opening, recovered } = decisions;
+    const { truncations = [], logs = [] } = decisions;
     this.#epochs[1] = Math.max(this.#epochs[1], epoch);
-    if (decisions.haveMembersChanged) this.isCovered = false;
-    if (rewind) this.#targets.set(rewind.epoch, rewind.target);
-    if (groups) this.layout = layoutOf(JSON.stringify(groups));
-    for (const truncation of truncations) this.#noteTruncation(truncation, facts);
+    for (const { epoch, memberships } of configurations) {
+      this.#noteQuorums(this.groupOfActor(actor), epoch, this.#quorumsFor(memberships), facts);
+    }
+    for (const g of opening ? this.groups : []) {
+      facts.add("openedUnder", [g, knownEpoch(opening!.members, g)], [opening!.epoch]);
+    }
+    for (const truncation of truncations) {
+      this.#noteRanges(truncation);
+      facts.add("decided", [], [truncation.epoch]);
+    }
     if (recovered) {
       const ranges = annulmentsAfter(recovered as never, this.lal);
-      this.#noteTruncation({ epoch: recovered.epoch, ranges }, facts);
+      this.#noteRanges({ epoch: recovered.epoch, ranges });
       this.#collected.set(recovered.epoch, recovered.collected);
     }
     for (const { epoch, records, vdl } of logs) {
@@ -186,14 +211,31 @@ export class VolumeHistory {
     }
   }
 
-  #noteTruncation({ epoch, ranges }: Truncation, facts: FactSet): void {
+  #quorumsFor(memberships: readonly SegmentSet[]): QuorumSets {
+    const groups = () => memberships.map((one) => groupOfMembership(one, this.#placement!));
+    return getOrAdd(quorumSets, memberships, () => new QuorumSets(groups()));
+  }
+
+  #noteQuorums(g: PgId, c: Epoch, quorums: QuorumSets, facts: FactSet): void {
+    const epochs = getOrAdd(this.#quorums, g, () => []);
+    const known = epochs[c];
+    if (known === undefined) {
+      epochs[c] = quorums;
+      for (const n of quorums.members) this.#groupOfSegment.set(n, g);
+      facts.add("proposed", [g], [c]);
+    } else if (known.name !== quorums.name) {
+      const why = `membership epoch ${c} has first ${known.name}, and then ${quorums.name}`;
+      this.conflict = { of: "configuration", why };
+    }
+  }
+
+  #noteRanges({ epoch, ranges }: Truncation): void {
     const known = this.#ranges.get(epoch) ?? ranges;
     if (known !== ranges && keyOf(known) !== keyOf(ranges)) {
       this.conflict = { of: "truncation", why: `epoch ${epoch} has two truncations` };
     }
     this.#ranges.set(epoch, known);
     this.#highestLsn = Math.max(this.#highestLsn, ...ranges.map(({ to }) => Number(to)));
-    facts.add("decided", [], [epoch]);
   }
 
   #noteRecord(record: RedoRecord): void {
@@ -232,12 +274,28 @@ export class VolumeHistory {
    * The group of an LSN. An unwritten LSN may be in any group, so those are assigned round-robin.
    */
   groupOf(x: number): PgId {
-    const { groups } = this.layout;
-    return this.#records.get(x)?.pg ?? groups[x % groups.length]!;
+    return this.#records.get(x)?.pg ?? this.groups[x % this.groups.length]!;
+  }
+
+  /**
+   * The group of a segment or of a membership machine. A scope names neither its one membership
+   * machine nor its future newcomers after a group, and changes only its first group.
+   */
+  groupOfActor(actor: string): PgId {
+    return this.#quorums.has(actor) ? actor : this.#groupOfSegment.get(actor) ?? this.groups[0]!;
+  }
+
+  /** The quorums of a membership epoch, if the group has proposed that epoch. */
+  quorumsOf(g: PgId, c: Epoch): QuorumSets | undefined {
+    return this.#quorums.get(g)![c];
+  }
+
+  latestMembership(g: PgId): Epoch {
+    return this.#quorums.get(g)!.length - 1;
   }
 
   stores(n: SegmentId, x: number): boolean {
-    return this.layout.groupOfSegment.get(n) === this.groupOf(x);
+    return this.groupOfActor(n) === this.groupOf(x);
   }
 
   needs(x: number, y: number): boolean {

@@ -9,7 +9,6 @@ import type { Lsn } from "../../model/basics.ts";
 import type { StorageSystem } from "../../model/mod.ts";
 import type { TraceEvent } from "../../traces/mod.ts";
 import type { Summary } from "../monitor/state_facts.ts";
-import type { StorageStep } from "./observable_system.ts";
 import { finishedRecoveries } from "./finished_recoveries.ts";
 
 const targetOf = ({ context }: LocalState): Lsn | undefined => context.rewind?.target;
@@ -32,14 +31,9 @@ function backtrackLines(system: StorageSystem, state: GlobalState): TraceEvent[]
   if (target === undefined) return [];
   const [first] = finishedRecoveries(system, state);
   return [
-    { kind: "start", op: "backtrack" },
+    { kind: "start", op: "backtrack", keeps: target },
     ...first ? [{ kind: "backtrack", target, actual: first.vdl } as const] : [],
   ];
-}
-
-/** The events for the start or the end of the backtrack, if either happens in the step. */
-export function backtrackEvents({ system, before, after }: StorageStep): TraceEvent[] {
-  return backtrackLines(system, after).slice(backtrackLines(system, before).length);
 }
 
 /**

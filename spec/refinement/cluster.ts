@@ -15,7 +15,6 @@ import {
 import { clusterIn, replicasOf, type StorageSystem, type WriterRole } from "../../model/mod.ts";
 import type { EventOf, TraceEvent } from "../../traces/mod.ts";
 import type { StorageStep } from "./observable_system.ts";
-import { cacheAfterPromotionEvents, replicaAttachEvents } from "./replica.ts";
 
 /** The name of the instance that writes or recovers: a cluster instance, or else a default name. */
 export function instanceNameOf(
@@ -97,33 +96,27 @@ const isCreating = (cluster: LocalState): boolean => cluster.matches("creating")
 
 // The events of a cluster's steps: instance properties, failures, restarts, promotions and routing.
 
-/** The instances that open a new volume, with their tiers and sizes. */
-export function firstOpenEvents(step: StorageStep): TraceEvent[] {
+/** The readers that open a new volume, and the endpoints that lead to them. */
+export function firstReaderEvents(step: StorageStep): TraceEvent[] {
   const { system, after } = step;
-  const first = writerOpenEvent(instanceNameOf(system, after, "writer"), FIRST_EPOCH);
-  if (system.bounds.cluster === undefined) return [first];
+  if (system.bounds.cluster === undefined) return [];
   return [
-    ...instanceEvents(step),
-    first,
-    ...Object.keys(clusterIn(after).readers).flatMap((name) =>
-      replicasOf(system.bounds).includes(name)
-        ? replicaAttachEvents(step, name)
-        : [replicaOpenEvent(name)]
-    ),
+    // A reader with a replica machine records its own `open` line.
+    ...Object.keys(clusterIn(after).readers)
+      .filter((name) => !replicasOf(system.bounds).includes(name)).map(replicaOpenEvent),
     ...endpointEvents(system, after),
   ];
 }
 
-/** The events of the instance that takes over after a recovery. A former reader is promoted. */
-export function takeoverEvents(step: StorageStep, vepoch: Epoch): TraceEvent[] {
+/** The events of a takeover, around the new writer's `open` line. A former reader is promoted. */
+export function takeoverEvents(step: StorageStep, open: EventOf<"open">): TraceEvent[] {
   const { system, before } = step;
-  if (system.bounds.cluster === undefined) return [writerOpenEvent("newWriter", vepoch)];
+  if (system.bounds.cluster === undefined) return [open];
   const { targets, readers } = clusterIn(before);
   return [
-    ...targets.flatMap((name) => cacheAfterPromotionEvents(step, name)),
     ...targets.filter((name) => name in readers)
       .map((instance) => ({ kind: "promote", instance }) as const),
-    ...targets.map((instance) => writerOpenEvent(instance, vepoch)),
+    ...targets.map((instance) => ({ ...open, instance })),
     ...routesIn(system, step.after).filter(({ role }) => role === "instance"),
   ];
 }
@@ -153,8 +146,10 @@ export function clusterEvents(
       return [];
     case "recreate":
       return [{ kind: "restart", node: instance }];
-    case "promote":
-      return takeoverEvents(step, clusterIn(step.before).epoch);
+    case "promote": {
+      const { targets: [target], epoch } = clusterIn(step.before);
+      return takeoverEvents(step, writerOpenEvent(target!, epoch));
+    }
     default:
       return changedRoutes(step);
   }
@@ -164,7 +159,7 @@ function isPartitioned({ system }: StorageStep, state: GlobalState, instance: In
   return unreachableInstances(system, state).cut.includes(instance);
 }
 
-function writerOpenEvent(instance: InstanceId, vepoch: Epoch): TraceEvent {
+function writerOpenEvent(instance: InstanceId, vepoch: Epoch): EventOf<"open"> {
   return { kind: "open", instance, role: "writer", vepoch };
 }
 
@@ -172,7 +167,8 @@ function replicaOpenEvent(instance: InstanceId): TraceEvent {
   return { kind: "open", instance, role: "replica" };
 }
 
-function instanceEvents({ system, after }: StorageStep, only?: InstanceId): TraceEvent[] {
+/** The `instance` lines, with tiers and sizes, of all instances or of one. */
+export function instanceEvents({ system, after }: StorageStep, only?: InstanceId): TraceEvent[] {
   return failoverEvents(system, after)
     .filter((event) => event.kind === "instance" && (only ?? event.name) === event.name);
 }

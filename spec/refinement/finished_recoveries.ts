@@ -5,13 +5,9 @@
  */
 import type { GlobalState, LocalState } from "../../checker/mod.ts";
 import {
-  completeUpto,
   type FinishedRecovery,
   FIRST_EPOCH,
-  isAnnulled,
-  type Lsn,
   type RedoRecord,
-  type SegmentContext,
   type WriterContext,
 } from "../../model/basics.ts";
 import type { StorageSystem, WriterRole } from "../../model/mod.ts";
@@ -52,56 +48,6 @@ const hasNewWriterCrashed = (recovery: LocalState): boolean =>
 /** The current writer. Points that other writers announce are ignored. */
 export function currentWriter(system: StorageSystem, state: GlobalState): WriterRole {
   return lastRecovery(system, state) === undefined ? "writer" : "newWriter";
-}
-
-/**
- * A segment's state without annulled records, even if the segment has not learned the range yet.
- */
-export function withoutAnnulledRecords(
-  copy: SegmentContext,
-  after: FinishedRecovery | undefined,
-): SegmentContext {
-  if (after === undefined) return copy;
-  const { ranges } = after;
-  const survives = ({ lsn }: { readonly lsn: Lsn }) => !isAnnulled(ranges, lsn);
-  const {
-    incoming,
-    updateQueue,
-    hotLog,
-    applied,
-    staged,
-    scl,
-    collected,
-    annulledRecords,
-    lastStateByEpoch,
-  } = copy;
-  const log = hotLog.filter(survives);
-  const end = (point: Lsn) => isAnnulled(ranges, point) ? completeUpto(collected, log) : point;
-  return {
-    ...copy,
-    incoming: incoming.filter(survives),
-    updateQueue: updateQueue.filter(survives),
-    hotLog: log,
-    applied: applied.filter((lsn) => survives({ lsn })),
-    staged: end(staged),
-    annulledRecords: annulledRecords.filter((lsn) => survives({ lsn })),
-    // An SCL inside an annulled range falls back to the end of the surviving gap-free chain.
-    scl: end(scl),
-    // Also remove the annulled records from the saved states of earlier epochs.
-    lastStateByEpoch: Object.fromEntries(
-      Object.entries(lastStateByEpoch).map(([epoch, had]) => [epoch, {
-        ...had,
-        held: had.held.filter((lsn) => survives({ lsn })),
-        scl: lastValidLsn(ranges, had.scl),
-      }]),
-    ),
-  };
-}
-
-/** The highest LSN up to a point that is not annulled. */
-function lastValidLsn(ranges: FinishedRecovery["ranges"], upto: Lsn): Lsn {
-  const range = ranges.find((range) => isAnnulled([range], upto));
-  return range === undefined ? upto : lastValidLsn(ranges, range.from);
 }
 
 /** The log of a writer. */

@@ -1,5 +1,5 @@
 /**
- * The refinement mapping of membership changes: the events of their states and steps.
+ * The refinement mapping of membership changes: the events of their states.
  *
  * @module
  */
@@ -19,13 +19,11 @@ import {
 import {
   membershipEpochOf,
   membershipEpochOfNewWriter,
-  membershipIn,
   placementOf,
   type StorageSystem,
 } from "../../model/mod.ts";
 import type { TraceEvent } from "../../traces/mod.ts";
 import { instanceNameOf } from "./cluster.ts";
-import type { StorageStep } from "./observable_system.ts";
 import { currentWriter } from "./finished_recoveries.ts";
 
 type MembershipState = { readonly context: MembershipContext };
@@ -119,70 +117,6 @@ const isAvailable = (volume: LocalState): boolean => volume.matches("available")
 /** The membership epoch of a segment. A discarded segment loses its epoch with its disk. */
 const memberEpochPart = (state: LocalState): Epoch =>
   state.matches("retired") || state.matches("destroyed") ? FIRST_EPOCH : membershipEpochOf(state);
-
-// The events of a step of a membership change.
-
-/**
- * The events of a membership change step: segments install the new epoch, and the group changes
- * once a write quorum has installed that epoch.
- */
-export function membershipChangeEvents(step: StorageStep): TraceEvent[] {
-  const { system, before, after } = step;
-  const pg = changingGroup(system)!;
-  const old = membershipIn(before);
-  const now = membershipIn(after);
-  const group = currentGroup(system, after);
-  const isRaised = now.past.length > old.past.length && now.epoch === requestedEpoch(step);
-  const raised: TraceEvent[] = isRaised
-    ? [{ kind: "membership-epoch", pg, mepoch: now.epoch }]
-    : [];
-  const isChanged = now.configuration !== old.configuration;
-  return [
-    ...system.locations.flatMap(({ segment }) => epochEntryEvents(step, segment)),
-    ...raised,
-    ...isChanged ? [{ kind: "group", pg, ...group } as const] : [],
-    // A transition that reaches all segments in one step also reaches the writers.
-    ...writerNoticeEvents(step),
-  ];
-}
-
-/** The membership epoch that a step installs or helps to install. */
-function requestedEpoch({ move, before }: StorageStep): Epoch {
-  const { proposal } = membershipIn(before);
-  const request = move.plan(before)!.find(({ event }) => "seenEpoch" in event);
-  return proposal?.epoch ?? request?.event["seenEpoch"] as Epoch + 1;
-}
-
-/** The events of discarding a segment. A spare that never joined the group is not in the trace. */
-export function discardEvents({ before }: StorageStep, seg: SegmentId): TraceEvent[] {
-  const hasJoined = before.part("membership", epochsPart)
-    .some(([, { memberships }]) => memberships.some((members) => members[seg]));
-  return hasJoined ? [{ kind: "discard", seg }] : [];
-}
-
-/** The `membership-epoch` event of a segment, if the step changes its epoch. */
-export function epochEntryEvents(
-  { system, before, after }: StorageStep,
-  seg: SegmentId,
-): TraceEvent[] {
-  const pg = changingGroup(system);
-  if (pg === undefined) return [];
-  const mepoch = membershipEpochOn(after, seg);
-  return mepoch === membershipEpochOn(before, seg)
-    ? []
-    : [{ kind: "membership-epoch", pg, mepoch, seg }];
-}
-
-/** The events of the current or next writer learning the current members. */
-export function writerNoticeEvents(step: StorageStep): TraceEvent[] {
-  const { system, before, after } = step;
-  const pg = changingGroup(system);
-  if (pg === undefined) return [];
-  return writersOf(system, after).filter(({ epochIn }) => epochIn(after) !== epochIn(before))
-    .map(({ instance, epochIn }) =>
-      ({ kind: "membership-epoch", pg, mepoch: epochIn(after), instance }) as const
-    );
-}
 
 /** The instances that learn the members, each with the membership epoch that it knows. */
 function writersOf(system: StorageSystem, state: GlobalState) {

@@ -15,19 +15,15 @@ import {
   type Transition,
 } from "../../checker/mod.ts";
 import {
-  type ActionLabel,
-  FIRST_EPOCH,
   type Group,
-  type Lsn,
   NO_LSN,
   type PageAnswer,
   type PgId,
-  type SegmentId,
   type StorageMove,
   type VolumeId,
 } from "../../model/basics.ts";
 import { groupOf, layoutOf, type Scopes, type StorageSystem } from "../../model/mod.ts";
-import { type Epochs, type EventKind, type TraceEvent, VERSION } from "../../traces/mod.ts";
+import { type EventKind, type TraceEvent, VERSION } from "../../traces/mod.ts";
 import { type Mutant, withMutant } from "../mutants/mutant.ts";
 import type { Facts } from "../monitor/mod.ts";
 import { StateFacts, type Summary } from "../monitor/state_facts.ts";
@@ -200,21 +196,4 @@ export interface StorageTransition {
 /** A step of the storage model, together with its system. */
 export interface StorageStep extends StorageTransition {
   readonly system: StorageSystem;
-}
-
-/** An action that concerns one record on one segment. */
-export type RecordAction = Extract<ActionLabel, { readonly lsn: Lsn; readonly segment: SegmentId }>;
-
-/** The epochs carried by the message of a step, in scopes that have more than one epoch. */
-export function requestEpochs({ system, move, before }: StorageStep): Epochs {
-  const { recovery, membership } = system.bounds;
-  if (recovery === undefined && membership === undefined) return {};
-  // A move without routes delivers a message from an earlier step, such as an acknowledgement.
-  const { event, routes } = move.plan(before)![0]!;
-  const [request = event] = routes ? messagesOf({ move, before }) : [];
-  const { epoch: vepoch, membership: mepoch = FIRST_EPOCH } = request;
-  return {
-    ...recovery && typeof vepoch === "number" && { vepoch },
-    ...membership && { mepoch: mepoch as number },
-  };
 }

@@ -4,7 +4,7 @@
  * @module
  */
 import type { GlobalState } from "../../checker/mod.ts";
-import { type Block, type Lsn, type PageId, pageLsn, type SegmentId } from "../../model/basics.ts";
+import { type Block, type Lsn, type PageId, pageLsn } from "../../model/basics.ts";
 import {
   type ReaderContext,
   readerIn,
@@ -14,7 +14,7 @@ import {
   type StorageSystem,
 } from "../../model/mod.ts";
 import type { EventOf, TraceEvent } from "../../traces/mod.ts";
-import { requestEpochs, type StorageStep } from "./observable_system.ts";
+import { type StorageStep } from "./observable_system.ts";
 import { attachedReplicas } from "./replica.ts";
 
 const readerViewPart = ({ context }: { readonly context: ReaderContext }): ReadView | null =>
@@ -50,18 +50,12 @@ export function readViewEvents(step: StorageStep): TraceEvent[] {
   return [{ kind: "read-view", instance, view: READ_VIEW, at: old!.at, closed: true }];
 }
 
-/** The events of a segment answering a page read. */
-export function storageReadEvents(
-  step: StorageStep,
-  { segment: seg, page }: { readonly segment: SegmentId; readonly page: PageId },
-): TraceEvent[] {
-  const { at, later } = readerIn(step.before).request!;
-  const cached = readerIn(step.after).cache[page]!;
+/** The page that the reader has taken from a segment's answer, as fields of a `read` line. */
+export function receivedPage({ before, after }: StorageStep, page: PageId) {
+  const { later } = readerIn(before).request!;
+  const cached = readerIn(after).cache[page]!;
   // Strip the records that the instance wrote after its request, to get the segment's answer.
-  const block = cached.slice(0, cached.length - later.length);
-  const instance = readerInstance(step);
-  const read: EventOf<"read"> = { kind: "read", page, at, seg, instance };
-  return [{ ...read, ...blockFields(block), ...requestEpochs(step) }];
+  return blockFields(cached.slice(0, cached.length - later.length));
 }
 
 /** The events of reading a cached page through the read view. */

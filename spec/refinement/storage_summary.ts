@@ -13,14 +13,13 @@ import {
   groupFor,
   type MembershipContext,
   NO_LSN,
-  pageOfRecord,
   type RedoRecord,
   type SegmentContext,
   type WriterContext,
 } from "../../model/basics.ts";
 import {
+  destroyedIn,
   groupOf,
-  hasLostDisks,
   placementOf,
   type StorageSystem,
   type VolumeContext,
@@ -40,6 +39,7 @@ import { finishedRecoveries, isNewWriterDown, lastRecovery } from "./finished_re
 import { viewsSummary } from "./reads.ts";
 import { attachedReplicas, crashedReplicas, replicaSummary } from "./replica.ts";
 import { blocksSummary, epochsSummary } from "./segment.ts";
+import { writeLine } from "./steps/writer.ts";
 import {
   availabilitySummary,
   isClosed,
@@ -71,6 +71,8 @@ export function storageSummary(system: StorageSystem, state: GlobalState): Summa
       const upto = position && ABOUT_A_PREFIX.has(event.kind) ? position.lsn : "";
       return segment in system.actors ? state.part(segment, diskEvents(`${segment} ${upto}`)) : [];
     },
+    // A state does not say when a segment lost a record, so a lost copy counts as it did before.
+    holders: () => [],
     endpoints: () => endpointEvents(system, state),
     lifecycle: () => [],
     blocks: (segment) => blocksSummary(system, state, segment),
@@ -137,16 +139,8 @@ function writeEventsOf(records: readonly RedoRecord[]): TraceEvent[] {
   let mtr = "";
   return records.map((record, i) => {
     if (i === 0 || records[i - 1]!.cpl) mtr = `m${record.lsn}`;
-    return writeEvent(record, mtr);
+    return writeLine(record, mtr);
   });
-}
-
-/** The `write` event of a record. */
-export function writeEvent(record: RedoRecord, mtr: string): TraceEvent {
-  const { lsn, pg, prev, cpl, commits, txn = commits, undoes } = record;
-  const names = { ...txn && { txn }, ...undoes !== undefined && { undoes } };
-  const flags = { ...cpl && { cpl }, ...commits && { commit: true } };
-  return { kind: "write", lsn, pg, prev, page: pageOfRecord(record), mtr, ...names, ...flags };
 }
 
 function recoveryEvent({ epoch: vepoch, vdl, ranges }: FinishedRecovery): EventOf<"recovery"> {
@@ -203,7 +197,7 @@ function faultEvents(system: StorageSystem, state: GlobalState): TraceEvent[] {
     state.part("writer", isDeposed);
   const nodes = [
     ...Object.keys(copies),
-    ...hasLostDisks(state, bounds) ? bounds.destroyed ?? [] : [],
+    ...destroyedIn(state, bounds),
     ...crashed,
     ...isWriterDead ? ["writer"] : [],
     ...crashedReplicas(system, state),
@@ -229,7 +223,7 @@ function instanceEvents(system: StorageSystem, state: GlobalState): TraceEvent[]
     return [...opens, ...faultEvents(system, state), ...failoverEvents(system, state)];
   }
   return [
-    ...system.bounds.recovery && !state.part("writer", isClosed)
+    ...(system.bounds.recovery ?? system.bounds.replicas) && !state.part("writer", isClosed)
       ? [open("writer", FIRST_EPOCH)]
       : [],
     ...recovery ? [open("newWriter", recovery.epoch)] : [],

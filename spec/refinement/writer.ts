@@ -1,6 +1,6 @@
 /**
- * The refinement mapping of the model's writers: the events for their points and commits, in states
- * and in steps.
+ * The refinement mapping of the model's writers: the events for their points and commits in a
+ * state, and for their read points.
  *
  * @module
  */
@@ -11,7 +11,6 @@ import {
   type Lsn,
   minLsn,
   NO_LSN,
-  pageOfRecord,
   type PgId,
   pgmrplOf,
   type SegmentContext,
@@ -22,14 +21,10 @@ import {
 import { lowestReadPoint, type StorageSystem } from "../../model/mod.ts";
 import type { TraceEvent } from "../../traces/mod.ts";
 import { instanceNameOf, unreachableInstances } from "./cluster.ts";
-import { type RecordAction, requestEpochs, type StorageStep } from "./observable_system.ts";
-import {
-  currentWriter,
-  lastRecovery,
-  withoutAnnulledRecords,
-  writerLog,
-} from "./finished_recoveries.ts";
+import { type StorageStep } from "./observable_system.ts";
+import { currentWriter, lastRecovery } from "./finished_recoveries.ts";
 import { replicaReadPoints } from "./replica.ts";
+import { survivingScl } from "./steps/segment.ts";
 
 /** A writer, for functions that read one part of its state. */
 type WriterPart = { readonly context: WriterContext };
@@ -114,10 +109,7 @@ export function sclSummary(
 ): TraceEvent[] {
   if (!system.locations.some(({ segment }) => segment === seg)) return [];
   const last = lastRecovery(system, state);
-  const segment = last && state.part(seg, contextPart);
-  const lsn = segment === undefined || segment.truncationEpoch === last!.epoch
-    ? state.part(seg, sclPart)
-    : withoutAnnulledRecords(segment, last).scl;
+  const lsn = last ? survivingScl(state.part(seg, contextPart), last) : state.part(seg, sclPart);
   return [{ kind: "scl", seg, lsn }];
 }
 
@@ -159,59 +151,9 @@ export const isClosed = (writer: LocalState): boolean => writer.matches("closed"
 /** Whether another writer has replaced this writer. */
 export const isDeposed = (writer: LocalState): boolean => writer.matches("deposed");
 
-// The events of a writer's steps: its records, the acks that it receives, and its points.
-
-/**
- * The events of an allocation. A writer allocates one mini-transaction at a time, named by its
- * first LSN. A client's commit request precedes the commit record.
- */
-export function writeEvents({ system, before, after }: StorageStep): TraceEvent[] {
-  const writer = currentWriter(system, before);
-  const fresh = after.part(writer, writerLog).slice(before.part(writer, writerLog).length);
-  const mtr = `m${fresh[0]?.lsn}`;
-  return fresh.flatMap((record) => {
-    const { lsn, pg, prev, cpl, commits, txn = commits, undoes } = record;
-    const names = { ...txn && { txn }, ...undoes !== undefined && { undoes } };
-    const flags = { ...cpl && { cpl }, ...commits && { commit: true } };
-    const place = { lsn, pg, prev, page: pageOfRecord(record), mtr };
-    const write: TraceEvent = { kind: "write", ...place, ...names, ...flags };
-    return commits ? [{ kind: "commit-requested", txn: commits }, write] : [write];
-  });
-}
-
-/** The event of the writer receiving an ack. */
-export function ackEvent(step: StorageStep, { segment: seg, lsn }: RecordAction): TraceEvent {
-  const scl = step.move.plan(step.before)![0]!.event["scl"] as Lsn;
-  return { kind: "ack", seg, lsn, scl, ...requestEpochs(step) };
-}
-
-/** The events for the points that a step advances, and for the commits acknowledged as a result. */
-export function pointEvents({ system, before, after }: StorageStep): TraceEvent[] {
-  const pointsIn = (state: GlobalState) =>
-    state.part(currentWriter(system, state), announcedPoints);
-  const old = pointsIn(before);
-  const now = pointsIn(after);
-  const events: TraceEvent[] = [];
-  for (const [pg, lsn] of Object.entries(now.pgcl)) {
-    if (lsn !== old.pgcl[pg]) events.push({ kind: "pgcl", pg, lsn });
-  }
-  if (now.vcl !== old.vcl) events.push({ kind: "vcl", lsn: now.vcl });
-  if (now.vdl !== old.vdl) events.push({ kind: "vdl", lsn: now.vdl });
-  const oldPgmrpls = new Map(currentPgmrpls(system, before));
-  for (const [pg, lsn] of currentPgmrpls(system, after)) {
-    if (lsn !== oldPgmrpls.get(pg)) events.push({ kind: "pgmrpl", pg, lsn });
-  }
-  const writer = currentWriter(system, after);
-  for (const txn of after.part(writer, ackedPart).slice(before.part(writer, ackedPart).length)) {
-    events.push({ kind: "commit-acked", txn });
-  }
-  return events;
-}
-
-/** Appends to `events` the points that advance when a writer learns the new members. */
-export function withPoints(step: StorageStep, events: readonly TraceEvent[]): TraceEvent[] {
-  const hasLearnedMembers = events.some((event) =>
-    event.kind === "membership-epoch" && event.instance !== undefined
-  );
-  return hasLearnedMembers ? [...events, ...pointEvents(step)] : [...events];
+/** The events for the PGMRPLs that a step moves. They depend on the writer and on its readers. */
+export function readPointEvents({ system, before, after }: StorageStep): TraceEvent[] {
+  const old = new Map(currentPgmrpls(system, before));
+  return currentPgmrpls(system, after).filter(([pg, lsn]) => lsn !== old.get(pg))
+    .map(([pg, lsn]) => ({ kind: "pgmrpl", pg, lsn }));
 }

@@ -1,0 +1,36 @@
+/**
+ * The recorder: the trace lines that an actor would write about one of its steps. The search and
+ * the simulator both use it, and each adds the lines of its own environment, such as faults.
+ *
+ * @module
+ */
+import type { ActorStep } from "../../../checker/mod.ts";
+import type { TraceEvent } from "../../../traces/mod.ts";
+import { membershipLines } from "./membership.ts";
+import { metadataLines, recoveryLines } from "./recovery.ts";
+import { replicaLines } from "./replica.ts";
+import { readLine, segmentLines } from "./segment.ts";
+import type { RecordedVolume, Step } from "./step.ts";
+import { writerLines } from "./writer.ts";
+
+export type { RecordedVolume };
+
+type LinesOf = (step: Step<never, never>, volume: RecordedVolume) => TraceEvent[];
+
+const BY_MACHINE: Readonly<Record<string, LinesOf>> = {
+  segment: segmentLines,
+  writer: writerLines,
+  membership: membershipLines,
+  volume: metadataLines,
+  recovery: recoveryLines,
+  replica: replicaLines,
+};
+
+/** The lines of an actor's step, in the order in which they become true. */
+export function linesOf(step: ActorStep, volume: RecordedVolume): TraceEvent[] {
+  const { actor, machine, event, sent } = step;
+  const answers = machine === "segment" && event.type === "serve" ? [readLine(step, volume)] : [];
+  if (step.isQuery) return answers;
+  const typed = { actor, event, old: step.before.context, now: step.after.context, sent };
+  return [...BY_MACHINE[machine]?.(typed as never, volume) ?? [], ...answers];
+}

@@ -1,0 +1,64 @@
+/**
+ * The lines of a recovery or a backtrack, which the metadata service starts.
+ *
+ * @module
+ */
+import type { LocalState } from "../../../checker/mod.ts";
+import { FIRST_EPOCH, type RecoveryContext, type RecoveryEvent } from "../../../model/basics.ts";
+import type { VolumeContext } from "../../../model/mod.ts";
+import type { TraceEvent } from "../../../traces/mod.ts";
+import type { RecordedVolume, Step } from "./step.ts";
+
+export function metadataLines(
+  { event: { type }, now }: Step<VolumeContext>,
+  volume: RecordedVolume,
+): TraceEvent[] {
+  if (type !== "raiseEpoch" && type !== "backtrack") return [];
+  return [
+    type === "backtrack"
+      ? { kind: "start", op: type, keeps: now.rewind!.target }
+      : { kind: "start", op: "recovery" },
+    { kind: "volume-epoch", vepoch: now.epoch, instance: volume.instanceIn(now.epoch) },
+  ];
+}
+
+export function recoveryLines(
+  { actor, event, old, now }: Step<RecoveryContext, RecoveryEvent>,
+  volume: RecordedVolume,
+): TraceEvent[] {
+  switch (event.type) {
+    case "learn": {
+      const { pg, membership: mepoch } = event;
+      return [{ kind: "membership-epoch", pg, mepoch, instance: volume.instanceOf(actor) }];
+    }
+    case "open":
+      return [recoveryLine(now, volume.instanceOf(actor)), ...backtrackLines(now, volume)];
+    case "undone":
+      return old.inFlight.filter(({ txn }) => now.inFlight.every((left) => left.txn !== txn))
+        .map(({ txn }) => ({ kind: "rolled-back", txn }));
+    default:
+      return [];
+  }
+}
+
+function recoveryLine(
+  { epoch: vepoch, recovered, sentTruncations }: RecoveryContext,
+  by: string,
+): TraceEvent {
+  const { vcl, vdl } = recovered;
+  const { from, to } = sentTruncations.at(-1)!.ranges.at(-1)!;
+  const responders = Object.keys(recovered.responders).sort();
+  return { kind: "recovery", vepoch, responders, vcl, vdl, from, to, by };
+}
+
+/** A backtrack ends with the first recovery that opens after it, unless a later one has begun. */
+function backtrackLines(
+  { order: { rewind }, recovered }: RecoveryContext,
+  volume: RecordedVolume,
+): TraceEvent[] {
+  if (rewind === undefined || rewind.epoch !== volume.part("volume", rewindEpoch)) return [];
+  const hasEnded = rewind.epoch <= (volume.lastRecovery()?.epoch ?? FIRST_EPOCH);
+  return hasEnded ? [] : [{ kind: "backtrack", target: rewind.target, actual: recovered.vdl }];
+}
+
+const rewindEpoch = ({ context }: LocalState): number | undefined => context.rewind?.epoch;

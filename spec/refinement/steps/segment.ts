@@ -1,0 +1,132 @@
+/**
+ * The lines of a segment's steps. Most are found by comparing the segment before and after, so that
+ * they stay true of a mutant.
+ *
+ * @module
+ */
+import type { ActorStep } from "../../../checker/mod.ts";
+import {
+  type Block,
+  completeUpto,
+  type FinishedRecovery,
+  FIRST_EPOCH,
+  isAnnulled,
+  type Lsn,
+  pageLsn,
+  type RedoRecord,
+  type SegmentContext,
+  type SegmentEvent,
+  withoutAnnulled,
+} from "../../../model/basics.ts";
+import type { TraceEvent } from "../../../traces/mod.ts";
+import type { RecordedVolume, Step } from "./step.ts";
+
+type SegmentStep = Step<SegmentContext, SegmentEvent>;
+
+export function segmentLines(step: SegmentStep, volume: RecordedVolume): TraceEvent[] {
+  const { actor: seg, event, old, now } = step;
+  if (event.type === "destroy") return [];
+  if (event.type === "discard") return [{ kind: "discard", seg }];
+  const lines: TraceEvent[] = [];
+  if (now.membership !== old.membership) {
+    lines.push({ kind: "membership-epoch", pg: volume.groupOf(seg), mepoch: now.membership, seg });
+  }
+  if (now.epoch !== old.epoch) lines.push({ kind: "volume-epoch", vepoch: now.epoch, seg });
+  // The records of a clone's segment are those of its source, which the trace already has.
+  if (event.type === "inherit") return lines;
+  lines.push(...logLines(step), ...sclLines(step, volume), ...blockLines(step));
+  return lines;
+}
+
+/** The line of a segment that serves a page. It depends only on the request and the answer. */
+export function readLine(
+  { actor: seg, event, sent }: ActorStep,
+  volume: RecordedVolume,
+): TraceEvent {
+  const { page, at, epoch: vepoch, membership: mepoch = FIRST_EPOCH } = event as unknown as Extract<
+    SegmentEvent,
+    { type: "serve" }
+  >;
+  const instance = volume.instanceOf(event["from"] as string);
+  const lsn = pageLsn(sent[0]!["block"] as Block);
+  return { kind: "read", page, at, lsn, seg, instance, vepoch, mepoch };
+}
+
+/** The lines for the records that a segment takes or drops. */
+function logLines(step: SegmentStep): TraceEvent[] {
+  const { actor: seg, event, old, now } = step;
+  if (event.type === "truncate") return truncationLines(step);
+  const { from, membership: mepoch = FIRST_EPOCH } = event as { from: string; membership?: number };
+  if (event.type === "hydrate") {
+    return [{ kind: "baseline", seg, from, upto: now.collected, mepoch }];
+  }
+  const isSame = now.updateQueue === old.updateQueue && now.hotLog === old.hotLog;
+  const stored = isSame ? [] : newLsns(onDisk(old), onDisk(now));
+  if (event.type === "gossip") {
+    return stored.map((lsn) => ({ kind: "gossip", seg, from, lsn, mepoch }));
+  }
+  // A record from the incoming queue is stored in a step without a request.
+  const epochs = "record" in event
+    ? { vepoch: event.epoch, mepoch }
+    : { vepoch: old.sender ?? old.epoch, mepoch: now.membership };
+  return [
+    ...newLsns(old.incoming, now.incoming).map((lsn) =>
+      ({ kind: "receive", seg, lsn, ...epochs }) as const
+    ),
+    ...stored.map((lsn) => ({ kind: "store", seg, lsn, ...epochs }) as const),
+  ];
+}
+
+const onDisk = ({ hotLog, updateQueue }: SegmentContext) => [...hotLog, ...updateQueue];
+
+/** The LSNs of the records that are in `now` but not in `old`. */
+function newLsns(old: readonly RedoRecord[], now: readonly RedoRecord[]): Lsn[] {
+  const known = new Set(old.map(({ lsn }) => lsn));
+  return now.map(({ lsn }) => lsn).filter((lsn) => !known.has(lsn));
+}
+
+/** The `truncate` lines for the annulled ranges that a segment has just learned. */
+function truncationLines({ actor: seg, old, now }: SegmentStep): TraceEvent[] {
+  const known = new Set(old.annulled.map(({ from, to }) => `${from} ${to}`));
+  const ofNewEpoch = now.truncationEpoch !== old.truncationEpoch && now.annulled.at(-1);
+  return now.annulled
+    .filter((range) => range === ofNewEpoch || !known.has(`${range.from} ${range.to}`))
+    .map((range) => ({ kind: "truncate", seg, vepoch: now.truncationEpoch, ...range }));
+}
+
+/** The `scl` line, if the SCL changes, or if a truncation leaves another SCL than it should. */
+function sclLines({ actor: seg, event, old, now }: SegmentStep, volume: RecordedVolume) {
+  const isTruncation = event.type === "truncate";
+  if (now.scl === old.scl && !isTruncation) return [];
+  const recovery = volume.lastRecovery();
+  const lsn = survivingScl(now, recovery);
+  const isExpected = lsn === survivingScl(old, recovery) &&
+    (!isTruncation || now.scl === withoutAnnulled(old, { ranges: now.annulled }).scl);
+  return isExpected ? [] : [{ kind: "scl", seg, lsn } as const];
+}
+
+/** The SCL of a segment without the records that a recovery annulled unknown to the segment. */
+export function survivingScl(copy: SegmentContext, recovery: FinishedRecovery | undefined): Lsn {
+  const { scl, collected, hotLog, truncationEpoch } = copy;
+  if (recovery === undefined || truncationEpoch >= recovery.epoch) return scl;
+  if (!isAnnulled(recovery.ranges, scl)) return scl;
+  return completeUpto(collected, hotLog.filter(({ lsn }) => !isAnnulled(recovery.ranges, lsn)));
+}
+
+/** The lines for the blocks of a segment, and for the log that the blocks replace. */
+function blockLines({ actor: seg, event, old, now }: SegmentStep): TraceEvent[] {
+  if (event.type === "hydrate" || event.type === "truncate") return [];
+  if (event.type === "damage") return [{ kind: "damage", seg, page: event.page }];
+  if (event.type === "scrub" || event.type === "repair") {
+    const { page, from } = event;
+    if (now.suspected.includes(page)) return [{ kind: "scrub", seg, page, result: "bad" }];
+    return event.type === "repair" && !now.damaged.includes(page)
+      ? [{ kind: "scrub", seg, page, result: "repaired", from }]
+      : [{ kind: "scrub", seg, page, result: "ok" }];
+  }
+  const lines = now.applied.slice(old.applied.length)
+    .map((lsn): TraceEvent => ({ kind: "coalesce", seg, lsn }));
+  if (now.staged !== old.staged) lines.push({ kind: "stage", seg, upto: now.staged });
+  if (now.collected !== old.collected) lines.push({ kind: "collect", seg, upto: now.collected });
+  return lines;
+}

@@ -1,0 +1,56 @@
+/**
+ * The lines of a writer's steps: its records, the acks that it receives, its points and commits.
+ *
+ * @module
+ */
+import {
+  type Epoch,
+  FIRST_EPOCH,
+  pageOfRecord,
+  type RedoRecord,
+  type WriterContext,
+} from "../../../model/basics.ts";
+import type { WriterEvent } from "../../../model/mod.ts";
+import type { EventOf, TraceEvent } from "../../../traces/mod.ts";
+import type { RecordedVolume, Step } from "./step.ts";
+
+export function writerLines(
+  { actor, event, old, now }: Step<WriterContext, WriterEvent & { readonly epoch: Epoch }>,
+  volume: RecordedVolume,
+): TraceEvent[] {
+  if (now === old && event.type !== "open" && event.type !== "ack") return [];
+  const by = volume.instanceOf(actor);
+  const vepoch = now.start.epoch;
+  if (event.type === "open") return [{ kind: "open", instance: by, role: "writer", vepoch }];
+  const lines: TraceEvent[] = [];
+  if (event.type === "learn") {
+    lines.push({ kind: "membership-epoch", pg: event.pg, mepoch: event.membership, instance: by });
+  }
+  if (event.type === "ack") {
+    const { segment: seg, lsn, scl, epoch: vepoch, membership: mepoch = FIRST_EPOCH } = event;
+    lines.push({ kind: "ack", seg, lsn, scl, vepoch, mepoch, by });
+  }
+  // A writer allocates one mini-transaction at a time, named by its first LSN.
+  const mtr = now.log.slice(old.log.length);
+  for (const record of mtr) {
+    if (record.commits) lines.push({ kind: "commit-requested", txn: record.commits });
+    lines.push({ ...writeLine(record, `m${mtr[0]!.lsn}`), vepoch, by });
+  }
+  for (const [pg, lsn] of Object.entries(now.pgcl)) {
+    if (lsn !== old.pgcl[pg]) lines.push({ kind: "pgcl", pg, lsn, by });
+  }
+  if (now.vcl !== old.vcl) lines.push({ kind: "vcl", lsn: now.vcl, by });
+  if (now.vdl !== old.vdl) lines.push({ kind: "vdl", lsn: now.vdl, by });
+  for (const txn of now.acknowledged.slice(old.acknowledged.length)) {
+    lines.push({ kind: "commit-acked", txn, by });
+  }
+  return lines;
+}
+
+/** The `write` line of a record. */
+export function writeLine(record: RedoRecord, mtr: string): EventOf<"write"> {
+  const { lsn, pg, prev, cpl, commits, txn = commits, undoes } = record;
+  const names = { ...txn && { txn }, ...undoes !== undefined && { undoes } };
+  const flags = { ...cpl && { cpl }, ...commits && { commit: true } };
+  return { kind: "write", lsn, pg, prev, page: pageOfRecord(record), mtr, ...names, ...flags };
+}

@@ -1,0 +1,196 @@
+/**
+ * The events of a step of the storage model: the recorder's lines for the steps of its actors, and
+ * the lines of a scope's environment, which has faults and may have a cluster of instances.
+ *
+ * @module
+ */
+import { actorStepsOf, type LocalState, memoizeByName } from "../../checker/mod.ts";
+import { type Bounds, FIRST_EPOCH, NO_LSN } from "../../model/basics.ts";
+import {
+  groupOf,
+  membershipEpochOf,
+  membershipIn,
+  placementOf,
+  readingWriter,
+  recoveryIn,
+  type VolumeContext,
+} from "../../model/mod.ts";
+import type { TraceEvent } from "../../traces/mod.ts";
+import { windowEvents } from "./backtrack.ts";
+import {
+  clusterEvents,
+  firstReaderEvents,
+  instanceEvents,
+  instanceNameOf,
+  takeoverEvents,
+} from "./cluster.ts";
+import { lastRecovery } from "./finished_recoveries.ts";
+import { changingGroup, currentGroup } from "./membership.ts";
+import type { StorageStep } from "./observable_system.ts";
+import {
+  cacheAfterRecoveryEvents,
+  cacheReadEvents,
+  evictionEvents,
+  readViewEvents,
+  receivedPage,
+} from "./reads.ts";
+import { replicaEvents } from "./replica.ts";
+import { hasBeenMember } from "./steps/membership.ts";
+import { linesOf, type RecordedVolume } from "./steps/mod.ts";
+import { readPointEvents } from "./writer.ts";
+
+/** The events of a step, in the order in which they become true. */
+export function storageEvents(step: StorageStep): TraceEvent[] {
+  const volume = recordedVolume(step);
+  const steps = actorStepsOf(step);
+  const lines = steps.flatMap((one) => [
+    ...linesOf(one, volume),
+    ...one.machine === "replica" && !one.isQuery ? replicaEvents(step, one) : [],
+  ]);
+  const mayMoveReadPoint = step.move.label.action === "announce" ||
+    steps.some(({ machine, isQuery }) => machine === "writer" && !isQuery);
+  const events = withEnvironment(step, lines);
+  // The writer's points advance before it acknowledges commits.
+  return [
+    ...events.filter(({ kind }) => kind !== "commit-acked"),
+    ...mayMoveReadPoint ? readPointEvents(step) : [],
+    ...events.filter(({ kind }) => kind === "commit-acked"),
+  ].map((line) => withoutConstants(line, step.system.bounds));
+}
+
+function recordedVolume({ system, before, after }: StorageStep): RecordedVolume {
+  const successor = () => instanceNameOf(system, before, "newWriter");
+  return {
+    get placement() {
+      return placementOf(system.locations);
+    },
+    groupOf: () => changingGroup(system)!,
+    instanceOf(actor) {
+      if (actor === "reader") return readingWriter(before, system.bounds);
+      if (actor === "writer") return instanceNameOf(system, before, actor);
+      return actor === "recovery" || actor === "newWriter" ? successor() : actor;
+    },
+    instanceIn: successor,
+    lastRecovery: () => lastRecovery(system, before),
+    part: (actor, of) => after.part(actor, of),
+  };
+}
+
+const hasJoined = memoizeByName((segment) => ({ context }: LocalState) =>
+  hasBeenMember(segment, context)
+);
+
+/**
+ * Leaves out the fields that say nothing in a scope: an epoch that never changes, and the author of
+ * a line, because a writer is deposed in the step in which its successor opens.
+ */
+function withoutConstants(line: TraceEvent, { recovery, membership }: Bounds): TraceEvent {
+  const hidden = { by: true, vepoch: !recovery, mepoch: !membership };
+  const shown = Object.entries(line).filter(([field]) => !hidden[field as keyof typeof hidden]);
+  return Object.fromEntries(shown) as unknown as TraceEvent;
+}
+
+/** Adds the lines that no machine of the volume writes. */
+function withEnvironment(step: StorageStep, lines: readonly TraceEvent[]): readonly TraceEvent[] {
+  const { label } = step.move;
+  switch (label.action) {
+    case "create":
+      return [...creationEvents(step), ...lines, ...firstReaderEvents(step)];
+    case "loseAz":
+    case "regainAz":
+      return [...lines, { kind: label.action === "loseAz" ? "az-down" : "az-up", az: label.az }];
+    case "crash":
+    case "restart":
+      return [...lines, { kind: label.action, node: label.segment }];
+    case "destroy":
+      return label.segments
+        .flatMap((node) => [{ kind: "crash", node }, { kind: "disk-loss", node }]);
+    // A spare that never joined the group is not in the trace.
+    case "discard":
+      return step.before.part("membership", hasJoined(label.segment)) ? lines : [];
+    case "recover":
+      return withInstances(step, label.step, lines);
+    case "cluster":
+      return clusterEvents(step, label);
+    case "view":
+      return readViewEvents(step);
+    case "serve":
+      return lines.map((line) =>
+        line.kind === "read" ? { ...line, ...receivedPage(step, label.page) } : line
+      );
+    case "look":
+      return cacheReadEvents(step, label.page);
+    case "evict":
+      return evictionEvents(step, label.page);
+    case "replica":
+      return label.step === "crash" ? [{ kind: "crash", node: label.replica }] : lines;
+    default:
+      return lines;
+  }
+}
+
+/** Adds the crashes, restarts and promotions of instances to the lines of a recovery. */
+function withInstances(
+  step: StorageStep,
+  did: string,
+  lines: readonly TraceEvent[],
+): readonly TraceEvent[] {
+  const { system, before } = step;
+  if (did !== "crash" && did !== "open" && did !== "start") return lines;
+  const node = instanceNameOf(system, before, "newWriter");
+  if (did === "crash") return [{ kind: "crash", node }];
+  if (did === "open") return withTakeover(step, node, lines);
+  // In a cluster, earlier events show the loss of the writer and the return of an instance.
+  if (system.bounds.cluster) return lines;
+  if (recoveryIn(before).lastEpochAsked > FIRST_EPOCH) return [{ kind: "restart", node }, ...lines];
+  const dies = system.bounds.recovery!.writer === "dead";
+  return dies ? [{ kind: "crash", node: "writer" }, ...lines] : lines;
+}
+
+/**
+ * Puts the caches and the promotion before the new writer's `open` line. The monitor compares the
+ * responders of a recovery with the current members, so they are left out if the members have changed
+ * since the recovery's last request.
+ */
+function withTakeover(
+  step: StorageStep,
+  instance: string,
+  lines: readonly TraceEvent[],
+): TraceEvent[] {
+  const { system: { bounds }, after } = step;
+  const isOutdated = bounds.membership &&
+    after.part("recovery", membershipEpochOf) < membershipIn(after).epoch;
+  const caches = [
+    ...cacheAfterRecoveryEvents(step, instance),
+    ...lines.filter(({ kind }) => kind === "cache"),
+  ];
+  return lines.flatMap((line): TraceEvent[] => {
+    if (line.kind === "open") return [...caches, ...takeoverEvents(step, line)];
+    if (line.kind !== "recovery" || !isOutdated) return line.kind === "cache" ? [] : [line];
+    const { responders: _, ...others } = line;
+    return [others];
+  });
+}
+
+/** The events of a new volume: its groups, its LAL, its backtrack window and its instances. */
+function creationEvents(step: StorageStep): TraceEvent[] {
+  const { system, after } = step;
+  const { reads, replicas, lal } = system.bounds;
+  const { groups }: VolumeContext = after.local("volume").context;
+  return [
+    ...Object.entries(groups).flatMap(([pg, layout]): TraceEvent[] => [
+      { kind: "membership-epoch", pg, mepoch: FIRST_EPOCH },
+      {
+        kind: "group",
+        pg,
+        ...pg === changingGroup(system) ? currentGroup(system, after) : groupOf(layout),
+      },
+      // Record the writer as a reader too. Otherwise a trace would know only the replicas until the
+      // writer announces a read point.
+      ...reads && replicas ? [{ kind: "pgmrpl", pg, lsn: NO_LSN } as const] : [],
+    ]),
+    { kind: "lal", records: lal },
+    ...windowEvents(after),
+    ...instanceEvents(step),
+  ];
+}
