@@ -1,56 +1,18 @@
 /**
- * Measures checking a client history, against `JSON.parse` of its lines, and `drive` talking
- * to a trivial adapter, against a bare request loop over the same pipe.
+ * Measures `drive` talking to a trivial adapter, against a bare request loop over the same pipe.
  *
- *     deno run -A --v8-flags=--expose-gc bench/drive_bench.ts [TRANSACTIONS]
+ *     deno run -A --v8-flags=--expose-gc bench/drive_bench.ts
  *
  * @module
  */
 import { spawn } from "node:child_process";
 import { createInterface } from "node:readline";
-import { Random } from "../checker/mod.ts";
 import { Connection } from "../conformance/drive/protocol/connection.ts";
 import { Run } from "../conformance/drive/run/run.ts";
-import { checkHistory, History, readEvents } from "../spec/history/mod.ts";
 
 const ROUNDS = 5;
 const CLIENTS = 8;
 const COMMITS = 40_000;
-
-/**
- * Generates a client history in JSON Lines: transactions of one to four reads or appends on 16
- * lists, eight at once. A list that reaches 32 values is replaced by a new key.
- */
-function historyText(transactions: number): string {
-  const random = new Random(1);
-  const below = (limit: number) => Math.floor(random.fraction() * limit);
-  const slots = Array.from({ length: 16 }, (_, key) => ({ key, list: [] as number[] }));
-  const lines: string[] = [];
-  const open: string[] = [];
-  let nextKey = slots.length;
-  let values = 0;
-  for (let i = 0; i < transactions; i++) {
-    const value = Array.from({ length: 1 + below(4) }, () => {
-      const slot = slots[below(slots.length)]!;
-      const { key, list } = slot;
-      if (below(2) === 0) return ["r", key, [...list]];
-      values++;
-      list.push(values);
-      if (list.length === 32) {
-        slot.key = nextKey;
-        slot.list = [];
-        nextKey++;
-      }
-      return ["append", key, values];
-    });
-    const process = i % CLIENTS;
-    const invoked = value.map((one) => one[0] === "r" ? ["r", one[1], null] : one);
-    lines.push(JSON.stringify({ type: "invoke", process, value: invoked }));
-    open.push(JSON.stringify({ type: "ok", process, value }));
-    if (open.length === CLIENTS) lines.push(open.shift()!);
-  }
-  return [...lines, ...open, ""].join("\n");
-}
 
 /**
  * Returns each job's best time in milliseconds. Jobs alternate, so that load affects all equally.
@@ -67,28 +29,6 @@ async function best<const Jobs extends (() => unknown)[]>(...jobs: Jobs) {
     }
   }
   return times as { [Index in keyof Jobs]: number };
-}
-
-function check(text: string): void {
-  const history = new History();
-  readEvents(text, (event, line) => history.add(event, line));
-  if (checkHistory(history).some(({ anomaly }) => anomaly)) throw new Error("a false alarm");
-}
-
-async function timeCheck(transactions: number): Promise<void> {
-  const text = historyText(transactions);
-  const longText = historyText(3 * transactions);
-  const lines = text.trimEnd().split("\n");
-  const [parsing, checking, checkingLong] = await best(
-    () => lines.forEach((line) => JSON.parse(line)),
-    () => check(text),
-    () => check(longText),
-  );
-  const rate = Math.round(1000 * transactions / checking);
-  console.log(
-    `${transactions} transactions: ${(checking / parsing).toFixed(2)}x JSON.parse, ${rate}/s`,
-  );
-  console.log(`three times the length takes ${(checkingLong / checking).toFixed(2)} times as long`);
 }
 
 const ADAPTER = [
@@ -150,5 +90,4 @@ async function timeDrive(): Promise<void> {
   console.log(`drive, with its check: ${share.toFixed(2)} of the rate of a bare loop, ${rate}/s`);
 }
 
-await timeCheck(Number(Deno.args[0] ?? 300_000));
 await timeDrive();

@@ -23,15 +23,15 @@ export interface Usage {
 const REPORT_PEAK = `data:text/javascript,addEventListener("unload", () =>
   console.error(Deno.readTextFileSync("/proc/self/status").match(/VmHWM:\\s*(\\d+)/)[1]))`;
 
-/** Runs the command line once. Throws unless it exits with 0. */
-async function runOnce(folder: string, command: readonly string[]): Promise<Usage> {
+/** Runs the command line once. Throws unless it exits with `exitCode`. */
+async function runOnce(folder: string, command: readonly string[], exitCode = 0): Promise<Usage> {
   const flags = ["--no-check", "--allow-all", `--preload=${REPORT_PEAK}`];
   const args = ["run", ...flags, "conformance/cli.ts", ...command];
   const start = performance.now();
   const output = await new Deno.Command(Deno.execPath(), { args, cwd: folder }).output();
   const seconds = (performance.now() - start) / 1000;
   const [out, errors] = [output.stdout, output.stderr].map((it) => new TextDecoder().decode(it));
-  if (!output.success) {
+  if (output.code !== exitCode) {
     throw new Error(
       `${command.join(" ")} exits with ${output.code} in ${folder}:\n${out}${errors}`,
     );
@@ -39,8 +39,8 @@ async function runOnce(folder: string, command: readonly string[]): Promise<Usag
   return { seconds, megabytes: Number(errors!.trim().split("\n").at(-1)) / 1024 };
 }
 
-/** A revision's folder, and the arguments of its command line. */
-export type Job = readonly [folder: string, command: readonly string[]];
+/** A revision's folder, the arguments of its command line, and its exit code if that is not 0. */
+export type Job = readonly [folder: string, command: readonly string[], exitCode?: number];
 
 /** The best of several runs of each job. Jobs alternate, so that load affects all equally. */
 export async function measure(jobs: readonly Job[], rounds = 3): Promise<Usage[]> {

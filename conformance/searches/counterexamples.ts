@@ -91,7 +91,11 @@ export function playPath(request: ReplayRequest): PlayedPath {
 /** The maximum number of enabled moves to suggest when a step is not enabled. */
 const MAX_MOVES_OFFERED = 8;
 
-function impossibleStepError(impossible: ImpossibleStep, possible: readonly string[]): UsageError {
+/** The error for a step of a path that is not enabled. */
+export function impossibleStepError(
+  impossible: ImpossibleStep,
+  possible: readonly string[],
+): UsageError {
   const near = suggestion(impossible.name, possible);
   const others = possible.length - MAX_MOVES_OFFERED;
   const offer = possible.slice(0, MAX_MOVES_OFFERED).join(", ") || "nothing";

@@ -3,12 +3,20 @@
  *
  * @module
  */
-import { explore } from "../../checker/mod.ts";
+import { explore, replay, type Trail } from "../../checker/mod.ts";
 import { tieOfScope } from "../../spec/proof/mod.ts";
 import { scopes, smallScopes, type VerifyOptions } from "../../spec/verification.ts";
 import type { Io } from "../cli/terminal.ts";
-import { type RulesRun, rulesSummaryText, rulesText, rulesToJson } from "../reports/rules.ts";
+import {
+  type RulesRun,
+  rulesSummaryText,
+  rulesText,
+  rulesToJson,
+  sumOfChecks,
+} from "../reports/rules.ts";
+import type { ScopeVariant } from "../reports/scopes.ts";
 import type { TextOptions } from "../reports/text.ts";
+import { impossibleStepError } from "./counterexamples.ts";
 import { storageScopesNamed } from "./names.ts";
 import { withProgress } from "./progress.ts";
 import type { ScopeSearch } from "./scope_search.ts";
@@ -39,5 +47,37 @@ export function rulesSearch(
     text: rulesText,
     json: rulesToJson,
     summary: (runs, page) => rulesSummaryText(runs, all, page),
+  };
+}
+
+/** Checks one path instead of all. Throws a `UsageError` if a step is not enabled. */
+export function rulesOnPath(
+  { scope, mutant, path }: ScopeVariant & Pick<Trail, "path">,
+  io: Io,
+): ScopeSearch<RulesRun> {
+  return {
+    ...rulesSearch([scope], { mutant }, io),
+    search() {
+      const { system, properties } = tieOfScope(scope, mutant);
+      const { start, transitions, impossible, possible } = replay(system, path);
+      if (impossible) throw impossibleStepError(impossible, possible());
+      const results = [
+        properties.onInitialState!(start, () => true),
+        ...transitions.map((step) => properties.onTransition(step, () => false, () => true)),
+      ];
+      const counts = results.map(({ checks }) => ({
+        checks: Object.fromEntries(properties.always.map((name, nth) => [name, checks[nth]!])),
+      }));
+      const steps = results.findIndex(({ violation }) => violation);
+      const broken = results[steps]?.violation;
+      const violation = broken && {
+        property: properties.always[broken.property]!,
+        why: broken.why,
+        path: path.slice(0, steps),
+        inTerminalState: false,
+      };
+      return { scope, mutant, checks: sumOfChecks(counts), complete: true, violation };
+    },
+    verdict: ({ violation }) => violation ? "violated" : "holds",
   };
 }

@@ -4,6 +4,7 @@
  * @module
  */
 import { readFile } from "node:fs/promises";
+import { type ChartCoverage, mergeCoverage } from "../../checker/mod.ts";
 import { FULL } from "../../model/simulation/mod.ts";
 import {
   type Draw,
@@ -11,11 +12,10 @@ import {
   replayDraw,
   type RunOptions,
   runPlan,
-  runSeed,
   shrinkPath,
   shrinkSeed,
 } from "../../spec/simulation/mod.ts";
-import { reasonOf, resultsAsJson, UsageError } from "../cli/command.ts";
+import { resultsAsJson, UsageError } from "../cli/command.ts";
 import { redoubt } from "../cli/installation.ts";
 import { countOf, formatCount, type Io, shellQuoted, statusLine } from "../cli/terminal.ts";
 import {
@@ -26,6 +26,7 @@ import {
 } from "../reports/simulation.ts";
 import { readable, reportWritten, writeOutput } from "../runtime/files.ts";
 import { mutantNamed } from "./names.ts";
+import { runOnAllCores, type Seeds } from "./swarm_threads.ts";
 
 /** Throws a {@link UsageError} if the mutant changes a machine that the simulation does not run. */
 export function assertIsSimulated({ mutant, rules }: RunOptions, isSwarm: boolean): void {
@@ -52,41 +53,41 @@ export function simulateFull(
 ): Simulation {
   const progress = statusLine(io);
   const passed = stopwatch();
-  let commits = 0;
-  let path: readonly string[] = [];
-  const outcome = runPlan(FULL, seed, (run) => {
-    commits = run.cluster.commits;
-    path = run.path;
+  const outcome = runPlan(FULL, seed, ({ path, cluster: { commits } }) => {
     progress.show(() => `full  ${formatCount(path.length)} steps  ${countOf(commits, "commit")}`);
     return path.length < steps && passed() < seconds;
   }, options);
   progress.done();
-  const full = { commits, path, seconds: passed() };
+  const full = { seconds: passed() };
   const shrunk = outcome.failure && shrinkPath(outcome, options);
-  return { ...options, tried: [{ seed, outcome }], shrunk, full };
+  return { ...options, tried: [{ seed, outcome }], charts: outcome.charts, shrunk, full };
 }
 
 /** Simulates one short run for each seed, up to the first failure or the time limit. */
-export function simulateSwarm(
-  seeds: Iterable<number>,
+export async function simulateSwarm(
+  seeds: Seeds,
   seconds: number,
   options: RunOptions,
   io: Io,
-): Simulation {
+): Promise<Simulation> {
   const progress = statusLine(io);
   const passed = stopwatch();
-  const tried: TriedSeed[] = [];
-  for (const seed of seeds) {
-    progress.show(() => `swarm  seed ${formatCount(seed)}  ${passed().toFixed(0)} s`);
-    const outcome = runSeed(seed, options);
-    tried.push({ seed, outcome });
-    if (outcome?.failure || passed() >= seconds) break;
-  }
+  const all: TriedSeed[] = [];
+  let charts: ChartCoverage[] = [];
+  let firstFailed = Infinity;
+  await runOnAllCores(seeds, options, (seed, outcome) => {
+    progress.show(() => `swarm  ${countOf(all.length, "run")}  ${passed().toFixed(0)} s`);
+    charts = mergeCoverage([charts, outcome?.charts ?? []]);
+    // The charts of each run would fill the memory of a long swarm.
+    all.push({ seed, outcome: outcome && { ...outcome, charts: [] } });
+    if (outcome?.failure) firstFailed = Math.min(firstFailed, seed);
+  }, () => firstFailed === Infinity && passed() < seconds);
+  const tried = all.filter(({ seed }) => seed <= firstFailed).sort((a, b) => a.seed - b.seed);
   const { seed, outcome } = tried.at(-1)!;
   progress.show(() => `swarm  shrinking seed ${seed}`);
   const shrunk = outcome?.failure && shrinkSeed(seed, outcome, options);
   progress.done();
-  return { ...options, tried, shrunk };
+  return { ...options, tried, charts, shrunk };
 }
 
 /** Saves the failed run of a simulation, and returns the command that replays it. */
@@ -108,21 +109,26 @@ export async function saveFailedRun(
   return redoubt(`simulate --replay ${shellQuoted(file)}`);
 }
 
-/** Reads a saved run and replays it. Throws a {@link UsageError} if that is impossible. */
+/**
+ * Reads a saved run and replays it, with the rules of the proof if the run had them or `withRules`
+ * is set. Throws a {@link UsageError} if that is impossible.
+ */
 export async function replaySavedRun(
   file: string,
+  withRules = false,
 ): Promise<ReturnType<typeof replayDraw> & { saved: SavedRun }> {
   const text = await readable(file, readFile(file, "utf8"));
   try {
-    const saved: SavedRun = JSON.parse(text);
+    const saved: SavedRun = { ...JSON.parse(text), ...withRules && { rules: true } };
     const { simulation, mutant, rules, path } = saved;
     if (!(simulation instanceof Object) || !Array.isArray(path)) {
       throw new TypeError("expected the file that a failed run has written");
     }
+    if (rules && !("plan" in simulation)) throw new TypeError("--rules needs a simulated cluster");
     const options = { mutant: mutant === undefined ? mutant : mutantNamed(mutant), rules };
     const replay = replayDraw(simulation, path, options);
     return { saved, ...replay };
   } catch (cause) {
-    throw new UsageError(`cannot replay ${file}: ${reasonOf(cause)}`, { cause });
+    throw new UsageError(`cannot replay ${file}: ${(cause as Error).message}`, { cause });
   }
 }

@@ -10,8 +10,8 @@ const decide = (...readings: Reading[]) =>
   trial([{ id: "9-1", says: "", source: "", readings }])[0]!.findings
     .map(({ isTrue, evidence }) => `${isTrue} by ${evidence}`);
 
-describe("a published claim about Aurora is judged true or false by the evidence that it names", () => {
-  it("a published claim that an invariant holds is true for the correct model, and false with a bug", () => {
+describe("a published claim about Aurora is judged true or false by model checking or arithmetic", () => {
+  it("a published claim that an invariant holds is judged true on the correct model, false on a buggy one", () => {
     const found = decide(
       that("").holds("H2", "keys"),
       that("")
@@ -27,7 +27,7 @@ describe("a published claim about Aurora is judged true or false by the evidence
     assertEquals(found, ["true by witness", "false by invariant"]);
   });
 
-  it("claims that an event sometimes or never occurs are decided by whether it is reachable", () => {
+  it("a published claim that something can or cannot happen is judged by whether the model can reach it", () => {
     const { sometimes, never } = that("");
     const [seen, unseen] = ["k1", "k9"].map((name) => on("decrypt", (_, { key }) => key === name));
     assertEquals(
@@ -38,7 +38,7 @@ describe("a published claim about Aurora is judged true or false by the evidence
     );
   });
 
-  it("a claim about all states of the model is false if the model checker finds a counterexample", () => {
+  it("a published claim about every state is judged false if the model checker finds a counterexample", () => {
     const found = decide(
       that("").always("keys", () => undefined),
       that("").always("tiny", "two-of-three-is-enough"),
@@ -46,13 +46,13 @@ describe("a published claim about Aurora is judged true or false by the evidence
     assertEquals(found, ["true by invariant", "false by counterexample"]);
   });
 
-  it("a published claim can be refuted by arithmetic, or left open if its source does not decide it", () => {
+  it("a published claim about Aurora can be refuted by arithmetic, or left undecided for lack of evidence", () => {
     const found = decide(that("").counted(() => [false, ""]), that("").bySource(null, ""));
     assertEquals(found, ["false by enumeration", "null by source"]);
   });
 });
 
-it("checking a claim throws if the search never triggers the invariant or event that it names", () => {
+it("checking a published claim throws if the model never exercises the invariant or event it is about", () => {
   for (
     const reading of [
       that("It holds.").holds("X1", "keys"),
@@ -65,7 +65,7 @@ it("checking a claim throws if the search never triggers the invariant or event 
   assertThrows(() => decide(that("").holds("X9", "keys")), Error, "names X9");
 });
 
-it("a published claim is true, partly true, false or open according to how its interpretations fare", () => {
+it("a published claim is rated true, partly true, false or undecided from the verdicts on its readings", () => {
   const of = (id: string, ...values: (boolean | null)[]) =>
     verdictOf(id, values.map((isTrue) => ({ isTrue })));
   assertEquals(
@@ -86,7 +86,7 @@ it("a published claim is true, partly true, false or open according to how its i
 });
 
 describe("every published claim about Aurora is numbered, checkable and has a recorded verdict", () => {
-  it("the list of published claims matches the claims recorded in verdicts.json", () => {
+  it("the list of published claims about Aurora matches the claims recorded in verdicts.json", () => {
     assertEquals(
       allClaims.map(({ id, says, readings }) => [id, says, readings.map(({ says }) => says)]),
       recordedClaims.map((
@@ -95,13 +95,13 @@ describe("every published claim about Aurora is numbered, checkable and has a re
     );
   });
 
-  it("the published claims of each document are numbered consecutively", () => {
+  it("the claims about Aurora taken from each paper or document are numbered consecutively", () => {
     for (const [document, same] of Map.groupBy(allClaims, ({ id }) => id[0])) {
       assertEquals(same.map(({ id }) => id), same.map((_, nth) => `${document}-${nth + 1}`));
     }
   });
 
-  it("each published claim is checked in a scope that is small enough to search completely", () => {
+  it("each published claim about Aurora is checked on a model small enough to search completely", () => {
     const asked = allClaims.flatMap(({ readings }) =>
       readings.flatMap((one) => "scope" in one ? one.scope : [])
     );

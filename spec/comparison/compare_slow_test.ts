@@ -12,7 +12,7 @@ describe("the simulated costs of each database design equal figures calculated b
   const of = (name: string) => designs.find((design) => design.name === name)!;
   const log = BYTES.change + BYTES.commit;
 
-  it("in the cost comparison, Aurora sends the log to six segments and waits for four acks", () => {
+  it("in the I/O cost simulation, Aurora sends the log to six storage copies and waits for four acks", () => {
     const { alone, together, wait, replayed, lostWithAz } = of("Aurora");
     assertEquals([alone!.writes, together!.writes, alone!.bytes], [6, 6 / 8, 6 * log]);
     assertEquals([wait, replayed, lostWithAz], [
@@ -22,24 +22,24 @@ describe("the simulated costs of each database design equal figures calculated b
     ]);
   });
 
-  it("in the cost comparison, PostgreSQL writes a page per two transactions, and loses all with its AZ", () => {
+  it("in the I/O cost simulation, PostgreSQL writes a page per two transactions, and loses all data with its AZ", () => {
     const { alone, together, replayed, lostWithAz } = of("PostgreSQL");
     assertEquals([alone!.writes, together!.writes], [1 + 1 / 2, 1 / 8 + 1 / 2]);
     assertEquals([alone!.bytes, replayed, lostWithAz], [log + BYTES.page, 2 * 8, 24]);
   });
 
-  it("in the cost comparison, mirrored MySQL writes two logs and its pages to four disks", () => {
+  it("in the I/O cost simulation, mirrored MySQL writes two logs and its pages to four disks", () => {
     const { alone, wait } = of("MySQL, mirrored");
     assertEquals([alone!.writes, alone!.diskWrites, wait!.rounds], [2 + 1, 4 * 3, 2 * 5 * 2]);
   });
 
-  it("in the cost comparison, an asynchronous replica lags by a batch, and a DSQL snapshot by nothing", () => {
+  it("in the database cost simulation, an async replica lags by one batch, and Aurora DSQL reads do not lag", () => {
     const names = ["Aurora", "MySQL, binlog", "Logical", "Global", "DSQL"];
     assertEquals(names.map((name) => of(name).late), [8, 8, 8, 8, 0]);
     assertEquals(of("MySQL, binlog").lostWithAz, 8);
   });
 
-  it("in the cost comparison, multi-writer commits wait for the journal and for conflict handling", () => {
+  it("in the database cost simulation, multi-writer commits wait for the journal and for conflict handling", () => {
     const journal = 1 + 2 + 1;
     const rounds = (name: string) => [of(name).wait!.rounds, of(name).waitInConflict!.rounds];
     assertEquals(rounds("Global order"), [journal, journal]);
@@ -51,7 +51,7 @@ describe("the simulated costs of each database design equal figures calculated b
     assertEquals(rounds("DSQL"), [1 + journal, 2 + 1 + journal]);
   });
 
-  it("the cost comparison marks some published figures as reproduced, and others as not", () => {
+  it("the cost simulation of database designs reports which published figures it reproduces and which not", () => {
     assertEquals(
       new Set(published.map(({ isReproduced }) => isReproduced)),
       new Set([true, false]),
@@ -59,7 +59,7 @@ describe("the simulated costs of each database design equal figures calculated b
   });
 });
 
-it("the cost comparison rejects a run that violates an invariant or takes an impossible step", () => {
+it("the database cost simulation rejects a run that violates an invariant or takes an impossible step", () => {
   const mutant = mutantNamed("page-before-its-wal");
   const system = (workload: Workload) => observed("hasty", postgres(workload, "on"), mutant);
   const commit: typeof classicPostgres.commit = (batch, done) =>

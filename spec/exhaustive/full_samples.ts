@@ -2,5 +2,5 @@
 import { tryAllExamples } from "../testing/runs.ts";
 
 tryAllExamples();
-await import("../history/check_test.ts");
+await import("../history/levels_test.ts");
 await import("../simulation/swarm_test.ts");

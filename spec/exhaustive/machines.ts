@@ -11,7 +11,7 @@ import { messageFlawsIn } from "../testing/traffic.ts";
 const SCOPES = "undo-alone failover-narrow replica reads scrub hydration repair pipeline " +
   "recovery-joint backup-retention clone-rewound " +
   "life-stops life-deletion life-instances life-statuses growth backup " +
-  "failover-endpoints small undo-reads az-given-up az-plus-one";
+  "failover-follow reads-replacement failover-endpoints small undo-reads az-given-up az-plus-one";
 
 /**
  * A system that backtracks to the start of the log, since short walks rarely reach later targets.
@@ -32,6 +32,6 @@ it("in the model, every message has a sender and a receiver, and nodes share dat
 });
 
 // `scopes.ts` checks that some scope takes every transition of these machines.
-describe("the state machines of non-Aurora designs obey the modelling rules", () => {
+describe("the state machines that model non-Aurora databases obey the project's rules for writing models", () => {
   neighbourMachineLaws(Object.values(neighbourScopes));
 });

@@ -24,9 +24,9 @@ import {
 import { verify, verifyLiveness } from "../search/verify.ts";
 import { refutedClaims } from "../witnesses/catalogue.ts";
 
-describe("the model checker finds each planted safety bug, and no safety violation in a liveness bug", () => {
+describe("the model checker finds each planted safety bug, and no safety violation for bugs that only stall", () => {
   for (const mutant of mutants.filter((mutant) => !quickMutants.has(mutant))) {
-    it(`the model checker and the monitor find that the bug ${mutant.name} violates ${catcherOf(mutant)}`, () => {
+    it(`model checker and trace checker both find that the planted bug ${mutant.name} violates ${catcherOf(mutant)}`, () => {
       assertMutantIsCaught(mutant);
     });
   }
@@ -39,21 +39,21 @@ describe("the model checker finds each planted safety bug, and no safety violati
   });
 
   for (const mutant of livenessMutants) {
-    it(`the planted liveness bug ${mutant.name} violates no safety invariant`, () => {
+    it(`the planted bug ${mutant.name}, which only prevents progress, violates no safety invariant`, () => {
       const { exploration } = verify(mutant.scope, { mutant });
       assertEquals([exploration.complete, exploration.violations], [true, []]);
     });
   }
 });
 
-describe("each plausible but false claim about the protocol has a shortest counterexample on record", () => {
+describe("each plausible but false claim about the storage protocol has a shortest counterexample on record", () => {
   for (const claim of refutedClaims.filter((claim) => !quicklyRefuted.includes(claim))) {
-    it(`the recorded counterexample to the false claim ${claim.id} is a shortest one`, () =>
+    it(`no counterexample to the false protocol claim ${claim.id} is shorter than the saved one`, () =>
       assertRefutedByNoShorterPath(claim));
   }
 });
 
-Deno.test("no invariant is violated if a recovery starts reading after it has fenced only one segment", () => {
+Deno.test("it is safe for crash recovery to start reading after fencing the old writer off just one storage copy", () => {
   const { bounds } = storageScopes["recovery"]!;
   const hasty = recovery(writerConfig(bounds)).provide({
     guards: { isFenced: ({ context }) => Object.keys(context.fenced).length > 0 },

@@ -12,10 +12,10 @@ import {
   quickScopes,
 } from "../testing/searches.ts";
 
-describe("an exhaustive search of the model finds no violation, and covers its state charts", () => {
+describe("an exhaustive search of the storage model finds no violation, and covers its state machines", () => {
   const charts: (readonly ChartCoverage[])[] = [];
   for (const scope of smallScopes.filter((scope) => !quickScopes.has(scope))) {
-    it(`the model checker finds no violation in any state of the scope ${scope}`, () => {
+    it(`the model checker finds no violation in any state of the bounded model ${scope}`, () => {
       charts.push(assertScopeHolds(scope).exploration.charts);
     });
   }
@@ -46,7 +46,7 @@ describe("an exhaustive search of the model finds no violation, and covers its s
 
 describe("a partial search of the model's largest configurations finds no violation", () => {
   for (const scope of largeScopes) {
-    it(`the model checker finds no violation in the first 2,000 states of the scope ${scope}`, () => {
+    it(`the model checker finds no violation in the first 2,000 states of the bounded model ${scope}`, () => {
       const { exploration } = verify(scope, { maxStates: 2000 });
       assertEquals([exploration.violation, exploration.complete], [undefined, false]);
     });
@@ -56,7 +56,7 @@ describe("a partial search of the model's largest configurations finds no violat
 describe("the model meets its liveness requirements under their fairness assumptions", () => {
   for (const scope of new Set(livenessRequirements.flatMap(({ scopes }) => scopes))) {
     if (quickLivenessScopes.has(scope)) continue;
-    it(`the liveness requirements hold in the scope ${scope}, under their fairness assumptions`, () =>
+    it(`the liveness requirements hold in the bounded model ${scope}, under their fairness assumptions`, () =>
       assertHappensEventually(scope));
   }
 });

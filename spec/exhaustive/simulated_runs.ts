@@ -1,5 +1,10 @@
-import { tryAllExamples } from "../testing/runs.ts";
+import { testBranchingHistories } from "../testing/suites/branching_histories.ts";
+import { testCrashHistories } from "../testing/suites/crash_histories.ts";
+import { testSimulatedRuns } from "../testing/suites/simulated_runs.ts";
 
-tryAllExamples();
-await import("../monitor/simulators_slow_test.ts");
-await import("../monitor/weaker_recordings_slow_test.ts");
+testSimulatedRuns({
+  order: { correct: 1000, faulty: 50 },
+  wall: { correct: 300, faulty: 15 },
+});
+testBranchingHistories(3000);
+testCrashHistories({ runs: 40 });

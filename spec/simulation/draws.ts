@@ -18,56 +18,38 @@ const oneOf = fc.constantFrom;
 
 /** The possible rates of a fault. Recoveries and membership changes matter most to the protocol. */
 function ratesOf(fault: Fault): number[] {
-  if (fault === "loss" || fault === "duplicate") return [0, 0, 100, 600];
+  if (fault === "loss" || fault === "duplicate") return [0, 0, 100, 400];
   const isCentral = fault === "failover" || fault === "kill" || fault === "replacement";
-  return isCentral ? [0, 15, 100, 300] : [0, 0, 0, 0, 5, 25, 100];
+  return isCentral ? [0, 3, 10, 30] : [0, 0, 0, 3, 15];
 }
 
 const rates = fc
   .tuple(...FAULTS.map((fault) => oneOf(...ratesOf(fault)).map((rate) => [fault, rate] as const)))
   .map((all) => Object.fromEntries(all.filter(([, rate]) => rate > 0)));
 
-const MESSAGES = ["store", "ack", "gossip", "fence", "report", "truncate", "enter", "reported"];
-
-/**
- * The loss percentage of each message type. `store` messages are lost most often, because most bugs
- * need a record that only some segments have.
- */
-const lossy = fc.tuple(
-  ...MESSAGES.map((type) =>
-    (type === "store" ? oneOf(0, 30, 50, 60) : oneOf(0, 0, 0, 50, 80)).map((percent) =>
-      [type, percent] as const
-    )
-  ),
-).map((all) => Object.fromEntries(all.filter(([, percent]) => percent > 0)));
-
-/** The steps that repair an unusual state. Slowing them makes faults hit such states more often. */
-const REPAIRS = ["resend", "gossip", "reconfigure", "kill"];
+const paces = fc.record({
+  asleep: oneOf(0, 4, 8, 15),
+  slow: oneOf(0, 10, 25),
+  lossy: oneOf(0, 4, 12),
+  risky: oneOf(0, 4, 12),
+  spell: oneOf(100, 400, 1500),
+}, { noNullPrototype: true });
 
 const plans: fc.Arbitrary<Plan> = fc.record({
   groups: oneOf(1, 1, 2),
   copies: oneOf(3, 6),
+  tails: oneOf(false, false, true),
+  queues: oneOf(false, false, false, true),
+  pages: oneOf(1, 2, 4),
   lal: oneOf(1, 2, 5, 12),
-  records: oneOf(undefined, undefined, undefined, undefined, undefined, undefined, 0, 0, 2),
-  gc: fc.boolean(),
+  gc: oneOf(false, true, true, true, true),
   reads: fc.boolean(),
   replicas: oneOf(0, 0, 1, 2),
-  slow: fc.oneof(fc.subarray(REPAIRS), fc.constant(REPAIRS)),
-  storm: oneOf(undefined, 120, 120, 300),
+  storm: oneOf(undefined, 120, 300),
   outage: oneOf(30, 120, 500),
   rates,
-  lossy,
-  trigger: oneOf(undefined, "store", "ack", "fence", "truncate", "truncate", "enter", "learn"),
+  pace: paces,
 }, { noNullPrototype: true });
-
-/** Reduces a plan to one group, and to the faults that recoveries and membership changes need. */
-function lean(plan: Plan): Plan {
-  const { failover = 100, kill, replacement = 300 } = plan.rates;
-  const rates = { failover, replacement, ...plan.trigger === "truncate" && { kill: kill ?? 100 } };
-  const lossy = { store: 60, truncate: plan.copies === 6 ? 50 : 30 };
-  const small = { groups: 1, gc: false, reads: false, replicas: 0 } as const;
-  return { ...plan, ...small, rates, lossy, slow: REPAIRS, storm: plan.storm ?? 120 };
-}
 
 /** Random clones. `back` is the distance to a clone's source; short distances give deep chains. */
 const members = fc.record({
@@ -92,8 +74,7 @@ const families: fc.Arbitrary<CloneBounds> = fc
 
 /** The generator of the systems of a swarm. */
 export const draws: fc.Arbitrary<Draw> = fc.noBias(fc.oneof(
-  { weight: 5, arbitrary: plans.map((plan): Draw => ({ plan: lean(plan) })) },
-  { weight: 6, arbitrary: plans.map((plan): Draw => ({ plan })) },
+  { weight: 11, arbitrary: plans.map((plan): Draw => ({ plan })) },
   { weight: 1, arbitrary: families.map((family): Draw => ({ family })) },
 ));
 

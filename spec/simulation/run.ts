@@ -4,7 +4,12 @@
  * @module
  */
 import { enqueueActions } from "xstate";
-import type { Machine } from "../../checker/mod.ts";
+import {
+  type ChartCoverage,
+  coverageOfTransitions,
+  type Machine,
+  mergeCoverage,
+} from "../../checker/mod.ts";
 import {
   type Bounds,
   FIRST_EPOCH,
@@ -12,13 +17,16 @@ import {
   withLsns,
   type WriterContext,
 } from "../../model/basics.ts";
+import type { VolumeContext } from "../../model/mod.ts";
 import {
   assertWellFormed,
   type ClusterObserver,
   clusterOptionsOf,
+  isHealthy,
   type Plan,
   Scheduler,
   SimulatedCluster,
+  type SimulatedVolume,
   takeStep,
 } from "../../model/simulation/mod.ts";
 import { print, type TraceEvent } from "../../traces/mod.ts";
@@ -104,8 +112,8 @@ export class CheckedRun {
   readonly path: string[] = [];
   readonly #plan: Plan;
   readonly #monitor: Monitor;
-  /** The volumes that have acknowledged a commit since the faults ended. */
-  readonly #committing = new Set<string>();
+  /** Every volume of the run, also the deleted ones. */
+  readonly #volumes: SimulatedVolume[] = [];
   readonly #tie: ClusterTie | undefined;
   #scheduler: Scheduler | undefined;
   #stall: Failure | undefined;
@@ -116,18 +124,20 @@ export class CheckedRun {
     let line = 0;
     const recorder = new Recorder((event) => {
       onLine?.(event);
-      if (event.kind === "commit-acked") this.#committing.add(event.volume!);
       line++;
       this.#monitor.take(new PrintedOnDemand(event, line));
     });
     const options = clusterOptionsOf(plan);
     const mutate = mutant && mutating(mutant, options);
     this.#plan = plan;
-    this.#tie = rules ? new ClusterTie(options.lal) : undefined;
+    this.#tie = rules ? new ClusterTie() : undefined;
     const observers = [recorder, this.#tie, observer].filter((one) => one !== undefined);
     this.cluster = new SimulatedCluster({ ...options, ...mutate && { mutate } }, {
       onStep: (volume, step) => observers.forEach((one) => one.onStep(volume, step)),
-      onEvent: (event) => observers.forEach((one) => one.onEvent(event)),
+      onEvent: (event) => {
+        if (event.type === "create") this.#volumes.push(event.volume);
+        observers.forEach((one) => one.onEvent(event));
+      },
     });
   }
 
@@ -142,6 +152,13 @@ export class CheckedRun {
   checks(): Readonly<Record<string, number>> {
     return this.#tie?.checks ??
       Object.fromEntries(this.verdicts().map(({ invariant, checks }) => [invariant.code, checks]));
+  }
+
+  /** The states and transitions of the charts that the run has exercised so far. */
+  charts(): ChartCoverage[] {
+    return mergeCoverage(
+      this.#volumes.map(({ actors }) => coverageOfTransitions(actors.machines, actors.taken)),
+    );
   }
 
   /** The verdicts so far. */
@@ -176,21 +193,27 @@ export class CheckedRun {
   }
 
   /**
-   * Ends all faults, and runs until every clone has its segments and every volume has acknowledged
-   * a commit. If that takes more than `SETTLING_STEPS`, the run fails as {@link STALLED}.
+   * Ends all faults, and runs until every volume has its segments, has finished its changes of
+   * members, and has then acknowledged a commit by its latest writer. If that takes more than
+   * `SETTLING_STEPS`, the run fails as {@link STALLED}.
    */
   settle(): void {
     const limit = this.path.length + SETTLING_STEPS;
-    const stalled = () =>
-      this.cluster.volumes.values()
-        .find(({ name, origin }) => !this.#committing.has(name) || origin?.waiting.size)?.name;
+    const volumes = () => this.cluster.volumes.values();
+    const latest = (volume: SimulatedVolume) =>
+      volume.writer(`w${volume.context<VolumeContext>("volume").epoch}`)?.acknowledged.length ?? 0;
     this.#scheduler ??= new Scheduler(this.cluster, this.#plan, 0);
     this.#scheduler.isSettling = true;
-    this.#committing.clear();
-    this.walk(0, () => this.path.length < limit && stalled() !== undefined);
-    if (stalled() === undefined) return;
-    const why = `${stalled()} acknowledges no commit in ${SETTLING_STEPS} steps without a fault`;
-    this.#stall = { property: STALLED, why };
+    const awaitAll = (what: string, isDone: (volume: SimulatedVolume) => boolean) => {
+      this.walk(0, () => this.path.length < limit && !volumes().every(isDone));
+      const stalled = volumes().find((volume) => !isDone(volume));
+      if (stalled === undefined) return;
+      const why = `${stalled.name} ${what} in ${SETTLING_STEPS} steps without a fault`;
+      this.#stall ??= { property: STALLED, why };
+    };
+    awaitAll("does not finish its changes of members", isHealthy);
+    const before = new Map(volumes().map((volume) => [volume, latest(volume)]));
+    awaitAll("acknowledges no commit", (volume) => latest(volume) > before.get(volume)!);
   }
 }
 

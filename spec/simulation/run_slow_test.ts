@@ -4,11 +4,11 @@ import { FULL } from "../../model/simulation/mod.ts";
 import { print } from "../../traces/mod.ts";
 import { mutantNamed } from "../mutants/catalogue.ts";
 import { overlapsInFullSystem } from "../testing/overlaps.ts";
-import { CheckedRun, STALLED } from "./run.ts";
+import { CheckedRun, type RunOptions, STALLED } from "./run.ts";
 import { replayDraw, runPlan } from "./swarm.ts";
 
-describe("random runs of the simulated cluster are repeatable, mix all mechanisms and violate nothing", () => {
-  it("a random run of the simulated cluster has no violated or unknown invariant", () => {
+describe("random runs of the simulated cluster are repeatable, mix all features and violate no invariant", () => {
+  it("a random run of the simulated cluster violates no invariant, and leaves none undecided", () => {
     const run = new CheckedRun(FULL);
     run.walk(1, () => run.path.length < 6000);
     run.settle();
@@ -17,7 +17,7 @@ describe("random runs of the simulated cluster are repeatable, mix all mechanism
     assert(run.cluster.commits > 50);
   });
 
-  it("a simulated recovery resends its fence to other segments when fenced segments are lost", () => {
+  it("a simulated recovery fences the old writer on other storage copies if those it fenced first are lost", () => {
     const run = new CheckedRun({ ...FULL, groups: 1, rates: {} });
     const deliveries = ["a1", "a2", "b1", "b2"].flatMap((one) => [
       `deliver v1 recovery2>${one}:fence2`,
@@ -51,7 +51,7 @@ describe("random runs of the simulated cluster are repeatable, mix all mechanism
     assertEquals(replayed.slice(0, first!.lines.length), first!.lines);
   });
 
-  it("in random runs of the simulated cluster, every pair of mechanisms is active at the same time", () => {
+  it("random cluster simulations overlap every pair of features, such as a failover during a clone", () => {
     const { pairs, violated } = overlapsInFullSystem();
     assertEquals([pairs.length, violated], [21, undefined]);
     assertEquals(pairs.filter(({ steps }) => steps === 0), []);
@@ -80,7 +80,30 @@ describe("the simulated cluster keeps its data through scripted faults, clones a
     return { run, trace: `${lines.join("\n")}\n` };
   }
 
-  it("the simulated cluster reads a commit back after losing an AZ and one more segment", () => {
+  it("a simulated replica keeps its cache through a failover, and reads it as of each snapshot", () => {
+    const failureWith = (options: RunOptions) => {
+      const run = new CheckedRun(
+        { ...FULL, groups: 1, reads: false, replicas: 0, rates: {} },
+        options,
+      );
+      const { inFlight } = run.cluster.volumes.get("v1")!;
+      const read = "read v1 r1 p1.9 a1";
+      const catchUp = ["stream v1 r1", "stream v1 r1"];
+      const failover = ["commit v1 w1 p1.9", "fail-over v1", "stream v1 r1"];
+      const inOneView = [read, "commit v1 w2 p1.9", ...catchUp, read];
+      for (const step of ["add-replica v1 w1", read, ...failover, ...inOneView]) {
+        if (run.failure === undefined) assert(run.take(step), step);
+        while (!run.failure && inFlight.length > 0) run.take(`deliver v1 ${inFlight[0]!.name}`);
+      }
+      return run.failure?.property;
+    };
+    assertEquals(failureWith({}), undefined);
+    for (const name of ["cache-behind-the-new-writer", "newest-version-in-any-view"]) {
+      assertEquals(failureWith({ mutant: mutantNamed(name) }), "P1a", name);
+    }
+  });
+
+  it("the simulated cluster reads a commit back after losing an AZ and one more storage segment", () => {
     const read = ({ cluster }: CheckedRun) => {
       const volume = cluster.volumes.get("v1")!;
       const newcomer = volume.membersOf("p1").find((one) => one.startsWith("c"));
@@ -106,7 +129,15 @@ describe("the simulated cluster keeps its data through scripted faults, clones a
     assertEquals(trace.match(/\nbacktrack /g)?.length, 2);
   });
 
-  it("the simulated cluster declines a step that is not enabled, and throws on a malformed step", () => {
+  it("the simulated cluster reports a lost commit if every disk is destroyed during a backtrack that keeps it", () => {
+    const { run } = traceOf("commit v1 w1 p1.0");
+    const { marks, segments } = run.cluster.volumes.get("v1")!;
+    assert(run.take(`backtrack v1 ${marks[0]}`));
+    assert(run.take(`destroy ${[...segments.keys()]}`));
+    assertEquals(run.failure?.property, "D1c");
+  });
+
+  it("the simulated cluster declines a step that is not currently possible, and throws on a malformed step", () => {
     const run = new CheckedRun(FULL);
     assertEquals(["commit v1 w9 p1.0", "restart a1", "kill v7 w1"].map((one) => run.take(one)), [
       false,
@@ -119,7 +150,7 @@ describe("the simulated cluster keeps its data through scripted faults, clones a
     }
   });
 
-  it("the simulated cluster deletes a source volume only after its clone has all its segments", () => {
+  it("the simulated cluster deletes a source volume only after its clone has all its storage copies", () => {
     const run = new CheckedRun(FULL);
     assertEquals([run.take("clone v1 w1"), run.take("delete v1")], [true, false]);
     run.settle();

@@ -5,8 +5,8 @@
  * @module
  */
 import { DeltaDebugger } from "../../checker/delta_debugger.ts";
-import { simulate } from "../../checker/mod.ts";
-import { type CloneBounds, cloneMachines, describeCloneBounds, omit } from "../../model/mod.ts";
+import { type ChartCoverage, simulate } from "../../checker/mod.ts";
+import { type CloneBounds, cloneMachines, describeCloneBounds } from "../../model/mod.ts";
 import { describePlan, type Plan } from "../../model/simulation/mod.ts";
 import type { TraceEvent } from "../../traces/mod.ts";
 import { invariants as allOfStorage } from "../invariants/catalogue.ts";
@@ -22,6 +22,12 @@ import { CheckedRun, type Failure, type RunOptions, SIMULATED_MACHINES, STALLED 
 export interface Outcome {
   readonly draw: Draw;
   readonly steps: number;
+  /** The number of acknowledged commits. */
+  readonly commits: number;
+  /** How many steps had each verb, such as `crash`. */
+  readonly verbs: Readonly<Record<string, number>>;
+  /** The exercised parts of the simulated cluster's charts. */
+  readonly charts: readonly ChartCoverage[];
   /** How often each invariant was triggered, by its code. */
   readonly checks: Readonly<Record<string, number>>;
   readonly failure?: Failure & { readonly path: readonly string[] };
@@ -50,11 +56,6 @@ export function hasMachineOf(draw: Draw, { rule }: Mutant): boolean {
   return rule.split(".")[0]! in cloneMachines(draw.family);
 }
 
-/** Disables membership changes in a plan, because the proof does not cover them. */
-function withFixedMembers(plan: Plan): Plan {
-  return { ...plan, rates: omit(omit(plan.rates, "replacement"), "disk") };
-}
-
 /** Takes random steps in a plan's cluster, then checks that it commits once the faults end. */
 export function runPlan(
   plan: Plan,
@@ -62,7 +63,6 @@ export function runPlan(
   keepGoing: (run: CheckedRun) => boolean,
   options: RunOptions = {},
 ): Outcome {
-  if (options.rules) plan = withFixedMembers(plan);
   const run = new CheckedRun(plan, options);
   run.walk(seed, () => keepGoing(run));
   const walked = run.path.length;
@@ -72,9 +72,21 @@ export function runPlan(
   return {
     draw: { plan },
     steps: path.length,
+    commits: run.cluster.commits,
+    verbs: countVerbs(path),
+    charts: run.charts(),
     checks: run.checks(),
     ...failure && { failure: { ...failure, path: kept } },
   };
+}
+
+function countVerbs(path: readonly string[]): Record<string, number> {
+  const counts: Record<string, number> = {};
+  for (const step of path) {
+    const verb = step.slice(0, step.indexOf(" "));
+    counts[verb] = (counts[verb] ?? 0) + 1;
+  }
+  return counts;
 }
 
 function runFamily(
@@ -94,7 +106,8 @@ function runFamily(
   });
   const failure = violation &&
     { property: violation.property, why: violation.why, path: violation.path };
-  return { draw: { family }, steps, checks, ...failure && { failure } };
+  const ofTheCluster = { commits: 0, verbs: {}, charts: [] };
+  return { draw: { family }, steps, checks, ...ofTheCluster, ...failure && { failure } };
 }
 
 function runDraw(draw: Draw, seed: number, options: RunOptions): Outcome {
@@ -157,22 +170,24 @@ export function shrinkPath(outcome: Outcome, options: RunOptions = {}): Outcome 
  * Replays a path and returns the lines of its trace. `failure` is set only if a rule of the proof
  * is broken, or if the cluster then stalls; a monitor must find other violations in the lines.
  *
- * @throws {Error} If a step is malformed or not enabled.
+ * A step that cannot happen is skipped, because a fix of the machines rules out steps of a failed
+ * run. `skipped` has the numbers of these steps, from 1.
+ *
+ * @throws {Error} If a step is malformed.
  */
 export function replayDraw(
   draw: Draw,
   path: readonly string[],
   { mutant, rules }: Pick<RunOptions, "mutant" | "rules"> = {},
-): { lines: TraceEvent[]; failure?: Failure } {
+): { lines: TraceEvent[]; skipped: number[]; failure?: Failure } {
   if ("family" in draw) {
-    return { lines: traceOfPath(buildSystem(cloneKind, "swarm", draw.family, mutant), path) };
+    const system = buildSystem(cloneKind, "swarm", draw.family, mutant);
+    return { lines: traceOfPath(system, path), skipped: [] };
   }
   const lines: TraceEvent[] = [];
   const run = new CheckedRun(draw.plan, { mutant, rules, onLine: (line) => lines.push(line) });
-  for (const [nth, step] of path.entries()) {
-    if (!run.take(step)) throw new RangeError(`step ${nth + 1}, "${step}", cannot happen there`);
-  }
+  const skipped = path.flatMap((step, nth) => run.take(step) ? [] : [nth + 1]);
   if (run.failure === undefined) run.settle();
   const { failure } = run;
-  return { lines, ...failure && (rules || failure.property === STALLED) && { failure } };
+  return { lines, skipped, ...failure && (rules || failure.property === STALLED) && { failure } };
 }

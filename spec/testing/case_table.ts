@@ -22,16 +22,16 @@ type AlarmCase = readonly [situation: string, alarms: string, kinds: string, ...
 const PHRASES: Readonly<Record<string, string>> = {
   holds: "holds",
   violated: "is violated",
-  unknown: "is unknown",
-  "not-applicable": "is not applicable",
+  unknown: "cannot be decided from the trace",
+  "not-applicable": "does not apply",
 } satisfies Record<Expected, string>;
 
-/** The name of an invariant, followed by its code in parentheses. */
+/** The words that name an invariant in the title of a test. */
 export function nameOf(code: string): string {
-  return `${allInvariants.find((invariant) => invariant.code === code)!.id} (${code})`;
+  return `the invariant "${allInvariants.find((invariant) => invariant.code === code)!.id}"`;
 }
 
-/** A verdict as a sentence, such as "scl-has-no-gap (L2a) is violated". */
+/** A verdict as a sentence, such as `the invariant "lsns-increase" is violated`. */
 export function describeVerdict(code: string, verdict: string): string {
   return `${nameOf(code)} ${PHRASES[verdict]}`;
 }

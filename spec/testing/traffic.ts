@@ -19,7 +19,7 @@ const ENVIRONMENT: Readonly<Record<string, string>> = {
   writer: "open allocate undo depose miss ack",
   segment: "persist sort coalesce stage damage scrub crash restart destroy gossip",
   recovery: "compute open crash",
-  membership: "suspect complete reverse giveUp takeBack repair discard",
+  membership: "propose adopt discard",
   faults: "crash restart loseAz regainAz",
   reader: "open reopen close apply openView closeView ask look evict announce",
   replica: "open fetch evict openView read closeView report crash",
@@ -31,7 +31,7 @@ const ENVIRONMENT: Readonly<Record<string, string>> = {
   clock: "tick mark",
   database: "create write stop start snapshot",
   node: "stage collect",
-  archive: "restoreTo restoreSnapshot",
+  archive: "expire restoreTo restoreSnapshot",
   branch: "create allocate complete apply read clone rewind delete",
   pages: "free",
   geometry: "create",
@@ -45,15 +45,15 @@ const SIMULATED_ONLY = unexercised.filter(({ why }) => why === ONLY_SIMULATED)
 /** The event fields that a move may read from the global state. All other fields are constants. */
 const READ_FROM_STATE = [
   // Memory that the machines of one instance share.
-  /^(reader\.\w+\.(vdl|needs|epoch|records)|writer\.tellPgmrpl\.readPoint)$/,
+  /^(reader\.\w+\.(vdl|needs|epoch|membership|records)|writer\.tellPgmrpl\.readPoint)$/,
   // The receiver's own state: its epoch, or its place in the workload.
   /^(engine\.askForGroup\.seenEpoch|database\.write\.batch|branch\.allocate\.pages)$/,
   // The network: a queued message, or how much of a stream has arrived.
-  /^(writer\.ack\.|segment\.gossip\.|writer\.tell(Mtr|Commit)\.after$)/,
+  /^(writer\.ack\.|segment\.gossip\.|writer\.tell(Mtr|Commit)\.after$|writer\.tellVdl\.)/,
   // The failure monitor is not a machine: it requests a change based on the members that it saw.
   /^membership\.\w+\.(to|awaited)$/,
   // The time, and a history variable that only the spec reads.
-  /^(database\.\w+\.now|archive\.restore\w+\.since)$/,
+  /^((database|archive)\.\w+\.now|archive\.restore\w+\.since)$/,
 ];
 
 /** The messages observed on random walks through the scopes. Events are named `machine.type`. */

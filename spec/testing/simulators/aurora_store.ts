@@ -26,8 +26,8 @@ interface LogRecord extends Change {
   readonly lsn: number;
   /** The LSN of the previous record in the same group. */
   readonly prev: number;
-  /** Every segment that has ever stored the record. */
-  readonly holders: Set<Segment>;
+  /** The highest number of members that have held the record at one time. */
+  mostHolders: number;
 }
 
 function lastLsn(log: readonly LogRecord[], test = (_: LogRecord) => true): number {
@@ -156,6 +156,8 @@ class Segment extends Process {
       this.#keep([record]);
     }
     writer.acks.push({ segment: this, record, scl: this.scl, mepoch });
+    // A loss at a random moment seldom falls between two acks of one record.
+    if (this.volume.fault === "counts-lost-disks" && this.volume.dice.chance(0.2)) this.loseDisk();
   }
 
   gossipWith(peer: Segment): void {
@@ -170,7 +172,8 @@ class Segment extends Process {
   #keep(records: readonly LogRecord[]): void {
     for (const record of records) {
       this.records.add(record);
-      record.holders.add(this);
+      const holders = this.group.members.segments.filter((it) => it.records.has(record));
+      record.mostHolders = Math.max(record.mostHolders, holders.length);
     }
     if (records.length > 0) this.say(`scl seg=${this} lsn=${this.scl}`);
     const lacks = (record: LogRecord) => record.group === this.group && !this.records.has(record);
@@ -191,6 +194,10 @@ class Segment extends Process {
     this.mepoch = 0;
     this.#ranges = 0;
     this.isRefilling = true;
+    if (this.volume.fault === "counts-lost-disks") {
+      this.crash();
+      return this.restart();
+    }
     for (const writer of this.volume.writers) writer.forget(this);
   }
 }
@@ -276,7 +283,7 @@ class Writer extends Process {
       `vepoch=${this.epoch}`,
     ];
     this.say(fields.filter(Boolean).join(" "));
-    log.push({ ...change, group, page, lsn, prev, holders: new Set() });
+    log.push({ ...change, group, page, lsn, prev, mostHolders: 0 });
     return log.at(-1)!;
   }
 
@@ -348,7 +355,7 @@ class Writer extends Process {
       const commit = this.#commits.shift()!;
       this.say(`commit-acked txn=${commit.txn} scn=${commit.lsn}`);
       volume.acked.push(commit);
-      const weak = this.log.find(({ holders }) => holders.size < volume.writeQuorum);
+      const weak = this.log.find(({ mostHolders }) => mostHolders < volume.writeQuorum);
       if (weak && weak.lsn <= commit.lsn && !volume.has("changes")) {
         volume.broken.set("C2", `${commit.txn} is acknowledged before ${weak.lsn} is durable`);
       }
@@ -500,7 +507,7 @@ class Volume extends Run {
 
   constructor(dice: Dice, readonly fault: AuroraFault | undefined, readonly prefix = "") {
     super(dice);
-    const lostDisks = fault === "many-lost-disks" ? 1 : this.zones.length === 6 ? 0.4 : 0;
+    const lostDisks = fault?.endsWith("lost-disks") ? 1 : this.zones.length === 6 ? 0.4 : 0;
     this.mayHave("lost-disks", lostDisks, "disk-loss");
     this.mayHave("zombies", fault === "no-fence" ? 1 : 0.5);
     this.mayHave("changes", 0.3);
@@ -510,6 +517,8 @@ class Volume extends Run {
     this.maySee("vcl", "pgcl", "ship", "receive", "fence", "begin", "rolled-back");
     this.maySee("read", "read-view", "pgmrpl", "replica-vdl");
     if (fault?.startsWith("undo")) this.needed.add("rolled-back");
+    // An ack does not show whether it was sent before or after the loss of the disk.
+    if (fault === "counts-lost-disks") this.needed.add("store");
     if (fault === "stale-page") this.needed.add("read");
     if (fault === "high-read-point") this.needed.add("pgmrpl").add("read-view");
     this.groups = dice.pick([["g0"], ["g0", "g1"]]).map((name) => new Group(this, name));

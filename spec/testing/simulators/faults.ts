@@ -22,6 +22,7 @@ export const AURORA_FAULTS = [
   "few-responders", // A recovery asks one segment of each group.
   "no-fence", // A recovery does not tell the segments its epoch.
   "many-lost-disks", // Disks are lost at any time, and a recovery trusts the empty segments.
+  "counts-lost-disks", // The writer still counts the acks of a segment that has lost its disk.
   "undo-forwards", // Undo begins with the oldest change.
   "undo-skips", // Undo leaves out the oldest change.
   "undo-committed", // Committed transactions are rolled back, too.

@@ -67,7 +67,7 @@ const CAUGHT: readonly (readonly [ProtocolBug, code: string, QuorumShape])[] = [
   ["too few responders", "R7a", THREE],
   ["one group is not heard", "R7a", TWO],
   ["copies do not check epochs", "R3", SIX],
-  ["read before the fence", "D1a", THREE],
+  ["read before the fence", "D1b", THREE],
   ["epoch on too few copies", "R4", SIX],
   ["the same epoch twice", "R4", SIX],
   ["range in memory only", "R9", THREE],
@@ -84,10 +84,10 @@ const CAUGHT: readonly (readonly [ProtocolBug, code: string, QuorumShape])[] = [
 export function testCrashHistories(
   { runs, bugs = Infinity }: { runs: number; bugs?: number },
 ): void {
-  describe("the monitor accepts correct random crash histories, and catches planted recovery bugs", () => {
+  describe("the trace checker accepts correct random crash histories, and catches planted recovery bugs", () => {
     const named = { "three segments": THREE, "six segments": SIX, "two groups": TWO };
     for (const [name, shape] of Object.entries(named)) {
-      it(`the monitor reports no violation in correct crash histories on ${name}`, () => {
+      it(`the trace checker reports no violation in correct crash histories on ${name}`, () => {
         const counts = { recovery: 0, "commit-acked": 0, open: 0 };
         fc.assert(
           fc.property(steps, (choices) => {
@@ -105,7 +105,7 @@ export function testCrashHistories(
       });
     }
 
-    it("correct crash histories violate nothing if events go unrecorded or records are pruned", () => {
+    it("correct crash histories violate no invariant, even if events go unrecorded or old records are dropped", () => {
       const unseen = [
         ["store"],
         ["store", "gossip"],
@@ -128,7 +128,7 @@ export function testCrashHistories(
     });
 
     for (const [bug, code, shape] of CAUGHT.slice(0, bugs)) {
-      it(`${nameOf(code)} is the first to catch the recovery bug "${bug}"`, () => {
+      it(`${nameOf(code)} is the first to catch the planted crash recovery bug "${bug}"`, () => {
         const histories = fc.sample(steps, { seed: 12, numRuns: 400 });
         assert(
           histories.some((choices) =>

@@ -1,0 +1,82 @@
+/**
+ * Runs the seeds of a swarm on all cores. Each thread takes the next seed from a shared counter, so
+ * the seeds that have run never have a gap, and the first failure does not depend on the threads.
+ *
+ * @module
+ */
+import { availableParallelism } from "node:os";
+import { setImmediate, setTimeout } from "node:timers/promises";
+import { Worker } from "node:worker_threads";
+import { type Outcome, type RunOptions, runSeed } from "../../spec/simulation/mod.ts";
+
+/** The seeds `first`, `first + stride` and so on. `count` may be infinite. */
+export interface Seeds {
+  readonly first: number;
+  readonly stride: number;
+  readonly count: number;
+}
+
+/** What the threads of a swarm share. */
+export interface SwarmTask {
+  readonly seeds: Seeds;
+  /** One number in shared memory: how many seeds have been taken. Negative once the swarm ends. */
+  readonly taken: Int32Array;
+  readonly mutant: string | undefined;
+  readonly rules: boolean | undefined;
+}
+
+/** The value of the counter once the swarm ends. Each thread adds at most one to it. */
+const CLOSED = -(2 ** 30);
+
+/** Takes and runs one seed after another, until none is left or the swarm ends. */
+export function* runsOf(
+  { seeds: { first, stride, count }, taken }: SwarmTask,
+  options: RunOptions,
+): Generator<[seed: number, outcome: Outcome | undefined]> {
+  while (true) {
+    const nth = Atomics.add(taken, 0, 1);
+    if (nth < 0 || nth >= count) return;
+    const seed = first + nth * stride;
+    yield [seed, runSeed(seed, options)];
+  }
+}
+
+/**
+ * Runs seeds until all have run, or until `keepGoing` returns false after a run. Calls `onRun` for
+ * every seed that was begun, in no fixed order.
+ */
+export async function runOnAllCores(
+  seeds: Seeds,
+  options: Pick<RunOptions, "mutant" | "rules">,
+  onRun: (seed: number, outcome: Outcome | undefined) => void,
+  keepGoing: () => boolean,
+): Promise<void> {
+  const taken = new Int32Array(new SharedArrayBuffer(4));
+  const task: SwarmTask = { seeds, taken, mutant: options.mutant?.name, rules: options.rules };
+  const errors: unknown[] = [];
+  let finished = 0;
+  const note = (run: Parameters<typeof onRun>) => {
+    finished++;
+    onRun(...run);
+  };
+  const file = import.meta.url.endsWith(".js") ? "./swarm_worker.js" : "./swarm_worker.ts";
+  const workers = Array.from(
+    { length: Math.min(availableParallelism(), seeds.count) - 1 },
+    () =>
+      new Worker(new URL(file, import.meta.url), { workerData: task })
+        .on("message", note).on("error", (error) => errors.push(error)),
+  );
+  try {
+    for (const run of runsOf(task, options)) {
+      note(run);
+      // Lets the results of the other threads in.
+      await setImmediate();
+      if (errors.length > 0 || !keepGoing()) break;
+    }
+    const begun = Math.min(Atomics.exchange(taken, 0, CLOSED), seeds.count);
+    while (finished < begun && errors.length === 0) await setTimeout(5);
+    if (errors.length > 0) throw errors[0];
+  } finally {
+    await Promise.all(workers.map((worker) => worker.terminate()));
+  }
+}

@@ -1,0 +1,53 @@
+import { describe, it } from "@std/testing/bdd";
+import fc from "fast-check";
+import { histories } from "../testing/simulators/branching_store.ts";
+import { Dice } from "../testing/simulators/run.ts";
+import { STORES, Trial } from "../testing/simulators/trials.ts";
+import { FullRecording } from "../testing/weakenings.ts";
+
+/**
+ * Asserts that no verdict is reversed by two random weakenings (less exact traces) of each kind.
+ */
+function assertSomeKeepVerdicts(trace: string, dice: Dice, name: string): void {
+  const full = new FullRecording(trace);
+  const some = Object.values(full.weakenings).flatMap((all) => dice.shuffled(all).slice(0, 2));
+  full.assertNoReversal(some, name);
+}
+
+describe("omitting events or widening the clock error never flips the trace checker between pass and fail", () => {
+  it("omitting events never flips the trace checker between pass and fail on clones, rewinds and restores", () => {
+    fc.sample(histories, { numRuns: 300, seed: 1 }).forEach(({ lines }, i) => {
+      assertSomeKeepVerdicts(`${lines.join("\n")}\n`, new Dice(i), `history ${i}`);
+    });
+  });
+
+  for (const [name, store] of Object.entries(STORES)) {
+    it(`omitting events or widening the clock error never flips pass and fail on simulated ${name} traces`, () => {
+      for (let seed = 1; seed <= 200; seed++) {
+        const dice = new Dice(seed);
+        const clock = seed % 4 === 0 ? "wall" as const : "order" as const;
+        for (const fault of [undefined, dice.pick(store.faults)]) {
+          const { trace } = new Trial({ store, seed, clock, fault });
+          assertSomeKeepVerdicts(trace, dice, `seed ${seed}, ${fault ?? "no fault"}`);
+        }
+      }
+    });
+  }
+});
+
+describe("omitting events or widening the clock error never flips pass and fail on traces of subtle bugs", () => {
+  const runs = [
+    ["Aurora", 3170, "low-cut"],
+    ["Aurora", 3533, "low-cut"],
+    ["Kafka", 1221, "unclean-election"],
+    ["Kafka", 1512, "early-ack"],
+    ["PostgreSQL", 1212, "early-ack"],
+  ] as const;
+  for (const [name, seed, fault] of runs) {
+    it(`omitting events never flips pass and fail on a ${name} trace with the bug ${fault} (seed ${seed})`, () => {
+      const { trace } = new Trial({ store: STORES[name]!, seed, clock: "order", fault });
+      const full = new FullRecording(trace);
+      full.assertNoReversal(Object.values(full.weakenings).flat(), `seed ${seed}`);
+    });
+  }
+});
