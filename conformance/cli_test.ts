@@ -55,7 +55,7 @@ describe("an exception inside a command becomes an error message and an exit cod
     assertStringIncludes((await failing(new TypeError("planted"), "--debug")).err, "    at ");
   });
 
-  it("an error in the model is reported as bad input, with exit code 3", async () => {
+  it("an error thrown by the formal model is reported to the user as bad input, with exit code 3", async () => {
     const { code, err } = await failing(new ModelError("planted"));
     assertEquals([code, err], [3, "error: this model cannot be explored: planted\n"]);
   });
@@ -137,7 +137,7 @@ describe("`check`, run as a process, copes with pipes, bad paths and missing per
     });
   });
 
-  it("`check` still exits with its verdict if the reader closes the output pipe", async () => {
+  it("`check` keeps its pass/fail exit code if the reader closes the output pipe early", async () => {
     const process = check(["--allow-read"], "traces/violating").spawn();
     await process.stdout.cancel();
     const { code } = await process.status;

@@ -6,6 +6,7 @@
 import { fileURLToPath } from "node:url";
 import {
   assertOptions,
+  checkBytes,
   type CheckOptions,
   checkTrace,
   type TraceSource,
@@ -58,7 +59,7 @@ export async function conforms(
  * `for (const { name, fn } of await invariantSteps("run.trace")) test(name, fn)`.
  *
  * @param source As for {@link conforms}.
- * @throws {Error} If the trace cannot be read.
+ * @throws {Error} If the trace cannot be read. After a violation, that is a failing step instead.
  */
 export async function invariantSteps(
   source: TraceSource | URL,
@@ -84,7 +85,7 @@ async function checked(source: TraceSource | URL, options: ConformsOptions) {
   const file = typeof trace === "string" && !trace.includes("\n")
     ? await checkPath(trace, options)
     : (await checkTrace(trace, options)).files[0]!;
-  if (file.error !== undefined) throw new Error(file.error.message);
+  if (file.verdict === "unreadable") throw new Error(file.error!.message);
   return { file, cases: testCasesOf(reportOf([file], options.allowUnknown))[0]! };
 }
 
@@ -94,6 +95,7 @@ async function checkPath(path: string, options: ConformsOptions): Promise<FileRe
     throw new Error(`${path} holds the traces of several runs: check each file on its own`);
   }
   const trace = traces.length > 1 ? mergedTrace(traces, console.warn) : traces[0]!;
-  const { files } = await checkTrace(await trace.open(), { ...options, file: trace.name });
-  return trace.placed?.(files[0]!) ?? files[0]!;
+  const { name: file, hasWholePast } = trace;
+  const report = await checkBytes(await trace.open(), { ...options, file, hasWholePast });
+  return trace.placed?.(report) ?? report;
 }

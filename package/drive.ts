@@ -6,6 +6,7 @@
  */
 export type {
   Adapter,
+  ExpectedFailure,
   Handler,
   Hello,
   ListOperation,

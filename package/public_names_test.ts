@@ -16,7 +16,7 @@ Deno.test("the package's exports match public_names.json, so that no API change 
   assertEquals(Object.fromEntries(found), recorded);
 });
 
-Deno.test("every export of the package is mentioned on its entry point's documentation page", () => {
+Deno.test("every export of the npm package is mentioned on the documentation page of its module", () => {
   for (const [entry, names] of Object.entries(recorded)) {
     const page = `docs/library/${entry.slice(2) || "monitor"}.md`;
     for (const name of names) {

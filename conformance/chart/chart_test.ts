@@ -34,7 +34,7 @@ describe("a state chart lists the states, transitions, guards and actions of its
     ]);
   });
 
-  it("a state chart records a state's initial child and its entry and exit actions", () => {
+  it("a state chart built from an XState machine keeps each state's initial child and entry/exit actions", () => {
     const { initial, entry, exit } = state("copier.copying");
     assertEquals({ initial, entry, exit }, {
       initial: ["copier.copying.reading"],
@@ -44,7 +44,7 @@ describe("a state chart lists the states, transitions, guards and actions of its
     assertEquals(state("copier.checking").initial, undefined);
   });
 
-  it("a state chart keeps the description of the machine", () => {
+  it("a state chart built from an XState machine keeps the machine's description text", () => {
     assertEquals(chart.root.description, "Copies blocks, then checks what it wrote.");
   });
 
@@ -121,7 +121,7 @@ describe("a state chart shows each guard as readable text", () => {
   });
 });
 
-describe("a state chart exported as SCXML matches the same events as its machine", () => {
+describe("a state chart exported as SCXML reacts to the same events as the XState machine it came from", () => {
   const states = { a: { on: { "*": "a", key: "b", "key.up": {}, "a b": {} } }, b: {} };
   const text = toScxml(chartOf(createMachine({ initial: "a", states }))).replace(/\n */g, "");
   const says = {

@@ -4,9 +4,9 @@
  *
  * @example A door, for a README and as an image
  * ```ts
- * import { assert } from "@std/assert";
+ * import assert from "node:assert/strict";
  * import { createMachine } from "xstate";
- * import { chartOf, toMermaid, toSvg } from "./mod.ts";
+ * import { chartOf, toMermaid, toSvg } from "@redoubt/redoubt/charts";
  *
  * const chart = chartOf(createMachine({
  *   id: "door",

@@ -3,11 +3,18 @@
  *
  * @module
  */
+import { type Level, LEVELS } from "../../spec/history/mod.ts";
 import { type Located, print, readTrace } from "../../traces/mod.ts";
-import { checkBatches, checkBytes, type CheckOptions, hasHexLsns } from "../check/check_trace.ts";
+import {
+  acceptedLines,
+  checkBatches,
+  checkBytes,
+  type CheckOptions,
+  hasHexLsns,
+} from "../check/check_trace.ts";
 import { findTraces, type InputTrace } from "../check/inputs.ts";
 import { areLogsOfOneRun, mergedTrace } from "../check/merge.ts";
-import { type FileReport, type Report, reportOf } from "../check/report.ts";
+import { type FileReport, type Report, reportOf, violatedIn } from "../check/report.ts";
 import { selectInvariants } from "../check/selection.ts";
 import { shrink } from "../check/shrink.ts";
 import { traceBytes } from "../check/sniff.ts";
@@ -20,6 +27,7 @@ import {
   resultsAsJson,
   SHARD_OPTIONS,
   SHARDING,
+  unknownName,
   UsageError,
 } from "../cli/command.ts";
 import { redoubt, shipped } from "../cli/installation.ts";
@@ -36,17 +44,22 @@ import {
   wrap,
 } from "../cli/terminal.ts";
 import { testCasesOf } from "../reports/test_cases.ts";
-import { fileRow, fileText, summaryText, violationsText } from "../reports/text.ts";
+import { errorText, fileRow, fileText, summaryText, violationsText } from "../reports/text.ts";
 import { titleOf } from "../reports/violation.ts";
 import { reportingBeside, reportWritten, STDIN, tryOutput, writeOutput } from "../runtime/files.ts";
 import { type JobResult, openShard } from "../runtime/shards.ts";
 
 const CHECKING = ["only", "except", "invariants", "merge", "separate", "allow-unknown"];
-const REPORTING = [...CHECKING, "retain", "html", "junit", ...SHARDING];
+const REPORTING = [...CHECKING, "consistency", "retain", "html", "junit", ...SHARDING];
 
 export const options = {
   all: { type: "boolean", summary: "Lists every invariant, and explains every violation" },
   "allow-unknown": { type: "boolean", summary: "Exits with 0 even if an invariant is unknown" },
+  consistency: {
+    type: "string",
+    value: "LEVEL",
+    summary: `Checks a client history at this level: ${LEVELS.join(", ")} (default: the first)`,
+  },
   only: {
     type: "list",
     value: "NAME,...",
@@ -91,14 +104,15 @@ export async function run(args: string[], terminal: Io): Promise<ExitCode> {
   const { values, positionals } = readArguments(args, options);
   const { junit, html } = values;
   const io = reportingBeside([junit, html], terminal);
-  const how = { ...values, invariants: await ownInvariants(values.invariants) };
+  const consistency = levelNamed(values.consistency);
+  const how = { ...values, consistency, invariants: await ownInvariants(values.invariants) };
   selectInvariants(how); // rejects a wrong name before any trace is read
   if (positionals.length === 0) throw new UsageError("no trace is named: a file, a folder or -");
   if (junit !== undefined) await tryOutput(junit, "JUnit report");
   const inputs = await findTraces(positionals, io);
   const page = html === undefined
     ? undefined
-    : await (await import("../explorer/write.ts")).tracePage(html, inputs);
+    : await (await import("../explorer/write.ts")).tracePage(html, inputs, consistency);
   const traces = await mergedIfOneRun(page?.traces ?? inputs, values, io);
   if (values.shrink) return await printShrunk(traces, how, values, io);
   const shard = await openShard(["check", ...args], values, traces, ({ name }) => name);
@@ -109,6 +123,9 @@ export async function run(args: string[], terminal: Io): Promise<ExitCode> {
     files.push(file);
     if (!values.json) printFile(file, chosen.length === 1, values, io);
   }
+  if (consistency !== undefined && !files.some(({ isHistory }) => isHistory)) {
+    io.err("note: --consistency had no effect: it applies to client histories, not to traces\n");
+  }
   const report = reportOf(files, values["allow-unknown"]);
   if (values.json) io.out(resultsAsJson(report));
   else io.out(summaryText(report, shrinkCommand(report, args, values), pageFor(io), values));
@@ -118,9 +135,16 @@ export async function run(args: string[], terminal: Io): Promise<ExitCode> {
   return EXIT[report.verdict];
 }
 
+function levelNamed(name: string | undefined): Level | undefined {
+  const level = LEVELS.find((level) => level === name);
+  if (level !== name) throw unknownName("consistency level", name!, LEVELS);
+  return level;
+}
+
 function jobResultOf(file: FileReport, values: CheckValues): JobResult {
   const { verdict } = reportOf([file], values["allow-unknown"]);
-  const text = file.error?.message ?? fileText(file, PLAIN_PAGE, values);
+  const checked = verdict === "unreadable" ? "" : fileText(file, PLAIN_PAGE, values);
+  const text = checked + (errorText(file) ?? "");
   return { job: file.file, verdict, text, report: file };
 }
 
@@ -141,7 +165,7 @@ async function mergedIfOneRun(
 
 /** Checks one trace, and shows its progress if standard error is a terminal. */
 async function checkFile(trace: InputTrace, how: CheckOptions, io: Io): Promise<FileReport> {
-  const { name: file, size } = trace;
+  const { name: file, size, hasWholePast } = trace;
   const status = io.terminal ? statusLine(io) : undefined;
   const start = performance.now();
   let read = 0;
@@ -161,7 +185,7 @@ async function checkFile(trace: InputTrace, how: CheckOptions, io: Io): Promise<
     const bytes = await trace.open();
     const report = await checkBytes(
       status ? bytes.pipeThrough(counter) : bytes,
-      { ...how, file },
+      { ...how, file, hasWholePast },
       showProgress,
     );
     return trace.placed?.(report) ?? report;
@@ -176,15 +200,21 @@ async function checkFile(trace: InputTrace, how: CheckOptions, io: Io): Promise<
  */
 function printFile(file: FileReport, isSingle: boolean, values: CheckValues, io: Io): void {
   const page = pageFor(io);
-  if (file.error !== undefined) {
-    const format = file.error.line === undefined
-      ? ""
-      : `  format: ${shipped(file.isHistory ? "docs/client_histories.md" : "traces/README.md")}\n`;
-    return io.err(`error: ${printableLines(file.error.message)}\n${format}`);
+  if (file.verdict !== "unreadable") {
+    io.out(isSingle ? fileText(file, page, values) : violationsText(file, page, values));
+    if (!isSingle && (file.verdict === "unknown" || values.all)) io.out(fileRow(file, page));
   }
-  if (isSingle) return io.out(fileText(file, page, values));
-  io.out(violationsText(file, page, values));
-  if (file.verdict === "unknown" || values.all) io.out(fileRow(file, page));
+  printError(file, io);
+}
+
+/** Prints why a trace cannot be read to its end, if that is so. */
+function printError(file: FileReport, io: Io): void {
+  if (file.error === undefined) return;
+  const format = file.error.line === undefined
+    ? ""
+    : `  format: ${shipped(file.isHistory ? "docs/client_histories.md" : "traces/README.md")}\n`;
+  const label = file.verdict === "violated" ? "note" : "error";
+  io.err(`${label}: ${printableLines(errorText(file)!)}\n${format}`);
 }
 
 /** Returns the command that shrinks the checked trace, if `--shrink` can be added to this one. */
@@ -216,14 +246,13 @@ async function printShrunk(
 ): Promise<ExitCode> {
   if (trace === undefined || others.length > 0) throw new UsageError("--shrink takes one trace");
   const { file, lines } = await readUpToViolation(trace, how);
-  if (file.verdict !== "violated") {
+  const shrunk = file.verdict === "violated" ? shrinkViolation(file, lines, how) : undefined;
+  if (shrunk === undefined) {
     if (file.error !== undefined) printFile(file, true, values, io);
     else io.err(`${printable(file.file)}: no violation was found, so there is nothing to shrink\n`);
     return EXIT[reportOf([file], values["allow-unknown"]).verdict];
   }
-  const { event: header } = lines[0]!;
-  const invariants = selectInvariants(how, header.kind === "trace" ? header : undefined);
-  const { lines: left, found, isMinimal } = shrink(lines, invariants)!;
+  const { lines: left, found, isMinimal } = shrunk;
   const lsn = left.some(({ text }) => hasHexLsns(text)) ? "hex" : "decimal";
   const title = `Violates ${titleOf(found.invariant)}: ${printable(found.violation.why)}`;
   for (const line of wrap(title, io.columns - 2)) io.out(`# ${line}\n`);
@@ -232,12 +261,22 @@ async function printShrunk(
   }
   const note = isMinimal ? "" : "; stopped at the work limit, so shrinking again may remove more";
   io.err(`${formatCount(left.length)} of ${countOf(file.events, "event")} left${note}\n`);
+  printError(file, io);
   return EXIT.violated;
+}
+
+function shrinkViolation(file: FileReport, lines: readonly Located[], how: CheckOptions) {
+  const { event: header } = lines[0]!;
+  const invariants = selectInvariants(how, header.kind === "trace" ? header : undefined);
+  if (file.error === undefined) return shrink(lines, invariants);
+  // Other invariants may seem violated only because the rest of the trace is missing.
+  const violated = violatedIn(file).map(({ id }) => id);
+  return shrink(acceptedLines(lines), invariants.filter(({ id }) => violated.includes(id)));
 }
 
 /** Checks a whole trace, and keeps its lines until a violation is found. */
 async function readUpToViolation(trace: InputTrace, how: CheckOptions) {
-  const { name, placed } = trace;
+  const { name, placed, hasWholePast } = trace;
   const bytes = await traceBytes(trace, "--shrink");
   const lines: Located[] = [];
   let isViolated = false;
@@ -247,6 +286,10 @@ async function readUpToViolation(trace: InputTrace, how: CheckOptions) {
       yield batch;
     }
   }
-  const file = await checkBatches(batches(), { ...how, file: name }, (_, is) => isViolated = is);
+  const file = await checkBatches(
+    batches(),
+    { ...how, file: name, hasWholePast },
+    (_, is) => isViolated = is,
+  );
   return { file: placed?.(file) ?? file, lines };
 }

@@ -3,7 +3,7 @@ import { recordedClaims } from "../../spec/trial.ts";
 import { EXIT } from "../cli/command.ts";
 import { runCli } from "../testing/commands.ts";
 
-Deno.test("`claims` explains why a published claim is false, exits with 0, and prints a replay command", async () => {
+Deno.test("the `claims` command explains why a published claim about Aurora is false, and how to replay it", async () => {
   const { code, out } = await runCli("claims", "1-7");
   assertEquals(code, EXIT.holds);
   assertStringIncludes(out, "FALSE  1-7");
@@ -13,7 +13,7 @@ Deno.test("`claims` explains why a published claim is false, exits with 0, and p
   assertStringIncludes(again.out, "az-down az=B");
 });
 
-Deno.test("`claims` gives a published claim the same verdict alone as when all claims are evaluated", async () => {
+Deno.test("the `claims` command gives a claim about Aurora the same verdict alone as together with all others", async () => {
   const { out } = await runCli("claims", "0-13", "4-5", "--json");
   assertEquals(
     JSON.parse(out),

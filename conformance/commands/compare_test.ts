@@ -1,7 +1,7 @@
 import { assertEquals, assertMatch } from "@std/assert";
 import { runCli } from "../testing/commands.ts";
 
-Deno.test("`compare --out` prints the cost tables of the designs, and writes the documented chart", async () => {
+Deno.test("`compare --out` prints cost tables of the database designs, and writes the chart shown in the docs", async () => {
   const chart = await Deno.readTextFile(
     new URL("../../docs/reference/comparison.svg", import.meta.url),
   );

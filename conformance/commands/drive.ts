@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { readFile, stat } from "node:fs/promises";
+import { stat } from "node:fs/promises";
 import { pathToFileURL } from "node:url";
 import {
   EXIT,
@@ -17,21 +17,23 @@ import {
   UsageError,
 } from "../cli/command.ts";
 import { redoubt, shipped } from "../cli/installation.ts";
-import { type Io, pageFor, PLAIN_PAGE, shellQuoted, statusLine } from "../cli/terminal.ts";
+import { type Io, pageFor, PLAIN_PAGE, shellQuoted } from "../cli/terminal.ts";
 import { ADAPTERS, openShipped } from "../drive/adapters/mod.ts";
+import { readExpectations } from "../drive/expectations.ts";
 import type { StoreSource } from "../drive/host_task.ts";
 import { runScenarios } from "../drive/jobs.ts";
-import type { Target } from "../drive/protocol/connection.ts";
+import { printedProgress } from "../drive/progress.ts";
+import type { Store, Target } from "../drive/protocol/connection.ts";
+import { AdapterError, type ExpectedFailure } from "../drive/protocol/protocol.ts";
 import {
   type DriveReport,
   driveReport,
   driveReportText,
   failureLines,
-  type ReportedScenario,
+  type Findings,
   scenarioLine,
   scenarioText,
-  testCaseOf,
-  withExpectation,
+  testCasesOf,
 } from "../drive/report.ts";
 import { readPlan } from "../drive/run/folder.ts";
 import type { Plan } from "../drive/run/run.ts";
@@ -50,6 +52,7 @@ import {
   writeOutput,
 } from "../runtime/files.ts";
 import { untilInterrupted } from "../runtime/interrupts.ts";
+import { ProcessError } from "../runtime/processes.ts";
 import { type JobResult, openShard, verdictOfJobs } from "../runtime/shards.ts";
 
 export const options = {
@@ -82,7 +85,12 @@ export const options = {
     summary: "Runs N scenarios at once (default: several on the testbed, otherwise 1)",
   },
   "values-only": { type: "boolean", summary: "Ignores the protocol events of the adapter" },
-  expect: { type: "string", value: "FILE", summary: "Lists scenarios that may fail, one per line" },
+  expect: {
+    type: "string",
+    value: "FILE",
+    summary: "Lists expected failures: a scenario and a rule on each line",
+  },
+  "fail-fast": { type: "boolean", summary: "Stops after the first unexpected failure" },
   replay: {
     type: "string",
     value: "DIR",
@@ -93,6 +101,7 @@ export const options = {
       "disk",
       "damage-files",
       "values-only",
+      "expect",
       "out",
       "keep",
       "json",
@@ -132,7 +141,7 @@ export async function run(args: string[], terminal: Io): Promise<number> {
   const adapter = await chosenAdapter(positionals, args.slice(end + 1), values);
   const plan = values.replay === undefined ? undefined : await readPlan(values.replay);
   const scenarios = plan ? [replayed(plan)] : selectScenarios(values.only);
-  const expected = await expectedFailures(values.expect);
+  const expected = values.expect === undefined ? [] : await readExpectations(values.expect);
   if (values.junit !== undefined) await tryOutput(values.junit, "JUnit report");
   if (values.html !== undefined) await tryOutput(values.html, "page of the explorer");
   if (values.out !== undefined) await tryFolder(values.out);
@@ -144,12 +153,13 @@ export async function run(args: string[], terminal: Io): Promise<number> {
     "the store is stopped, and there is no verdict",
     async (signal) => {
       const driving = { values, plan, expected, replayOf, signal };
-      const { store, results } = await driveAll(adapter, shard?.jobs ?? scenarios, driving, io);
-      const reported = results.map((result) => withExpectation(result, expected));
+      const selected = shard?.jobs ?? scenarios;
+      const findings = await driveAll(adapter, selected, driving, io);
       const again = redoubt(["drive", ...args].map(shellQuoted).join(" "));
-      const report = driveReport(reported, store, again);
+      const report = driveReport(selected, findings, again);
       await printReport(report, driving, io);
-      if (values.html !== undefined) await writeTimelines(values.html, results, io);
+      if (values.html !== undefined) await writeTimelines(values.html, report.scenarios, io);
+      if (findings.error !== undefined) throw new AdapterError(findings.error);
       const jobs = report.scenarios.map((one) => jobResultOf(one, replayOf));
       await shard?.save(jobs, io);
       return EXIT[verdictOfJobs(jobs)];
@@ -165,7 +175,7 @@ const JOB_VERDICTS = {
   skipped: "skipped",
 } as const;
 
-function jobResultOf(scenario: ReportedScenario, replayOf: Driving["replayOf"]): JobResult {
+function jobResultOf(scenario: ScenarioResult, replayOf: Driving["replayOf"]): JobResult {
   const { name, verdict, failure } = scenario;
   const why = failure ? failureLines(scenario, PLAIN_PAGE, replayOf) : [];
   const text = [scenarioLine(scenario, PLAIN_PAGE), ...why].join("\n");
@@ -232,67 +242,64 @@ function replayed({ scenario, steps }: Plan & { readonly scenario?: string }): S
   return SCENARIOS.find(({ name }) => name === scenario) ?? own;
 }
 
-async function expectedFailures(path: string | undefined): Promise<string[]> {
-  if (path === undefined) return [];
-  const lines = (await readable(path, readFile(path, "utf8"))).split("\n");
-  const all = SCENARIOS.map(({ name }) => name);
-  return lines.flatMap((line, i) => {
-    const name = line.replace(/#.*/, "").trim();
-    if (name === "" || all.includes(name)) return name || [];
-    throw new UsageError(`${path}:${i + 1}: ${unknownName("scenario", name, all).message}`);
-  });
-}
-
 interface Driving {
   readonly values: Values;
   readonly plan: Plan | undefined;
-  /** The scenarios that the user expects to fail. */
-  readonly expected: readonly string[];
+  readonly expected: readonly ExpectedFailure[];
   readonly replayOf: (folder: string) => string;
   readonly signal: AbortSignal;
 }
 
-/** Runs the scenarios, and prints a line for each. */
+/** Runs the scenarios, and prints their results as they come. An error of the adapter ends them. */
 async function driveAll(
   adapter: Chosen,
   scenarios: readonly Scenario[],
-  { values, plan, expected, replayOf, signal }: Driving,
+  { values, ...driving }: Driving,
   io: Io,
-): ReturnType<typeof runScenarios> {
-  const status = statusLine(io);
+): Promise<Findings> {
   const { seconds = DEFAULT_SECONDS } = values;
-  let done = 0;
-  return await runScenarios(await adapter.open(), scenarios, {
-    seed: values.seed ?? 1,
-    seconds,
-    plan,
-    replayOf,
-    signal,
-    jobs: values.jobs,
-    fileSystem: values.disk as FileSystem | undefined,
-    damageFiles: values["damage-files"],
-    valuesOnly: values["values-only"],
-    out: values.out ?? "counterexamples",
-    keep: values.keep,
-    shrinkSeconds: plan ? undefined : seconds,
-    onProgress: (text) => status.show(() => `${done + 1}/${scenarios.length}  ${text}`),
-    onResult(result) {
-      done++;
-      status.done();
-      if (!values.json) io.out(scenarioLine(withExpectation(result, expected), pageFor(io)));
-    },
-  }).finally(status.done);
+  const progress = printedProgress(io, scenarios.length, values.json ?? false, driving.replayOf);
+  const results: ScenarioResult[] = [];
+  let store: Store | undefined;
+  try {
+    return await runScenarios(await adapter.open(), scenarios, {
+      ...driving,
+      ...progress,
+      seed: values.seed ?? 1,
+      seconds,
+      jobs: values.jobs,
+      failFast: values["fail-fast"],
+      fileSystem: values.disk as FileSystem | undefined,
+      damageFiles: values["damage-files"],
+      valuesOnly: values["values-only"],
+      out: values.out ?? "counterexamples",
+      keep: values.keep,
+      shrinkSeconds: driving.plan ? undefined : seconds,
+      onStart: (started) => store = started,
+      onResult(result) {
+        results.push(result);
+        progress.onResult(result);
+      },
+    });
+  } catch (error) {
+    if (!(error instanceof AdapterError || error instanceof ProcessError)) throw error;
+    return { store, results, error: error.message };
+  } finally {
+    progress.done();
+  }
 }
 
 async function printReport(
   report: DriveReport,
-  { values: { json, junit }, expected, replayOf }: Driving,
+  { values: { json, junit, expect }, replayOf }: Driving,
   io: Io,
 ): Promise<void> {
-  io.out(json ? resultsAsJson(report) : driveReportText(report, expected, replayOf, pageFor(io)));
+  if (json) io.out(resultsAsJson(report));
+  else if (report.scenarios.some(({ runs }) => runs > 0) || !report.error) {
+    io.out(driveReportText(report, pageFor(io), expect));
+  }
   if (junit === undefined) return;
-  const cases = report.scenarios.map((scenario) => testCaseOf(scenario, replayOf));
-  await writeOutput(junit, "JUnit report", toJunit([cases]), io);
+  await writeOutput(junit, "JUnit report", toJunit([testCasesOf(report, replayOf)]), io);
   reportWritten([junit], io);
 }
 

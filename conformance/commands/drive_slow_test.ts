@@ -7,13 +7,10 @@ import { programThat } from "../testing/stores.ts";
 
 const childrenLeft = async () => (await runToEnd("pgrep", ["-fx", "sleep 7071"])).stdout;
 
-const WITH_MUTANT = [
-  "model",
-  "--mutant",
-  "backtrack-cuts-nothing",
-  "--only",
-  "backtrack-to-a-mark,az-down",
-];
+/** A bug that clients see in only one of two scenarios, and whose failure shrinks in a few runs. */
+const MUTANT = ["model", "--mutant", "fire-and-forget", "--values-only"];
+const FAILING = "writer-crashes";
+const WITH_MUTANT = [...MUTANT, "--only", `${FAILING},concurrent-commits`];
 
 describe("the fault injector `drive` saves failed runs, stops its processes and sets its exit code", () => {
   const faults = [
@@ -30,7 +27,7 @@ describe("the fault injector `drive` saves failed runs, stops its processes and 
     ["lacks a required operation", `echo '{"id":3,"outcome":"unsupported"}'`, "must be supported"],
   ] as const;
   for (const [fault, code, message] of faults) {
-    it(`\`drive\` exits with 3, saves the history and leaves no process if the adapter ${fault}`, async () => {
+    it(`the fault injector exits with 3, saves the history and leaves no process if the adapter ${fault}`, async () => {
       await using out = await temporaryFolder();
       const program = programThat(code, fault === "hangs" ? 1 : 20);
       const result = await runCli("drive", "--out", out.path, "--", ...program);
@@ -44,14 +41,14 @@ describe("the fault injector `drive` saves failed runs, stops its processes and 
     });
   }
 
-  it("`drive` stops the adapter and its child processes on Ctrl-C, and exits with 130", async () => {
+  it("on Ctrl-C, the fault injector stops the database adapter and its children, and exits with 130", async () => {
     const program = programThat("kill -INT $PPID");
     const args = ["run", "-A", "--no-check", "conformance/cli.ts", "drive", "--", ...program];
     assertEquals((await new Deno.Command(Deno.execPath(), { args }).output()).code, 130);
     assertEquals(await childrenLeft(), "");
   });
 
-  it("`drive` saves a failed run in a folder that `--replay` repeats and `check` can read", async () => {
+  it("the fault injector saves a failed run in a folder that `--replay` repeats and `check` can read", async () => {
     await using out = await temporaryFolder();
     const junit = `${out.path}/junit.xml`;
     const failed = await runCli(
@@ -70,19 +67,21 @@ describe("the fault injector `drive` saves failed runs, stops its processes and 
       "drive",
       "--replay",
       folder,
-      ...WITH_MUTANT.slice(0, 3),
+      ...MUTANT,
       "--out",
       out.path,
     );
     assertEquals(replay.code, 1);
-    assertStringIncludes(replay.out, "backtrack-to-a-mark-replay-");
+    assertStringIncludes(replay.out, `${FAILING}-replay-`);
     assertEquals((await runCli("check", `${folder}/history.jsonl`)).code, 1);
     assert((await runCli("check", `${folder}/jepsen.edn`)).code !== 3);
   });
 
-  it("`merge` exits with 0 if the shards of `drive --expect` fail only the expected scenarios", async () => {
+  it("merging the shards of a fault-injection run exits with 0 if only the expected scenarios failed", async () => {
     await using out = await temporaryFolder();
-    Deno.writeTextFileSync(`${out.path}/expected`, "backtrack-to-a-mark  # a known bug\n");
+    const rules = "commit-is-never-lost writer-is-strictly-serializable replica-shows-a-prefix";
+    const line = `${FAILING} ${rules}  # a known bug\n`;
+    Deno.writeTextFileSync(`${out.path}/expected`, line);
     const args = [...WITH_MUTANT, "--out", out.path, "--expect", `${out.path}/expected`];
     for (const shard of ["1/2", "2/2"]) {
       await runCli("drive", ...args, "--shard", shard, "--results", `${out.path}/shards`);
@@ -92,7 +91,7 @@ describe("the fault injector `drive` saves failed runs, stops its processes and 
     assertStringIncludes(merged.out, "2 of 2 shards");
   });
 
-  it("`drive` exits with 2 if every scenario is skipped, and with 3 for wrong arguments", async () => {
+  it("the fault injector exits with 2 if every scenario is skipped, and with 3 for wrong arguments", async () => {
     assertEquals((await runCli("drive", "--only", "clones", "--", ...programThat(":"))).code, 2);
     const wrong = ["modle", "model --only az", "model --mutant x", "-- ", "-- ./none"];
     for (

@@ -160,7 +160,7 @@ describe("`import` turns log rows into trace events, in time order", () => {
     });
   }
 
-  it("`import` writes the initial state, polled kinds, start events, terms and empty values", async () => {
+  it("`import` carries optional data into the trace, such as the initial LSN, leader terms and empty values", async () => {
     const mapping = `${HEADER}-- declares\nSELECT 'scl' AS polled;
       -- start\nSELECT row, 'failover' AS op FROM log;
       -- scl\nSELECT row, 'a' AS seg, id AS lsn, 2 AS term FROM log;
@@ -177,7 +177,7 @@ describe("`import` turns log rows into trace events, in time order", () => {
     ]);
   });
 
-  it("`import` accepts group members as a list or as text, with ports and AZs", async () => {
+  it("`import` accepts the members of a replica set as a list or as text, with ports and AZs", async () => {
     const group = (members: string) =>
       `-- group\nSELECT 'p' AS pg, ${members} AS members, '1/all' AS write, '2 / all' AS read;`;
     const mapping = `${HEADER}${group("['n1:2380', 'n2']")}${group("'n1:2380@A, b1@B:tail'")}
@@ -217,7 +217,7 @@ describe("`import` turns log rows into trace events, in time order", () => {
     }
   });
 
-  it("`import` puts a reply that has no time after its request, late in the trace", async () => {
+  it("`import` places a reply that has no timestamp after its request and after later requests", async () => {
     const mapping = `${HEADER}-- commit-unknown\nSELECT row, done AS t, txn FROM log;
       -- commit-requested\nSELECT row, sent AS t, txn FROM log;`;
     const { out } = await imported(mapping, { "a.csv": "sent,done,txn\n1,2,a\n3,,b\n4,5,c\n" });
@@ -356,7 +356,7 @@ If no log of this run has the column, declare it at the top of the mapping:
     assertEquals((await imported(`${remedy}\n${MAPPING}`, { "a.csv": CSV })).out, TRACE);
   });
 
-  it("`import` declares a node whose log is missing under `except`, and does not fail", async () => {
+  it("`import` notes in the trace header that a node's log is missing, instead of failing", async () => {
     const mapping = `${store("node AS seg, lsn").replace(/;\s*$/, " WHERE event = 'stored';")}
       -- ack
       SELECT row, node AS seg, lsn, lsn AS scl FROM log WHERE event = 'acked';`;
@@ -390,12 +390,12 @@ If no log of this run has the column, declare it at the top of the mapping:
     }
   });
 
-  it("`import` of several logs rejects a query that lacks the column file", async () => {
+  it("`import` of several logs rejects a SQL query that does not say which file each row came from", async () => {
     const { err } = await imported(MAPPING, { "a.csv": CSV, "b.csv": CSV });
     assertStringIncludes(err, "error: m.sql:7: write needs a column file\n");
   });
 
-  it("`import` rejects a log row that no query selects, even if that row of another log is selected", async () => {
+  it("`import` rejects a log row that no SQL query selects, even if another log's row of that number is", async () => {
     const mapping = `${HEADER}-- vdl\nSELECT file, row, lsn FROM log WHERE lsn = 1;`;
     const { err } = await imported(mapping, { "a.csv": "lsn\n1\n", "b.csv": "lsn\n2\n" });
     assertStringIncludes(err, "error: b.csv, row 1, is not selected");
@@ -420,7 +420,7 @@ If no log of this run has the column, declare it at the top of the mapping:
       assertEquals(await importing(`${CSV}stored,1,,c\n`), [0, `${TRACE}store seg=c lsn=1\n`]);
     }));
 
-  it("`import` rejects a SQL mapping that tries to write files", () =>
+  it("`import` rejects a user's SQL script for converting logs if it tries to write files", () =>
     inTempFolder(async (folder) => {
       const file = `'${folder}/written'`;
       for (
@@ -441,7 +441,7 @@ describe("`import` either reads an unusual log correctly or rejects it", () => {
   const vdl = (columns: string) =>
     `${HEADER}-- vdl\nSELECT row, ${columns} FROM log -- no semicolon`;
 
-  it("`import` accepts upper-case column names, custom flags and times of day", async () => {
+  it("`import` accepts upper-case column names, custom boolean fields, and times such as 00:00:02", async () => {
     const { out } = await imported(vdl('LSN, t, true AS "x-ok"'), {
       "a.csv": "LSN,t\n1,00:00:02\n",
     });

@@ -1,7 +1,7 @@
 import { assertEquals, assertMatch } from "@std/assert";
 import { runCli } from "../testing/commands.ts";
 
-Deno.test("`import` turns the logs of a Raft cluster into a trace with a SQL mapping", async () => {
+Deno.test("`import` converts the logs of a Raft cluster into a checkable event trace, using SQL queries", async () => {
   const { code, out, err } = await runCli(
     "import",
     "docs/examples/raft/mapping.sql",

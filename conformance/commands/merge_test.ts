@@ -21,8 +21,8 @@ async function assertRejected(line: string, why: RegExp): Promise<void> {
   assertEquals(code, 3);
 }
 
-describe("a command that is split into shards exits with the verdict of its jobs", () => {
-  it("each shard exits with its own verdict, and merge with the worst of them", () =>
+describe("a command that is split into shards (parallel parts) exits with the result of the checks it ran", () => {
+  it("each shard of a split run exits with its own result, and `merge` exits with the worst of them", () =>
     inTempFolder(async (folder) => {
       assertEquals(await runShards(MIXED, folder, "1/3", "2/3", "3/3"), [0, 1, 2]);
       const { code, out } = await cli(`merge ${folder}`);
@@ -31,7 +31,7 @@ describe("a command that is split into shards exits with the verdict of its jobs
       assertMatch(out, /3 of 3 shards, 3 jobs\n +violated +1 job: \S+acked_at_three.trace\n/);
     }));
 
-  it("a shard of one trace says which trace it checked, and how much", () =>
+  it("a shard that checks a single trace prints the same report as checking that trace without shards", () =>
     inTempFolder(async (folder) => {
       const { out } = await cli(`${MIXED} --shard 1/3 --results ${folder}`);
       assertEquals(out, (await cli(`check ${GOOD}`)).out);
@@ -54,7 +54,7 @@ describe("a command that is split into shards exits with the verdict of its jobs
       }));
   }
 
-  it("--shard rejects a malformed part, and more shards than there are jobs", () =>
+  it("`--shard N/M` rejects a malformed value, and more shards than there are jobs to split", () =>
     inTempFolder(async (folder) => {
       await assertRejected(`mutants --shard 0/2 --results ${folder}`, /I from 1 to N/);
       await assertRejected(`mutants --shard 3/2 --results ${folder}`, /I from 1 to N/);
@@ -77,7 +77,7 @@ describe("`merge` combines the reports of shards only if they are complete and f
     });
 
   it(
-    "merge needs only the reports of the shards, and not the traces that they checked",
+    "`merge` combines the reports of a sharded run without needing the trace files that were checked",
     withShards(async (folder) => {
       for (const name of "abc") await Deno.remove(`${folder}/${name}.trace`);
       const { code, out } = await cli(`merge ${folder} --json`);
@@ -88,7 +88,7 @@ describe("`merge` combines the reports of shards only if they are complete and f
   );
 
   it(
-    "merge names a missing shard, and prints a command that runs the shard again",
+    "`merge` names the shard whose report is missing, and prints a command that runs it again",
     withShards(async (folder) => {
       await Deno.remove(second(folder));
       const { code, err } = await cli(`merge ${folder}`);
@@ -99,7 +99,7 @@ describe("`merge` combines the reports of shards only if they are complete and f
   );
 
   it(
-    "merge does not count the earlier report of a shard whose second run could not start",
+    "`merge` does not use a shard's stale report if a rerun of that shard failed to start",
     withShards(async (folder) => {
       await Deno.symlink("nowhere", `${folder}/d.trace`);
       assertEquals(await runShards(check(folder), folder, "2/2"), [3]);
@@ -108,7 +108,7 @@ describe("`merge` combines the reports of shards only if they are complete and f
   );
 
   it(
-    "merge rejects a report that is cut off, malformed or given twice",
+    "`merge` rejects a shard's report that is cut off, malformed or given twice",
     withShards(async (folder) => {
       await assertRejected(`merge ${folder} ${second(folder)}`, /shard 2\/2 is given twice/);
       const text = await Deno.readTextFile(second(folder));

@@ -51,7 +51,7 @@ export const options = {
   swarm: {
     type: "boolean",
     summary:
-      "Runs the simulated cluster many times, each seed with different bounds, features and faults",
+      "Runs the simulated cluster many times on all cores, each seed with other features, faults and speeds",
     besides: ["seed", "runs", "seconds", "mutant", "rules", "out", "json", ...SHARDING],
   },
   runs: { type: "number", value: "N", to: 1e7, summary: "Ends a swarm after N seeds; default 600" },
@@ -59,7 +59,7 @@ export const options = {
     type: "string",
     value: "FILE",
     summary: "Replays the saved file of a failed run of `full` or of a swarm",
-    besides: ["json"],
+    besides: ["json", "rules"],
   },
   ...SHARD_OPTIONS,
   json: { type: "boolean", summary: "Prints one JSON document" },
@@ -81,10 +81,13 @@ export async function run(args: string[], io: Io): Promise<ExitCode> {
   const isTimed = seconds < Infinity;
   const { steps = isTimed ? Infinity : DEFAULT_STEPS, runs = isTimed ? Infinity : DEFAULT_RUNS } =
     values;
-  const allSeeds = values.shard ? [...seedsFrom(seed, runs)] : [];
+  const allSeeds = values.shard ? Array.from({ length: runs }, (_, nth) => seed + nth) : [];
   const shard = await openShard(["simulate", ...args], values, allSeeds, String);
+  // A shard has every n-th seed.
+  const [first = seed, second = first + 1] = shard?.jobs ?? [];
+  const seeds = { first, stride: second - first, count: shard?.jobs.length ?? runs };
   const simulation = swarm
-    ? simulateSwarm(shard?.jobs ?? seedsFrom(seed, runs), seconds, how, io)
+    ? await simulateSwarm(seeds, seconds, how, io)
     : simulateFull(seed, { steps, seconds }, how, io);
   const replay = simulation.shrunk && await saveFailedRun(simulation, values.out, io);
   if (json) io.out(resultsAsJson(simulationToJson(simulation, replay)));
@@ -120,19 +123,19 @@ function assertConsistent(values: SimulateValues, positionals: readonly string[]
   }
 }
 
-function* seedsFrom(first: number, count: number): Generator<number> {
-  for (let seed = first; seed < first + count; seed++) yield seed;
-}
-
 /** Replays a saved run, writes its trace next to the saved file, and checks the trace. */
-async function replayFile(path: string, { json }: SimulateValues, io: Io): Promise<ExitCode> {
-  const { saved, lines, failure } = await replaySavedRun(path);
+async function replayFile(
+  path: string,
+  { json, rules }: SimulateValues,
+  io: Io,
+): Promise<ExitCode> {
+  const { saved, lines, skipped, failure } = await replaySavedRun(path, rules);
   const file = `${path.replace(/\.json$/, "")}.trace`;
   const text = textOf(lines.map((line) => print(line)));
   await writeOutput(file, "trace", text, io);
   const checked = await checkTrace(text, { file });
-  if (json) io.out(resultsAsJson({ ...checked, failure }));
-  else io.out(savedRunText(saved, checked.files[0]!, failure, pageFor(io)));
+  if (json) io.out(resultsAsJson({ ...checked, skipped, failure }));
+  else io.out(savedRunText(saved, checked.files[0]!, { skipped, failure }, pageFor(io)));
   reportWritten([file], io);
   return failure ? EXIT.violated : EXIT[checked.verdict];
 }

@@ -4,7 +4,7 @@ import { inTempFolder, runCli } from "../testing/commands.ts";
 
 const simulate = (line: string) => runCli("simulate", ...line.split(" "));
 
-it("`simulate full` gives the same result for the same seed, and another for another seed", async () => {
+it("simulating the full cluster gives the same result for the same seed, and another for another seed", async () => {
   const run = async (seed: number) =>
     (await simulate(`full --steps 300 --json --seed ${seed}`)).out;
   const one = await run(7);
@@ -13,17 +13,17 @@ it("`simulate full` gives the same result for the same seed, and another for ano
   assertEquals([one === again, one === other], [true, false]);
 });
 
-describe("`simulate --swarm` saves a run that finds a planted bug, and exits with 2 if none does", () => {
-  it("`simulate --swarm` exits with 2 if no run catches the injected bug", async () => {
+describe("random simulation (`--swarm`) saves a run that finds a planted bug, and exits with 2 if none does", () => {
+  it("random simulation (`--swarm`) exits with 2 (inconclusive) if no run catches the planted bug", async () => {
     const { code, out } = await simulate("--swarm --runs 1 --mutant acks-outlive-membership");
     assertEquals(code, 2);
     assertStringIncludes(out, "The mutant was not caught");
   });
 
-  it("`simulate --swarm` saves a failed run whose replay violates the same invariant", () =>
+  it("random simulation (`--swarm`) saves a failed run whose replay violates the same invariant", () =>
     inTempFolder(async (folder) => {
       const file = `${folder}/failed.json`;
-      const found = await simulate(`--swarm --mutant ack-at-three --json --out ${file}`);
+      const found = await simulate(`--swarm --mutant fire-and-forget --json --out ${file}`);
       const { property, replay } = JSON.parse(found.out).violation;
       assertEquals(found.code, 1);
       assertStringIncludes(replay, `simulate --replay ${file}`);
@@ -31,7 +31,7 @@ describe("`simulate --swarm` saves a run that finds a planted bug, and exits wit
       assertEquals(replayed.code, 1);
       assertMatch(
         replayed.out,
-        new RegExp(`Mutant +ack-at-three[^]+VIOLATED +\\S+ \\(${property}\\)`),
+        new RegExp(`Mutant +fire-and-forget[^]+VIOLATED +\\S+ \\(${property}\\)`),
       );
       assertEquals((await runCli("check", `${folder}/failed.trace`, "--only", property)).code, 1);
     }));

@@ -56,13 +56,13 @@ export const options = {
   rules: {
     type: "boolean",
     summary: "Checks every step against the rules that `prove` assumes, instead of the invariants",
-    besides: ["all", "json", "max-states", "mutant"],
+    besides: ["all", "json", "max-states", "mutant", "replay"],
   },
   replay: {
     type: "string",
     value: "PATH",
     summary: "Replays one path instead, step by step: SCOPE/MOVE,... or SCOPE/MUTANT/MOVE,...",
-    besides: ["json", "mutant", "only", "out"],
+    besides: ["json", "mutant", "only", "out", "rules"],
   },
   out: {
     type: "string",
@@ -128,6 +128,10 @@ async function replayTrail(
 ): Promise<ExitCode> {
   const { out = [], json } = values;
   const trail = parseTrail(text, names, values.mutant);
+  if (values.rules) {
+    const { rulesOnPath } = await import("../searches/rules.ts");
+    return (await searchScopes(rulesOnPath(trail, io), ["verify"], values, io)).code;
+  }
   const invariants = invariantsAsked(values) ?? invariantsFor(systemOfScope(trail.scope));
   const request = { ...trail, invariants };
   const { verdict, shown } = playPath(request);

@@ -9,7 +9,7 @@ async function runJoined(...args: string[]) {
 }
 
 describe("`verify --liveness` reports whether the model makes progress, with a path if it does not", () => {
-  it("`verify --liveness` reports each requirement with its checks and fairness assumptions", async () => {
+  it("`verify --liveness` lists each progress property with its check count and fairness assumptions", async () => {
     const { code, out, err } = await runJoined("verify", "tiny", "--liveness");
     assertEquals([code, err], [0, ""]);
     assertMatch(out, /States +758, 6,464 steps; no symmetry reduction/);
@@ -21,7 +21,7 @@ describe("`verify --liveness` reports whether the model makes progress, with a p
     assertStringIncludes(out, "in any fair behaviour within these bounds.\n");
   });
 
-  it("`verify --liveness` without a scope checks every scope that the requirement names", async () => {
+  it("`verify --liveness` checks a progress property on all its model configurations if none is given", async () => {
     const args = ["--only", "L12", "--max-states", "20", "--json"];
     const { code, out } = await runJoined("verify", "--liveness", ...args);
     assertEquals(code, 2);
@@ -60,7 +60,7 @@ describe("`verify --liveness` reports whether the model makes progress, with a p
     assertStringIncludes(lasso.replay, `deno task verify --replay tiny/${args[1]}/volume.creates,`);
   });
 
-  it("`verify --liveness` exits with 2 if it stops early or does not catch its mutant", async () => {
+  it("`verify --liveness` exits with 2 (inconclusive) if it stops early or misses the planted bug", async () => {
     const cut = await runJoined("verify", "tiny", "--liveness", "--max-states", "20");
     assertEquals(cut.code, 2);
     assertStringIncludes(cut.out, "Stopped at the limit: not every state was reached.");
@@ -70,7 +70,7 @@ describe("`verify --liveness` reports whether the model makes progress, with a p
     assertStringIncludes(harmless.out, "Not caught: every liveness requirement holds.");
   });
 
-  it("`verify` suggests `--liveness` for a mutant that only a liveness requirement catches", async () => {
+  it("`verify` suggests `--liveness` for a planted bug that only stops progress", async () => {
     const { code, out } = await runJoined("verify", "--mutant", "gossip-with-one-peer");
     assertEquals(code, 2);
     assertStringIncludes(
@@ -89,7 +89,7 @@ describe("`verify --liveness` reports whether the model makes progress, with a p
     );
   });
 
-  it("`verify --liveness` exits with 3 for a scope to which no liveness requirement applies", async () => {
+  it("`verify --liveness` exits with 3 for a model configuration to which no progress property applies", async () => {
     const { code, out, err } = await runJoined("verify", "failover-in-place", "--liveness");
     assertEquals(code, 3);
     assertStringIncludes(out, "No goal is pending within these bounds.");

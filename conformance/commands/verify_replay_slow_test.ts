@@ -9,7 +9,7 @@ import { inTempFolder, runCli } from "../testing/commands.ts";
 
 const COMMIT = "volume.creates,writer.allocates,a1.stores.1,b1.stores.1,a1.acks.1,b1.acks.1";
 
-describe("`verify --replay` repeats a given path through the model, and reports any violation", () => {
+describe("`verify --replay` runs a given sequence of model steps again, and reports any invariant violation", () => {
   it("`verify --replay` prints each step with its events, and exits with 0 without a violation", async () => {
     const { code, out, err } = await runCli("verify", "--replay", `tiny/${COMMIT}`);
     assertEquals([code, err], [0, ""]);
@@ -22,7 +22,7 @@ describe("`verify --replay` repeats a given path through the model, and reports 
     );
   });
 
-  it("`verify --replay` takes the scope from the path, from an argument, or from a URL", async () => {
+  it("`verify --replay` takes the model configuration from the list of steps, an argument or a URL", async () => {
     const whole = await runCli("verify", "--replay", `tiny/${COMMIT}`);
     assertEquals(await runCli("verify", "tiny", "--replay", COMMIT), whole);
     assertEquals(await runCli("verify", "tiny", "--replay", `tiny/${COMMIT}`), whole);
@@ -61,13 +61,13 @@ describe("`verify --replay` repeats a given path through the model, and reports 
     });
   });
 
-  it("`verify --replay` accepts an empty path", async () => {
+  it("`verify --replay` accepts an empty list of model steps", async () => {
     const { code, out } = await runCli("verify", "tiny", "--replay", "");
     assertEquals(code, 0);
     assertStringIncludes(out, "No invariant is violated on this path of 0 steps");
   });
 
-  it("`verify --replay --out` writes the path as a trace that `check` reads, and as a diagram", async () => {
+  it("`verify --replay --out` writes the replayed steps as a trace that `check` reads, and as a diagram", async () => {
     await inTempFolder(async (folder) => {
       const files = ["trace", "jsonl", "mmd"].map((form) => `${folder}/path.${form}`);
       const outs = files.flatMap((file) => ["--out", file]);
@@ -127,7 +127,7 @@ describe("`verify --replay` repeats a given path through the model, and reports 
   }
 });
 
-Deno.test("`verify` warns if a violation is visible in the model's states but not in its trace", () =>
+Deno.test("the model checker warns if the counterexample trace it wrote does not show the violation it found", () =>
   inTempFolder(async (folder) => {
     const mutant = {
       ...mutantNamed("volume-epoch-in-memory-only"),

@@ -19,8 +19,8 @@ function withoutReplay({ replay: _, ...found }: Found & { readonly replay: strin
   return found;
 }
 
-describe("`verify` reports what it searched, and writes a counterexample for a violation", () => {
-  it("`verify --all` lists the bounds, state counts, invariant checks and witnesses of a scope", async () => {
+describe("the model checker `verify` reports what it searched, and writes a counterexample for a violation", () => {
+  it("`verify --all` lists a model's size limits, state counts, invariant checks and situations reached", async () => {
     const { code, out, err } = await runCli("verify", "tiny", "--all");
     assertEquals([code, err], [0, ""]);
     assertMatch(out, /Bounds +group p1 \(3 copies, 2\/3\); 2 records/);
@@ -47,7 +47,7 @@ describe("`verify` reports what it searched, and writes a counterexample for a v
     });
   });
 
-  it("`verify --only --json` checks only the named invariant, and still writes its trace", async () => {
+  it("`verify --only --json` checks only the named invariant, and still writes its counterexample", async () => {
     await inTempFile(async (file) => {
       const args = ["--mutant", "own-record-only", "--only", "C2", "--json", "--out", file];
       const { code, out } = await runCli("verify", ...args);
@@ -72,7 +72,7 @@ describe("`verify` reports what it searched, and writes a counterexample for a v
     });
   });
 
-  it("`verify --all` finds paths as short as a separate search for each invariant does", async () => {
+  it("`verify --all` finds counterexamples as short as a separate search for each invariant does", async () => {
     await inTempFile(async (file) => {
       const args = ["tiny", "--mutant", "own-record-only", "--json", "--out", file];
       const [all] = JSON.parse((await runCli("verify", ...args, "--all")).out);
@@ -114,7 +114,7 @@ describe("`verify` reports what it searched, and writes a counterexample for a v
     assertStringIncludes(err, "error: cannot write /dev/null/x: ");
   });
 
-  it("`verify` names the right model configuration if a planted bug is run in another one", async () => {
+  it("`verify` says which model configuration a planted bug is meant for if it is run in another one", async () => {
     await inTempFile(async (file) => {
       const args = ["two-groups", "--mutant", "three-copies-in-one-az", "--out", file];
       const { code, out } = await runCli("verify", ...args);
@@ -129,7 +129,7 @@ describe("`verify` reports what it searched, and writes a counterexample for a v
     assertStringIncludes(out, "Stopped early: not every state was reached.");
   });
 
-  it("`verify --json` prints the state counts and invariant checks of each scope", async () => {
+  it("`verify --json` prints the state counts and invariant checks of each model configuration", async () => {
     const { code, out } = await runCli("verify", "tiny", "mtr", "--json");
     assertEquals(code, 0);
     const runs = JSON.parse(out);
@@ -174,7 +174,7 @@ describe("`verify` reports what it searched, and writes a counterexample for a v
   }
 });
 
-it("`verify` suggests the nearest name for an unknown scope, or else lists all scopes", async () => {
+it("`verify` suggests the nearest name for an unknown model configuration, or else lists them all", async () => {
   const { err } = await runCli("verify", "smal");
   assertEquals(err.split("\n")[0], "error: there is no scope smal; did you mean small?");
   assertEquals(err.includes("tiny"), false);
@@ -196,7 +196,7 @@ describe("`verify` claims no success for an invariant or a planted bug that it d
     );
   });
 
-  it("`verify --only` exits with 3 if no scope triggers the invariant, and names scopes that do", async () => {
+  it("`verify --only` exits with 3 if the invariant is never exercised, and names models that exercise it", async () => {
     const { code, out, err } = await runCli("verify", "tiny", "mtr", "--only", "G1");
     assertEquals(code, 3);
     assertStringIncludes(
@@ -213,7 +213,7 @@ describe("`verify` claims no success for an invariant or a planted bug that it d
     assertMatch(out, /lsns-increase \(L1\) +1 check\n/);
   });
 
-  it("`verify --ledger` rejects `--only`, so that a partial check is never recorded", async () => {
+  it("`verify` refuses to update the saved state counts if only some invariants are checked", async () => {
     const { code, err } = await runCli(
       "verify",
       "tiny",
@@ -227,7 +227,7 @@ describe("`verify` claims no success for an invariant or a planted bug that it d
   });
 });
 
-it("`--help` of verify, mutants and chart lists the names that they accept, within 80 columns", async () => {
+it("`--help` of the commands `verify`, `mutants` and `chart` lists the names they accept, in 80 columns", async () => {
   for (
     const [command, name] of [["verify", "two-groups"], ["mutants", "lal-ignored"], [
       "chart",
@@ -244,19 +244,19 @@ it("`--help` of verify, mutants and chart lists the names that they accept, with
 const scopesIn = (text: string) =>
   JSON.parse(text).map(({ scope, states }: { scope: string; states: number }) => [scope, states]);
 
-describe("updating the recorded state counts keeps them in step with the model's configurations", () => {
+describe("the saved file of model-checking state counts stays in step with the model's configurations", () => {
   const [tiny, longMtr, mtr] = recordedRuns;
 
-  it("updating the ledger of state counts keeps the entries of other scopes, in order", () => {
+  it("saving the state count of one model configuration keeps the entries of the others, in order", () => {
     const text = ledgerText([mtr!, tiny!], [{ ...longMtr!, states: 7 }, { ...mtr!, states: 8 }]);
     assertEquals(scopesIn(text), [["tiny", 177], ["long-mtr", 7], ["mtr", 8]]);
   });
 
-  it("updating the ledger of state counts drops scopes that no longer exist", () => {
+  it("updating the saved state counts drops model configurations that no longer exist", () => {
     assertEquals(scopesIn(ledgerText([{ ...tiny!, scope: "gone" }], [])), []);
   });
 
-  it("`verify --ledger` records the source revision with the state counts of a scope", async () => {
+  it("the model checker saves the source revision together with a model configuration's state counts", async () => {
     const file = await Deno.makeTempFile();
     try {
       assertEquals((await runCli("verify", "tiny", "--ledger", file)).code, 0);
@@ -269,8 +269,8 @@ describe("updating the recorded state counts keeps them in step with the model's
   });
 });
 
-describe("the coverage report shows which states and transitions a search has exercised", () => {
-  it("the coverage report counts states and transitions of each chart, and names unused events", () => {
+describe("the model checker's coverage report shows which states and transitions its search has exercised", () => {
+  it("the coverage report counts the states and transitions of each state machine, and names unused events", () => {
     assertEquals(
       chartRows([
         { machine: "lamp", reached: ["off"], unreached: [], taken: ["off --go--> off"], never: [] },
@@ -289,7 +289,7 @@ describe("the coverage report shows which states and transitions a search has ex
     );
   });
 
-  it("the coverage report of several scopes lists unused transitions, with any known reason", () => {
+  it("the coverage report over several model configurations lists unused transitions, with known reasons", () => {
     const runs = [verify("tiny"), verify("long-mtr")];
     const lines = combinedChartsText(runs, PLAIN).split("\n");
     assertEquals(lines.slice(0, 4), [
@@ -303,7 +303,7 @@ describe("the coverage report shows which states and transitions a search has ex
     assertStringIncludes(life.replaceAll(/\s+/g, " "), `never ${part}: ${why}`);
   });
 
-  it("the combined coverage report is empty for a single scope and for an incomplete search", () => {
+  it("the combined coverage report is empty for a single model configuration or an incomplete search", () => {
     const tiny = verify("tiny");
     const stopped = verify("tiny", { maxStates: 20 });
     assertEquals(combinedChartsText([tiny], PLAIN), "");

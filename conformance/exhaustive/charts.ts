@@ -96,10 +96,8 @@ async function mermaidParser(): Promise<(text: string) => Promise<Diagram>> {
   // The bundle's last line expects script globals, so turn it into a return statement.
   const body = code.replace('globalThis["mermaid"] = globalThis.', "return ");
   const mermaid = new Function("window", body)(window);
-  return async (text) => {
-    await mermaid.parse(text);
-    return (await mermaid.mermaidAPI.getDiagramFromText(text)).db.getData();
-  };
+  mermaid.initialize({});
+  return async (text) => (await mermaid.mermaidAPI.getDiagramFromText(text)).db.getData();
 }
 
 /** A label with Mermaid's placeholders for entities resolved, and without white space. */

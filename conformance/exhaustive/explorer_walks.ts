@@ -10,7 +10,7 @@ import { Engine } from "../explorer/engine/engine.ts";
 import { seededRandom } from "../runtime/random.ts";
 
 for (const system of Object.keys(scopes)) {
-  Deno.test(`random moves in the web explorer violate no invariant in the model configuration ${system}`, () => {
+  Deno.test(`random steps in the web explorer violate no invariant in the model configuration ${system}`, () => {
     const engine = new Engine();
     const random = seededRandom(1);
     let path: string[] = [];

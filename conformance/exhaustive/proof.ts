@@ -12,7 +12,9 @@ import {
   CHECKED,
   obligations,
   QUORUMS_MEET,
+  REPLACEMENT,
   RULES,
+  runIn,
   runScript,
   THEOREMS,
   tieOfScope,
@@ -22,16 +24,22 @@ import { runSeed } from "../../spec/simulation/mod.ts";
 import { mutants, smallScopes } from "../../spec/verification.ts";
 import { sumOfChecks } from "../reports/rules.ts";
 import { CATCHES } from "../drive/adapters/model/catches.ts";
-import { MAX_STEPS, runWithout } from "../proof/counterexample.ts";
+import { MAX_STEPS } from "../proof/counterexample.ts";
 import { Solver } from "../proof/z3.ts";
 import { inTempFolder, runCli } from "../testing/commands.ts";
 
-const ALL_THEOREMS = THEOREMS.map(({ formula }) => formula).join(";");
+const ALL_THEOREMS = {
+  name: "all-theorems",
+  says: "Every theorem holds.",
+  formula: THEOREMS.map(({ formula }) => formula).join(";"),
+  kind: "theorem",
+  uses: [],
+} as const;
 
-Deno.test("the SMT proof of durability is not vacuous, and needs each of its rules", async (t) => {
+Deno.test("the SMT proof of durability is not vacuous, and needs each protocol rule that it assumes", async (t) => {
   using solver = await Solver.start(120);
   await t.step(
-    "the proof's protocol rules allow a commit, a recovery, and another commit",
+    "the rules that the durability proof assumes allow a commit, a recovery, and another commit",
     async () => {
       const never = "not (acked(e, x) and acked(f, y) and e < f and annuls(f, v) and needs(v, x))";
       assertEquals(await solver.check(runScript(never, 2 * MAX_STEPS)), "sat");
@@ -40,19 +48,35 @@ Deno.test("the SMT proof of durability is not vacuous, and needs each of its rul
   await t.step(
     "with all protocol rules, Z3 finds no short run that violates a theorem",
     async () => {
-      assertEquals(await solver.check(runScript(ALL_THEOREMS, MAX_STEPS)), "unsat");
+      for (const world of [undefined, REPLACEMENT]) {
+        const script = runScript(ALL_THEOREMS.formula, MAX_STEPS, undefined, world);
+        assertEquals(await solver.check(script), "unsat");
+      }
+    },
+  );
+  await t.step(
+    "the rules that the durability proof assumes allow a commit, a replacement, and a recovery",
+    async () => {
+      const never = `not (acked(e, x) and caughtUp(g, n, c) and c < d and e < f and
+        openedUnder(g, d, f))`;
+      assertEquals(
+        await solver.check(runScript(never, 2 * MAX_STEPS, undefined, REPLACEMENT)),
+        "sat",
+      );
     },
   );
   for (const { name } of [QUORUMS_MEET, ...RULES]) {
     await t.step(
       `without the proof's rule ${name}, Z3 finds a run that violates a theorem`,
       async () => {
-        assert((await runWithout(name, solver))?.invariant);
+        // Any run will do. A search for the shortest and simplest one takes five times as long.
+        const model = await solver.optimize(runScript(ALL_THEOREMS.formula, MAX_STEPS, name));
+        assert(model && runIn(model, MAX_STEPS, name, ALL_THEOREMS).invariant);
       },
     );
   }
   await t.step(
-    "Z3 finds that write quorums of three of six segments need not intersect",
+    "Z3 finds that write quorums of three of six storage copies need not overlap",
     async () => {
       const group = {
         ...groupOf(layoutOf("sixCopies", 0)),
@@ -63,11 +87,14 @@ Deno.test("the SMT proof of durability is not vacuous, and needs each of its rul
   );
 });
 
-Deno.test("the cvc5 solver proves every proof obligation that `prove --out` exports", () =>
+Deno.test("`prove --out` proves every lemma of the durability proof, and exports each so that cvc5 proves it too", () =>
   inTempFolder(async (folder) => {
-    assertEquals((await runCli("prove", "--out", folder)).code, 0);
+    const { code, out } = await runCli("prove", "--json", "--out", folder);
+    const { verdict, obligations: proved, theorems, notProved } = JSON.parse(out);
+    assertEquals([code, verdict, theorems[0].name], [0, "proved", "commit-survives-recovery"]);
+    assertGreater(notProved.length, 0);
     const files = [...Deno.readDirSync(folder)].map(({ name }) => `${folder}/${name}`);
-    assertEquals(files.length, obligations().length);
+    assertEquals([files.length, proved.length], [obligations().length, obligations().length]);
     for (const file of files) {
       const args = ["--finite-model-find", "--strict-parsing", "--tlimit=120000", file];
       const { stdout } = await new Deno.Command("cvc5", { args }).output();
@@ -94,7 +121,7 @@ describe("the model obeys the protocol rules that the durability proof assumes",
     });
   }
 
-  it("40 random simulations obey the rules that the proof assumes, and trigger each rule", () => {
+  it("40 random simulations obey the rules that the durability proof assumes, and exercise each rule", () => {
     const outcomes = [...swarm(40)];
     assertEquals(outcomes.flatMap(({ failure }) => failure ?? []), []);
     for (const { name } of CHECKED) assertGreater(sumOfChecks(outcomes)[name]!, 0, name);
@@ -104,10 +131,15 @@ describe("the model obeys the protocol rules that the durability proof assumes",
 /** The invariants whose violation means that a commit is lost. */
 const LOSSES = ["D1a", "D1b", "D1c", "D1e", "D2"];
 
+/** The invariants whose violation lets a change of members lose a commit later. */
+const UNSAFE_CHANGES = ["M1", "M2", "M3", "M5", "Q3", "R4", "R5", "R9"];
+
 describe("every planted bug that loses commits violates a rule that the durability proof assumes", () => {
   const losing = mutants.filter(({ name, scope, caughtBy }) =>
-    scope in storageScopes && !storageScopes[scope]!.bounds.membership &&
-    (LOSSES.includes(caughtBy) || CATCHES[name]?.rule === "commit-is-never-lost")
+    scope in storageScopes && (
+      LOSSES.includes(caughtBy) || CATCHES[name]?.rule === "commit-is-never-lost" ||
+      storageScopes[scope]!.bounds.membership && UNSAFE_CHANGES.includes(caughtBy)
+    )
   );
   for (const mutant of losing) {
     it(`the injected bug ${mutant.name}, which loses commits, violates a rule that the proof assumes`, () => {

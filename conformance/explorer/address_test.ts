@@ -14,7 +14,7 @@ Deno.test("each step of a web explorer tutorial has a short URL that parses back
   }
 });
 
-Deno.test("a web explorer URL lists the moves once the user has left a tutorial's script", () => {
+Deno.test("a web explorer URL lists the steps taken once the user departs from a tutorial's script", () => {
   const address = "story=quorum&cluster/crash%20a1";
   assertEquals(addressOf(placeOf(address)), address);
 });

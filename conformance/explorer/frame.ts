@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { Anomaly } from "../../spec/history/mod.ts";
+import type { Anomaly, Level } from "../../spec/history/mod.ts";
 import type { Column, Figures } from "../../spec/trial.ts";
 import type { Outcome, Verdict } from "../check/report.ts";
 import type { Beat, Stage } from "./stage.ts";
@@ -22,6 +22,8 @@ export interface Opening {
 export interface TextFile {
   readonly name: string;
   readonly text: string;
+  /** For a client history, the level at which it is checked. */
+  readonly consistency?: Level | undefined;
 }
 
 /** One state on a path through a system. */

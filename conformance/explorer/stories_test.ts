@@ -54,13 +54,13 @@ Deno.test("the captions of the web explorer's tutorials match the transaction st
   assertEquals(said.filter(([, shown, told]) => shown !== told), []);
 });
 
-Deno.test("with its injected bug, the AZ+1 tutorial explains the violation by the commit that is lost", () => {
+Deno.test("the web tutorial on losing an AZ and one more node names the lost commit when its bug is turned on", () => {
   const { lamps, loss } = frameOf("az-plus-one", { isWeakened: true });
   assertEquals(loss?.label, "T2");
   assert(lamps.find(({ code }) => code === "D1b")!.violation!.why.startsWith("T2 "));
 });
 
-Deno.test("the gossip tutorial draws a hole in a segment's log until it is filled, even if SCL is wrong", () => {
+Deno.test("the web tutorial on peer repair draws a gap in a replica's log until it is filled, even with a bug", () => {
   const states = (...at: Parameters<typeof frameOf>) =>
     cellsOf(...at).map(({ state, isComplete }) => `${state}${isComplete ? "!" : ""}`).join(" ");
   assertEquals([3, 4].map((step) => states("gossip", { step })), [
@@ -70,7 +70,7 @@ Deno.test("the gossip tutorial draws a hole in a segment's log until it is fille
   assertEquals(states("gossip", { isWeakened: true }), "hole! stored!");
 });
 
-Deno.test("the clone tutorial draws a clone that shares its source's records and branches the log", () => {
+Deno.test("the web tutorial on cloning draws a clone that shares its source's records and branches the log", () => {
   assertEquals(cellsOf("clone", { step: 4 }).map(({ isShared }) => isShared), [true, true, false]);
   assertEquals(stageOf("clone", { step: 5 }).log.map(({ parent }) => parent), [-1, 0, 1, 1]);
 });
@@ -82,7 +82,7 @@ Deno.test("the web explorer shows the result of a read only in the step that per
   ]);
 });
 
-Deno.test("the web explorer rejects an impossible move, and the error gives the step number", () => {
+Deno.test("the web explorer rejects a step that the model cannot take, and the error gives the step number", () => {
   assertThrows(
     () => engine.frame({ system: CLUSTER, path: ["crash a1", "a1>w9"] }),
     Error,
@@ -112,7 +112,7 @@ Deno.test("stepping back in the web explorer's simulation gives the same state a
   }
 });
 
-Deno.test("the web explorer offers no clone by a replaced writer, nor deleting a source during cloning", () => {
+Deno.test("the web explorer does not offer cloning from a failed-over writer, or deleting a volume being cloned", () => {
   const offered = (...moves: string[]) =>
     engine.frame({ system: LIVE, path: [...Array(12).fill(TICK), ...moves] }).choices.map((
       { move },

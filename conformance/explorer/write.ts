@@ -5,16 +5,18 @@
  */
 import { existsSync } from "node:fs";
 import { readFile } from "node:fs/promises";
-import { basename, join } from "node:path";
+import { basename, dirname, join } from "node:path";
 import { brotliDecompressSync } from "node:zlib";
 import { inflated } from "../../traces/mod.ts";
 import { UsageError } from "../cli/command.ts";
 import { reportWritten, tryOutput, writeOutput } from "../runtime/files.ts";
 import { findTraces, type InputTrace } from "../check/inputs.ts";
 import { redoubt, ROOT } from "../cli/installation.ts";
+import type { Level } from "../../spec/history/mod.ts";
 import { checkHistoryBytes } from "../check/check_history.ts";
 import type { FileReport } from "../check/report.ts";
 import type { Io } from "../cli/terminal.ts";
+import { levelOfRun } from "../drive/run/folder.ts";
 import { addressOf } from "./address.ts";
 import type { Opening, TextFile } from "./frame.ts";
 import { explorerHtml, type Parts } from "./html.ts";
@@ -73,10 +75,14 @@ export interface TracePage {
  * Prepares the page of `check`. Throws a {@link UsageError} for an unwritable file or oversized
  * traces.
  */
-export async function tracePage(path: string, inputs: readonly InputTrace[]): Promise<TracePage> {
+export async function tracePage(
+  path: string,
+  inputs: readonly InputTrace[],
+  consistency?: Level,
+): Promise<TracePage> {
   await tryOutput(path, "page of the explorer");
   const traces = await inMemory(inputs);
-  const files = traces.map(({ name, text }) => ({ name, text }));
+  const files = traces.map(({ name, text }) => ({ name, text, consistency }));
   const write = (reports: readonly FileReport[], io: Io) => {
     const { file: trace } = reports.find(({ verdict }) => verdict === "violated") ?? reports[0]!;
     const runs = reports.map(({ file: name }, i) => ({
@@ -110,10 +116,13 @@ export async function recordings(paths: readonly string[], io: Io): Promise<Page
         : [[path, path] as const]
     ),
   );
-  const files = await inMemory(await findTraces([...names.keys()], io));
-  const traces = files.map(({ name, text }) => ({
+  const inputs = await inMemory(await findTraces([...names.keys()], io));
+  const files = await Promise.all(
+    inputs.map(async (file) => ({ ...file, consistency: await levelOfRun(dirname(file.name)) })),
+  );
+  const traces = files.map(({ name, text, consistency }) => ({
     name: names.get(name) ?? name,
-    files: [{ name, text }],
+    files: [{ name, text, consistency }],
   }));
   // A run may fail on its protocol events alone, before any client observes an anomaly.
   const isHarmless = isRun(paths[0]!) &&
@@ -122,8 +131,8 @@ export async function recordings(paths: readonly string[], io: Io): Promise<Page
   return { start: addressOf({ trace: traces[isHarmless ? 1 : 0]!.name }), traces };
 }
 
-async function hasAnomaly({ name, open }: InputTrace): Promise<boolean> {
-  const { verdict, error } = await checkHistoryBytes(await open(), { file: name });
+async function hasAnomaly({ name, open, consistency }: InputTrace & TextFile): Promise<boolean> {
+  const { verdict, error } = await checkHistoryBytes(await open(), { file: name, consistency });
   if (error) throw new UsageError(error.message);
   return verdict === "violated";
 }
@@ -133,15 +142,25 @@ async function inMemory(traces: readonly InputTrace[]): Promise<(InputTrace & Te
   let length = 0;
   for (const trace of traces) {
     const chunks: Uint8Array<ArrayBuffer>[] = [];
-    for await (const chunk of inflated(await trace.open())) {
+    const stored = await new Response(await trace.open()).blob();
+    for await (const chunk of readablePart(stored)) {
       length += chunk.length;
       if (length > MAX_TEXT) {
         throw new UsageError("a page holds 100 MB of traces at most; --shrink makes a short one");
       }
       chunks.push(Uint8Array.from(chunk));
     }
-    const blob = new Blob(chunks);
-    all.push({ ...trace, text: await blob.text(), open: () => Promise.resolve(blob.stream()) });
+    const text = await new Blob(chunks).text();
+    all.push({ ...trace, text, open: () => Promise.resolve(stored.stream()) });
   }
   return all;
+}
+
+/** The text of a file. Damaged gzip data becomes an unreadable last line, which the page reports. */
+async function* readablePart(stored: Blob): AsyncGenerator<Uint8Array> {
+  try {
+    yield* inflated(stored.stream());
+  } catch {
+    yield new TextEncoder().encode("<the gzip data is damaged or cut off here>");
+  }
 }

@@ -6,7 +6,6 @@
  */
 import {
   type Breach,
-  QUORUMS_MEET,
   runIn,
   runScript,
   simplestRunScript,
@@ -15,6 +14,7 @@ import {
   THEOREMS,
   type Value,
   type World,
+  worldWithout,
 } from "../../spec/proof/mod.ts";
 import { indented, labelled, type Page, wrap } from "../cli/terminal.ts";
 import type { Solver } from "./z3.ts";
@@ -65,6 +65,11 @@ class State {
   epochs(relation: string, ...first: Value[]): Value[] {
     return this.#world.domains.Epoch.filter((e) => this.is(relation, ...first, e));
   }
+
+  /** Returns the membership epochs that satisfy a relation as its last argument. */
+  memberships(relation: string, ...first: Value[]): Value[] {
+    return this.#world.domains.Membership.filter((c) => this.is(relation, ...first, c));
+  }
 }
 
 const list = (values: readonly Value[]) => values.join(" ") || "none";
@@ -95,17 +100,36 @@ function* segmentFacts(state: State, n: Value, epochs: readonly Value[]): Iterab
   yield `${n} enters epoch ${state.epochs("rejects", n).length + 1}`;
   yield `${n} applies the truncation of epoch ${state.epochs("knowsAtMost", n)[0]}`;
   for (const x of [1, 2, 3]) yield `${n} ${state.is("holds", n, x) ? "stores" : "drops"} LSN ${x}`;
+  yield `${n} enters membership epoch ${state.memberships("left", n).length + 1}`;
+  for (const c of state.memberships("caughtUp", "g", n)) {
+    yield `${n} counts as caught up in membership epoch ${c}`;
+  }
   if (state.is("lost", n)) yield `the disk of ${n} is destroyed`;
   for (const e of epochs) {
-    for (const t of state.epochs("answered", n, e)) {
-      const lacked = state.lsns("lacked", n, e, t);
-      const without = lacked.length > 0 ? `, and that it lacks LSN ${list(lacked)}` : "";
-      yield `${n} tells recovery ${e} that its last truncation is of epoch ${t}${without}`;
+    for (const t of state.epochs("reported", n, e)) {
+      const had = list(state.lsns("had", n, e));
+      yield `${n} reports epoch ${e}, the truncation of epoch ${t}, and LSNs: ${had}`;
     }
-    if (state.is("truncated", n, e)) yield `${n} confirms the truncation of epoch ${e}`;
-    for (const x of state.lsns("voted", n, e)) yield `${n} votes for LSN ${x} in epoch ${e}`;
     for (const x of state.lsns("leftOut", n, e)) yield `a clone of ${n} does not get LSN ${x}`;
   }
+}
+
+const lackText = (lsns: readonly Value[]) =>
+  lsns.length > 0 ? `, and that it lacks LSN ${list(lsns)}` : "";
+
+/** Yields the messages of a segment that have the stamp `c` and concern epoch `e`. */
+function* messageFacts(state: State, n: Value, c: Value, e: Value): Iterable<string> {
+  if (state.is("confirmedFence", n, c, e)) yield `${n} confirms the fence of epoch ${e}`;
+  for (const t of state.epochs("answered", n, c, e)) {
+    const without = lackText(state.lsns("lacked", n, c, e, t));
+    yield `${n} tells recovery ${e} that its last truncation is of epoch ${t}${without}`;
+  }
+  for (const t of state.epochs("entered", n, c, e)) {
+    const without = lackText(state.lsns("enteredWithout", n, c, t));
+    yield `${n} reports on entering that it has epoch ${e} and truncation ${t}${without}`;
+  }
+  if (state.is("truncated", n, c, e)) yield `${n} confirms the truncation of epoch ${e}`;
+  for (const x of state.lsns("voted", n, c, e)) yield `${n} votes for LSN ${x} in epoch ${e}`;
 }
 
 function recoveryText(state: State, e: Value): string {
@@ -129,12 +153,17 @@ function* epochFacts(state: State, e: Value): Iterable<string> {
 
 /** What happens in a step, a sentence each. */
 function eventsIn(world: World): string[] {
-  const { Segment, Epoch } = world.domains;
+  const { Segment, Epoch, Membership } = world.domains;
+  const messagesOf = (state: State, n: Value, c: Value) =>
+    Epoch.flatMap((e) => [...messageFacts(state, n, c, e)])
+      .map((text) => Membership.length > 1 ? `${text} (membership epoch ${c})` : text);
   const factsOf = (isAfter: boolean) => {
     const state = new State(world, isAfter);
     return new Set([
       ...Epoch.flatMap((e) => state.lsns("wrote", e).map((x) => `writer ${e} writes LSN ${x}`)),
       ...Segment.flatMap((n) => [...segmentFacts(state, n, Epoch)]),
+      ...Segment.flatMap((n) => Membership.flatMap((c) => messagesOf(state, n, c))),
+      ...state.memberships("proposed", "g").map((c) => `membership epoch ${c} is proposed`),
       ...Epoch.flatMap((e) => [...epochFacts(state, e)]),
     ]);
   };
@@ -173,6 +202,12 @@ const NOUNS: Readonly<Record<string, string>> = {
   y: "LSN",
   v: "LSN",
   r: "read quorum",
+  m: "segment",
+  g: "group",
+  c: "membership epoch",
+  d: "membership epoch",
+  k: "membership epoch",
+  w: "write quorum",
 };
 
 function breachLines(title: string, { name, says, step, values }: Breach, page: Page): string[] {
@@ -189,15 +224,12 @@ function breachLines(title: string, { name, says, step, values }: Breach, page: 
 /** Formats the counterexample that exists without the rule `dropped`. */
 export function runLines(dropped: Statement, run: SmallRun, page: Page): string[] {
   const { steps, invariant, segments, epochs, theorem } = runToJson(run);
-  const quorums = dropped === QUORUMS_MEET
-    ? "a write needs two, and a read one"
-    : "any two are a quorum";
   return [
     page.style.strong(`Without ${dropped.name}`),
     ...indented(dropped.says, page),
     "",
     ...wrap(
-      `A run that obeys all other rules, on three segments, of which ${quorums}:`,
+      `A run that obeys all other rules, on ${worldWithout(dropped.name).says}:`,
       page.width,
     ),
     ...steps.flatMap((events, nth) => labelled(`Step ${nth + 1}`, events, page)),

@@ -8,36 +8,36 @@ const marked = (text: string, field?: string) => {
   return text.slice(start, start + length);
 };
 
-describe("a trace excerpt underlines the part of a line that causes a violation", () => {
+describe("an error message that quotes a trace line underlines the part that violates the invariant", () => {
   const line = 'commit-acked txn="t 1" scn=3  # scn=4';
 
-  it("a trace excerpt underlines the offending field together with its value", () => {
+  it("an error message that quotes a trace line underlines the faulty field together with its value", () => {
     assertEquals(marked(line, "scn"), "scn=3");
     assertEquals(marked(line, "txn"), 'txn="t 1"');
   });
 
-  it("a trace excerpt underlines an offending flag that has no value", () => {
+  it("an error message that quotes a trace line underlines the faulty field even if it has no value", () => {
     assertEquals(marked("write lsn=1 pg=p0 prev=0 cpl commit", "cpl"), "cpl");
   });
 
-  it("a trace excerpt underlines the offending field of a JSON line", () => {
+  it("an error message that quotes a trace line in JSON underlines the faulty field", () => {
     const json = '{"kind":"recovery","responders":["a1","b1"],"vdl":"7","from":8}';
     assertEquals(marked(json, "vdl"), '"vdl":"7"');
     assertEquals(marked(json, "from"), '"from":8');
     assertEquals(marked(json, "responders"), '"responders":["a1","b1"]');
   });
 
-  it("a trace excerpt underlines the whole event if the offending field is absent or unnamed", () => {
+  it("an error message that quotes a trace line underlines all of it if no single field is at fault", () => {
     assertEquals(marked(line), 'commit-acked txn="t 1" scn=3');
     assertEquals(marked("  heal  # all well", "node"), "heal");
     assertEquals(marked(""), "");
   });
 });
 
-describe("a trace excerpt shows a violating line and its reason within the available width", () => {
+describe("an error message shows the violating trace line and the reason within the terminal's width", () => {
   const page = { style: PLAIN, width: 60 };
 
-  it("a trace excerpt shows the adjacent lines, with a caret and the reason under the field", () => {
+  it("an error message quotes the adjacent trace lines, with a caret and the reason under the faulty field", () => {
     const before = [{ line: 9, text: "vdl lsn=1" }];
     const after = [{ line: 12, text: "end" }];
     const line = { line: 10, text: "commit-acked txn=t1 scn=3" };
@@ -49,7 +49,7 @@ describe("a trace excerpt shows a violating line and its reason within the avail
     ]);
   });
 
-  it("a trace excerpt wraps a long reason below the caret", () => {
+  it("an error message that quotes a trace line wraps a long explanation below the caret", () => {
     const why = "the commit record is at LSN 3, and VDL has only reached LSN 1";
     const alone = { line: 1, text: "commit-acked txn=t1 scn=3", before: [], after: [] };
     assertEquals(excerpt({ ...alone, field: "scn", why }, page), [
@@ -60,7 +60,7 @@ describe("a trace excerpt shows a violating line and its reason within the avail
     ]);
   });
 
-  it("a trace excerpt truncates a long line so that the underlined field stays visible", () => {
+  it("an error message truncates a long trace line so that the underlined field stays visible", () => {
     const text = `x-note x-text="${"a".repeat(100)}" scn=3`;
     const alone = { line: 1, text, before: [], after: [], field: "scn", why: "no" };
     const [shown, caret] = excerpt(alone, page);

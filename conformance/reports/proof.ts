@@ -71,7 +71,9 @@ function theoremLines(page: Page): string[] {
     redoubt("prove --help")
   }\` lists.`;
   return [
-    ...heading("Theorems, for any number of segments, groups, records, recoveries and backtracks"),
+    ...heading(
+      "Theorems, for any number of segments, groups, records, recoveries, backtracks and changes of members",
+    ),
     ...namedLines(THEOREMS, page),
     ...heading("Assumptions"),
     ...namedLines([{ name: "rules", says: rules }, ...ASSUMED], page),

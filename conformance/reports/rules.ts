@@ -5,7 +5,7 @@
  */
 import type { Counterexample } from "../../checker/mod.ts";
 import type { InvariantStatement } from "../../spec/mod.ts";
-import { CHECKED, COVERED, RULES, UNCOVERED } from "../../spec/proof/mod.ts";
+import { CHECKED, COVERED, RULES } from "../../spec/proof/mod.ts";
 import { formatCount, labelled, type Page, textOf, wrap } from "../cli/terminal.ts";
 import { pathText, replayCommand, scopeTitle, type ScopeVariant } from "./scopes.ts";
 import { violationLines } from "./violation.ts";
@@ -44,7 +44,7 @@ export function sumOfChecks(runs: readonly { readonly checks: Checks }[]): Check
 
 /** Converts the result for one scope to the `--json` format. */
 export function rulesToJson({ mutant, violation, ...run }: RulesRun): unknown {
-  const replay = violation && replayCommand({ ...run, mutant }, violation.path);
+  const replay = violation && `${replayCommand({ ...run, mutant }, violation.path)} --rules`;
   return { ...run, mutant: mutant?.name, violation: violation && { ...violation, replay } };
 }
 
@@ -54,15 +54,14 @@ export function rulesText(run: RulesRun, page: Page): string {
   if (violation === undefined) {
     const verdict = complete ? page.style.good("obeys  ") : page.style.unsure("stopped");
     const steps = formatCount(checks[COVERED]!).padStart(10);
-    const others = checks[UNCOVERED] ? ", until members change" : "";
-    return `${verdict}  ${scope.padEnd(28)}${steps} steps${others}\n`;
+    return `${verdict}  ${scope.padEnd(28)}${steps} steps\n`;
   }
   const { property, why, path } = violation;
   const lines = violationLines({
     invariant: ruleNamed(property)!,
     argument: [["Why", why]],
-    steps: [["Path", pathText(path)], ["Note", "the replay checks invariants, not rules"]],
-    replay: replayCommand(run, path),
+    steps: [["Path", pathText(path)]],
+    replay: `${replayCommand(run, path)} --rules`,
   }, page);
   return textOf([...scopeTitle(run, page), "", ...lines]);
 }
@@ -77,12 +76,9 @@ export function ruleNamed(name: string): InvariantStatement | undefined {
 export function obeyedLines(checks: Checks, noun: string, all: boolean, page: Page): string[] {
   const idle = RULES.filter(({ name }) => !checks[name]).map(({ name }) => name);
   const triggered = `${RULES.length - idle.length} of ${RULES.length} applied to some step`;
-  const others = checks[UNCOVERED]
-    ? "; paths end where a change of members begins, which the proof does not cover"
-    : "";
   return [
     "",
-    ...labelled("Checked", `${formatCount(checks[COVERED] ?? 0)} ${noun}` + others, page),
+    ...labelled("Checked", `${formatCount(checks[COVERED] ?? 0)} ${noun}`, page),
     ...labelled("Rules", triggered + (idle.length > 0 ? `; not ${idle.join(", ")}` : ""), page),
     ...(all ? CHECKED : []).map(({ name }) =>
       `${" ".repeat(12)}${name.padEnd(32)}${formatCount(checks[name] ?? 0).padStart(12)}`

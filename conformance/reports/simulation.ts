@@ -3,6 +3,7 @@
  *
  * @module
  */
+import type { ChartCoverage } from "../../checker/mod.ts";
 import type { InvariantStatement } from "../../spec/mod.ts";
 import {
   describeDraw,
@@ -41,12 +42,10 @@ export interface Simulation extends Pick<RunOptions, "mutant" | "rules"> {
   readonly tried: readonly TriedSeed[];
   /** The run that failed, after shrinking. */
   readonly shrunk: Outcome | undefined;
-  /** The details of a run of the full system. Absent for a swarm. */
-  readonly full?: {
-    readonly commits: number;
-    readonly path: readonly string[];
-    readonly seconds: number;
-  };
+  /** The parts of the charts that any run exercised. */
+  readonly charts: readonly ChartCoverage[];
+  /** The duration of a run of the full system. Absent for a swarm. */
+  readonly full?: { readonly seconds: number };
 }
 
 /** The contents of the JSON file from which `--replay` repeats a failed run. */
@@ -60,16 +59,19 @@ export interface SavedRun {
 /** The maximum number of steps to print for a failing run. */
 const MAX_STEPS_SHOWN = 40;
 
+const FAULT_VERBS = `drop duplicate cut crash destroy kill fail-over replace reverse complete
+  give-up-az take-az-back backtrack clone delete`.split(/\s+/);
+
 const PROGRESS: InvariantStatement = {
   id: STALLED,
   code: STALLED,
-  statement: "Once all faults have ended, every volume commits again.",
+  statement: "Once all faults have ended, every volume finishes its changes and commits again.",
   source: "",
 };
 
 const TITLES = {
   full: "Two groups of six, on which every mechanism and every fault may occur.",
-  swarm: "Each seed draws a system, its features and its faults.",
+  swarm: "Each seed draws a system, its features, its faults and its speeds.",
 };
 
 const NOT_CAUGHT = "The mutant was not caught: no run reached its fault. Try other seeds, or more.";
@@ -83,8 +85,14 @@ function outcomesOf({ tried }: Simulation): Outcome[] {
   return tried.flatMap(({ outcome }) => outcome ?? []);
 }
 
-function stepsOf(simulation: Simulation): number {
-  return outcomesOf(simulation).reduce((sum, { steps }) => sum + steps, 0);
+function totalOf(simulation: Simulation, count: "steps" | "commits"): number {
+  return outcomesOf(simulation).reduce((sum, outcome) => sum + outcome[count], 0);
+}
+
+/** How often each kind of fault or operator's request happened, by the verb of its step. */
+function faultsOf(simulation: Simulation): Record<string, number> {
+  const counts = sumOfChecks(outcomesOf(simulation).map(({ verbs }) => ({ checks: verbs })));
+  return Object.fromEntries(FAULT_VERBS.map((verb) => [verb, counts[verb] ?? 0]));
 }
 
 /** Formats a simulation. `replay` is the command that replays its failed run, if there is one. */
@@ -95,9 +103,12 @@ export function simulationText(
 ): string {
   const { mutant, tried, shrunk } = simulation;
   const name = simulationName(simulation);
+  const faults = Object.entries(faultsOf(simulation))
+    .map(([verb, count]) => `${verb} ${formatCount(count)}`);
   const lines = [
     ...titleLines(name, mutant?.summary ?? TITLES[name], page),
     ...labelledRows(simulation.full ? fullRows(simulation) : swarmRows(simulation), page),
+    ...labelled("Faults", faults.join(", "), page),
   ];
   if (shrunk?.failure === undefined) return textOf([...lines, ...passedLines(simulation, page)]);
   const seed = `${tried.at(-1)!.seed}, shrunk to ${describeDraw(shrunk.draw)}`;
@@ -108,29 +119,22 @@ export function simulationText(
 
 function fullRows({ tried, full }: Simulation): Row[] {
   const { seed, outcome } = tried[0]!;
-  const { steps, draw } = outcome!;
-  const { commits, path, seconds } = full!;
+  const { steps, commits, draw } = outcome!;
+  const { seconds } = full!;
   const done = `${countOf(steps, "step")} and ${countOf(commits, "commit")}`;
   const rate = formatCount(Math.round(steps / Math.max(seconds, 1e-3)));
   return [
     ["Bounds", describeDraw(draw)],
     ["Run", `seed ${seed}, ${done}; ${seconds.toFixed(2)} s, ${rate} steps/s`],
-    ["Faults", faultsText(path)],
   ];
-}
-
-/** How often each kind of fault or operator's request happened on a path. */
-function faultsText(path: readonly string[]): string {
-  const steps = Map.groupBy(path, (step) => step.split(" ")[0]);
-  return "drop duplicate cut crash destroy kill fail-over replace backtrack clone delete".split(" ")
-    .map((verb) => `${verb} ${formatCount(steps.get(verb)?.length ?? 0)}`).join(", ");
 }
 
 function swarmRows(simulation: Simulation): Row[] {
   const { tried } = simulation;
   const skipped = tried.length - outcomesOf(simulation).length;
   const seeds = `${countOf(tried.length, "seed")} from ${tried[0]!.seed} to ${tried.at(-1)!.seed}`;
-  const text = `${seeds}, ${countOf(stepsOf(simulation), "step")}` +
+  const text = `${seeds}, ${countOf(totalOf(simulation, "steps"), "step")}` +
+    ` and ${countOf(totalOf(simulation, "commits"), "commit")}` +
     (skipped > 0 ? `; ${formatCount(skipped)} skipped, which lack the machines to check` : "");
   return [["Runs", text]];
 }
@@ -139,14 +143,27 @@ function passedLines(simulation: Simulation, page: Page): string[] {
   const { rules, mutant } = simulation;
   const checks = sumOfChecks(outcomesOf(simulation));
   const held = `No ${rules ? "rule of the proof" : "invariant"} was violated`;
-  const passed = `${held}, and every volume committed again once the faults had ended.`;
+  const passed =
+    `${held}, and once the faults had ended, every volume finished its changes of members and committed again.`;
   return [
+    ...neverTakenLines(simulation, page),
     ...rules
       ? obeyedLines(checks, "events, each taken by one actor", false, page)
       : verdictLines(checkRows(checks), page, { held: "unbroken" }),
     "",
     ...wrap(mutant ? NOT_CAUGHT : passed, page.width),
   ];
+}
+
+/** Lists the transitions that no run took, with one row for each machine. */
+function neverTakenLines({ charts }: Simulation, page: Page): string[] {
+  return charts.flatMap(({ machine, taken, never }, nth) => {
+    const size = `${machine} ${taken.length}/${taken.length + never.length} transitions`;
+    // A transition is named by its state and its event, which is shorter than in the chart.
+    const names = never.map((name) => name.replace(/^(\S+) --([^\s-]+).*/, "$1.$2"));
+    const left = names.length > 0 ? `; never ${names.join(", ")}` : "";
+    return labelled(nth === 0 ? "Charts" : "", `${size}${left}`, page);
+  });
 }
 
 function violationOf({ property, why }: Failure): Violation {
@@ -169,7 +186,10 @@ export function simulationToJson(simulation: Simulation, replay: string | undefi
     scope: simulationName(simulation),
     mutant: mutant?.name,
     runs: outcomes.length,
-    steps: stepsOf(simulation),
+    steps: totalOf(simulation, "steps"),
+    commits: totalOf(simulation, "commits"),
+    faults: faultsOf(simulation),
+    neverTaken: Object.fromEntries(simulation.charts.map(({ machine, never }) => [machine, never])),
     checks: sumOfChecks(outcomes),
     violation: shrunk &&
       { seed: tried.at(-1)!.seed, bounds: shrunk.draw, ...shrunk.failure, replay },
@@ -185,7 +205,7 @@ export function simulationToJson(simulation: Simulation, replay: string | undefi
 export function savedRunText(
   saved: SavedRun,
   checked: FileReport,
-  failure: Failure | undefined,
+  { skipped, failure }: { skipped: readonly number[]; failure: Failure | undefined },
   page: Page,
 ): string {
   const [first, ...others] = violatedIn(checked);
@@ -193,14 +213,23 @@ export function savedRunText(
   const violation = first && !isRule
     ? violationInTrace(checked, first, others)
     : failure && violationOf(failure);
-  const passed =
-    `No invariant is violated on this path, nor once the faults end: ${checked.verdict}.`;
+  const passed = `No ${saved.rules ? "rule of the proof and no " : ""}invariant is violated ` +
+    `on this path, nor once the faults end: ${checked.verdict}.`;
   return textOf([
     ...labelled("Bounds", describeDraw(saved.simulation), page),
     ...labelled("Mutant", saved.mutant ?? [], page),
+    ...labelled("Skipped", skippedText(saved.path, skipped), page),
     "",
     ...violation
       ? violationLines({ ...violation, steps: [pathRow(saved.path)] }, page)
       : wrap(passed, page.width),
   ]);
+}
+
+/** Says which steps of a saved run the machines rule out; nothing if they allow all. */
+function skippedText(path: readonly string[], skipped: readonly number[]): string | [] {
+  const [first] = skipped;
+  if (first === undefined) return [];
+  const count = `${skipped.length} of ${path.length} steps cannot happen with these machines`;
+  return `${count}; the first is step ${first}, "${path[first - 1]}"`;
 }

@@ -6,7 +6,7 @@
  */
 import type { FileReport, InvariantReport, Outcome, Report } from "../check/report.ts";
 import { PLAIN_PAGE } from "../cli/terminal.ts";
-import { NOTHING_TRIGGERED } from "./text.ts";
+import { errorText, nothingTriggered } from "./text.ts";
 import { placeOf, titleOf, violationInTrace, violationLines } from "./violation.ts";
 
 /** One invariant in one trace, or a failure of the whole trace. */
@@ -39,12 +39,13 @@ export function testCasesOf({ files, allowUnknown }: Report): TestCase[][] {
   ]);
 }
 
-function traceErrors({ file, error, triggered }: FileReport): TestCase[] {
-  if (triggered) return [];
+function traceErrors(report: FileReport): TestCase[] {
+  const { file, error, triggered } = report;
+  if (triggered && !error) return [];
   const [name, type] = error
     ? ["can be read", "unreadable"] as const
     : ["triggers an invariant", "unknown"] as const;
-  const text = (error?.message ?? NOTHING_TRIGGERED).split("\n");
+  const text = (errorText(report) ?? nothingTriggered(report)).split("\n");
   return [{ file, name, outcome: "error", type, checks: 0, message: text[0]!, text }];
 }
 

@@ -43,14 +43,22 @@ export type InvariantRow = Pick<
 export function fileText(file: FileReport, page: Page, options: TextOptions = {}): string {
   const { style, width } = page;
   const heading = `${style.strong(printable(file.file))}  ${countOf(file.events, "event")}`;
-  const system = file.system === undefined ? "" : `  ${style.faint(printable(file.system))}`;
-  const fits = `${file.file}  ${file.events} events,  ${file.system}`.length <= width;
+  const subject = file.system ?? file.consistency?.level;
+  const system = subject === undefined ? "" : `  ${style.faint(printable(subject))}`;
+  const fits = `${file.file}  ${file.events} events,  ${subject}`.length <= width;
   return violationsText(file, page, options) + textOf([
     ...fits ? [heading + system] : [heading, ...system === "" ? [] : [system]],
     ...verdictLines(file.invariants.filter(({ verdict }) => verdict !== "unknown"), page, options),
     ...unknownLines(file, page),
-    ...unpromisedLines([file], page),
+    ...uncheckedLines([file], page),
   ]);
+}
+
+/** Why a trace cannot be read to its end, and what that means for its violations. */
+export function errorText({ error, verdict, isHistory }: FileReport): string | undefined {
+  if (error === undefined || verdict !== "violated") return error?.message;
+  const what = isHistory ? "history" : "trace";
+  return `${error.message}\nThe rest of the ${what} could not be read, and may have more violations.`;
 }
 
 /** Explains the first violation of a trace, and names the others, which may be its effects. */
@@ -116,7 +124,7 @@ export function runText({ files, totals }: Report, page: Page, options: TextOpti
   return textOf([
     `${page.style.strong(size)}  ${countOf(totals.events, "event")}`,
     ...verdictLines(rows, page, options),
-    ...unpromisedLines(files, page),
+    ...uncheckedLines(files, page),
   ]);
 }
 
@@ -192,7 +200,9 @@ export function notCheckedText(rows: readonly InvariantRow[]): string | undefine
 
 /** What to record for the unknown invariants of a trace, grouped by reason. */
 function unknownLines(file: FileReport, page: Page): string[] {
-  if (!file.triggered) return labelled("unknown", NOTHING_TRIGGERED, page, "unsure");
+  if (!file.triggered && !file.error) {
+    return labelled("unknown", nothingTriggered(file), page, "unsure");
+  }
   const unknown = file.invariants.filter(({ verdict }) => verdict === "unknown")
     .sort((a, b) => a.undecided!.line - b.undecided!.line);
   return [...Map.groupBy(unknown, ({ undecided }) => undecided!.reason)].flatMap((
@@ -203,19 +213,34 @@ function unknownLines(file: FileReport, page: Page): string[] {
   ]);
 }
 
-/** Why a trace that triggers nothing does not pass. */
-export const NOTHING_TRIGGERED =
-  "nothing was checked: no line after the header triggers an invariant";
+/** Why a file that triggers nothing does not pass. */
+export function nothingTriggered({ isHistory }: FileReport): string {
+  return isHistory
+    ? "nothing was checked: no read has followed a commit; end the history with a read of every key"
+    : "nothing was checked: no line after the header triggers an invariant";
+}
 
-/** Counts the commits to which the durability invariants do not apply. */
-function unpromisedLines(files: readonly FileReport[], page: Page): string[] {
-  const sum = (kind: "unknown" | "async") =>
-    files.reduce((sum, { unpromised }) => sum + (unpromised?.[kind] ?? 0), 0);
-  const parts = [
-    sum("unknown") > 0 && `${countOf(sum("unknown"), "commit")} with an unknown outcome`,
-    sum("async") > 0 && countOf(sum("async"), "asynchronous commit"),
-  ].filter(Boolean);
-  return parts.length === 0 ? [] : labelled("exempt", parts.join(", "), page);
+/** Counts the operations whose durability or place in real time was not checked. */
+function uncheckedLines(files: readonly FileReport[], page: Page): string[] {
+  const counted = (countIn: (file: FileReport) => number | undefined, noun: string, rest = "") => {
+    const count = files.reduce((sum, file) => sum + (countIn(file) ?? 0), 0);
+    return count === 0 ? [] : [countOf(count, noun) + rest];
+  };
+  const exempt = [
+    ...counted((file) => file.unpromised?.unknown, "commit", " with an unknown outcome"),
+    ...counted((file) => file.unpromised?.async, "asynchronous commit"),
+  ];
+  const unread = counted((file) => file.unread, "acknowledged commit", " that no read has shown");
+  const untimed = counted(
+    (file) => file.consistency?.uninvoked,
+    "operation",
+    " without an invocation, checked without real time",
+  );
+  return [
+    ...labelled("exempt", exempt.length > 0 ? exempt.join(", ") : [], page),
+    ...labelled("unread", unread, page),
+    ...labelled("untimed", untimed, page),
+  ];
 }
 
 const VERDICT_WORDS: Readonly<Record<Verdict | Outcome, readonly [string, keyof Style]>> = {

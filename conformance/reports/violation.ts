@@ -6,7 +6,7 @@
  */
 import type { InvariantStatement } from "../../spec/mod.ts";
 import { MERGED } from "../check/inputs.ts";
-import type { FileReport, InvariantReport } from "../check/report.ts";
+import type { Consistency, FileReport, InvariantReport } from "../check/report.ts";
 import {
   indented,
   labelledRows,
@@ -67,9 +67,15 @@ export function violationInTrace(
       ["Given", found.given.map(printable)],
       ["Then", found.so.map(printable)],
       ["Clocks", file.clock === "wall" ? WALL_CLOCKS : []],
+      ["Levels", file.consistency ? levelsText(file.consistency) : []],
       ["Also", others.map((one) => `${titleOf(one)}, ${placeOf(one.violation!)}`)],
     ],
   };
+}
+
+function levelsText({ level, passesAt }: Consistency): string {
+  if (passesAt.length === 0) return "the history passes at no consistency level";
+  return `the history breaks ${level}; it would pass at ${passesAt.join(", ")}`;
 }
 
 /** Formats a location as `line 7` or, for merged logs, as `logs/a.trace:3`. */

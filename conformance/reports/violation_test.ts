@@ -40,7 +40,7 @@ const linesOf = (more: Partial<FileReport>, style = PLAIN) =>
   violationLines(violationInTrace({ ...file, ...more }, invariant), { style, width: 80 });
 
 describe("a printed violation says which invariant failed, where, and why", () => {
-  it("a printed violation shows the invariant, the trace line, the facts and the conclusion", () => {
+  it("a printed violation shows the invariant, the trace line, the evidence and the conclusion", () => {
     assertEquals(linesOf({}), [
       "VIOLATED  ack-waits-for-vdl (C1)",
       "  A commit is acknowledged only once VDL has reached its SCN.",
@@ -58,7 +58,7 @@ describe("a printed violation says which invariant failed, where, and why", () =
     ]);
   });
 
-  it("a violation in a trace with wall clocks is said to hold for every possible event order", () => {
+  it("a violation in a trace with wall-clock times is reported as holding in every possible event order", () => {
     assertStringIncludes(linesOf({ clock: "wall" }).at(-1)!, "in every order of events");
   });
 

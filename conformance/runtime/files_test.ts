@@ -50,7 +50,7 @@ Deno.test("a failed write keeps the old output file and leaves no temporary file
     assertEquals(await namesIn(folder), ["x.trace"]);
   }));
 
-Deno.test("an output file never replaces an existing file of another kind", () =>
+Deno.test("writing an output file never overwrites an existing file with unrelated content", () =>
   inTempFolder(async (folder) => {
     const others: [OutputKind, string][] = [
       ["ledger of mutants", '{\n  "port": 80,\n  "workers": 2\n}'],

@@ -56,7 +56,7 @@ Deno.test("running a program that cannot be started returns a failure, and does 
   }
 });
 
-Deno.test("a wait for a condition polls until the condition is true", async () => {
+Deno.test("waiting for a condition polls until the condition is true", async () => {
   let asked = 0;
   await new Timeouts().until("the third question", () => {
     asked++;
@@ -65,12 +65,12 @@ Deno.test("a wait for a condition polls until the condition is true", async () =
   assertEquals(asked, 3);
 });
 
-Deno.test("a wait that times out names the condition in its error", async () => {
+Deno.test("waiting for a condition fails on timeout with an error that names the condition", async () => {
   const wait = new Timeouts().until("nothing", () => false, 0.01);
   await assertRejects(() => wait, ProcessError, "waited 0.01 s for nothing");
 });
 
-Deno.test("a pending wait fails with the first process failure that is reported", async () => {
+Deno.test("waiting for a condition is aborted with the first reported failure of a child process", async () => {
   const timeouts = new Timeouts();
   const wait = timeouts.until("nothing", () => false);
   timeouts.fail(new ProcessError("node a1 ended"));
@@ -78,7 +78,7 @@ Deno.test("a pending wait fails with the first process failure that is reported"
   await assertRejects(() => wait, ProcessError, "node a1 ended");
 });
 
-Deno.test("a pending wait fails when the user interrupts the command", async () => {
+Deno.test("waiting for a condition is aborted when the user interrupts the command", async () => {
   const stop = new AbortController();
   const wait = new Timeouts(stop.signal).until("nothing", () => false);
   stop.abort();
@@ -92,16 +92,16 @@ Deno.test("if a server exits just after its connection is lost, the error report
   await assertRejects(() => explained, ProcessError, "PostgreSQL ended");
 });
 
-Deno.test("an error is rethrown unchanged if no child process has failed", async () => {
+Deno.test("the supervisor of child processes rethrows an error unchanged if no child has failed", async () => {
   await assertRejects(() => new Timeouts().explain(new Error("a mistake")), Error, "a mistake");
 });
 
-Deno.test("a process counts as stopped only when all its threads are stopped", () => {
+Deno.test("a process counts as paused by SIGSTOP only when all its threads are stopped", () => {
   assertEquals(allStopped("7 (deno) T 1 7\n8 (V8 Worker) T 1 7\n"), true);
   assertEquals(allStopped("7 (deno) T 1 7\n8 (V8 Worker) S 1 7\n"), false);
 });
 
-Deno.test("a process that has exited does not count as stopped", () => {
+Deno.test("a process that has exited does not count as paused by SIGSTOP", () => {
   assertEquals(allStopped(""), false);
 });
 

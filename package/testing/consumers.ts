@@ -10,7 +10,7 @@ import { temporaryFolder } from "../../conformance/runtime/file_system.ts";
 import manifest from "../../deno.json" with { type: "json" };
 
 /** The test project's dependencies. Its XState is deliberately older than the package's. */
-const TOOLS = "xstate@5.19.4 typescript@5.9.3 @types/node@22 vitest@5.1.2";
+const TOOLS = "xstate@5.19.4 typescript@5.9.3 vitest@5.1.2";
 const INSTALLED = `node_modules/${manifest.name}`;
 const NPX = "npx redoubt";
 const DENO_RUN = `deno run -A npm:${manifest.name}`;
@@ -81,7 +81,12 @@ Deno.test("the npm package works when it is installed in a fresh project", async
   assert(parseInt(await sh("node -p process.versions.node")) >= 22, "needs Node.js 22 or newer");
   await writeFiles(project.path, FILES);
   await shellIn(".")(`deno task pack ${project.path}`);
-  await sh(`npm install --save-dev --no-audit ./*.tgz ${TOOLS}`);
+  await sh("npm install --save-dev --no-audit ./*.tgz");
+  await t.step(
+    "the documentation's library examples pass `deno test` with only the package installed",
+    async () => assertMatch(await sh("deno test test"), /ok \| \d\d passed/),
+  );
+  await sh(`npm install --save-dev --no-audit ${TOOLS}`);
 
   await t.step("the npm package is under 1.5 MB, without tests or TSX sources", async () => {
     assert(Number(await sh("wc -c < *.tgz")) < 1_500_000);
@@ -116,7 +121,6 @@ async function testLibraries(t: Deno.TestContext, sh: Shell): Promise<void> {
     const [line, passed] of [
       ["node --test --test-reporter=tap test/*.test.mts", /# pass \d\d/],
       ["npx vitest run --dir vitest --testTimeout 0", /Tests +\d\d passed/],
-      ["deno test --no-check test", /ok \| \d\d passed/],
       ["npx tsc", /^$/],
     ] as const
   ) {
@@ -160,7 +164,7 @@ async function testCommand(t: Deno.TestContext, sh: Shell, redoubt: string): Pro
       );
     },
   );
-  await t.step(`\`${redoubt} merge\` reports the violation that a shard found`, async () => {
+  await t.step(`\`${redoubt} merge\` reports a violation from a partial run`, async () => {
     await sh(`${redoubt} check run.trace --shard 1/1`, 1);
     assertMatch(await sh(`${redoubt} merge`, 1), /violated +1 job: run.trace/);
   });
@@ -191,9 +195,9 @@ async function testHeavyCommands(t: Deno.TestContext, sh: Shell): Promise<void> 
   );
   await t.step("`npx redoubt prove` works after installing Z3 as its error advises", async () => {
     await sh(/npm install .*/.exec(await sh(`${NPX} prove`, 3))![0]);
-    assertMatch(await sh(`${NPX} prove`), /proved all \d+ obligations/);
+    assertStringIncludes(await sh(`${NPX} prove --without quorums-meet`, 1), "NOT INDUCTIVE");
   });
-  await t.step("`npx redoubt check --html` writes a page that contains the trace", async () => {
+  await t.step("`npx redoubt check --html` writes a report with the trace in it", async () => {
     await sh(`${NPX} check ${INSTALLED}/docs/examples/first_broken.trace --html report.html`, 1);
     await sh("grep -q first_broken report.html");
   });

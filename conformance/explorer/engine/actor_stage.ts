@@ -120,7 +120,9 @@ function standingOf(cast: Cast, { name, membership, group }: Cast["segments"][nu
   }
   const { configuration: { memberships }, past, proposal } = changes;
   if (memberships[0]![name]) return "member";
-  if ([...memberships, ...proposal?.to ?? []].some((one) => one[name])) return "new";
+  if ([...memberships, ...proposal?.configuration.memberships ?? []].some((one) => one[name])) {
+    return "new";
+  }
   return past.some((one) => one.memberships[0]![name]) ? "replaced" : undefined;
 }
 

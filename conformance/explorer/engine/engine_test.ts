@@ -7,7 +7,7 @@ import type { TraceOverview } from "../frame.ts";
 import { Engine } from "./engine.ts";
 import { changesBy } from "./words.ts";
 
-Deno.test("the web explorer can replay every counterexample and witness of the claims about Aurora", () => {
+Deno.test("the web explorer can replay every example run that supports or refutes a claim about Aurora", () => {
   const engine = new Engine();
   for (const result of recordedClaims) {
     for (const [nth, { trail, found }] of result.findings.entries()) {
@@ -23,7 +23,7 @@ Deno.test("the web explorer can replay every counterexample and witness of the c
   }
 });
 
-Deno.test("the web explorer shows a non-Aurora design without a cluster picture or its observer actor", () => {
+Deno.test("the web explorer omits Aurora's cluster diagram and an internal helper for other database models", () => {
   const engine = new Engine();
   for (const [system, { kind }] of Object.entries(scopes)) {
     if (!kind.startsWith("neighbour")) continue;
@@ -39,7 +39,7 @@ Deno.test("the web explorer describes a step of the PostgreSQL model by the WAL 
   ]);
 });
 
-Deno.test("the web explorer draws a non-Aurora trace without a cluster picture or a writer's row", async () => {
+Deno.test("the web explorer omits Aurora's cluster diagram and writer row for a trace of another database", async () => {
   const text = "trace version=2 clock=order profile=neighbours\ndeclares kinds=crash,page-torn\n" +
     "crash node=server\npage-torn page=x\n";
   const { stages, lanes } = await new Engine().openTrace([{
@@ -63,7 +63,7 @@ Deno.test("the web explorer lists each effect of a model step once, without repe
   assertEquals(changesBy([{ kind: "decide", node: "T2", txn: "T2", abort: true }]), ["T2 aborts"]);
 });
 
-Deno.test("the web explorer replays a bug's counterexample on the correct model until a step is impossible", () => {
+Deno.test("the web explorer replays a bug's counterexample on the bug-free model up to the first impossible step", () => {
   const engine = new Engine();
   const { scope: system, name: variant } = mutants.find(({ name }) =>
     name === "promoted-without-recovery"

@@ -11,7 +11,7 @@ function refusing(idle: object) {
   return refusingGuards(state, [{ state, event: { type: "go" }, move: "it goes" }]);
 }
 
-Deno.test("the web explorer lists only the parts of an and/or/not guard that block a transition", () => {
+Deno.test("the web explorer explains a blocked state transition by only those parts of its condition that block it", () => {
   const names = (guard: unknown) => refusing({ on: { go: { guard } } }).map(({ guard }) => guard);
   assertEquals(names(and(["yes", "no", "never"])), ["no"]);
   assertEquals(names(or(["no", "never"])), ["no", "never"]);
@@ -20,7 +20,7 @@ Deno.test("the web explorer lists only the parts of an and/or/not guard that blo
   assertEquals(names(not(and(["yes", not("no")]))), ["not yes", "no"]);
 });
 
-Deno.test("the web explorer lists a guard that blocks an eventless transition", () => {
+Deno.test("the web explorer shows the condition that blocks an automatic (eventless) state transition", () => {
   assertEquals(refusing({ always: { guard: "no", target: "done" } }), [
     { guard: "no", rule: "Never.", moves: ["go on to done"] },
   ]);

@@ -11,6 +11,7 @@ import {
   type HistoryEvent,
   readEvents,
   RULES,
+  verbOf,
 } from "../../../spec/history/mod.ts";
 import { beginsHistory } from "../../check/sniff.ts";
 import type { HistoryBar, HistoryOverview, HistoryView, TextFile } from "../frame.ts";
@@ -34,7 +35,7 @@ interface Span {
 
 export const isHistory = ({ text }: TextFile): boolean => beginsHistory(text.slice(0, 4096));
 
-const isFault = ({ event: { f = "txn" } }: Span) => f !== "txn";
+const isFault = ({ event }: Span) => verbOf(event) !== "txn";
 
 /** The words between the nodes of a partition and their peers, by direction. */
 const PARTITIONS: Readonly<Record<string, string>> = {
@@ -42,10 +43,12 @@ const PARTITIONS: Readonly<Record<string, string>> = {
   out: "cannot send to",
 };
 
-function textOf({ f = "txn", value, node, mark, as, peers, direction = "" }: HistoryEvent): string {
+function textOf(event: HistoryEvent): string {
+  const { value, node, mark, as, peers, direction = "" } = event;
+  const f = verbOf(event);
   const cut = Array.isArray(peers) && `${PARTITIONS[direction] ?? "from"} ${peers.join(", ")}`;
   if (f !== "txn") return [f, node, cut, mark, as].filter(Boolean).join(" ");
-  return value!.map(([kind, key, operand]) =>
+  return (value ?? []).map(([kind, key, operand]) =>
     kind === "append"
       ? `append(${key}, ${operand})`
       : `read(${key})${Array.isArray(operand) ? ` = [${operand.slice(-8).join(", ")}]` : ""}`
@@ -126,27 +129,30 @@ function viewOf(anomaly: Anomaly | undefined, all: readonly Span[]): HistoryView
 }
 
 /** Checks a history for display. Throws an error with the location if it cannot be parsed. */
-export function historyOverview({ name, text }: TextFile): HistoryOverview {
+export function historyOverview(file: TextFile): HistoryOverview {
+  try {
+    return overviewOf(file);
+  } catch (error) {
+    if (!(error instanceof HistoryError)) throw error;
+    throw new Error(`${file.name}:${error.line}: ${error.message}`);
+  }
+}
+
+function overviewOf({ text, consistency }: TextFile): HistoryOverview {
   const history = new History();
   const spans = [] as Span[];
   const open = new Map<unknown, Span>();
   let index = 0;
-  try {
-    readEvents(text, (event, line) => {
-      history.add(event, line);
-      const span = event.type === "invoke" ? undefined : open.get(event.process);
-      if (span) Object.assign(span, { last: index, line, event });
-      else spans.push({ first: index, last: index, line, event });
-      if (event.type === "invoke") open.set(event.process, spans.at(-1)!);
-      else open.delete(event.process);
-      index++;
-    });
-  } catch (error) {
-    throw error instanceof HistoryError
-      ? new Error(`${name}:${error.line}: ${error.message}`)
-      : error;
-  }
-  const verdicts = checkHistory(history);
+  readEvents(text, (event, line) => {
+    history.add(event, line);
+    const span = event.type === "invoke" ? undefined : open.get(event.process);
+    if (span) Object.assign(span, { last: index, line, event });
+    else spans.push({ first: index, last: index, line, event });
+    if (event.type === "invoke") open.set(event.process, spans.at(-1)!);
+    else open.delete(event.process);
+    index++;
+  });
+  const { verdicts } = checkHistory(history, consistency);
   const anomalies = verdicts.flatMap(({ anomaly }) => anomaly ?? []);
   return {
     operations: spans.length,

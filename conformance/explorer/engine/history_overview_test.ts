@@ -9,7 +9,7 @@ const both = (process: number | string, f: string, value: unknown, result = valu
 const overviewOf = (events: readonly object[]) =>
   historyOverview({ name: "h", text: events.map((one) => JSON.stringify(one)).join("\n") });
 
-Deno.test("the web explorer trims a long client history to the anomaly, its context and earlier faults", () => {
+Deno.test("the web explorer trims a long transaction history to the anomaly, its context and earlier faults", () => {
   const others = (from: number) =>
     Array.from({ length: 50 }, (_, nth) => both(1, "txn", [["append", 2, from + nth]])).flat();
   const [view] = overviewOf([
@@ -24,7 +24,7 @@ Deno.test("the web explorer trims a long client history to the anomaly, its cont
   assertEquals(view!.gaps.map(({ events }) => events), [96, 96]);
 });
 
-Deno.test("the web explorer shows a fault on several nodes as one bar, and a partition with its sides", () => {
+Deno.test("the web explorer's timeline shows a fault on several nodes as one bar, and a partition with its sides", () => {
   const on = (nodes: string[], f: string, details = {}) =>
     ["invoke", "ok"].flatMap((type) =>
       nodes.map((node) => ({ type, process: node, f, node, ...details }))

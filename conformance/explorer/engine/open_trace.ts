@@ -14,7 +14,7 @@ import {
 } from "../../../traces/mod.ts";
 import { UsageError } from "../../cli/command.ts";
 import type { InputTrace } from "../../check/inputs.ts";
-import { checkBatches, hasHexLsns } from "../../check/check_trace.ts";
+import { acceptedLines, checkBatches, hasHexLsns } from "../../check/check_trace.ts";
 import { areLogsOfOneRun, mergedTrace } from "../../check/merge.ts";
 import type { FileReport, Outcome } from "../../check/report.ts";
 import type { Lamp, TextFile, TraceOverview, TraceRow } from "../frame.ts";
@@ -86,12 +86,13 @@ export class OpenTrace {
   /**
    * Reads one trace, or merges the per-node logs of one run.
    *
-   * @throws {Error} If a trace cannot be read. The message has the location and what was expected.
+   * @throws {Error} If a line cannot be read and no violation precedes it. The message has the
+   * location and what was expected.
    */
   static async of(files: readonly TextFile[]): Promise<OpenTrace> {
     const warnings: string[] = [];
     const isMerged = files.length > 1;
-    const { name: file, open, placed } = isMerged
+    const { name: file, open, placed, hasWholePast } = isMerged
       ? mergedTrace(files.map(inputOf), (note) => warnings.push(note))
       : inputOf(files[0]!);
     const lines: Located[] = [];
@@ -101,10 +102,12 @@ export class OpenTrace {
         yield batch;
       }
     }
-    const checked = await checkBatches(batches(), { file });
+    const checked = await checkBatches(batches(), { file, hasWholePast });
     const report = placed?.(checked) ?? checked;
-    if (report.error) throw new Error(report.error.message);
-    const ordered = report.clock === "wall" ? inOrderOfChecks(lines) : lines;
+    if (report.verdict === "unreadable") throw new Error(report.error!.message);
+    if (report.error) warnings.push(`the rest could not be read: ${report.error.message}`);
+    const accepted = report.error ? acceptedLines(lines) : lines;
+    const ordered = report.clock === "wall" ? inOrderOfChecks(accepted) : accepted;
     return new OpenTrace(ordered, report, isMerged, warnings);
   }
 

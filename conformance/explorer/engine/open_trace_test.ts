@@ -31,7 +31,7 @@ Deno.test("the web explorer draws the same cluster at a trace event, whatever ev
   }
 });
 
-Deno.test("the web explorer links a record's write, ship, receive, store and ack events in a chain", async () => {
+Deno.test("the web explorer links the events of one log record, from its write to its acknowledgement", async () => {
   const { events, lanes } = (await opened("conforming/first_commit.trace")).overview();
   const way = [];
   for (
@@ -52,7 +52,7 @@ function openedText(clock: string, lines: string): Promise<OpenTrace> {
   return OpenTrace.of([{ name: "x", text: `trace version=2 clock=${clock}\n${HEADER}${lines}` }]);
 }
 
-Deno.test("the web explorer draws a record on a segment even if clock skew puts its store first", async () => {
+Deno.test("the web explorer draws a record on a storage node even if clock skew dates its storing too early", async () => {
   const trace = await openedText(
     "wall error=10",
     "write lsn=1 pg=p0 prev=0 t=1\nstore seg=a1 lsn=2 t=2\nwrite lsn=2 pg=p0 prev=1 t=5\n",
@@ -65,14 +65,14 @@ Deno.test("the web explorer draws a record on a segment even if clock skew puts 
   ]);
 });
 
-Deno.test("the web explorer reports an empty trace as unknown, and rejects LSN reuse without terms", async () => {
+Deno.test("the web explorer gives an empty trace no verdict, and rejects a reused LSN without leader terms", async () => {
   assertEquals((await openedText("order", "")).overview().verdict, "unknown");
   const write = "write lsn=1 pg=p0 prev=0\n";
   const reused = `${write}recovery vepoch=2 from=0\n${write}`;
   await assertRejects(() => openedText("order", reused), Error, "terms");
 });
 
-Deno.test("the web explorer draws a commit as lost if the monitor reports it, and never in a valid trace", async () => {
+Deno.test("the web explorer draws a commit as lost if the trace checker says so, and never in a valid trace", async () => {
   const isLostAfter = (trace: OpenTrace, events: number) =>
     trace.stageAfter(events).commits.some(({ state }) => state === "lost");
   const [d1c] = [...Deno.readDirSync(new URL("violating", TRACES))].filter(({ name }) =>

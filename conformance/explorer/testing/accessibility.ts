@@ -28,10 +28,8 @@ const WRITTEN = {
   "explore --out": [".narration", stories[0]!.steps[0]![1]],
   [`check ${POSTGRESQL} --html`]: [LIT, `✕ ${PROMOTION}`],
   [`explore ${POSTGRESQL} --out`]: [LIT, `✕ ${PROMOTION}`],
-  "drive model --mutant backtrack-cuts-nothing --only backtrack-to-a-mark --html": [
-    ".bar.fault",
-    "backtrack",
-  ],
+  "drive model --mutant duplicate-ack-counts-twice --values-only --only no-commit-without-quorum --html":
+    [".bar.fault", "crash"],
   "verify small --mutant ack-at-three --html": [".lamp.violated", "✕"],
 } as const;
 

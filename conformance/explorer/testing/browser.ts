@@ -48,6 +48,9 @@ commit-acked txn=t1 scn=1
 store seg=b1 lsn=1
 `;
 const SOUND = EARLY.replace("\ncommit-acked", "\nstore seg=c1 lsn=1$&");
+/** Adds a write that cannot be read, because it uses an LSN again and the trace has no terms. */
+const withReusedLsn = (trace: string) =>
+  `${trace.replace("kinds=", "$&recovery,")}recovery vepoch=2 from=0\nwrite lsn=1 pg=p0 prev=0\n`;
 /** A trace whose second `store` is within the clock error of the acknowledgement. */
 const CONCURRENT = EARLY.replace("clock=order", "clock=wall error=10")
   .replace(/^(write|store|commit-acked) .*/gm, "$& t=1");
@@ -328,8 +331,7 @@ const TRACES: Tests = {
     const folder = folderOf({
       "bad.trace": `${HEADER}store lsn=x\n`,
       "empty.trace": "",
-      "reused.trace": EARLY.replace("kinds=", "$&recovery,") +
-        "recovery vepoch=2 from=0\nwrite lsn=1 pg=p0 prev=0\n",
+      "reused.trace": withReusedLsn(`${HEADER}write lsn=1 pg=p0 prev=0\n`),
       "cut.gz": gzipSync(EARLY).slice(0, 40),
       "none/x.txt": "",
     });
@@ -345,6 +347,15 @@ const TRACES: Tests = {
       await sees(page, ".problem", problem);
     }
     await click(page, "Dismiss");
+  },
+  async "the web explorer shows a violation before an unreadable line, and says that the rest is unread"(
+    page,
+    { folderOf },
+  ) {
+    const folder = folderOf({ "late.trace": withReusedLsn(EARLY) });
+    await drop(page, [`${folder}/late.trace`], "late.trace");
+    await sees(page, LIT, "✕");
+    await sees(page, ".why:visible", /the rest could not be read: .*late.trace:10.*terms/s);
   },
   async "the web explorer shows HTML in a trace or its file name as text, and does not render it"(
     page,

@@ -165,7 +165,7 @@ export const STAGED: Tests = {
     page,
   ) {
     await VIEWS.history!(page);
-    await sees(page, ".sentence", "G2-item");
+    await sees(page, ".sentence", "G-nonadjacent");
     assertEquals(await page.locator(".bar.cited b").allTextContents(), ["1", "2", "3", "4"]);
     assertEquals(await page.locator(".lanes path").count(), 3);
     await click(page, "line 7");
