@@ -49,8 +49,8 @@ function findCycle(imports: readonly Import[]): string[] | undefined {
   return graph.keys().map((path) => visit(path, [])).find((cycle) => cycle !== undefined);
 }
 
-describe("the search for import cycles finds cycles among files and among folders", () => {
-  it("an import cycle is found even if only imports of types close it", () => {
+describe("the import cycle detector finds cycles among files and among folders", () => {
+  it("the import cycle detector finds a cycle even if it depends on a type-only import", () => {
     const imports = [
       { path: "model/a.ts", text: `export * from "./b.ts"; import "./d.ts";` },
       { path: "model/b.ts", text: `type C = import("./c.ts").C;` },
@@ -60,14 +60,14 @@ describe("the search for import cycles finds cycles among files and among folder
     assertEquals(findCycle(imports.slice(0, -1)), undefined);
   });
 
-  it("two folders that import each other are found even if their files form no cycle", () => {
+  it("the import cycle detector finds two folders that import each other, even if no files do", () => {
     const imports: Import[] = [["m/x/a.ts", "m/y/deep/b.ts"], ["m/y/c.ts", "m/x/d.ts"]];
     assertEquals(findCycle(imports), undefined);
     assertEquals(findCycle(imports.map(betweenSiblings)), ["m/x", "m/y", "m/x"]);
   });
 });
 
-describe("the repository's imports form no cycle, and reach every invariant", () => {
+describe("the repository has no import cycles, and its list of invariants imports every invariant", () => {
   const files = sourceFiles().filter(({ path }) => /\.tsx?$/.test(path));
   const imports = files.flatMap(importsOf);
 

@@ -28,7 +28,7 @@ for (const [page, examples] of Object.entries(PAGES)) {
 for (const { path, text } of pages) {
   const blocks = consoleBlocks(text).filter(({ live }) => live);
   if (blocks.length === 0) continue;
-  Deno.test(`the commands of ${path} record a live server as that page shows`, async () => {
+  Deno.test(`the commands in ${path} record a trace from a live server, with the output that the page shows`, async () => {
     await inTempFolder((folder) => runConsole(blocks, "recordings/", folder));
   });
 }

@@ -22,7 +22,7 @@ const DEFINITION = /(\/invariants\/.*|liveness_requirements)\.ts:\d+: code: "\w+
 const TRANSACTION_NAME = /\/(witnesses\/\w+|contenders)\.ts:\d+: .*"T[1-3]"/;
 
 /** Adya's names of isolation anomalies, such as G1c, look like invariant codes. */
-const ANOMALY_NAME = /^spec\/history\/anomalies\.ts:\d+: .*"G1c"/;
+const ANOMALY_NAME = /^spec\/history\/cycles\.ts:\d+: .*"G1c"/;
 
 /** Matches code that asks whether an event kind is declared. */
 const DECLARATIONS =
@@ -35,8 +35,8 @@ function linesWith(pattern: RegExp, { path, text }: SourceFile): string[] {
   );
 }
 
-describe("the monitor and the invariants have no special case for an invariant or a kind of trace", () => {
-  it("no invariant asks which kinds of events a trace declares", () => {
+describe("the trace checker's source code has no special case for one invariant or one kind of trace", () => {
+  it("no invariant's source code branches on which event types a trace says it records", () => {
     const checks = code.filter((file) =>
       file.path.startsWith("spec/") && !file.path.startsWith("spec/monitor/") &&
       (definesInvariants(file) || file.text.includes("EventChecks"))
@@ -45,7 +45,7 @@ describe("the monitor and the invariants have no special case for an invariant o
     assertEquals(checks.flatMap((file) => linesWith(DECLARATIONS, file)), []);
   });
 
-  it("no source file singles out an invariant by its code, outside its definition", () => {
+  it("no source file hard-codes the ID of an invariant, apart from that invariant's definition", () => {
     const naming = code.filter(({ path }) => !EXPECTATIONS.test(path))
       .flatMap((file) => linesWith(CODE_IN_A_STRING, file))
       .filter((line) =>
@@ -54,7 +54,7 @@ describe("the monitor and the invariants have no special case for an invariant o
     assertEquals(naming, []);
   });
 
-  it("the search for special cases in the source code finds two planted ones", () => {
+  it("the source scan for hard-coded special cases in the trace checker finds two planted examples", () => {
     const file = (text: string) => ({ path: "spec/z.ts", text });
     assertEquals(linesWith(DECLARATIONS, file(`if (this.gap("store")) return;`)).length, 1);
     assertEquals(linesWith(CODE_IN_A_STRING, file(`if (code === "D1a") return;`)).length, 1);

@@ -13,7 +13,7 @@ import {
 for (const { path, text } of pages) {
   const blocks = consoleBlocks(text).filter(({ slow, live }) => !slow && !live);
   if (blocks.length === 0) continue;
-  Deno.test(`the commands in ${path} print what the page shows`, async (t) => {
+  Deno.test(`the example commands in ${path} print the output that the page shows`, async (t) => {
     for (const block of blocks) {
       const name = `\`${block.commands[0]?.line}\` prints what ${path}:${block.at} shows`;
       await t.step(name, () => assertRunsAsShown(block));
@@ -49,7 +49,7 @@ describe("the parser of console examples in Markdown reads valid examples and re
       ],
     }]);
   });
-  it("a console example marked `slow` is found among other code blocks", () => {
+  it("the Markdown parser finds a console example marked `slow` among other code blocks", () => {
     const text = `${fence}sh\nls\n${fence}\n${fence}console slow\n$ deno task verify\n${fence}\n`;
     assertEquals(consoleBlocks(text).map(({ slow, at }) => [slow, at]), [[true, 4]]);
   });
@@ -61,7 +61,7 @@ describe("the parser of console examples in Markdown reads valid examples and re
     assertThrows(() => consoleBlocks(`${fence}console slwo\n$ x\n${fence}\n`), Error, "slwo");
     assertThrows(() => consoleBlocks(`${fence}console\n$ echo $?\n1\n${fence}\n`), Error, "above");
   });
-  it("a console example may run only Deno tasks, directly or through npx", () => {
+  it("a console example in the docs is rejected if it runs anything but Deno tasks, directly or by npx", () => {
     assertEquals(taskOf("deno task check a.trace --json"), "check a.trace --json");
     assertEquals(taskOf("npx -y deno@2.9.6 task demo"), "demo");
     assertThrows(() => taskOf("rm -r traces"), Error, "not a deno task");
@@ -111,7 +111,7 @@ describe("the documentation check accepts only the command output that a page sh
   });
 });
 
-Deno.test("the stores that docs/test_your_store.md shows match their example files", () => {
+Deno.test("the example store code in docs/test_your_store.md matches the example source files", () => {
   const { text } = pages.find(({ path }) => path === "docs/test_your_store.md")!;
   for (const name of ["valkey_store.ts", "log_file_store.ts"]) {
     const file = new URL(`../docs/examples/${name}`, import.meta.url);

@@ -70,9 +70,9 @@ const cases: Record<string, { passes: () => unknown; fails: () => unknown }> = {
   fail: { passes: () => {}, fails: () => fail("here") },
 };
 
-describe("the stand-in for @std/assert passes true assertions and throws on false ones", () => {
+describe("the local replacement for @std/assert passes true assertions and throws on false ones", () => {
   for (const [name, { passes, fails }] of Object.entries(cases)) {
-    it(`the stand-in for ${name} passes a true assertion and throws on a false one`, async () => {
+    it(`the local replacement for @std/assert's ${name} passes if true and throws if false`, async () => {
       await passes();
       let thrown: unknown;
       try {
@@ -84,13 +84,13 @@ describe("the stand-in for @std/assert passes true assertions and throws on fals
     });
   }
 
-  it("the stand-ins for assertThrows and assertRejects return the error that they caught", async () => {
+  it("the local replacements for assertThrows and assertRejects return the error that they caught", async () => {
     assertEquals(assertThrows(boom, RangeError).message, "far too far");
     const error = await assertRejects(() => Promise.reject(new TypeError("odd")), TypeError);
     assertEquals(error.message, "odd");
   });
 
-  it("a failed assertion of the stand-in library starts with the caller's message", () => {
+  it("in the local replacement for @std/assert, a failure's text starts with the caller's message", () => {
     const error = assertThrows(() => assertEquals(1, 2, "SCL of a1"), AssertionError);
     assertStringIncludes(error.message, "SCL of a1: ");
   });

@@ -14,44 +14,52 @@ import { ROOT, sourceFiles } from "../text_rules.ts";
 
 for (const { path, text } of pages) {
   for (const block of consoleBlocks(text).filter(({ slow }) => slow)) {
-    Deno.test(`the slow commands at ${path}:${block.at} print what the page shows`, async () => {
+    Deno.test(`the slow example commands at ${path}:${block.at} print the output that the page shows`, async () => {
       await assertRunsAsShown(block);
     });
   }
 }
 
-Deno.test("every TypeScript example in the documentation runs without an error", async () => {
-  const examples = pages.filter(({ text }) =>
-    codeBlocks(text).some(({ words }) => words.join(" ") === "ts")
-  );
-  if (examples.length === 0) return;
-  const paths = examples.map(({ path }) => path);
-  const { status, out, err } = await runDeno(["test", "--doc", "--allow-read", ...paths]);
+/** Runs `deno test` with the arguments, asserts that it passes, and returns its output. */
+async function passingTests(...args: string[]): Promise<string> {
+  const { status, out, err } = await runDeno(["test", ...args]);
   assertEquals(status, 0, out + err);
-});
+  return out;
+}
 
-// Run these examples as separate test files, because tests cannot be registered inside a test.
-Deno.test("every example test in the documentation passes", async () => {
-  const examples = pages.flatMap(({ text }) =>
-    codeBlocks(text).filter(({ words }) => words.join(" ") === "ts ignore")
-  );
-  assert(examples.length > 0);
-  // Run all examples together, because each run type-checks the whole library.
-  const files = examples.map(() =>
-    Deno.makeTempFileSync({ dir: ROOT.pathname, suffix: "_test.ts" })
-  );
-  const allowed = ["--allow-read", "--allow-write", "--allow-env"];
+Deno.test("every TypeScript example in the documentation is well typed and runs", async (t) => {
+  const blocksOf = (text: string, fence: string) =>
+    codeBlocks(text).filter(({ words }) => words.join(" ") === fence);
+  const paths = pages.filter(({ text }) => blocksOf(text, "ts").length > 0).map(({ path }) => path);
+  // Example tests become files of their own, because tests cannot be registered inside a test.
+  const files = pages.flatMap(({ text }) => blocksOf(text, "ts ignore")).map(({ lines }) => {
+    const file = Deno.makeTempFileSync({ dir: ROOT.pathname, suffix: "_test.ts" });
+    Deno.writeTextFileSync(file, lines.join("\n"));
+    return file;
+  });
   try {
-    examples.forEach(({ lines }, nth) => Deno.writeTextFileSync(files[nth]!, lines.join("\n")));
-    const { status, out, err } = await runDeno(["test", ...allowed, ...files]);
-    assertEquals(status, 0, out + err);
-    assertEquals(out.match(/^running [1-9]/gm)?.length, files.length, out);
+    assert(paths.length > 0 && files.length > 0);
+    // Check all examples together, because each type check covers the whole library.
+    await t.step("every TypeScript example in the documentation is well typed", async () => {
+      await passingTests("--doc", "--no-run", ...paths, ...files);
+    });
+    await t.step(
+      "every TypeScript example in the documentation runs without an error",
+      async () => {
+        await passingTests("--doc", "--no-check", "--allow-read", ...paths);
+      },
+    );
+    await t.step("every example test in the documentation passes", async () => {
+      const allowed = ["--allow-read", "--allow-write", "--allow-env"];
+      const out = await passingTests("--no-check", ...allowed, ...files);
+      assertEquals(out.match(/^running [1-9]/gm)?.length, files.length, out);
+    });
   } finally {
     for (const file of files) Deno.removeSync(file);
   }
 });
 
-Deno.test("the first tutorial's log converter prints a trace that passes the check", async () => {
+Deno.test("the log converter from the first tutorial turns a log into a trace that violates no invariant", async () => {
   const { text } = pages.find(({ path }) => path === "docs/check_your_first_log.md")!;
   const { lines } = codeBlocks(text).find(({ words }) => words.join(" ") === "ts")!;
   const { out } = await runDeno(["eval", lines.join("\n")]);
@@ -94,7 +102,7 @@ Deno.test("following the how-to for adding an invariant yields one that catches 
   }
 });
 
-Deno.test("the GNU parallel recipe of the how-to runs all shards, and merge names a missing shard", () =>
+Deno.test("the docs' GNU parallel recipe runs all parts of a split job, and merge names a missing part", () =>
   inTempFolder(async (cwd) => {
     const blocks = codeBlocks(pages.find(({ path }) => path === "docs/use_many_machines.md")!.text);
     const sh = async (script: string) => {

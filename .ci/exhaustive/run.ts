@@ -28,7 +28,7 @@ async function assertEnds(broken: string, how: string, lastLine: string, shown =
 }
 
 if (Deno.build.os === "linux") {
-  Deno.test("the CI script adds up the passed tests of all its test commands", () =>
+  Deno.test("the CI script reports the total number of passed tests over all its test commands", () =>
     assertEnds("nothing", "", "25 passed, 0 failed"));
 
   for (const task of ["test", "task test", "task test:exhaustive"]) {
