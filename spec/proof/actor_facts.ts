@@ -183,8 +183,13 @@ export class ActorFacts extends FactSet {
     return knownEpoch(members, this.#history.groupOfActor(n));
   }
 
-  /** A writer may keep the acks of a former member, which is in none of its quorums. */
-  #noteWriter({ start, acks, members }: WriterContext): void {
+  /**
+   * A writer may keep the acks of a former member, which is in none of its quorums. When members
+   * change, a writer forgets the acks, and only its PGCL shows which records have had a quorum.
+   */
+  #noteWriter({ start, log, pgcl, acks, members }: WriterContext): void {
+    const complete = log.filter(({ lsn, pg }) => lsn > start.vdl && lsn <= pgcl[pg]!);
+    this.add("complete", [start.epoch], lsnsOf(complete));
     for (const [n, lsns] of Object.entries(acks)) {
       const c = this.#stampFor(n, members);
       if (!this.#history.quorumsOf(this.#history.groupOfActor(n), c)?.members.includes(n)) continue;

@@ -55,8 +55,9 @@ const BOOKKEEPING: readonly Proposition[] = [
     kind: "invariant",
     name: "durable-has-quorums",
     says: "A durable record has a write quorum of votes, or is inherited.",
-    formula: `durable(e, x) ->
-      opened(e) and not annuls(e, x) and (inherits(e, x) or hasQuorum(e, x))`,
+    formula: `
+      complete(e, x) -> hasQuorum(e, x);
+      durable(e, x) -> opened(e) and not annuls(e, x) and (inherits(e, x) or hasQuorum(e, x))`,
     uses: ["vdl-needs-a-write-quorum"],
   },
   {

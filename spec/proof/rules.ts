@@ -74,7 +74,7 @@ export const START: Statement = {
     not answered(n, c, f, t) and not lacked(n, c, f, t, x) and not leftOut(n, f, x);
     not entered(n, c, f, t) and not enteredWithout(n, c, t, x) and not left(n, c);
     not reported(n, f, t) and not had(n, f, x) and not confirmedFence(n, c, f);
-    not omitted(e, x) and not fencedUnder(g, c, e) and not caughtUp(g, n, c);
+    not omitted(e, x) and not complete(e, x) and not fencedUnder(g, c, e) and not caughtUp(g, n, c);
     voted(n, c, e, x) -> wrote(e, x) and (holds(n, x) or lost(n));
     wrote(e, x) or acked(e, x) -> durable(e, x);
     durable(e, x) -> opened(e) and not annuls(e, x) and hasQuorum(e, x);
@@ -225,8 +225,10 @@ const WRITER_RULES: readonly Statement[] = [
     says: "VDL passes a record only when a write quorum of every membership in effect has " +
       "acknowledged the record, all in the same membership epoch.",
     source: "S17 §4.1, S18 §2.3",
-    formula: `new durable(e, x) ->
-      opened'(e) and not annuls(e, x) and (inherits(e, x) or hasQuorum'(e, x))`,
+    formula: `
+      new complete(e, x) -> hasQuorum'(e, x);
+      new durable(e, x) -> opened'(e) and not annuls(e, x) and
+        (inherits(e, x) or complete'(e, x) or hasQuorum'(e, x))`,
   },
   {
     name: "vdl-passes-in-order",

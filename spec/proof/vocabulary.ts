@@ -84,6 +84,7 @@ export const DECISIONS: readonly Word[] = [
   { head: "opened(e)", says: "The volume has been opened for the writer of epoch e." },
   { head: "omitted(e, x)", says: "The writer of epoch e has started with a log that lacks x." },
   { head: "wrote(e, x)", says: "The writer of epoch e has given LSN x to a record." },
+  { head: "complete(e, x)", says: "The writer of epoch e has moved a PGCL past its record x." },
   { head: "durable(e, x)", says: "Record x is in the log of epoch e, at or below its VDL." },
   { head: "acked(e, x)", says: "The writer of epoch e has acknowledged commit record x." },
   {
