@@ -11,7 +11,14 @@ import { type Epoch, FIRST_EPOCH, type Lsn, membershipStamp, type SegmentId } fr
 import type { Bounds, MembershipBounds } from "./bounds.ts";
 import type { StorageMove } from "./labels.ts";
 import { isMemberAt, membershipEpochOf } from "./membership_moves.ts";
-import { ackEvent, deliverAck, deliverGossip, deliverRecord, sentOn } from "./network.ts";
+import {
+  ackEvent,
+  deliverAck,
+  deliverGossip,
+  deliverRecord,
+  epochOfWriter,
+  sentOn,
+} from "./network.ts";
 import type { SegmentLocation } from "./segment_locations.ts";
 
 /** A record of the first writer arrives, from the writer or from a peer, and is acknowledged. */
@@ -100,7 +107,9 @@ function ackFromPastEpoch(epoch: Epoch, { segment, pg }: SegmentLocation, lsn: L
     label: { action: "ack", segment, pg, lsn },
     plan(state) {
       if (state.part(segment, membershipEpochOf) === epoch) return undefined;
-      const ack = state.part(segment, sent).find((ack) => ack.membership === membership);
+      const volumeEpoch = state.part("writer", epochOfWriter);
+      const ack = state.part(segment, sent)
+        .find((ack) => ack.membership === membership && ack.epoch === volumeEpoch);
       return ack && [{ to: "writer", event: ackEvent(segment, pg, ack) }];
     },
   };
