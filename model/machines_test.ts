@@ -250,6 +250,7 @@ describe("the state machines of backups are deterministic and cover all of their
     archive({ retention: 1 }),
     eventsOf("staged", { pg: ["1"], upto: [1n], records: [log] }),
     eventsOf("refresh", { now: [1, 2], over: [[mark]] }),
+    eventsOf("expire", { now: [3] }),
     eventsOf("takeSnapshot", { name: ["s1"], mark: [mark] }),
     eventsOf("restoreTo restoreSnapshot", { time: [0], snapshot: ["s1"], since: [1n] }),
   );

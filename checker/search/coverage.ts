@@ -59,14 +59,16 @@ function coverageOfMarks(
 }
 
 /**
- * The coverage of machines by the transitions that running actors took. A state counts as reached
- * if it is initial, or the source or the target of such a transition.
+ * The coverage of machines by the transitions that running actors took, given as XState's
+ * transition definitions. A state counts as reached if it is initial, or the source or the target
+ * of such a transition.
  */
 export function coverageOfTransitions(
   machines: Iterable<Machine>,
-  taken: ReadonlySet<AnyTransitionDefinition>,
+  taken: ReadonlySet<object>,
 ): ChartCoverage[] {
-  const ends = new Set([...taken].flatMap(({ source, target = [] }) => [source, ...target]));
+  const definitions = [...taken] as AnyTransitionDefinition[];
+  const ends = new Set(definitions.flatMap(({ source, target = [] }) => [source, ...target]));
   return mergeCoverage(Array.from(machines, (machine) => {
     const marks: CoverageMark[] = [];
     visitChart(machine, {

@@ -5,12 +5,7 @@
  *
  * @module
  */
-import {
-  type AnyActorRef,
-  type AnyStateMachine,
-  type AnyTransitionDefinition,
-  createActor,
-} from "xstate";
+import { type AnyActorRef, type AnyStateMachine, createActor } from "xstate";
 import { type Delivery, type Event, type LocalState, type Machine, routed } from "./system.ts";
 
 /** An event that an actor has processed. */
@@ -37,9 +32,9 @@ export interface ActorStep {
 /** A set of running XState actors, by name. Actors send by emitting events and never block. */
 export class ActorNetwork {
   /** The machines that have run, also those of removed actors. */
-  readonly machines = new Set<Machine>();
-  /** The transitions that any actor has taken. */
-  readonly taken = new Set<AnyTransitionDefinition>();
+  readonly machines: Set<Machine> = new Set();
+  /** XState's definitions of the transitions that any actor has taken. */
+  readonly taken: Set<object> = new Set();
   readonly #actors = new Map<string, AnyActorRef>();
   readonly #onStep: (step: ActorStep) => void;
   #sent: Event[] = [];

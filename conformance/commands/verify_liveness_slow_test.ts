@@ -85,7 +85,7 @@ describe("`verify --liveness` reports whether the model makes progress, with a p
     assertMatch(out, /unknown +\S+ \(C4\) +no goal is pending in this scope/);
     assertStringIncludes(
       err,
-      "nothing in long-mtr triggers a goal that M6, L2, L12, C4, C5",
+      "nothing in long-mtr triggers a goal that M6, M8, L2, L12, C4, C5",
     );
   });
 
@@ -101,7 +101,7 @@ describe("`verify --liveness` reports whether the model makes progress, with a p
       [
         "the code of a safety invariant",
         ["--only", "C1"],
-        "there is no liveness requirement C1; there are M6, L2, L12, C4, C5, R8",
+        "there is no liveness requirement C1; there are M6, M8, L2, L12, C4, C5, R8",
       ],
       [
         "an unknown requirement",

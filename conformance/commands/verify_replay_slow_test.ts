@@ -131,7 +131,7 @@ Deno.test("the model checker warns if the counterexample trace it wrote does not
   inTempFolder(async (folder) => {
     const mutant = {
       ...mutantNamed("volume-epoch-in-memory-only"),
-      replacement: assign({ hotLog: [], scl: 0n }),
+      replacement: assign({ hotLog: [] }),
     };
     const { io, written } = capturedIo();
     const out = [`${folder}/lost.trace`];

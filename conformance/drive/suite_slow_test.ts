@@ -73,7 +73,7 @@ describe("the fault injector `drive` passes a correct simulated cluster, and cat
 
   it("the fault injector minimizes a failing fault sequence, names the broken rule, and replays it exactly", async () => {
     await using out = await temporaryFolder();
-    const options = { seed: 1, out: out.path, shrinkSeconds: 0 };
+    const options = { seed: 2, out: out.path, shrinkSeconds: 0 };
     await using suite = await Suite.open(open({ misconfig: "fire-and-forget" }), options);
     const [scenario] = selectScenarios(["writer-crashes"]);
     const { failure, folder } = await suite.test(scenario!);

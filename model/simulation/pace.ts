@@ -94,7 +94,8 @@ export class Pace {
     const known = this.#spellsOfMessages.get(message);
     if (known !== undefined) return known;
     const { type } = message.event;
-    const [from, to] = [instanceOf(message.from), instanceOf(message.to)];
+    const from = instanceOf(message.from);
+    const to = instanceOf(message.to);
     const spells = [type, to, `${from}>${to}`, `${type} ${to}`].map((key) => this.#spellOf(key));
     this.#spellsOfMessages.set(message, spells);
     return spells;

@@ -122,7 +122,7 @@ export const replicaMutants: readonly StorageMutant[] = [
     name: "stream-of-the-old-writer",
     summary: "A replica that follows a new writer still takes records from the old writer.",
     scope: "failover-follow",
-    caughtBy: "P1a",
+    caughtBy: "V1a",
     rule: "replica.isOfItsWriter",
     replacement: () => true,
   },

@@ -70,13 +70,10 @@ interface Overlaps {
 /** The full system with more frequent operator actions, so that short runs cover every pair. */
 const BUSY: Plan = {
   ...FULL,
-  rates: { ...FULL.rates, disk: 40, failover: 10, replacement: 10, backtrack: 20, clone: 20 },
+  rates: { ...FULL.rates, disk: 15, failover: 10, replacement: 20, backtrack: 20, clone: 20 },
 };
 
-/**
- * The number of runs, and the steps in each. Runs are short because disks are destroyed only in a
- * healthy cluster, and a cluster rarely stays healthy for long.
- */
+/** The number of runs, and the steps in each. Runs are short, as a cluster rarely stays healthy. */
 const RUNS = 8;
 const STEPS = 1500;
 

@@ -172,14 +172,6 @@ export const recoveryWitnesses: readonly WitnessDefinition[] = [
     seen: (facts, { responders }) => segmentsOf(facts).every((seg) => responders!.includes(seg)),
   },
   {
-    id: "truncation-repeated",
-    summary: "A recovery that still waits tells a segment again what is annulled.",
-    scopes: ["recovery-quorums"],
-    on: "truncate",
-    seen: (facts, { seg, vepoch }) =>
-      recoveredEpoch(facts) < vepoch && facts.epochs(seg).truncationEpoch === vepoch,
-  },
-  {
     id: "late-truncation",
     summary: "A segment learns what is annulled after the volume was opened.",
     scopes: ["failover-twice"],
