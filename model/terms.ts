@@ -140,6 +140,8 @@ export interface Annulment {
   readonly from: Lsn;
   /** The last LSN of the range. */
   readonly to: Lsn;
+  /** Set while a forward backtrack may return into the range, so that segments keep its records. */
+  readonly hidden?: true;
 }
 
 /**
@@ -157,6 +159,16 @@ export interface Truncation {
 /** Does an LSN lie in one of these ranges? */
 export function isAnnulled(ranges: readonly Annulment[], lsn: Lsn): boolean {
   return ranges.some(({ from, to }) => lsn > from && lsn <= to);
+}
+
+/** Is an LSN annulled, but only by ranges whose records a forward backtrack may bring back? */
+export function isHidden(ranges: readonly Annulment[], lsn: Lsn): boolean {
+  return isAnnulled(ranges, lsn) && !isErased(ranges, lsn);
+}
+
+/** Is an LSN annulled for good? */
+export function isErased(ranges: readonly Annulment[], lsn: Lsn): boolean {
+  return ranges.some(({ from, to, hidden }) => !hidden && lsn > from && lsn <= to);
 }
 
 // Helpers for plain objects and name sets.

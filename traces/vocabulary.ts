@@ -411,6 +411,7 @@ export const EVENTS = {
       vepoch: ["number", "The volume epoch of the recovery that annulled them."],
       from: ["lsn", "The annulled LSNs are above this."],
       to: ["lsn", "The last annulled LSN."],
+      hidden: ["flag", "The records left the log but stay on the disk, for a forward backtrack."],
     },
   ],
   fence: ["A segment rejected a request from an older epoch.", {

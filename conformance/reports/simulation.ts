@@ -60,7 +60,7 @@ export interface SavedRun {
 const MAX_STEPS_SHOWN = 40;
 
 const FAULT_VERBS = `drop duplicate cut crash destroy kill fail-over replace reverse complete
-  give-up-az take-az-back backtrack clone delete`.split(/\s+/);
+  give-up-az take-az-back backtrack forward clone delete`.split(/\s+/);
 
 const PROGRESS: InvariantStatement = {
   id: STALLED,

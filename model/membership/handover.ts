@@ -13,7 +13,7 @@ import { meets } from "../quorum/quorum.ts";
 import type { RecoveryKnowledge, SegmentReport } from "../segment/messages.ts";
 import {
   FIRST_EPOCH,
-  isAnnulled,
+  isErased,
   type Lsn,
   maxLsn,
   NO_LSN,
@@ -41,7 +41,7 @@ export const NOTHING_REQUIRED: Requirement = {
 /** Raises a requirement, so that it covers everything in a segment's report. */
 export function withReport(required: Requirement, report: SegmentReport): Requirement {
   const requiredScl = maxLsn(required.requiredScl, report.collected);
-  const lsns = new Set([...required.requiredLsns, ...report.lsns]);
+  const lsns = new Set([...required.requiredLsns, ...report.lsns, ...report.hidden]);
   return {
     epoch: Math.max(required.epoch, report.epoch),
     truncationEpoch: Math.max(required.truncationEpoch, report.truncationEpoch),
@@ -51,11 +51,12 @@ export function withReport(required: Requirement, report: SegmentReport): Requir
 }
 
 /**
- * Does a segment hold a record, or know that the record is annulled? Its SCL does not tell: a record
- * that was written back may link across a range that the segment does not know to be annulled.
+ * Does a segment hold a record, visible or hidden, or know that the record is annulled for good? Its
+ * SCL does not tell: a record that was written back may link across a range that the segment does
+ * not know to be annulled.
  */
-function hasRecord({ collected, lsns, annulled }: SegmentReport, lsn: Lsn): boolean {
-  return lsn <= collected || lsns.includes(lsn) || isAnnulled(annulled, lsn);
+function hasRecord({ collected, lsns, hidden, annulled }: SegmentReport, lsn: Lsn): boolean {
+  return lsn <= collected || lsns.includes(lsn) || hidden.includes(lsn) || isErased(annulled, lsn);
 }
 
 /** Does a segment have every required record, in its log or in its blocks? */

@@ -84,8 +84,8 @@ export interface VolumeContext {
 }
 
 /**
- * A backtrack: a recovery to a chosen LSN. Source: User Guide (Backtracking). The mechanism is
- * derived.
+ * A backtrack: a recovery to a chosen LSN. It goes forward if an earlier backtrack has undone that
+ * LSN. Source: User Guide (Backtracking). The mechanism is derived.
  */
 export interface Rewind {
   /** The volume epoch that the backtrack started. */

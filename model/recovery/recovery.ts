@@ -25,6 +25,7 @@ import {
   restarted,
   rewound,
   withLsn,
+  withOldRangesErased,
 } from "./recovery_state.ts";
 
 /** After a membership change, the recovery restarts its requests to include the new members. */
@@ -72,7 +73,7 @@ export const recovery = (config: RecoveryConfig) =>
           compute: {
             guard: "hasReadQuorum",
             target: "repairing",
-            actions: ["computePoints", "cutAtTarget", "listInFlight", "noteHolders"],
+            actions: ["computePoints", "cutAtTarget", "eraseOldRanges", "listInFlight", "noteHolders"],
           },
           crash: { target: "closed", actions: "forget" },
         },
@@ -221,6 +222,7 @@ function rules(config: RecoveryConfig) {
           : recoverFrom(context.answers),
       })),
       cutAtTarget: assign(({ context }) => ({ recovered: rewound(context) })),
+      eraseOldRanges: assign(({ context }) => ({ recovered: withOldRangesErased(context) })),
       listInFlight: assign(({ context: { recovered } }) => ({
         inFlight: inFlightTransactions(sortedByLsn([...recovered.inBlocks, ...recovered.records])),
       })),

@@ -8,7 +8,7 @@ import { completeUpto, vclOf, vdlOf } from "../log_points.ts";
 import { type KnownMembers, type MembersReply, segmentSet } from "../membership/configuration.ts";
 import type { Rewind } from "../quorum/volume.ts";
 import type { RecoveryAnswer, RecoveryReply } from "../segment/messages.ts";
-import { sortedByLsn } from "../segment/segment_state.ts";
+import { uniqueRecords } from "../segment/segment_state.ts";
 import {
   type Annulment,
   type Epoch,
@@ -157,7 +157,7 @@ export interface RecoveredVolume {
   readonly inBlocks: readonly RedoRecord[];
   /** What earlier recoveries annulled. */
   readonly annulled: readonly Annulment[];
-  /** After a backtrack: the VDL that the volume had before. */
+  /** After a backtrack: the VDL that the volume had before, or a higher LSN that it had annulled. */
   readonly rewoundFrom?: Lsn;
 }
 
@@ -167,15 +167,16 @@ function latestAnnulments(answers: readonly RecoveryAnswer[]): readonly Annulmen
   return answers.find(({ truncationEpoch }) => truncationEpoch === latest)!.annulled;
 }
 
-/** The records that any of the segments has, without annulled ones, in order. */
-export function unionOfRecords(answers: readonly RecoveryAnswer[]): RedoRecord[] {
-  const ranges = latestAnnulments(answers);
-  return uniqueRecords(answers.flatMap(({ records }) => records))
+/**
+ * The records that any of the segments has, without annulled ones, in order. Hidden records count,
+ * because a segment may have missed the truncation that brought them back.
+ */
+export function unionOfRecords(
+  answers: readonly RecoveryAnswer[],
+  ranges: readonly Annulment[] = latestAnnulments(answers),
+): RedoRecord[] {
+  return uniqueRecords(answers.flatMap(({ records, hidden }) => [...records, ...hidden]))
     .filter(({ lsn }) => !isAnnulled(ranges, lsn));
-}
-
-function uniqueRecords(records: readonly RedoRecord[]): RedoRecord[] {
-  return sortedByLsn([...new Map(records.map((record) => [record.lsn, record])).values()]);
 }
 
 /**
@@ -252,22 +253,54 @@ export function rewound(
   const isDone = ({ truncationEpoch }: RecoveryAnswer) => truncationEpoch >= rewind!.epoch;
   if (rewind === undefined || Object.values(answers).some(isDone)) return recovered;
   const { target } = rewind;
-  const { vdl, rewoundFrom = vdl } = recovered;
-  const records = recovered.records.filter(({ lsn }) => lsn <= target);
-  return { ...recovered, vcl: target, vdl: target, records, rewoundFrom };
+  const reopened = withRangesLifted(recovered, Object.values(answers), target);
+  const { vdl, rewoundFrom = vdl } = reopened;
+  const records = reopened.records.filter(({ lsn }) => lsn <= target);
+  return { ...reopened, vcl: target, vdl: target, records, rewoundFrom };
+}
+
+/**
+ * Lifts the ranges that annul the target of a forward backtrack, and adds the records that they hid.
+ * The other ranges stay, and so annul all that is not an ancestor of the target, up to the target.
+ */
+function withRangesLifted(
+  recovered: RecoveredVolume,
+  answers: readonly RecoveryAnswer[],
+  target: Lsn,
+): RecoveredVolume {
+  const lifted = recovered.annulled.filter((range) => isAnnulled([range], target));
+  if (lifted.length === 0) return recovered;
+  const annulled = recovered.annulled.filter((range) => !lifted.includes(range));
+  const returning = unionOfRecords(answers, annulled).filter(({ lsn }) => isAnnulled(lifted, lsn));
+  const records = uniqueRecords([...recovered.records, ...returning]);
+  const rewoundFrom = maxLsn(recovered.vdl, lifted.at(-1)!.to);
+  return { ...recovered, annulled, records, rewoundFrom };
+}
+
+/** Annuls for good the hidden ranges below the backtrack window, which no backtrack can reach. */
+export function withOldRangesErased(
+  { recovered, order: { keepFrom = NO_LSN } }: RecoveryContext,
+): RecoveredVolume {
+  const annulled = recovered.annulled.map((range) =>
+    range.to < keepFrom ? { from: range.from, to: range.to } : range
+  );
+  return { ...recovered, annulled };
 }
 
 /**
  * The annulled ranges after a recovery. The last range extends to the highest LSN that the dead
  * writer could have allocated, which is LAL above the VDL (before any backtrack) or above the end
- * of the previous range, whichever is higher.
+ * of the previous range, whichever is higher. The range of a backtrack is hidden, and so is a range
+ * that overlaps a hidden range.
  */
 export function annulmentsAfter(
-  { vdl, annulled, rewoundFrom = vdl }: RecoveredVolume,
+  { vdl, annulled, rewoundFrom }: RecoveredVolume,
   lal: Lsn,
 ): Annulment[] {
   const used = annulled.at(-1)?.to ?? NO_LSN;
-  return [...annulled, { from: vdl, to: maxLsn(used, rewoundFrom) + lal }];
+  const range = { from: vdl, to: maxLsn(used, rewoundFrom ?? vdl) + lal };
+  const hides = rewoundFrom !== undefined || annulled.some(({ to, hidden }) => hidden && to > vdl);
+  return [...annulled, hides ? { ...range, hidden: true } : range];
 }
 
 /** The initial state of the writer that opens after a recovery. */

@@ -139,6 +139,8 @@ export interface RecoveryAnswer {
   readonly pg: PgId;
   /** The segment's durable records, in order. */
   readonly records: readonly RedoRecord[];
+  /** The segment's hidden records, in order. */
+  readonly hidden: readonly RedoRecord[];
   readonly scl: Lsn;
   /** The segment's GC point. All records up to this LSN were durable. */
   readonly collected: Lsn;
@@ -152,10 +154,10 @@ export interface RecoveryAnswer {
 
 /** Replies to a recovery with the segment's contents. */
 export function logReply(copy: SegmentContext, event: SegmentEvent): RecoveryReply {
-  const { scl, collected, truncationEpoch, annulled, inBlocks } = copy;
+  const { scl, collected, truncationEpoch, annulled, inBlocks, hidden } = copy;
   const { pg, epoch } = event as Extract<SegmentEvent, { type: "report" }>;
   const records = durableRecords(copy);
-  const answer = { pg, records, scl, collected, truncationEpoch, annulled, inBlocks };
+  const answer = { pg, records, hidden, scl, collected, truncationEpoch, annulled, inBlocks };
   return { type: "answer", epoch, answer, ...stampOf(event) };
 }
 
@@ -172,6 +174,8 @@ export interface SegmentReport extends RecoveryKnowledge {
   readonly scl: Lsn;
   /** The records in the segment's log. */
   readonly lsns: readonly Lsn[];
+  /** The segment's hidden records. */
+  readonly hidden: readonly Lsn[];
   /** The segment's log is garbage-collected up to this LSN. */
   readonly collected: Lsn;
   /** The LSN ranges that the segment knows to be annulled. */
@@ -190,7 +194,8 @@ export interface RecoveryKnowledge {
 export function reportOf(copy: SegmentContext): SegmentReport {
   const { scl, collected, epoch, truncationEpoch, annulled } = copy;
   const lsns = durableRecords(copy).map(({ lsn }) => lsn);
-  return { scl, lsns, collected, epoch, truncationEpoch, annulled };
+  const hidden = copy.hidden.map(({ lsn }) => lsn);
+  return { scl, lsns, hidden, collected, epoch, truncationEpoch, annulled };
 }
 
 /**

@@ -7,7 +7,7 @@
 import { and, assign, emit, setup } from "xstate";
 import { guardsSay } from "../bounded_system.ts";
 import { completeUpto } from "../log_points.ts";
-import { FIRST_EPOCH, isAnnulled, membershipStamp, minLsn } from "../terms.ts";
+import { FIRST_EPOCH, isAnnulled, isHidden, membershipStamp, minLsn } from "../terms.ts";
 import {
   baselineReply,
   blockReply,
@@ -26,6 +26,7 @@ import {
   canServeBaseline,
   holds,
   IGNORED_EVENTS,
+  keptRecords,
   lastApplied,
   NEW_SEGMENT,
   nextToApply,
@@ -36,11 +37,13 @@ import {
   withBaseline,
   withGcPoint,
   withGossiped,
+  withHiddenReleased,
   withMembership,
   withoutAnnulled,
   withoutCollected,
   withoutContents,
   withRecordInBlock,
+  withUndoneHidden,
 } from "./segment_state.ts";
 
 /** The segment machine. `store` is `receive`, `persist` and `sort` in one step. */
@@ -129,13 +132,17 @@ export const segment = rules().createMachine({
             "enterEpoch",
             "dropOlderWrites",
             "learnTruncation",
+            "hideUndone",
             "dropAnnulled",
+            "releaseHidden",
             "sendTruncated",
             "offerToPeers",
           ],
         },
         tellTruncation: { actions: "sendTruncation" },
         tellBaseline: { actions: "sendBaseline" },
+        tellUndone: { guard: "keepsRecord", actions: "sendUndone" },
+        hide: { guard: "lacksHidden", actions: "keepHidden" },
         fork: { guard: "hasForkPoint", actions: "sendShared" },
         inherit: { actions: ["takeShared", "offerToPeers"] },
         expire: { actions: "loseOldMessages" },
@@ -196,6 +203,9 @@ export const segment = rules().createMachine({
     readerKnowsMembers: "A read of an older membership epoch is rejected, like a write (S18 §4.1).",
     hasForkPoint:
       "A segment is cloned only if the fork point is neither garbage-collected nor rewound (derived from S18 §3.4).",
+    keepsRecord: "Only a record in the log, or a hidden one, is sent (a choice of the model).",
+    lacksHidden:
+      "A segment fetches the undone records that a forward backtrack may need (derived from the User Guide: Backtracking).",
     isNotAnnulled: "An annulled record is ignored, whenever it arrives (S18 §2.4).",
     isNew: "A duplicate record is stored once (a choice of the model).",
     isCompleteUpToBlock:
@@ -233,7 +243,7 @@ function rules() {
       events: {} as SegmentEvent,
       emitted: {} as
         | SegmentReply
-        | Extract<SegmentEvent, { readonly type: "truncate" | "inherit" }>
+        | Extract<SegmentEvent, { readonly type: "truncate" | "inherit" | "hide" }>
         | { readonly type: "fetchPgmrpl" | "fetchBaseline" | "fetchBlock" },
     },
     guards: {
@@ -257,6 +267,10 @@ function rules() {
       hasForkPoint: ({ context: { collected, truncationEpoch, annulled }, event }) =>
         event.type === "fork" && collected <= event.at &&
         (truncationEpoch <= event.epoch || !isAnnulled(annulled, event.at)),
+      keepsRecord: ({ context, event }) => requestedRecord(context, event) !== undefined,
+      lacksHidden: ({ context: { annulled, hidden }, event }) =>
+        event.type === "hide" && isHidden(annulled, event.record.lsn) &&
+        !hidden.some(({ lsn }) => lsn === event.record.lsn),
       // Compares LSNs, not epochs, because records written before a crash may still be needed.
       isNotAnnulled: ({ context, event }) =>
         "record" in event && !isAnnulled(context.annulled, event.record.lsn),
@@ -393,11 +407,22 @@ function rules() {
       dropAnnulled: assign(({ context, event }) =>
         event.type === "truncate" ? withoutAnnulled(context, event) : {}
       ),
+      hideUndone: assign(({ context }) => withUndoneHidden(context)),
+      releaseHidden: assign(({ context }) => withHiddenReleased(context)),
+      sendUndone: emit(({ context, event }) =>
+        ({ type: "hide", record: requestedRecord(context, event)! }) as const
+      ),
+      keepHidden: assign(({ context: { hidden }, event }) =>
+        event.type === "hide" ? { hidden: sortedByLsn([...hidden, event.record]) } : {}
+      ),
       enterMembership: assign(({ context, event }) => withMembership(context, event)),
       dropAll: assign(({ context }) => withoutContents(context)),
     },
   });
 }
+
+const requestedRecord = (context: SegmentContext, event: SegmentEvent) =>
+  keptRecords(context).find(({ lsn }) => event.type === "tellUndone" && lsn === event.lsn);
 
 function isOfNoOlderMembership(args: { context: SegmentContext; event: SegmentEvent }): boolean {
   const { context, event } = args;

@@ -10,6 +10,7 @@ import {
   type Epoch,
   FIRST_EPOCH,
   isAnnulled,
+  isHidden,
   type Lsn,
   maxLsn,
   type MembershipStamp,
@@ -76,6 +77,9 @@ export type SegmentEvent =
   | ({ readonly type: "truncate" } & Truncation & MembershipStamp)
   /** The segment sends a peer its truncation, or its blocks as of its GC point. */
   | { readonly type: "tellTruncation" | "tellBaseline" }
+  /** The segment sends a peer a record that a backtrack has undone, and the peer keeps it hidden. */
+  | { readonly type: "tellUndone"; readonly lsn: Lsn }
+  | { readonly type: "hide"; readonly record: RedoRecord }
   /** A writer clones the volume at a durable LSN, and sends the annulled ranges below that LSN. */
   | ({ readonly type: "fork"; readonly at: Lsn } & Truncation)
   /** The first event of a segment of a clone. */
@@ -114,7 +118,7 @@ export const IGNORED_EVENTS = ignoring(
   "receive persist sort store gossip askForBaseline fetchBaseline askForBlock fetchBlock hydrate",
   "pgmrpl coalesce stage collect serve damage scrub repair",
   "writeBack report fence truncate enter describe discard crash destroy",
-  "tellTruncation tellBaseline fork inherit expire",
+  "tellTruncation tellBaseline tellUndone hide fork inherit expire",
 );
 
 /** Checks whether the peer could build its blocks as of the baseline's LSN. */
@@ -252,6 +256,8 @@ export interface SegmentContext extends Blocks {
   readonly truncationEpoch: Epoch;
   /** The LSN ranges that the latest known truncation annulled. */
   readonly annulled: readonly Annulment[];
+  /** Annulled records that a forward backtrack may bring back. They are durable, and in order. */
+  readonly hidden: readonly RedoRecord[];
   /** Records that the segment may have acknowledged, and has since annulled or discarded. */
   readonly annulledRecords: readonly Lsn[];
   /** Acknowledgements in flight. */
@@ -282,6 +288,7 @@ export const NEW_SEGMENT: SegmentContext = {
   epoch: FIRST_EPOCH,
   truncationEpoch: FIRST_EPOCH,
   annulled: [],
+  hidden: [],
   annulledRecords: [],
   sentAcks: [],
   sentRecords: [],
@@ -305,6 +312,11 @@ export function durableRecords(
   { updateQueue, hotLog }: Pick<DurableLog, "updateQueue" | "hotLog">,
 ): RedoRecord[] {
   return sortedByLsn([...updateQueue, ...hotLog]);
+}
+
+/** The durable records and the hidden records. A record that was written back may be both. */
+export function keptRecords(copy: SegmentContext): RedoRecord[] {
+  return uniqueRecords([...durableRecords(copy), ...copy.hidden]);
 }
 
 /** Does the segment hold a record durably, in its log or in its blocks? */
@@ -403,6 +415,22 @@ export function withoutAnnulled(
   };
 }
 
+/** Adds the records that a truncation hides to the hidden records, before the log drops them. */
+export function withUndoneHidden(copy: SegmentContext): Pick<SegmentContext, "hidden"> {
+  const undone = durableRecords(copy).filter(({ lsn }) => isHidden(copy.annulled, lsn));
+  return { hidden: uniqueRecords([...copy.hidden, ...undone]) };
+}
+
+/** Moves the hidden records that are no longer annulled to the log, and drops the erased records. */
+export function withHiddenReleased(copy: SegmentContext): Partial<SegmentContext> {
+  const { annulled, hidden, hotLog } = copy;
+  const revealed = hidden.filter(({ lsn }) => !isAnnulled(annulled, lsn) && !holds(copy, lsn));
+  const left = { hidden: hidden.filter(({ lsn }) => isHidden(annulled, lsn)) };
+  if (revealed.length === 0) return left;
+  const log = sortedByLsn([...hotLog, ...revealed]);
+  return { ...left, hotLog: log, scl: completeUpto(copy.scl, log) };
+}
+
 /**
  * The records and blocks up to the fork, which a clone's segment shares with the source's segment
  * on the same node. Neither segment changes shared data in place. Source: User Guide (Cloning a
@@ -460,6 +488,7 @@ export function withoutContents(copy: SegmentContext): Partial<SegmentContext> {
     sender: null,
     updateQueue: [],
     hotLog: [],
+    hidden: [],
     applied: [],
     scl: NO_LSN,
     collected: NO_LSN,
@@ -477,6 +506,11 @@ export function withoutContents(copy: SegmentContext): Partial<SegmentContext> {
 /** Records in the order of their LSNs. */
 export function sortedByLsn(records: readonly RedoRecord[]): RedoRecord[] {
   return [...records].sort((a, b) => compareLsns(a.lsn, b.lsn));
+}
+
+/** Records in the order of their LSNs, each once. */
+export function uniqueRecords(records: readonly RedoRecord[]): RedoRecord[] {
+  return sortedByLsn([...new Map(records.map((record) => [record.lsn, record])).values()]);
 }
 
 function compareLsns(one: Lsn, other: Lsn): number {

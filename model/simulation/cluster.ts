@@ -222,9 +222,23 @@ export class SimulatedCluster {
    * Closes the replicas, and recovers the volume as of `target`, which must be in `volume.marks`.
    */
   backtrack(volume: SimulatedVolume, target: Lsn): boolean {
-    if (!volume.marks.includes(target)) return false;
+    const { marks, formerMarks } = volume;
+    const hasBranched = !formerMarks.includes(marks.at(-1)!);
+    return marks.includes(target) && this.#rewind(volume, target, hasBranched ? marks : formerMarks);
+  }
+
+  /**
+   * Like {@link backtrack}, but to one of `volume.undoneMarks`. The commits since the volume left
+   * that branch are undone, and cannot be reached again.
+   */
+  forward(volume: SimulatedVolume, target: Lsn): boolean {
+    return volume.undoneMarks.includes(target) && this.#rewind(volume, target, volume.formerMarks);
+  }
+
+  #rewind(volume: SimulatedVolume, target: Lsn, branch: Lsn[]): boolean {
     if (!volume.actors.local("volume")!.can({ type: "backtrack", target })) return false;
-    volume.marks = volume.marks.filter((mark) => mark <= target);
+    volume.formerMarks = branch;
+    volume.marks = branch.filter((mark) => mark <= target);
     for (const replica of volume.replicas) this.#stop("close", volume, replica);
     return this.#startInstance(volume, "backtrack", { target });
   }
@@ -247,6 +261,9 @@ export class SimulatedCluster {
     const vdl = volume.marks.at(-kept);
     if (!volume.give(to(writer, "tellWindow", { vdl }, routes))) return false;
     volume.marks = volume.marks.slice(-kept);
+    // A branch that forks below the window is out of reach.
+    const start = volume.formerMarks.indexOf(vdl!);
+    volume.formerMarks = start < 0 ? [] : volume.formerMarks.slice(start);
     return true;
   }
 

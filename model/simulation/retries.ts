@@ -18,8 +18,8 @@ import {
 import type { MembershipContext } from "../membership/membership.ts";
 import type { RecoveryContext } from "../recovery/recovery_state.ts";
 import type { ReplicaContext } from "../replica/replica.ts";
-import { holds, nextToApply, type SegmentContext } from "../segment/segment_state.ts";
-import { minLsn, type PgId, type SegmentId } from "../terms.ts";
+import { holds, keptRecords, nextToApply, type SegmentContext } from "../segment/segment_state.ts";
+import { isHidden, minLsn, type PgId, type SegmentId } from "../terms.ts";
 import { holders, pgmrplOf } from "../writer/writer_state.ts";
 import { type Envelope, instanceOf, type SimulatedVolume } from "./volume.ts";
 
@@ -140,7 +140,16 @@ export function gossip(volume: SimulatedVolume, from: SegmentId, peer: SegmentId
     lsn > other!.scl && !holds(other!, lsn)
   );
   for (const offer of offers) volume.post(from, to(peer, "gossip", { from, ...offer }));
-  return offers.length > 0;
+  return sendUndone(volume, from, peer) || offers.length > 0;
+}
+
+/** A segment sends a peer the records that the peer should keep hidden, and lacks. */
+function sendUndone(volume: SimulatedVolume, from: SegmentId, peer: SegmentId): boolean {
+  const { annulled, hidden } = volume.context<SegmentContext>(peer);
+  if (!annulled.some((range) => range.hidden)) return false;
+  const lacking = keptRecords(volume.context(from))
+    .filter(({ lsn }) => isHidden(annulled, lsn) && !hidden.some((record) => record.lsn === lsn));
+  return any(lacking, ({ lsn }) => volume.give(to(from, "tellUndone", { lsn }, { hide: peer })));
 }
 
 /** A segment applies its records to blocks, stages its log, and drops its obsolete messages. */

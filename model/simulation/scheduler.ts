@@ -93,7 +93,7 @@ export class Scheduler {
       this.#uneven?.tick(this.#cluster.phases);
       const step = this.#propose(this.#pick([...this.#cluster.volumes.values()])!);
       if (!step || !this.#allows(step) || !takeStep(this.#cluster, step)) continue;
-      if (/^(fail-over|backtrack)/.test(step)) this.#recoveries++;
+      if (/^(fail-over|backtrack|forward)/.test(step)) this.#recoveries++;
       this.#steps++;
       return step;
     }
@@ -372,13 +372,20 @@ export class Scheduler {
           ? `take-az-back ${name} ${pg}`
           : `give-up-az ${name} ${pg} ${this.#pick(AZS)}`;
       case "backtrack":
-        return mayRecover && volume.marks.length > 0 &&
-          `backtrack ${name} ${this.#pick(volume.marks.slice(-WINDOW))}`;
+        return mayRecover && this.#backtrack(volume);
       case "clone":
         return volumes.size < MAX_VOLUMES
           ? this.#onWriter(volume, "clone")
           : this.#deletion(volume);
     }
+  }
+
+  /** Proposes a backtrack. Where a backtrack can go forward, most do. */
+  #backtrack({ name, marks, undoneMarks }: SimulatedVolume): Proposal {
+    const forward = undoneMarks.length > 0 && this.#chance(0.7) &&
+      `forward ${name} ${this.#pick(undoneMarks)}`;
+    if (forward && this.#allows(forward)) return forward;
+    return marks.length > 0 && `backtrack ${name} ${this.#pick(marks.slice(-WINDOW))}`;
   }
 
   /** Proposes to replace a member that may be healthy, or to interfere with a change. */

@@ -66,6 +66,7 @@ const VOLUME_VERBS: Readonly<Record<string, Verb<InVolume>>> = {
   "ask-members": ({ volume }, actor, pg) => askForMembers(volume, actor, pg),
   "fail-over": ({ cluster, volume }) => cluster.failOver(volume),
   backtrack: ({ cluster, volume }, target) => cluster.backtrack(volume, BigInt(target)),
+  forward: ({ cluster, volume }, target) => cluster.forward(volume, BigInt(target)),
   "narrow-window": ({ cluster, volume }, writer, kept) =>
     cluster.narrowWindow(volume, writer, Number(kept)),
   recover: ({ volume }, actor) => retryRecovery(volume, actor),
@@ -108,7 +109,7 @@ const FORMS: readonly (readonly [verbs: string, words: string])[] = [
   ["resend kill collect add-replica stream clone", "VOLUME INSTANCE"],
   ["ask-members", "VOLUME ACTOR GROUP"],
   ["fail-over delete", "VOLUME"],
-  ["backtrack", "VOLUME LSN"],
+  ["backtrack forward", "VOLUME LSN"],
   ["narrow-window", "VOLUME INSTANCE COUNT"],
   ["recover", "VOLUME RECOVERY"],
   ["gossip", "VOLUME NODE NODE"],

@@ -115,6 +115,8 @@ export class SimulatedVolume {
    * The possible backtrack targets: the last LSN of each acknowledged commit's MTR, oldest first.
    */
   marks: Lsn[] = [];
+  /** The marks of the branch that a backtrack has left last, from the start of the window. */
+  formerMarks: Lsn[] = [];
   origin: Origin | undefined;
   /** For each segment that was added as a newcomer, the segment that it is to replace. */
   readonly suspects = new Map<SegmentId, SegmentId>();
@@ -179,6 +181,11 @@ export class SimulatedVolume {
   /** The state of a writer, if the writer is open. */
   writer(name: string): WriterContext | undefined {
     return this.is(name, "open") ? this.context(name) : undefined;
+  }
+
+  /** The possible targets of a forward backtrack, oldest first. */
+  get undoneMarks(): Lsn[] {
+    return this.formerMarks.filter((mark) => !this.marks.includes(mark));
   }
 
   /** Has a backtrack begun in a later volume epoch than this one? */

@@ -153,7 +153,7 @@ export class ActorFacts extends FactSet {
     }
   }
 
-  #noteEntered(n: SegmentId, c: Epoch, report: Omit<SegmentReport, "scl">): void {
+  #noteEntered(n: SegmentId, c: Epoch, report: Omit<SegmentReport, "scl" | "hidden">): void {
     const lacking = this.#lackedBy(report);
     const truncations = this.#epochsFrom(report.truncationEpoch);
     for (const f of this.#epochsFrom(report.epoch)) this.add("entered", [n, c, f], truncations);

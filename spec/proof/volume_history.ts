@@ -69,12 +69,13 @@ function decisionsOfWriter(writer: LocalState): Decisions {
 function decisionsOfRecovery(recovery: LocalState): Decisions {
   const { epoch, members, recovered, sentTruncations, finished }: RecoveryContext =
     recovery.context;
-  const { vdl, annulled, collected, rewoundFrom = vdl } = recovered;
+  const { vdl, annulled, collected, rewoundFrom } = recovered;
+  const result = { epoch, vdl, annulled, collected, ...rewoundFrom !== undefined && { rewoundFrom } };
   return {
     logs: finished.map(({ epoch, vdl }) => ({ epoch, records: [], vdl })),
     truncations: sentTruncations,
     ...recovery.matches("open") && { opening: { epoch, members } },
-    ...hasComputed(recovery) && { recovered: { epoch, vdl, annulled, collected, rewoundFrom } },
+    ...hasComputed(recovery) && { recovered: result },
   };
 }
 

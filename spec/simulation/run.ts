@@ -42,7 +42,10 @@ export interface RunOptions {
   readonly mutant?: Mutant | undefined;
   /** The invariants to check. Default: all invariants of a store. */
   readonly invariants?: readonly Invariant[] | undefined;
-  /** If true, steps are checked against the rules of the proof instead of the invariants. */
+  /**
+   * If true, steps are checked against the rules of the proof instead of the invariants. The proof
+   * does not cover forward backtracks, so such a run takes none.
+   */
   readonly rules?: boolean | undefined;
   /** An additional observer that is notified of every step. */
   readonly observer?: ClusterObserver;
@@ -115,6 +118,7 @@ export class CheckedRun {
   /** Every volume of the run, also the deleted ones. */
   readonly #volumes: SimulatedVolume[] = [];
   readonly #tie: ClusterTie | undefined;
+  readonly #allows = (step: string) => !this.#tie || !step.startsWith("forward ");
   #scheduler: Scheduler | undefined;
   #stall: Failure | undefined;
 
@@ -173,7 +177,7 @@ export class CheckedRun {
    */
   take(step: string): boolean {
     assertWellFormed(this.cluster, step);
-    if (!takeStep(this.cluster, step)) return false;
+    if (!this.#allows(step) || !takeStep(this.cluster, step)) return false;
     this.path.push(step);
     return true;
   }
@@ -183,7 +187,7 @@ export class CheckedRun {
    * the seed of the first call is used.
    */
   walk(seed: number, keepGoing: () => boolean): void {
-    this.#scheduler ??= new Scheduler(this.cluster, this.#plan, seed);
+    this.#scheduler ??= new Scheduler(this.cluster, this.#plan, seed, this.#allows);
     while (this.#monitor.violations.length === 0 && !this.#tie?.broken) {
       if (!keepGoing()) return;
       const step = this.#scheduler.step();
@@ -202,7 +206,7 @@ export class CheckedRun {
     const volumes = () => this.cluster.volumes.values();
     const latest = (volume: SimulatedVolume) =>
       volume.writer(`w${volume.context<VolumeContext>("volume").epoch}`)?.acknowledged.length ?? 0;
-    this.#scheduler ??= new Scheduler(this.cluster, this.#plan, 0);
+    this.#scheduler ??= new Scheduler(this.cluster, this.#plan, 0, this.#allows);
     this.#scheduler.isSettling = true;
     const awaitAll = (what: string, isDone: (volume: SimulatedVolume) => boolean) => {
       this.walk(0, () => this.path.length < limit && !volumes().every(isDone));

@@ -76,6 +76,7 @@ export class Disk extends Part {
         if (!this.#hasStores || at.node !== 0) this.#acknowledge(event.lsn, event.scl);
         return;
       case "truncate": {
+        if (event.hidden) return this.#drop((set) => set);
         const to = this.context.recording.hasTerms ? NO_LIMIT : event.to;
         return this.#drop((set) => truncated(set, event.from, to));
       }

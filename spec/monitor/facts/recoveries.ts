@@ -32,13 +32,21 @@ export interface Annulment {
   readonly at: Moment;
 }
 
+/** The position that a backtrack has begun to go to. Its ancestors return if they were annulled. */
+interface Target {
+  readonly position: Position;
+  /** How many of the volume's first annulments the backtrack overrules: all, until it has ended. */
+  overrules: number;
+}
+
 /** A line that uses a volume epoch. */
 export type EpochUse = EventOf<"recovery" | "open">;
 
 /** The recoveries of a volume. */
 export class Recoveries extends Part {
-  static readonly kinds = ["lal", "recovery", "open", "promote", "backtrack"] as const;
+  static readonly kinds = ["lal", "recovery", "open", "promote", "start", "backtrack"] as const;
   readonly #annulments: Annulment[] = [];
+  readonly #targets: Target[] = [];
   readonly #last = this.timeline<Annulment | undefined>(undefined);
   readonly #unopened = this.timeline<Annulment | undefined>(undefined);
   readonly #kept = this.timeline<Position | undefined>(undefined);
@@ -49,11 +57,24 @@ export class Recoveries extends Part {
   apply(event: TraceEvent, line: Line): void {
     if (event.kind === "lal") this.#lal = event.records;
     else if (event.kind === "recovery") this.#recover(event, line);
-    else if (event.kind === "backtrack") this.#kept.set(line.position);
+    else if (event.kind === "start") this.#noteTarget(line);
+    else if (event.kind === "backtrack") this.#endBacktracks(line);
     else if (event.kind === "promote") this.#unopened.set(undefined);
     else if (event.kind === "open" && event.role === "writer") {
       if ((event.vepoch ?? Infinity) >= this.#epoch.latest) this.#unopened.set(undefined);
       this.#use(event, line);
+    }
+  }
+
+  #noteTarget({ position }: Line): void {
+    if (position !== undefined) this.#targets.push({ position, overrules: Infinity });
+  }
+
+  /** The last recovery is that of the backtrack which ends. It replaces the interrupted ones. */
+  #endBacktracks({ position }: Line): void {
+    this.#kept.set(position);
+    for (const target of this.#targets) {
+      target.overrules = Math.min(target.overrules, this.#annulments.length - 1);
     }
   }
 
@@ -141,7 +162,7 @@ export class Recoveries extends Part {
       : undefined;
   }
 
-  /** The first recovery that annulled an LSN, unless a backtrack has brought its record back. */
+  /** The first recovery that annulled an LSN, unless a backtrack brings its record back. */
   annulling(lsn: Lsn): Known<Annulment | undefined> {
     const { clock, volume } = this.context;
     const all = this.#annulments;
@@ -150,7 +171,11 @@ export class Recoveries extends Part {
     if (position.lsn === lsn && contains(volume.newest.most.end, position) === true) {
       return undefined;
     }
-    for (let i = countWhile(all, ({ highest }) => highest < lsn); i < all.length; i++) {
+    const returning = this.#targets.findLast((target) =>
+      position.lsn === lsn && contains(target.position, position) === true
+    );
+    const first = Math.max(returning?.overrules ?? 0, countWhile(all, (one) => one.highest < lsn));
+    for (let i = first; i < all.length; i++) {
       const { from, to, at } = all[i]!;
       if (lsn <= from || lsn > to || clock.isFuture(at)) continue;
       return clock.isPast(at) ? all[i] : clock.unordered(at, clock.now, [all[i], undefined]);

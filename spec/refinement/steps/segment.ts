@@ -6,11 +6,14 @@
  */
 import type { ActorStep } from "../../../checker/mod.ts";
 import {
+  type Annulment,
   type Block,
   completeUpto,
   type FinishedRecovery,
   FIRST_EPOCH,
   isAnnulled,
+  isHidden,
+  keptRecords,
   type Lsn,
   pageLsn,
   type RedoRecord,
@@ -55,7 +58,7 @@ export function readLine(
 /** The lines for the records that a segment takes or drops. */
 function logLines(step: SegmentStep): TraceEvent[] {
   const { actor: seg, event, old, now } = step;
-  if (event.type === "truncate") return truncationLines(step);
+  if (event.type === "truncate") return [...truncationLines(step), ...revealLines(step)];
   const { from, membership: mepoch = FIRST_EPOCH } = event as { from: string; membership?: number };
   if (event.type === "hydrate") {
     return [{ kind: "baseline", seg, from, upto: now.collected, mepoch }];
@@ -87,11 +90,21 @@ function newLsns(old: readonly RedoRecord[], now: readonly RedoRecord[]): Lsn[] 
 
 /** The `truncate` lines for the annulled ranges that a segment has just learned. */
 function truncationLines({ actor: seg, old, now }: SegmentStep): TraceEvent[] {
-  const known = new Set(old.annulled.map(({ from, to }) => `${from} ${to}`));
+  const nameOf = ({ from, to, hidden }: Annulment) => `${from} ${to} ${hidden}`;
+  const known = new Set(old.annulled.map(nameOf));
+  const hasErased = newLsns(keptRecords(now), keptRecords(old))
+    .some((lsn) => isHidden(now.annulled, lsn));
   const ofNewEpoch = now.truncationEpoch !== old.truncationEpoch && now.annulled.at(-1);
   return now.annulled
-    .filter((range) => range === ofNewEpoch || !known.has(`${range.from} ${range.to}`))
+    .filter((range) => range === ofNewEpoch || !known.has(nameOf(range)))
+    .map(({ hidden, ...range }) => hidden && !hasErased ? { ...range, hidden } : range)
     .map((range) => ({ kind: "truncate", seg, vepoch: now.truncationEpoch, ...range }));
+}
+
+/** The `store` lines for the hidden records that a truncation returns to the log. */
+function revealLines({ actor: seg, old, now }: SegmentStep): TraceEvent[] {
+  const epochs = { vepoch: now.epoch, mepoch: now.membership };
+  return newLsns(onDisk(old), onDisk(now)).map((lsn) => ({ kind: "store", seg, lsn, ...epochs }));
 }
 
 /** The `scl` line, if the SCL changes, or if a truncation leaves another SCL than it should. */
