@@ -68,7 +68,7 @@ describe("the state machines that model a storage volume are deterministic and h
     eventsOf("answer", {
       from: ["a1", "b1"],
       epoch: [2],
-      answer: [{ ...answer, annulled: [], inBlocks: [] }],
+      answer: [{ ...answer, hidden: [], annulled: [], inBlocks: [] }],
     }),
     eventsOf("writtenBack", { from: ["a1"], epoch: [2], lsn: [1n] }),
     eventsOf("undone askForLog tellRecord", { lsn: [1n], pg: ["1"], segment: ["a1"] }),
@@ -102,7 +102,12 @@ describe("the state machines that model a storage volume are deterministic and h
       upto: lsns,
     }),
     eventsOf("fence report enter discard", { epoch: [1, 2], pg: ["1"], membership: [2] }),
-    eventsOf("truncate fork", { at: lsns, epoch: [2], ranges: [[{ from: 1n, to: 3n }]] }),
+    eventsOf("truncate fork", {
+      at: lsns,
+      epoch: [2],
+      ranges: [[{ from: 1n, to: 3n, hidden: true }]],
+    }),
+    eventsOf("tellUndone hide", { lsn: [2n], record: records.slice(1) }),
     eventsOf("persist sort coalesce stage crash restart describe"),
     eventsOf("destroy expire tellTruncation tellBaseline inherit", { contents: [{ epoch: 2 }] }),
     eventsOf("collect pgmrpl fetchBaseline askForBaseline", { pgmrpl: [1n], upto: lsns }),
@@ -129,6 +134,7 @@ describe("the state machines that model a storage volume are deterministic and h
       report: [{
         scl: 1n,
         lsns: [1n],
+        hidden: [],
         collected: 0n,
         annulled: [],
         epoch: 1,

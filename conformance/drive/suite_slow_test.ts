@@ -15,11 +15,7 @@ describe("the fault injector `drive` passes a correct simulated cluster, and cat
     await using suite = await Suite.open(open({}), { seed: 1 });
     for (const scenario of NAMED.filter((one) => !suite.whySkipped(one))) {
       const { verdict } = await suite.test(scenario, { plan: { seed: 1, steps: scenario.steps! } });
-      assertEquals(
-        verdict,
-        scenario.name === "backtrack-forward" ? "skipped" : "passed",
-        scenario.name,
-      );
+      assertEquals(verdict, "passed", scenario.name);
     }
   });
 

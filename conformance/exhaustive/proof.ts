@@ -135,8 +135,9 @@ const LOSSES = ["D1a", "D1b", "D1c", "D1e", "D2"];
 const UNSAFE_CHANGES = ["M1", "M2", "M3", "M5", "Q3", "R4", "R5", "R9"];
 
 describe("every planted bug that loses commits violates a rule that the durability proof assumes", () => {
+  // The proof does not cover forward backtracks.
   const losing = mutants.filter(({ name, scope, caughtBy }) =>
-    scope in storageScopes && (
+    scope in storageScopes && storageScopes[scope]!.bounds.recovery?.forwardTo === undefined && (
       LOSSES.includes(caughtBy) || CATCHES[name]?.rule === "commit-is-never-lost" ||
       storageScopes[scope]!.bounds.membership && UNSAFE_CHANGES.includes(caughtBy)
     )

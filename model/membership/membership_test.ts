@@ -21,6 +21,7 @@ const placement = { ...EIGHT_SEGMENTS, c4: { segment: "c4", az: "C", kind: "full
 const NOTHING: SegmentReport = {
   scl: 0n,
   lsns: [],
+  hidden: [],
   collected: 0n,
   annulled: [],
   epoch: 1,
@@ -41,6 +42,13 @@ describe("a storage copy is caught up once it has all that a read quorum of the 
     const annuls = (from: bigint) =>
       isCaughtUp({ ...NOTHING, annulled: [{ from, to: 2n }] }, requiring(FIRST));
     assertEquals([annuls(0n), annuls(1n)], [true, false]);
+  });
+
+  it("a new storage copy needs the hidden records that a forward backtrack may bring back", () => {
+    const annulled = [{ from: 0n, to: 2n, hidden: true }] as const;
+    const hiding = (...hidden: bigint[]) => ({ ...NOTHING, annulled, hidden });
+    const has = (report: SegmentReport) => isCaughtUp(report, requiring(hiding(1n)));
+    assertEquals([has(hiding()), has(hiding(1n))], [false, true]);
   });
 
   it("a new storage copy needs the data blocks if an old member has garbage-collected its log", () => {
@@ -166,6 +174,7 @@ const answer = (records: RecoveryAnswer["records"]): RecoveryAnswer => ({
   collected: 0n,
   truncationEpoch: 1,
   annulled: [],
+  hidden: [],
   inBlocks: [],
 });
 

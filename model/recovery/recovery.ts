@@ -73,7 +73,13 @@ export const recovery = (config: RecoveryConfig) =>
           compute: {
             guard: "hasReadQuorum",
             target: "repairing",
-            actions: ["computePoints", "cutAtTarget", "eraseOldRanges", "listInFlight", "noteHolders"],
+            actions: [
+              "computePoints",
+              "cutAtTarget",
+              "eraseOldRanges",
+              "listInFlight",
+              "noteHolders",
+            ],
           },
           crash: { target: "closed", actions: "forget" },
         },

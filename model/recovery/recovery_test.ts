@@ -36,6 +36,7 @@ function answering(records: readonly RedoRecord[], held: readonly Lsn[], pg = "1
     collected: 0n,
     truncationEpoch: 1,
     annulled: [],
+    hidden: [],
     inBlocks: [],
   };
 }
@@ -168,6 +169,7 @@ const answer = (collected: Lsn, records: readonly RedoRecord[], pg = "1") => ({
   collected,
   truncationEpoch: 1,
   annulled: [],
+  hidden: [],
   inBlocks: [one, two].filter(({ lsn }) => pg === "1" && lsn <= collected),
 });
 

@@ -4,13 +4,13 @@ import { groupOf, layoutOf, volume } from "../quorum/volume.ts";
 import type { RecoveryAnswer } from "../segment/messages.ts";
 import { segment } from "../segment/segment.ts";
 import type { SegmentContext, SegmentEvent } from "../segment/segment_state.ts";
-import type { Lsn, RedoRecord } from "../terms.ts";
+import type { Annulment, Lsn, RedoRecord } from "../terms.ts";
 import { answers, play } from "../testing/machines.ts";
 import { acks, commit, configOf } from "../testing/small_volumes.ts";
 import { writer } from "../writer/writer.ts";
 import { NEW_VOLUME, type WriterContext } from "../writer/writer_state.ts";
 import { recovery } from "./recovery.ts";
-import type { RecoveryContext } from "./recovery_state.ts";
+import type { RecoveryContext, RecoveryOrder } from "./recovery_state.ts";
 
 const record = (lsn: Lsn, prev = lsn - 1n): RedoRecord => ({
   lsn,
@@ -46,7 +46,7 @@ describe("the metadata service allows a rewind only within the retention window,
 describe("crash recovery completes an interrupted rewind, and keeps what was written after a finished one", () => {
   const machine = recovery({ groups: { "1": groupOf(layoutOf("threeCopies", 0)) }, lal: 2n });
   const recover = (log: Pick<RecoveryAnswer, "records" | "truncationEpoch" | "annulled">) => {
-    const answer = { pg: "1", scl: 0n, collected: 0n, inBlocks: [], ...log };
+    const answer = { pg: "1", scl: 0n, collected: 0n, hidden: [], inBlocks: [], ...log };
     const { recovered, sentTruncations }: RecoveryContext = play(
       machine,
       { type: "start", epoch: 3, rewind: { epoch: 2, target: 1n } },
@@ -60,13 +60,80 @@ describe("crash recovery completes an interrupted rewind, and keeps what was wri
 
   it("crash recovery finishes an interrupted rewind, and discards all later LSNs the old writer could have used", () => {
     const found = recover({ records: [record(1n), record(2n)], truncationEpoch: 1, annulled: [] });
-    assertEquals(found, [1n, { from: 1n, to: 4n }]);
+    assertEquals(found, [1n, { from: 1n, to: 4n, hidden: true }]);
   });
 
   it("crash recovery keeps records that were written after a completed rewind (backtrack)", () => {
     const annulled = [{ from: 1n, to: 4n }];
     const found = recover({ records: [record(1n), record(5n, 1n)], truncationEpoch: 2, annulled });
     assertEquals(found, [5n, { from: 5n, to: 7n }]);
+  });
+});
+
+const UNDONE: Annulment = { from: 1n, to: 4n, hidden: true };
+
+describe("a recovery brings hidden records back for a forward backtrack, until they leave the window", () => {
+  const machine = recovery({ groups: { "1": groupOf(layoutOf("threeCopies", 0)) }, lal: 2n });
+  /** Recovers a volume that went back from LSN 2 to LSN 1, and may have written records since. */
+  const recover = (order: RecoveryOrder, ...since: RedoRecord[]) => {
+    const log = { records: [record(1n), ...since], hidden: [record(2n)], annulled: [UNDONE] };
+    const answer = { pg: "1", scl: 0n, collected: 0n, inBlocks: [], truncationEpoch: 2, ...log };
+    const { recovered, sentTruncations }: RecoveryContext = play(
+      machine,
+      { type: "start", epoch: 3, ...order },
+      ...["fenced", "answer"].flatMap((type) =>
+        ["a1", "b1"].map((from) => ({ type, from, epoch: 3, answer }))
+      ),
+      { type: "compute" },
+      ...["a1", "b1"].map((from) => ({ type: "writtenBack", from, epoch: 3, lsn: 2n })),
+    ).context;
+    return [recovered.records.map(({ lsn }) => lsn), sentTruncations[0]!.ranges];
+  };
+
+  it("a forward backtrack keeps the hidden records up to its target, and annuls the records written since", () => {
+    assertEquals(recover({ rewind: { epoch: 3, target: 2n } }, record(5n, 1n)), [
+      [1n, 2n],
+      [{ from: 2n, to: 7n, hidden: true }],
+    ]);
+  });
+
+  it("a crash recovery directly after a backtrack leaves the undone records hidden", () => {
+    assertEquals(recover({}), [[1n], [UNDONE, { from: 1n, to: 6n, hidden: true }]]);
+  });
+
+  it("a recovery annuls hidden records for good once the backtrack window has passed them", () => {
+    const ranges = [{ from: 1n, to: 4n }, { from: 5n, to: 7n }];
+    assertEquals(recover({ keepFrom: 5n }, record(5n, 1n)), [[1n, 5n], ranges]);
+  });
+});
+
+describe("a storage segment hides the records that a backtrack undoes", () => {
+  const stores = [1n, 2n].map((lsn) => ({ type: "store", record: record(lsn), epoch: 1 }));
+  const truncate = (epoch: number, range: Annulment) => ({
+    type: "truncate",
+    epoch,
+    ranges: [range],
+  });
+  const after = (...events: { type: string }[]) => {
+    const { scl, hidden }: SegmentContext = play(segment, ...events).context;
+    return [scl, hidden];
+  };
+
+  it("a storage segment returns a hidden record to its log when a truncation no longer annuls it", () => {
+    const back = [...stores, truncate(2, UNDONE)];
+    assertEquals(after(...back), [1n, [record(2n)]]);
+    assertEquals(after(...back, truncate(3, { ...UNDONE, from: 2n })), [2n, []]);
+  });
+
+  it("a storage segment drops a hidden record when a truncation annuls it for good", () => {
+    const erases = truncate(3, { from: 1n, to: 4n });
+    assertEquals(after(...stores, truncate(2, UNDONE), erases), [1n, []]);
+  });
+
+  it("a storage segment fetches a hidden record from a peer, and keeps it out of its log", () => {
+    const ask = { type: "tellUndone", lsn: 2n };
+    const [hide] = answers(segment, [...stores, truncate(2, UNDONE)], ask) as SegmentEvent[];
+    assertEquals(after(stores[0]!, truncate(2, UNDONE), hide!), [1n, [record(2n)]]);
   });
 });
 

@@ -119,6 +119,40 @@ export const narrowScopes: Scopes<Bounds> = {
       recovery: { ...ONCE, backtrackTo: 0n, absent: ["c1"] },
     },
   },
+  "backtrack-forward": {
+    summary: "A backtrack cuts a transaction in two, and a second one goes forward to its commit.",
+    bounds: {
+      ...tiny,
+      workload: [[{ pg: "p1", txn: "T1" }], [{ pg: "p1", commits: "T1" }]],
+      lal: 2n,
+      silent: ["c1"],
+      recovery: { ...ONCE, attempts: 2, backtrackTo: 1n, forwardTo: 2n },
+    },
+  },
+  "backtrack-forward-missed": {
+    summary: "A forward backtrack hears a segment that hides a commit, and one that never had it.",
+    bounds: {
+      ...tiny,
+      lal: 2n,
+      recovery: {
+        ...ONCE,
+        attempts: 2,
+        backtrackTo: 0n,
+        forwardTo: 1n,
+        missedBy: [["c1"], ["b1"]],
+      },
+    },
+  },
+  "backtrack-window": {
+    summary: "The backtrack window moves up to the target of a backtrack, and past it.",
+    bounds: {
+      ...tiny,
+      lal: 2n,
+      silent: ["c1"],
+      background: "paired",
+      recovery: { ...ONCE, backtrackTo: 1n, windowStarts: [1n, 2n] },
+    },
+  },
   "recovery-queues": {
     summary: "A record is still in a queue of a copy when it crashes, or a recovery fences it.",
     bounds: {

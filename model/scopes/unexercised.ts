@@ -18,15 +18,17 @@ export const ONLY_SIMULATED = "only the simulated cluster takes it";
 
 /** The transitions of the storage machines that only the simulation reaches. */
 const SIMULATED_PARTS: Readonly<Record<string, readonly string[]>> = {
-  volume: ["available --narrowWindow--> available"],
   writer: [
-    ...["tellRead", "tellWindow [hasReached]", "tellFork [hasReached]"]
+    ...["tellRead", "tellFork [hasReached]"]
       .map((event) => `writer --${event}--> writer`),
-    ...["submit", "keep", "trim"].map((event) => `open --${event}--> open`),
+    ...["submit", "trim"].map((event) => `open --${event}--> open`),
   ],
   segment: [
     ...["tellBaseline", "fork [hasForkPoint]", "inherit", "expire"]
       .map((event) => `online --${event}--> online`),
+    ...["tellUndone [keepsRecord]", "hide [lacksHidden]"].map((event) =>
+      `online --${event}--> online`
+    ),
     "crashed --destroy--> destroyed",
   ],
 };

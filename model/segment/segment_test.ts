@@ -463,6 +463,7 @@ describe("a running storage segment reports its contents to the membership servi
   const report = {
     scl: 1n,
     lsns: [1n],
+    hidden: [],
     collected: 0n,
     annulled: [],
     epoch: 1,

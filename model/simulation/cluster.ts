@@ -224,7 +224,8 @@ export class SimulatedCluster {
   backtrack(volume: SimulatedVolume, target: Lsn): boolean {
     const { marks, formerMarks } = volume;
     const hasBranched = !formerMarks.includes(marks.at(-1)!);
-    return marks.includes(target) && this.#rewind(volume, target, hasBranched ? marks : formerMarks);
+    return marks.includes(target) &&
+      this.#rewind(volume, target, hasBranched ? marks : formerMarks);
   }
 
   /**

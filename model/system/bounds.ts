@@ -115,6 +115,10 @@ export interface RecoveryBounds {
   readonly missedBy?: readonly (readonly SegmentId[])[];
   /** If set, the first recovery may be a backtrack to this LSN, once VDL has reached the LSN. */
   readonly backtrackTo?: Lsn;
+  /** If set, the recovery after the backtrack may go forward to this LSN, if VDL had reached it. */
+  readonly forwardTo?: Lsn;
+  /** The LSNs at which the first writer may let the backtrack window start. Default: none. */
+  readonly windowStarts?: readonly Lsn[];
 }
 
 /** The instances of a cluster, and the faults and changes that may affect them. */
@@ -180,15 +184,22 @@ export function describeBounds(bounds: Bounds): string {
   ].join("; ");
 }
 
-function describeRecovery(
-  { attempts, writer, workload, absent, missedBy, backtrackTo }: RecoveryBounds,
-): string {
+function describeRecovery(bounds: RecoveryBounds): string {
+  const { attempts, writer, workload, absent, missedBy } = bounds;
   const recoveries = attempts === 1 ? "a recovery" : `${attempts} recoveries`;
   const records = workload.flat().length || "nothing";
   const away = (absent ? `, ${absent.join(" and ")} away` : "") +
     (missedBy ? `, missed by ${missedBy.map((each) => each.join(" and ")).join(", then ")}` : "");
-  const back = backtrackTo === undefined ? "" : `, the first may go back to LSN ${backtrackTo}`;
+  const back = describeBacktracks(bounds);
   return `${recoveries}${back}${away}, the old writer ${writer}, ${records} written after it`;
+}
+
+function describeBacktracks({ backtrackTo, forwardTo, windowStarts }: RecoveryBounds): string {
+  return [
+    backtrackTo === undefined ? "" : `, the first may go back to LSN ${backtrackTo}`,
+    forwardTo === undefined ? "" : `, the second forward to LSN ${forwardTo}`,
+    windowStarts ? `, the window may start at LSN ${windowStarts.join(" or ")}` : "",
+  ].join("");
 }
 
 function describeCluster(bounds: ClusterBounds): string {

@@ -42,6 +42,7 @@ export function recoveryMoves(
   const present = locations.filter(({ segment }) => !recovery.absent?.includes(segment));
   return [
     ...startMoves(bounds, recovery),
+    ...(recovery.windowStarts ?? []).map(narrowWindow),
     ...present.flatMap((location) =>
       [
         ...epochsReaching(location).map((epoch) => fence(location, epoch)),
@@ -67,10 +68,13 @@ export function recoveryMoves(
   ];
 }
 
-/** The metadata service starts a recovery. The first recovery may be a backtrack instead. */
+/**
+ * The metadata service starts a recovery. The first recovery may be a backtrack instead, and the
+ * next one may then go forward.
+ */
 function startMoves(
   bounds: Bounds,
-  { attempts, writer, backtrackTo }: RecoveryBounds,
+  { attempts, writer, backtrackTo, forwardTo }: RecoveryBounds,
 ): StorageMove[] {
   const label = { action: "recover", step: "start" } as const;
   const start = (state: GlobalState, type: string, data = {}) =>
@@ -81,19 +85,32 @@ function startMoves(
         ...writer === "dead" ? deposeWriter(state) : [],
       ]
       : undefined;
-  const backtrack = (target: Lsn) =>
+  const backtrack = (verb: string, target: Lsn, isDue: (volume: LocalState) => boolean) =>
     move(
-      `volume.backtracks.to.${target}`,
+      `volume.${verb}.to.${target}`,
       label,
       (state) =>
-        state.part("volume", epochOf) === FIRST_EPOCH && state.part("writer", vdlOf) >= target
+        state.part("volume", isDue) && state.part("writer", vdlOf) >= target
           ? start(state, "backtrack", { target })
           : undefined,
     );
   return [
     move("recovery.starts", label, (state) => start(state, "raiseEpoch")),
-    ...backtrackTo === undefined ? [] : [backtrack(backtrackTo)],
+    ...backtrackTo === undefined ? [] : [backtrack("backtracks", backtrackTo, isInFirstEpoch)],
+    ...forwardTo === undefined ? [] : [backtrack("goes.forward", forwardTo, hasJustGoneBack)],
   ];
+}
+
+const isInFirstEpoch = (volume: LocalState): boolean => epochOf(volume) === FIRST_EPOCH;
+
+const hasJustGoneBack = ({ context }: LocalState): boolean =>
+  context.epoch === FIRST_EPOCH + 1 && context.rewind !== undefined;
+
+/** The first writer asks the metadata service to let the backtrack window start at an LSN. */
+function narrowWindow(vdl: Lsn): StorageMove {
+  return move(`writer.starts.the.window.at.${vdl}`, { action: "narrowWindow" }, () => [
+    to("writer", "tellWindow", { vdl }, { narrowWindow: "volume", keep: "writer" }),
+  ]);
 }
 
 /** Stops the old writer if the writer is still running. */

@@ -153,7 +153,7 @@ const CHOICES: Record<string, [sources: string, taken: Reading, other: Reading]>
   "c-25 Can a volume go forward again after new writes?": [
     "the User Guide does not say",
     that("Only along its present branch, and then it is as it was.")
-      .bySource(null, "no source says so, and the model never goes forward"),
+      .bySource(null, "no source says so, and the model also goes forward after new writes"),
     that("Nothing that was undone ever goes out of reach.").bySource(null, "no source says so"),
   ],
   "c-26 Does a reader on the writer see a commit that is not durable?": [

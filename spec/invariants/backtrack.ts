@@ -95,8 +95,9 @@ export const windowStaysWithinItsLimit = defineInvariant({
     "limit allows, and in Aurora than 72 hours.",
   source: "User Guide (Backtracking an Aurora DB cluster: Backtrack window)",
 }, {
-  rewindable({ log, past }, { earliest, latest }) {
-    if (earliest === undefined) return undefined;
+  rewindable(facts, { earliest, latest }) {
+    const { log, past } = facts;
+    if (earliest === undefined) return checkStartsNoEarlier(facts);
     const startsAfter = (bound: bigint | undefined, reason: string) =>
       bound === undefined ? undefined : earliest >= bound || violation("earliest")`
         The backtrack window starts at time ${`${earliest}`}, before time ${`${bound}`}
@@ -113,6 +114,20 @@ export const windowStaysWithinItsLimit = defineInvariant({
     );
   },
 });
+
+/** Checks a window that states its start as an LSN, and not as a time. */
+function checkStartsNoEarlier({ past, line: { position } }: Facts): Finding {
+  return position &&
+    given(
+      past.earliestRewindable(),
+      (old) =>
+        old && must(position.lsn >= old.lsn || not(contains(old, position)), () =>
+          violation("at")`
+        The backtrack window starts at ${position}, before ${old}
+        given: it started there before
+        so: it promises changes that are no longer kept`),
+    );
+}
 
 /** A transaction that stayed open across a backtrack would commit based on undone data. */
 export const backtrackEndsOpenTransactions = defineInvariant({

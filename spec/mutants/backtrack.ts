@@ -8,11 +8,14 @@ import {
   annulmentsAfter,
   type Lsn,
   maxLsn,
+  nextMtr,
   NO_LSN,
   pgmrplOf,
   type RedoRecord,
   rewound,
+  withLsns,
 } from "../../model/basics.ts";
+import { newWriterConfig } from "../../model/mod.ts";
 import type { Replacement, StorageMutant } from "./mutant.ts";
 
 /** Builds a rule that truncates the log at a point other than the target. */
@@ -74,6 +77,47 @@ export const backtrackMutants: readonly StorageMutant[] = [
     caughtBy: "K2a",
     rule: "recovery.cutAtTarget",
     replacement: cutAt((records, target) => records.find(({ lsn }) => lsn > target)?.lsn ?? target),
+  },
+  {
+    name: "backtrack-beyond-the-window",
+    number: 87,
+    summary: "A backtrack begins although its target has left the window.",
+    scope: "backtrack-window",
+    caughtBy: "B2a",
+    rule: "volume.isInWindow",
+    replacement: () => true,
+  },
+  {
+    name: "window-grows-back",
+    summary: "A late request of the writer moves the start of the backtrack window back.",
+    scope: "backtrack-window",
+    caughtBy: "B2b",
+    rule: "volume.isLater",
+    replacement: () => true,
+  },
+  {
+    name: "session-outlives-the-backtrack",
+    number: 88,
+    summary: "A client keeps its session across a backtrack, and commits its open transaction.",
+    scope: "backtrack-forward",
+    caughtBy: "B3",
+    rule: "newWriter.cutBatch",
+    replacementFor: (bounds) =>
+      assign(({ context, context: { log, start } }) => {
+        const [open] = start.inFlight;
+        const isRewound = start.annulled.at(-1)?.hidden && log.length === start.records.length;
+        if (!open || !isRewound) return { batch: nextMtr(context, newWriterConfig(bounds)) };
+        return { batch: withLsns(context, [{ pg: log.at(-1)!.pg, commits: open.txn }]) };
+      }),
+  },
+  {
+    name: "undone-records-erased",
+    number: 92,
+    summary: "Segments erase what a backtrack undoes, so a forward backtrack cannot bring it back.",
+    scope: "backtrack-forward",
+    caughtBy: "D1c",
+    rule: "segment.hideUndone",
+    replacement: () => {},
   },
   {
     name: "undone-lsns-given-again",

@@ -119,11 +119,15 @@ function ruleProperties(system: StorageSystem): Properties {
   };
 }
 
-/** The system of a storage scope, with one property for each rule of the proof. */
+/**
+ * The system of a storage scope, with one property for each rule of the proof. The proof does not
+ * cover forward backtracks, so the system lacks that move.
+ */
 export function tieOfScope(
   scope: string,
   mutant?: Mutant,
 ): { system: System; properties: Properties } {
   const system = systemOfScope(scope, mutant) as ObservableStorage;
-  return { system, properties: ruleProperties(system) };
+  const moves = system.moves.filter(({ name }) => !name.startsWith("volume.goes.forward."));
+  return { system: { ...system, moves }, properties: ruleProperties(system) };
 }

@@ -70,7 +70,13 @@ function decisionsOfRecovery(recovery: LocalState): Decisions {
   const { epoch, members, recovered, sentTruncations, finished }: RecoveryContext =
     recovery.context;
   const { vdl, annulled, collected, rewoundFrom } = recovered;
-  const result = { epoch, vdl, annulled, collected, ...rewoundFrom !== undefined && { rewoundFrom } };
+  const result = {
+    epoch,
+    vdl,
+    annulled,
+    collected,
+    ...rewoundFrom !== undefined && { rewoundFrom },
+  };
   return {
     logs: finished.map(({ epoch, vdl }) => ({ epoch, records: [], vdl })),
     truncations: sentTruncations,

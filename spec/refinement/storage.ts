@@ -70,6 +70,7 @@ function storageEventKinds(bounds: Bounds): EventKind[] {
     "disk-loss": bounds.destroyed,
     truncate: recovery,
     recovery: true,
+    begin: recovery?.backtrackTo !== undefined,
     start: recovery?.backtrackTo !== undefined,
     backtrack: recovery?.backtrackTo !== undefined,
     rewindable: recovery?.backtrackTo !== undefined,

@@ -53,7 +53,7 @@ export function storageEvents(step: StorageStep): TraceEvent[] {
   // The writer's points advance before it acknowledges commits.
   return [
     ...events.filter(({ kind }) => kind !== "commit-acked"),
-    ...mayMoveReadPoint ? readPointEvents(step) : [],
+    ...mayMoveReadPoint ? readPointEvents(step, lines) : [],
     ...events.filter(({ kind }) => kind === "commit-acked"),
   ].map((line) => withoutConstants(line, step.system.bounds));
 }

@@ -234,12 +234,12 @@ function instanceEvents(system: StorageSystem, state: GlobalState): TraceEvent[]
 }
 
 /**
- * The events for the records that a segment has dropped, then for the records that it holds. The
- * memoization key is `SEGMENT [LAST_LSN]`.
+ * The events for the records that a segment has dropped, then for those that it hides or has in its
+ * log. The memoization key is `SEGMENT [LAST_LSN]`.
  */
 const diskEvents = memoizeByName((name) => ({ context }: LocalState): TraceEvent[] => {
   const [seg, upto] = name.split(" ") as [string, string];
-  const { annulledRecords: dropped, collected } = context as SegmentContext;
+  const { annulledRecords: dropped, collected, hidden } = context as SegmentContext;
   const stores = (lsns: readonly bigint[]) =>
     lsns.filter((lsn) => upto === "" || lsn <= BigInt(upto)).sort((a, b) => Number(a - b)).map((
       lsn,
@@ -247,6 +247,10 @@ const diskEvents = memoizeByName((name) => ({ context }: LocalState): TraceEvent
   return [
     ...dropped.length > 0 ? [...stores(dropped), { kind: "disk-loss", node: seg } as const] : [],
     ...collected > NO_LSN ? [{ kind: "baseline", seg, from: seg, upto: collected } as const] : [],
+    ...hidden.flatMap(({ lsn }): TraceEvent[] => [
+      ...stores([lsn]),
+      { kind: "truncate", seg, vepoch: FIRST_EPOCH, from: lsn - 1n, to: lsn, hidden: true },
+    ]),
     ...stores(durableRecords(context).map(({ lsn }) => lsn)),
   ];
 });

@@ -151,9 +151,16 @@ export const isClosed = (writer: LocalState): boolean => writer.matches("closed"
 /** Whether another writer has replaced this writer. */
 export const isDeposed = (writer: LocalState): boolean => writer.matches("deposed");
 
-/** The events for the PGMRPLs that a step moves. They depend on the writer and on its readers. */
-export function readPointEvents({ system, before, after }: StorageStep): TraceEvent[] {
-  const old = new Map(currentPgmrpls(system, before));
-  return currentPgmrpls(system, after).filter(([pg, lsn]) => lsn !== old.get(pg))
+/**
+ * The events for the PGMRPLs that a step moves. They depend on the writer and on its readers. A
+ * `backtrack` among the step's `lines` voids the earlier announcements.
+ */
+export function readPointEvents(
+  { system, before, after }: StorageStep,
+  lines: readonly TraceEvent[],
+): TraceEvent[] {
+  const isVoid = lines.some(({ kind }) => kind === "backtrack");
+  const old = new Map(isVoid ? [] : currentPgmrpls(system, before));
+  return currentPgmrpls(system, after).filter(([pg, lsn]) => lsn !== (old.get(pg) ?? NO_LSN))
     .map(([pg, lsn]) => ({ kind: "pgmrpl", pg, lsn }));
 }

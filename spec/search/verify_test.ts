@@ -133,17 +133,16 @@ describe("each planted bug is caught by the expected invariant, and nearly every
     const by = new Set(mutants.map(({ caughtBy }) => caughtBy));
     assertEquals(
       allInvariants.map(({ code }) => code).filter((code) => !by.has(code)).join(" "),
-      "Q4a L5c C6 C7 C8 R7b U1a P1b P1c P1d P3b P4c P6b P7 V4 V5a T4 K2b B2a B2b B3",
+      "Q4a L5c C6 C7 C8 R7b U1a P1b P1c P1d P3b P4c P6b P7 V4 V5a T4 K2b",
     );
   });
 
-  it("all but six bugs in the catalogue of protocol bugs can be planted in the model", () => {
+  it("all but three bugs in the catalogue of protocol bugs can be planted in the model", () => {
     const numbers = new Set(all.map(({ number }) => number));
     const missing = Array.from({ length: 114 }, (_, at) => at + 1).filter((no) => !numbers.has(no));
-    // Catalogue numbers without a mutant. 26 needs more than one changed rule. 87 needs a moving
-    // backtrack window. 88 and 90 to 92 do not apply: the model's backtrack has no sessions or
-    // caches, never goes forward, and annuls records as a recovery does.
-    assertEquals(missing, [26, 87, 88, 90, 91, 92]);
+    // Catalogue numbers without a mutant. 26 needs more than one changed rule. 90 and 91 do not
+    // apply: the model's backtrack annuls records as a recovery does, and closes every replica.
+    assertEquals(missing, [26, 90, 91]);
   });
 
   it("every bug planted in the model has a unique name, and the length of its counterexample is on record", () => {

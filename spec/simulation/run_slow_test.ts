@@ -129,6 +129,29 @@ describe("the simulated cluster keeps its data through scripted faults, clones a
     assertEquals(trace.match(/\nbacktrack /g)?.length, 2);
   });
 
+  it("the simulated cluster goes forward to an undone commit after all its segments were replaced", () => {
+    const read = ({ cluster }: CheckedRun) =>
+      `read v1 w3 p1.9 ${cluster.volumes.get("v1")!.membersOf("p1")[0]}`;
+    const to = (verb: string, which: "marks" | "undoneMarks", at: number) => (run: CheckedRun) =>
+      `${verb} v1 ${run.cluster.volumes.get("v1")![which].at(at)}`;
+    const { trace } = traceOf(
+      ...["commit v1 w1 p1.0", "commit v1 w1 p1.9", to("backtrack", "marks", 0)],
+      ...["destroy a1,a2,b1", "destroy b2,c1,c2", to("forward", "undoneMarks", -1), read],
+      "fail-over v1",
+    );
+    assertMatch(trace, /\nread page=p1\.9 .*lsn=[1-9]/);
+  });
+
+  it("a simulated run that is checked against the rules of the proof takes no forward backtrack", () => {
+    const goesForward = (rules: boolean) => {
+      const run = new CheckedRun({ ...FULL, groups: 1, rates: { backtrack: 200 } }, { rules });
+      run.walk(1, () => run.path.length < 1500);
+      assertEquals(run.failure, undefined);
+      return run.path.some((step) => step.startsWith("forward "));
+    };
+    assertEquals([goesForward(false), goesForward(true)], [true, false]);
+  });
+
   it("the simulated cluster reports a lost commit if every disk is destroyed during a backtrack that keeps it", () => {
     const { run } = traceOf("commit v1 w1 p1.0");
     const { marks, segments } = run.cluster.volumes.get("v1")!;

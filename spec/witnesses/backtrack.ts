@@ -4,8 +4,12 @@
  * @module
  */
 import { FIRST_EPOCH } from "../../model/basics.ts";
-import { and, given } from "../monitor/mod.ts";
+import { and, contains, given, not, type Position } from "../monitor/mod.ts";
 import type { WitnessDefinition } from "./witness.ts";
+
+/** Do two positions lie on different branches? */
+const isOffTheLog = (tip: Position, position: Position) =>
+  and(not(contains(tip, position)), not(contains(position, tip)));
 
 export const backtrackWitnesses: readonly WitnessDefinition[] = [
   {
@@ -26,6 +30,13 @@ export const backtrackWitnesses: readonly WitnessDefinition[] = [
     on: "recovery",
     seen: ({ promises }, { vepoch = FIRST_EPOCH }) =>
       and(vepoch > FIRST_EPOCH + 1, promises.hasStartedRewinding),
+  },
+  {
+    id: "forward-backtrack-undoes-a-later-record",
+    summary: "A volume goes forward to an undone commit, and leaves a record written since.",
+    scopes: ["backtrack-forward"],
+    on: "recovery",
+    seen: ({ log, line }) => given(log.tip(), (tip) => isOffTheLog(tip, line.position!)),
   },
   {
     id: "branch-begins-where-a-backtrack-led",

@@ -72,6 +72,7 @@ const LABELS: Readonly<Record<string, string>> = {
   serve: "read",
   collect: "trim",
   hydrate: "pages",
+  hide: "#",
   stream: "log",
   hear: "read point",
   narrowWindow: "window",

@@ -52,6 +52,7 @@ function operationsOn(volume: SimulatedVolume, { volumes }: SimulatedCluster): C
   const { name, instances, marks, origin } = volume;
   const writer = currentWriterOf(volume);
   const target = marks.at(-1 - UNDONE) ?? marks[0];
+  const undone = volume.undoneMarks.at(-1);
   const who = volumes.size > 1 ? `operator of ${name}` : "operator";
   const hasRoom = instances.length < MAX_INSTANCES && !origin?.waiting.size;
   const hasHeir = volumes.values().some((one) =>
@@ -60,6 +61,7 @@ function operationsOn(volume: SimulatedVolume, { volumes }: SimulatedCluster): C
   const offers: [what: string, move: string | false | undefined, event?: string][] = [
     ["Fail over", hasRoom && `fail-over ${name}`, "raiseEpoch"],
     ["Backtrack", hasRoom && target !== undefined && `backtrack ${name} ${target}`, "backtrack"],
+    ["Go forward", hasRoom && undone !== undefined && `forward ${name} ${undone}`, "backtrack"],
     ["Clone", volumes.size < MAX_VOLUMES && writer && `clone ${name} ${writer}`],
     ["Delete", hasHeir && `delete ${name}`],
   ];

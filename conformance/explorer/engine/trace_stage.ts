@@ -269,7 +269,7 @@ function disksOf(sources: Sources, { pg, members }: GroupConfig): Disk[] {
         label: labelOf(sources, one),
         hue: one.hue,
         isLive: !one.fate,
-        isHeld: disk.holds(one.record) === true,
+        isHeld: disk.hasInLog(one.record) === true,
         isComplete: one.record.lsn <= scl,
       })),
     );

@@ -8,7 +8,10 @@ import type { ActorFrame, Choice } from "../frame.ts";
 
 /** Rewrites for move names that are not readable once their dots are replaced by spaces. */
 const WORDINGS: readonly (readonly [RegExp, string])[] = [
-  [/^(stores|receives|learns|acks|takes back|goes back to|backtracks to) (\d)/, "$1 LSN $2"],
+  [
+    /^(stores|receives|learns|acks|takes back|goes back to|backtracks to|goes forward to|starts the window at) (\d)/,
+    "$1 LSN $2",
+  ],
   [/^acks/, "acknowledges"],
   [/^learns (LSN \d+) from/, "gets $1 sent by"],
   [/^takes back LSN (\d+)/, "gets LSN $1 from the recovery"],

@@ -91,7 +91,8 @@ export const STAGED: Tests = {
       const [operation, selector, text] of [
         ["Fail over", ".instance.recovery", "w3"],
         ["Backtrack", ".instance.recovery", "w4"],
-        ["Clone", ".instance.writer", "w4 of v1"],
+        ["Go forward", ".instance.recovery", "w5"],
+        ["Clone", ".instance.writer", "w5 of v1"],
       ] as const
     ) {
       await click(page, operation);

@@ -200,7 +200,7 @@ export const recordsAreAppliedInOrder = defineInvariant({
     if (lsn <= facts.log.startLsn) return undefined;
     const position = facts.line.position!;
     const disk = facts.disk(seg);
-    const isHeld = position.lsn === lsn && and(disk.stored(position), disk.holds(position));
+    const isHeld = position.lsn === lsn && and(disk.stored(position), disk.hasInLog(position));
     return and(
       must(isHeld, () =>
         violation("lsn")`

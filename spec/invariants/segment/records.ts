@@ -30,11 +30,11 @@ export const sclHasNoGap = defineInvariant({
 }, {
   // A report that another node recorded may have been sent before the segment lost records.
   scl: (facts, { seg, lsn, by = seg }) =>
-    and(checkScl(facts, seg, lsn, "stored"), by !== seg || checkScl(facts, seg, lsn, "holds")),
+    and(checkScl(facts, seg, lsn, "stored"), by !== seg || checkScl(facts, seg, lsn, "hasInLog")),
   ack: (facts, { seg, scl }) => checkScl(facts, seg, scl, "stored"),
 });
 
-function checkScl(facts: Facts, seg: string, scl: Lsn, sense: "holds" | "stored"): Finding {
+function checkScl(facts: Facts, seg: string, scl: Lsn, sense: "hasInLog" | "stored"): Finding {
   const field = facts.line.event.kind === "ack" ? "scl" : "lsn";
   const lacking = facts.durability.lastLacking(seg, facts.log.position(scl), sense);
   return given(lacking, (record) =>
@@ -70,7 +70,7 @@ function checkFinalScl(facts: Facts, seg: string, pg: string, scl: Position): Fi
   return given(facts.log.tip(), (tip) => {
     const next = tip.branch.find(scl.lsn, tip.lsn, () => true, pg);
     return next === undefined ||
-      must(not(and(disk.stored(next), disk.holds(next))), () =>
+      must(not(and(disk.stored(next), disk.hasInLog(next))), () =>
         violation()`
         ${seg} is left with SCL ${scl.lsn}, but holds ${next}
         given: ${next} is the next record of group ${pg}, and is durable on ${seg}

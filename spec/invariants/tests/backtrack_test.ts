@@ -50,6 +50,8 @@ testAlarms([
   ["a store other than Aurora opens its backtrack window late", "",
     KINDS, "rewindable", "rewindable earliest=9"],
   ["the backtrack window grows into the past", "B2b violated", KINDS, since(10), since(9)],
+  ["a backtrack window that is stated as an LSN grows into the past", "B2b violated",
+    KINDS, THREE_COMMITS, "rewindable at=2", "rewindable at=1"],
   ["a commit that a backtrack kept is acknowledged after the backtrack", "",
     SESSIONS, "begin txn=t1", FIRST, back(1), "commit-acked txn=t1"],
   ["a transaction that began before a backtrack commits after it, with no writes recorded",
@@ -75,4 +77,34 @@ testCases("write,store,start,recovery,backtrack,open,promote", RECOVERED, [
     "recovery vepoch=2 from=1 to=9", "backtrack actual=2", REOPENED],
   ["D2", "not-applicable", "the writer opens before the backtrack has said what it keeps",
     "recovery vepoch=2 from=2 to=9", REOPENED, "backtrack actual=1"],
+]);
+
+const WENT_BACK = [
+  "group pg=p members=a,b,c write=2/all read=2/all",
+  "lal records=2",
+  ...[1, 2].flatMap((lsn) => [
+    `write lsn=${lsn} pg=p prev=${lsn - 1} txn=t${lsn} cpl commit`,
+    ...["a", "b"].map((seg) => `store seg=${seg} lsn=${lsn}`),
+  ]),
+  ...["start op=backtrack keeps=1", "recovery vepoch=2 from=1 to=4", "backtrack actual=1"],
+];
+const truncates = (seg: string, how = "") => `truncate seg=${seg} vepoch=2 from=1 to=4 ${how}`;
+const FORWARD = "start op=backtrack keeps=2";
+const ARRIVES = ["recovery vepoch=3 from=2 to=6", "backtrack actual=2"];
+const WRITTEN_BACK = "store seg=c lsn=2 vepoch=3";
+
+// deno-fmt-ignore
+testCases("write,store,scl,truncate,start,recovery,backtrack", WENT_BACK, [
+  ["R1", "violated", "a segment stores a record that a backtrack has undone", WRITTEN_BACK],
+  ["R1", "holds", "a segment stores an undone record during a forward backtrack that keeps it",
+    FORWARD, WRITTEN_BACK],
+  ["R1", "violated", "a segment stores a record that came back and was undone again",
+    FORWARD, ...ARRIVES, "start op=backtrack keeps=1", "recovery vepoch=4 from=1 to=8",
+    "backtrack actual=1", "store seg=c lsn=2 vepoch=4"],
+  ["D1c", "holds", "a backtrack goes forward to a commit that segments have hidden",
+    truncates("a", "hidden"), truncates("b", "hidden"), FORWARD, ...ARRIVES],
+  ["D1c", "violated", "a backtrack goes forward to a commit that segments have erased",
+    truncates("a"), truncates("b"), FORWARD, ...ARRIVES],
+  ["L2a", "violated", "a segment reports an SCL at a record that it has hidden",
+    truncates("a", "hidden"), "scl seg=a lsn=2"],
 ]);

@@ -39,6 +39,8 @@ export class Disk extends Part {
   readonly #inherited = this.context.volume.origin &&
     withPrefix(undefined, this.context.volume.origin);
   readonly #now = this.timeline<RecordSet>(this.#inherited);
+  /** The records of `#now` that no truncation has hidden. */
+  readonly #log = this.timeline<RecordSet>(this.#inherited);
   readonly #ever = this.timeline<RecordSet>(this.#inherited);
   /**
    * The records that the segment has acknowledged. An ack follows its store, whatever the clocks
@@ -76,9 +78,9 @@ export class Disk extends Part {
         if (!this.#hasStores || at.node !== 0) this.#acknowledge(event.lsn, event.scl);
         return;
       case "truncate": {
-        if (event.hidden) return this.#drop((set) => set);
         const to = this.context.recording.hasTerms ? NO_LIMIT : event.to;
-        return this.#drop((set) => truncated(set, event.from, to));
+        const rest = (set: RecordSet) => truncated(set, event.from, to);
+        return event.hidden ? this.#dropFromLog(rest) : this.#drop(rest);
       }
       default:
         this.#knownSince ??= this.context.volume.start?.lsn === 0n ? at : undefined;
@@ -90,6 +92,7 @@ export class Disk extends Part {
     const now = this.#now.latest;
     const added = add(now, position);
     this.#now.set(added);
+    this.#log.set(this.#log.latest === now ? added : add(this.#log.latest, position));
     this.#ever.set(this.#ever.latest === now ? added : add(this.#ever.latest, position));
   }
 
@@ -105,9 +108,15 @@ export class Disk extends Part {
   }
 
   #drop(rest: (set: RecordSet) => RecordSet): void {
-    const complete = this.#complete.latest;
+    const hidesNothing = this.#log.latest === this.#now.latest;
+    this.#dropFromLog(rest);
     this.#drops.add(this.context.clock.now);
-    this.#now.set(rest(this.#now.latest));
+    this.#now.set(hidesNothing ? this.#log.latest : rest(this.#now.latest));
+  }
+
+  #dropFromLog(rest: (set: RecordSet) => RecordSet): void {
+    const complete = this.#complete.latest;
+    this.#log.set(rest(this.#log.latest));
     if (complete !== "unreported") this.#complete.set(rest(complete));
     this.#scl = undefined;
   }
@@ -135,13 +144,18 @@ export class Disk extends Part {
     const add = (set: RecordSet) =>
       withPrefix(record.lsn === lsn ? withRecord(set, record) : set, log.position(scl));
     this.#acked.set(add(this.#acked.latest));
-    if (!this.#hasStores) this.#now.set(add(this.#now.latest));
+    for (const set of this.#hasStores ? [] : [this.#now, this.#log]) set.set(add(set.latest));
     this.#completeUpTo(log.position(scl));
   }
 
   /** Is a record on the disk? */
   holds(record: Position): Truth {
     return given(this.contents, (set) => this.holdsIn(set, record));
+  }
+
+  /** Is a record on the disk, and not hidden? */
+  hasInLog(record: Position): Truth {
+    return given(this.#log.get(), (set) => this.holdsIn(set, record));
   }
 
   /** The records that lines have shown to be on the disk. */
@@ -187,8 +201,8 @@ export class Disk extends Part {
    * @returns The LSN below the run; `undefined` if the segment may lack the record itself.
    */
   reach(record: Position, sense: Sense): bigint | undefined {
-    if (sense === "holds") {
-      const sets = this.#now.get();
+    if (sense === "holds" || sense === "hasInLog") {
+      const sets = (sense === "holds" ? this.#now : this.#log).get();
       const runs = (sets instanceof Unknown ? sets.candidates! : [sets]).map((set) =>
         runWith(set, record)
       );
@@ -251,5 +265,5 @@ export class Disk extends Part {
   }
 }
 
-/** The three ways to ask whether a {@link Disk} has a record: see the methods of these names. */
-export type Sense = "holds" | "held" | "stored";
+/** The four ways to ask whether a {@link Disk} has a record: see the methods of these names. */
+export type Sense = "holds" | "hasInLog" | "held" | "stored";

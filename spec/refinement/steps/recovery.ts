@@ -10,9 +10,10 @@ import type { TraceEvent } from "../../../traces/mod.ts";
 import type { RecordedVolume, Step } from "./step.ts";
 
 export function metadataLines(
-  { event: { type }, now }: Step<VolumeContext>,
+  { event: { type }, old, now }: Step<VolumeContext>,
   volume: RecordedVolume,
 ): TraceEvent[] {
+  if (type === "narrowWindow" && now !== old) return [{ kind: "rewindable", at: now.keepFrom! }];
   if (type !== "raiseEpoch" && type !== "backtrack") return [];
   return [
     type === "backtrack"

@@ -69,7 +69,7 @@ function logLines(step: SegmentStep): TraceEvent[] {
     return stored.map((lsn) => ({ kind: "gossip", seg, from, lsn, mepoch }));
   }
   // A record from the incoming queue is stored in a step without a request.
-  const epochs = "record" in event
+  const epochs = "record" in event && "epoch" in event
     ? { vepoch: event.epoch, mepoch }
     : { vepoch: old.sender ?? old.epoch, mepoch: now.membership };
   return [

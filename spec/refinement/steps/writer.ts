@@ -32,7 +32,8 @@ export function writerLines(
   }
   // A writer allocates one mini-transaction at a time, named by its first LSN.
   const mtr = now.log.slice(old.log.length);
-  for (const record of mtr) {
+  for (const [nth, record] of mtr.entries()) {
+    lines.push(...beginLines(record, now.log.slice(0, old.log.length + nth)));
     if (record.commits) lines.push({ kind: "commit-requested", txn: record.commits });
     lines.push({ ...writeLine(record, `m${mtr[0]!.lsn}`), vepoch, by });
   }
@@ -45,6 +46,12 @@ export function writerLines(
     lines.push({ kind: "commit-acked", txn, by });
   }
   return lines;
+}
+
+/** A transaction begins with its first record in the writer's log. */
+function beginLines({ commits, txn = commits }: RedoRecord, log: readonly RedoRecord[]) {
+  const hasBegun = txn === undefined || log.some((earlier) => earlier.txn === txn);
+  return hasBegun ? [] : [{ kind: "begin", txn } as const];
 }
 
 /** The `write` line of a record. */

@@ -322,19 +322,24 @@ export class SimulatedStore {
     }, () => "failed");
   }
 
-  #targetOf(mark: string): Lsn | Reply {
-    const { engine, scn } = this.#marks.get(mark)!;
+  #targetOf(mark: string, reachable: readonly Lsn[]): Lsn | Reply {
+    const { scn } = this.#marks.get(mark)!;
     if (this.#nodes.down > SPARE_NODES) return failed("too many nodes are down");
-    if (engine.volume.marks.includes(scn)) return scn;
-    return { outcome: "unsupported", error: "the model reaches only marks on the current branch" };
+    if (reachable.includes(scn)) return scn;
+    return { outcome: "unsupported", error: "the model no longer reaches the branch of the mark" };
   }
 
   *backtrack({ volume: name, mark }: Requests["backtrack"]): Task {
     const engine = this.#named.get(name)!;
-    const target = this.#targetOf(mark);
+    const { volume, volume: { marks, undoneMarks } } = engine;
+    const target = this.#targetOf(mark, [...marks, ...undoneMarks]);
     if (typeof target !== "bigint") return target;
-    if (!this.#cluster.backtrack(engine.volume, target)) return failed("it is outside the window");
-    this.#site.pageTable?.rewind(engine.volume.name, target);
+    const hasBegun = this.#cluster.backtrack(volume, target) ||
+      this.#cluster.forward(volume, target);
+    if (!hasBegun) return failed("it is outside the window");
+    // After a forward backtrack, the page table gets the records above the fork from the next writer.
+    const fork = marks.findLast((one) => volume.marks.includes(one))!;
+    this.#site.pageTable?.rewind(volume.name, fork);
     while (!engine.ready) yield;
     return OK;
   }
@@ -342,7 +347,7 @@ export class SimulatedStore {
   *clone({ volume: name, as, mark }: Requests["clone"]): Task {
     const source = this.#named.get(name)!;
     while (!source.ready) yield;
-    const at = mark === undefined ? source.ready.vdl : this.#targetOf(mark);
+    const at = mark === undefined ? source.ready.vdl : this.#targetOf(mark, source.volume.marks);
     if (typeof at !== "bigint") return at;
     if (this.#nodes.down > SPARE_NODES) return failed("too many nodes are down");
     if (!this.#cluster.clone(source.volume, source.writer, at)) return failed("it is not durable");
