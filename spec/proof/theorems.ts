@@ -107,6 +107,7 @@ export const NOT_PROVED: readonly { readonly name: string; readonly says: string
       "counts as held. Reads, replicas, undo and the sharing of pages by clones are not covered.",
   },
   { name: "progress", says: "Nothing says that a commit, a recovery or a repair ever ends." },
+  { name: "forward", says: "A backtrack that goes forward, to a record that was annulled." },
   {
     name: "clones",
     says:

@@ -1,6 +1,6 @@
 import { assert, assertEquals, assertMatch, assertThrows } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import { FULL } from "../../model/simulation/mod.ts";
+import { FULL, type Plan } from "../../model/simulation/mod.ts";
 import { print } from "../../traces/mod.ts";
 import { mutantNamed } from "../mutants/catalogue.ts";
 import { overlapsInFullSystem } from "../testing/overlaps.ts";
@@ -66,10 +66,13 @@ describe("random runs of the simulated cluster are repeatable, mix all features 
 });
 
 describe("the simulated cluster keeps its data through scripted faults, clones and backtracks", () => {
+  type Scripted = string | ((run: CheckedRun) => string);
+  const SCRIPTED: Plan = { ...FULL, reads: false, replicas: 0, rates: { backtrack: 1 } };
+  const traceOf = (...steps: Scripted[]) => traceIn(SCRIPTED, ...steps);
+
   /** Takes steps, and after each runs the cluster without faults until it commits again. */
-  function traceOf(...steps: (string | ((run: CheckedRun) => string))[]) {
+  function traceIn(plan: Plan, ...steps: Scripted[]) {
     const lines: string[] = [];
-    const plan = { ...FULL, reads: false, replicas: 0, rates: { backtrack: 1 } };
     const run = new CheckedRun(plan, { onLine: (line) => lines.push(print(line)) });
     for (const step of steps) {
       const name = typeof step === "string" ? step : step(run);
@@ -134,7 +137,9 @@ describe("the simulated cluster keeps its data through scripted faults, clones a
       `read v1 w3 p1.9 ${cluster.volumes.get("v1")!.membersOf("p1")[0]}`;
     const to = (verb: string, which: "marks" | "undoneMarks", at: number) => (run: CheckedRun) =>
       `${verb} v1 ${run.cluster.volumes.get("v1")![which].at(at)}`;
-    const { trace } = traceOf(
+    // Without garbage collection, the backtrack window does not move.
+    const { trace } = traceIn(
+      { ...SCRIPTED, gc: false },
       ...["commit v1 w1 p1.0", "commit v1 w1 p1.9", to("backtrack", "marks", 0)],
       ...["destroy a1,a2,b1", "destroy b2,c1,c2", to("forward", "undoneMarks", -1), read],
       "fail-over v1",
