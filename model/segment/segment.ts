@@ -205,7 +205,7 @@ export const segment = rules().createMachine({
       "A segment is cloned only if the fork point is neither garbage-collected nor rewound (derived from S18 §3.4).",
     keepsRecord: "Only a record in the log, or a hidden one, is sent (a choice of the model).",
     lacksHidden:
-      "A segment fetches the undone records that a forward backtrack may need (derived from the User Guide: Backtracking).",
+      "A segment fetches the undone records that a forward backtrack may need (a choice of the model).",
     isNotAnnulled: "An annulled record is ignored, whenever it arrives (S18 §2.4).",
     isNew: "A duplicate record is stored once (a choice of the model).",
     isCompleteUpToBlock:

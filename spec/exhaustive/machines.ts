@@ -9,7 +9,7 @@ import { neighbourMachineLaws } from "../testing/neighbour_laws.ts";
 import { messageFlawsIn } from "../testing/traffic.ts";
 
 const SCOPES = "undo-alone failover-narrow replica reads scrub hydration repair pipeline " +
-  "recovery-joint backup-retention clone-rewound " +
+  "recovery-joint backtrack-window backup-retention clone-rewound " +
   "life-stops life-deletion life-instances life-statuses growth backup " +
   "failover-follow reads-replacement failover-endpoints small undo-reads az-given-up az-plus-one";
 
