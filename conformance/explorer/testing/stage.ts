@@ -91,8 +91,7 @@ export const STAGED: Tests = {
       const [operation, selector, text] of [
         ["Fail over", ".instance.recovery", "w3"],
         ["Backtrack", ".instance.recovery", "w4"],
-        ["Go forward", ".instance.recovery", "w5"],
-        ["Clone", ".instance.writer", "w5 of v1"],
+        ["Clone", ".instance.writer", "w4 of v1"],
       ] as const
     ) {
       await click(page, operation);
@@ -100,6 +99,18 @@ export const STAGED: Tests = {
       await wait(40);
     }
     await sees(page, ".commit.committed", "in v2");
+    assertEquals(await page.locator(".commit.lost, .question .warning").count(), 0);
+  },
+  async "the web explorer's cluster goes forward again after a backtrack, and loses no commit"(
+    page,
+  ) {
+    await visit(page, "live/30");
+    for (const [operation, writer] of [["Backtrack", "w2"], ["Go forward", "w3"]] as const) {
+      await click(page, operation);
+      await sees(page, ".instance.recovery", writer);
+      await visit(page, `${await addressIn(page)},20`);
+      await sees(page, ".instance.writer", writer);
+    }
     assertEquals(await page.locator(".commit.lost, .question .warning").count(), 0);
   },
   async "in the web explorer a double click acts once, Space plays, and Escape restores the focus"(
