@@ -172,8 +172,11 @@ function membershipsOf({ members, write, read }: Group): readonly (readonly Memb
   if ("count" in write) return [members];
   const written = setsNamedIn(write);
   const answering = setsNamedIn(read);
-  const [first, ...others] = written.values();
-  const isJoint = others.length > 0 && others.every((set) => !set.isDisjointFrom(first!)) &&
+  const sets = [...written.values()];
+  // With all members being replaced at once, the first and the last membership are disjoint.
+  const overlapsAnother = (set: ReadonlySet<SegmentId>) =>
+    sets.some((other) => other !== set && !set.isDisjointFrom(other));
+  const isJoint = sets.length > 1 && sets.every(overlapsAnother) &&
     answering.size === written.size && written.keys().every((key) => answering.has(key));
   if (!isJoint) return [members];
   // Alternatives whose quorums all overlap, such as any two of three AZs, are one membership.
@@ -181,7 +184,7 @@ function membershipsOf({ members, write, read }: Group): readonly (readonly Memb
   const isChoice = "or" in write &&
     [write, read].every((rule) => disjointQuorums(writes, { rule, members }) === undefined);
   if (isChoice) return [members];
-  return [...written.values()].map((set) => members.filter(({ segment }) => set.has(segment)));
+  return sets.map((set) => members.filter(({ segment }) => set.has(segment)));
 }
 
 /** The distinct sets that a rule's parts list; none if a part counts `all`, `full` or `tail`. */

@@ -223,16 +223,15 @@ export const annulledRangeIsKnown = defineInvariant({
 });
 
 function checkRangeStaysKnown(facts: Facts, recovery: Annulment, old: GroupConfig): Finding {
-  const knows = (segment: string) => facts.epochs(segment).knows(recovery);
-  // A segment learns the annulled ranges when it fetches records, which no line has to record.
-  const isUnaware = (segment: string) => not(or(knows(segment), facts.disk(segment).hasRecords));
+  const knows = (segment: string) => facts.epochs(segment).hasStored(recovery);
+  const isUnaware = (segment: string) => not(knows(segment));
   return given(facts.after(() => facts.groups.get(old.pg)), (next) => {
     const unaware = listNames(next.segments.filter((one) => isUnaware(one) === true));
     const finding = must(not(next.readQuorum(isUnaware)), () =>
       violation("members")`
         A read quorum of the new members of group ${next.pg} does not know what the recovery of
           volume epoch ${recovery.vepoch} annulled
-        given: ${unaware} have stored neither the range nor a record
+        given: ${unaware} have no \`truncate\` line for the range, which is also due if a peer passes it on
         so: the next recovery may hear no segment that knows the range, and keep annulled records`);
     // A group that was added after the recovery has no annulled records.
     return when(next.memberships.length === 1 && some(old.segments, knows), () => finding);

@@ -212,11 +212,6 @@ export class Disk extends Part {
     return (run ?? (sense === "held" ? runWith(this.#acked.least, record) : undefined))?.after;
   }
 
-  /** Is any record on the disk? */
-  get hasRecords(): Truth {
-    return given(this.#now.get(), (set) => set !== undefined || (this.gap("store") ?? false));
-  }
-
   /** Does the current line take records off the disk? */
   get isDropping(): boolean {
     return this.#drops.has(this.context.clock.now);

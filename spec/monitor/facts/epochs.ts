@@ -60,14 +60,10 @@ export class Epochs extends Part {
     return this.#truncations.most[0]?.vepoch ?? 0;
   }
 
-  /** Does the segment know which LSNs a recovery annulled? */
-  knows(recovery: Annulment): Truth {
-    return this.#covers(this.#truncations.get(), recovery);
-  }
-
   /** Has the segment stored the range of a recovery, even if it has lost its disk since? */
   hasStored(recovery: Annulment): Truth {
-    return or(this.knows(recovery), this.#covers(this.#lost.get(), recovery));
+    const isKnown = this.#covers(this.#truncations.get(), recovery);
+    return or(isKnown, this.#covers(this.#lost.get(), recovery));
   }
 
   #covers(
