@@ -38,7 +38,7 @@ export {
   isMadeUp,
   type Requirement,
 } from "./membership/handover.ts";
-export type { SegmentReport } from "./segment/messages.ts";
+export type { RecoveryKnowledge, SegmentReport } from "./segment/messages.ts";
 export type { MembershipContext } from "./membership/membership.ts";
 export { blockingRule, disjointQuorums, type Electorate, TOO_COMPLEX } from "./quorum/overlap.ts";
 export {

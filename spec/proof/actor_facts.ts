@@ -9,37 +9,36 @@ import {
   durableRecords,
   type Epoch,
   FIRST_EPOCH,
-  isAnnulled,
   knownEpoch,
   type KnownMembers,
   type Lsn,
+  maxLsn,
   type MembershipContext,
+  NO_LSN,
   type RecoveryAnswer,
   type RecoveryContext,
+  type RecoveryKnowledge,
   type RedoRecord,
   type SegmentContext,
   type SegmentId,
   type SegmentReport,
   type WriterContext,
 } from "../../model/mod.ts";
+import { bit, type Bits, bitsFromTo, bitsOf, bitsOfRanges, lsnsOf } from "./bits.ts";
 import { FactSet } from "./fact_set.ts";
-import { hasComputed, range, type VolumeHistory } from "./volume_history.ts";
+import { hasComputed, type VolumeHistory } from "./volume_history.ts";
 
 /** The log of a segment, as stored or as reported. */
-type Log = Pick<SegmentReport, "lsns" | "collected" | "annulled">;
+type Log = Pick<SegmentReport, "collected" | "annulled">;
 
-/** The `holds` relation of a log. A garbage-collected record counts: it is in the blocks. */
-function heldIn({ lsns, collected, annulled }: Log): (x: number) => boolean {
-  const inLog = new Set(lsns.map(Number));
-  return (x) => inLog.has(x) || x > 0 && x <= collected && !isAnnulled(annulled, BigInt(x));
+/** The LSNs that a log holds. A garbage-collected record counts: it is in the blocks. */
+function heldIn({ collected, annulled }: Log, inLog: Bits): Bits {
+  return collected === NO_LSN ? inLog : inLog | bitsFromTo(1, collected) & ~bitsOfRanges(annulled);
 }
 
-const lsnsOf = (records: readonly RedoRecord[]): Lsn[] => records.map(({ lsn }) => lsn);
-
-/** The `holds` relation of a segment. */
-export function heldBy(segment: SegmentContext): (x: number) => boolean {
-  const { collected, annulled } = segment;
-  return heldIn({ lsns: lsnsOf(durableRecords(segment)), collected, annulled });
+/** The LSNs for which the `holds` relation of a segment is true. */
+export function heldBy(segment: SegmentContext): Bits {
+  return heldIn(segment, lsnsOf(durableRecords(segment)));
 }
 
 /** The records that a segment stores or that a writer started with; none for other actors. */
@@ -79,28 +78,23 @@ export class ActorFacts extends FactSet {
   noteMessage(n: SegmentId, message: Event): void {
     const { type, membership: c = FIRST_EPOCH, epoch, lsn, answer, report } = message as Reply;
     if (type === "ack") this.#noteAcks(n, [message as Reply]);
-    if (type === "writtenBack") this.add("voted", [n, c, epoch], [lsn]);
-    if (type === "fenced") this.add("confirmedFence", [n, c], [epoch]);
-    if (type === "truncated") this.add("truncated", [n, c], [epoch]);
+    if (type === "writtenBack") this.add("voted", [n, c, epoch], bit(lsn));
+    if (type === "fenced") this.add("confirmedFence", [n, c], bit(epoch));
+    if (type === "truncated") this.add("truncated", [n, c], bit(epoch));
     if (type === "answer" && answer) this.#noteAnswer(n, c, epoch, answer);
-    if (type === "entered") this.#noteEntered(n, c, report);
+    if (type === "entered") this.#noteEntered(n, c, report, heldIn(report, bitsOf(report.lsns)));
     if (type === "reported") this.#noteReport(n, report);
   }
 
   /** Adds the facts that follow from a step as a whole, rather than from one state or message. */
   noteStep({ actor: n, machine, event, before, after, sent }: ActorStep): void {
-    if (machine === "writer") {
-      this.#noteWriterStep(
-        before.context,
-        after.context,
-        after.context.start !== before.context.start && event.type === "open",
-      );
-    }
+    const history = this.#history;
+    if (machine === "writer") this.#noteWriterStep(before.context, after.context, event);
     if (event.type === "compute") {
       const { epoch, answers }: RecoveryContext = before.context;
       const latest = Math.max(...Object.values(answers).map((one) => one.truncationEpoch));
-      const isFirst = before.matches("collecting") && !this.#history.facts.has("decided", [epoch]);
-      if (isFirst) this.add("buildsOn", [epoch], [latest]);
+      const isFirst = before.matches("collecting") && !history.facts.has("decided", [epoch]);
+      if (isFirst) this.add("buildsOn", [epoch], bit(latest));
     }
     if (event.type === "inherit") {
       const contents = event["contents"] as SegmentContext;
@@ -108,15 +102,20 @@ export class ActorFacts extends FactSet {
     }
     for (const { contents } of event.type === "fork" ? sent : []) {
       const e = event["epoch"] as Epoch;
-      const isShared = heldBy(contents as SegmentContext);
-      const fork = range(1, Number(event["at"])).filter((x) => !this.#history.annuls(e, x));
-      this.add("leftOut", [n, e], fork.filter((x) => this.#history.stores(n, x) && !isShared(x)));
+      const fork = bitsFromTo(1, event["at"] as Lsn) & ~history.annulledIn(e);
+      this.add("leftOut", [n, e], fork & history.storedBy(n) & ~heldBy(contents as SegmentContext));
     }
   }
 
+  /** Adds the votes of each run of acks with equal stamps. */
   #noteSegment(n: SegmentId, { sentAcks }: SegmentContext): void {
-    const stamps = ({ membership, epoch }: Ack) => `${membership} ${epoch}`;
-    for (const acks of Map.groupBy(sentAcks, stamps).values()) this.#noteAcks(n, acks);
+    let first = 0;
+    for (const [nth, { membership, epoch }] of sentAcks.entries()) {
+      const next = sentAcks[nth + 1];
+      if (next?.epoch === epoch && next.membership === membership) continue;
+      this.#noteAcks(n, sentAcks.slice(first, nth + 1));
+      first = nth + 1;
+    }
   }
 
   /**
@@ -126,56 +125,45 @@ export class ActorFacts extends FactSet {
    */
   #noteAcks(n: SegmentId, acks: readonly Ack[]): void {
     const { membership: c = FIRST_EPOCH, epoch: e } = acks[0]!;
-    const history = this.#history;
-    const opened = history.epochs.filter((f) => f <= e && history.facts.has("opened", [f]));
-    const complete = range(1, Math.max(...acks.map(({ scl }) => Number(scl)))).filter((x) =>
-      (history.stores(n, x) || !history.isWritten(x)) && !opened.some((f) => history.annuls(f, x))
-    );
-    this.add("voted", [n, c, e], [...complete, ...acks.map(({ lsn }) => lsn)]);
-  }
-
-  #epochsFrom(first: Epoch): Epoch[] {
-    return this.#history.epochs.filter((e) => e >= first);
-  }
-
-  #lackedBy(log: Log): number[] {
-    const isHeld = heldIn(log);
-    return this.#history.lsns.filter((x) => !isHeld(x));
+    const complete = bitsFromTo(1, maxLsn(...acks.map(({ scl }) => scl)));
+    this.add("voted", [n, c, e], complete & this.#history.countable(n, e) | lsnsOf(acks));
   }
 
   #noteAnswer(n: SegmentId, c: Epoch, f: Epoch, answer: RecoveryAnswer): void {
     const lsns = lsnsOf(answer.records);
-    const lacking = this.#lackedBy({ ...answer, lsns });
+    const lacking = this.#history.allLsns & ~heldIn(answer, lsns);
     this.add("voted", [n, c, f], lsns);
-    for (const t of this.#epochsFrom(answer.truncationEpoch)) {
-      this.add("answered", [n, c, f], [t]);
+    for (const t of this.#history.epochsFrom(answer.truncationEpoch)) {
+      this.add("answered", [n, c, f], bit(t));
       this.add("lacked", [n, c, f, t], lacking);
     }
   }
 
-  #noteEntered(n: SegmentId, c: Epoch, report: Omit<SegmentReport, "scl" | "hidden">): void {
-    const lacking = this.#lackedBy(report);
-    const truncations = this.#epochsFrom(report.truncationEpoch);
-    for (const f of this.#epochsFrom(report.epoch)) this.add("entered", [n, c, f], truncations);
+  #noteEntered(n: SegmentId, c: Epoch, known: RecoveryKnowledge, held: Bits): void {
+    const history = this.#history;
+    const lacking = history.allLsns & ~held;
+    const truncations = history.epochsFrom(known.truncationEpoch);
+    const all = bitsOf(truncations);
+    for (const f of history.epochsFrom(known.epoch)) this.add("entered", [n, c, f], all);
     for (const t of truncations) this.add("enteredWithout", [n, c, t], lacking);
   }
 
   /** A newcomer to a clone may be in an epoch before the clone's first, which counts as the first. */
   #noteReport(n: SegmentId, report: SegmentReport): void {
-    const { epochs: [first], lsns } = this.#history;
-    const f = Math.max(first!, report.epoch);
-    this.add("reported", [n, f], [Math.max(first!, report.truncationEpoch)]);
-    this.add("had", [n, f], lsns.filter(heldIn(report)));
+    const { firstEpoch, allLsns } = this.#history;
+    const f = Math.max(firstEpoch, report.epoch);
+    this.add("reported", [n, f], bit(Math.max(firstEpoch, report.truncationEpoch)));
+    this.add("had", [n, f], allLsns & heldIn(report, bitsOf(report.lsns)));
   }
 
   /** A group keeps only the union of the reports, so it knows that no segment has reported more. */
   #noteGroup(actor: string, context: MembershipContext): void {
     const { epoch, proposal, entered, required, caughtUp } = context;
-    const { requiredLsns: lsns, requiredScl: collected } = required;
-    const union = { ...required, lsns, collected, annulled: [] };
-    for (const n of Object.keys(entered)) this.#noteEntered(n, proposal?.epoch ?? epoch, union);
+    const held = bitsFromTo(1, required.requiredScl) | bitsOf(required.requiredLsns);
+    const c = proposal?.epoch ?? epoch;
+    for (const n of Object.keys(entered)) this.#noteEntered(n, c, required, held);
     const g = this.#history.groupOfActor(actor);
-    for (const n of Object.keys(caughtUp)) this.add("caughtUp", [g, n], [epoch]);
+    for (const n of Object.keys(caughtUp)) this.add("caughtUp", [g, n], bit(epoch));
   }
 
   /** The membership epoch for which a writer or a recovery counts the replies of a segment. */
@@ -190,10 +178,11 @@ export class ActorFacts extends FactSet {
   #noteWriter({ start, log, pgcl, acks, members }: WriterContext): void {
     const complete = log.filter(({ lsn, pg }) => lsn > start.vdl && lsn <= pgcl[pg]!);
     this.add("complete", [start.epoch], lsnsOf(complete));
+    const own = ~bitsFromTo(0, start.vdl);
     for (const [n, lsns] of Object.entries(acks)) {
       const c = this.#stampFor(n, members);
       if (!this.#history.quorumsOf(this.#history.groupOfActor(n), c)?.members.includes(n)) continue;
-      this.add("voted", [n, c, start.epoch], lsns.filter((lsn) => lsn > start.vdl));
+      this.add("voted", [n, c, start.epoch], bitsOf(lsns) & own);
     }
   }
 
@@ -201,37 +190,34 @@ export class ActorFacts extends FactSet {
    * Adds the facts of a writer's step. A transaction without a commit record from this writer is
    * acknowledged at LSN 0, which is not a record.
    */
-  #noteWriterStep(before: WriterContext, after: WriterContext, isOpening: boolean): void {
-    const { start, log, acknowledged } = after;
+  #noteWriterStep(before: WriterContext, after: WriterContext, { type }: Event): void {
+    if (after === before) return;
+    const { start, log, vdl, acknowledged } = after;
     const commitOf = (txn: string) =>
       log.findLast(({ lsn, commits }) => commits === txn && lsn > start.vdl)?.lsn ?? 0;
-    this.add("acked", [start.epoch], acknowledged.slice(before.acknowledged.length).map(commitOf));
-    if (!isOpening) return;
-    const isInLog = (x: number) =>
-      x <= (start.collected[this.#history.groupOf(x)] ?? 0) ||
-      log.some(({ lsn }) => Number(lsn) === x);
-    this.add(
-      "omitted",
-      [start.epoch],
-      this.#history.lsns.filter((x) => x > after.vdl || !isInLog(x)),
-    );
+    const commits = acknowledged.slice(before.acknowledged.length).map(commitOf);
+    this.add("acked", [start.epoch], bitsOf(commits));
+    if (type !== "open" || start === before.start) return;
+    const history = this.#history;
+    const collected = history.lsns.filter((x) => x <= (start.collected[history.groupOf(x)] ?? 0));
+    const inLog = (bitsOf(collected) | lsnsOf(log)) & bitsFromTo(0, vdl);
+    this.add("omitted", [start.epoch], history.allLsns & ~inLog);
   }
 
   #noteRecovery(state: LocalState): void {
     const context: RecoveryContext = state.context;
     const { epoch, members, fenced, answers, recordsBySegment, truncatedSegments } = context;
     const stamp = (n: SegmentId) => this.#stampFor(n, members);
-    for (const n of Object.keys(fenced)) this.add("confirmedFence", [n, stamp(n)], [epoch]);
+    const own = bit(epoch);
+    for (const n of Object.keys(fenced)) this.add("confirmedFence", [n, stamp(n)], own);
     for (const [n, answer] of Object.entries(answers)) this.#noteAnswer(n, stamp(n), epoch, answer);
     for (const [n, lsns] of Object.entries(recordsBySegment)) {
-      this.add("voted", [n, stamp(n), epoch], lsns);
+      this.add("voted", [n, stamp(n), epoch], bitsOf(lsns));
     }
-    for (const n of Object.keys(truncatedSegments)) this.add("truncated", [n, stamp(n)], [epoch]);
+    for (const n of Object.keys(truncatedSegments)) this.add("truncated", [n, stamp(n)], own);
     if (state.matches("closed") || state.matches("fencing")) return;
-    for (const g of this.#history.groups) {
-      this.add("fencedUnder", [g, knownEpoch(members, g)], [epoch]);
-    }
-    if (hasComputed(state)) this.add("decided", [], [epoch]);
+    for (const g of this.#history.groups) this.add("fencedUnder", [g, knownEpoch(members, g)], own);
+    if (hasComputed(state)) this.add("decided", [], own);
   }
 }
 

@@ -32,40 +32,62 @@ export interface World {
   added(relation: string): readonly (readonly Value[])[];
 }
 
-/** A compiled formula. An existential search leaves the values that it finds in the binding. */
-type Test = (world: World, binding: Binding) => boolean;
+/** The values of variables during a search. A variable's slot is its letter's place in the alphabet. */
+type Slots = Value[];
+
+/** A compiled formula. An existential search leaves the values that it finds in the slots. */
+type Test = (world: World, slots: Slots) => boolean;
+
+const slotOf = (variable: string): number => variable.charCodeAt(0) - "a".charCodeAt(0);
+
+const NO_VALUES: Slots = Array(26).fill("");
 
 const DEFINED = new Map(DEFINITIONS.map((word) => [signatureOf(word).name, word]));
 
-/** Compiles a definition, before or after the step. Results are cached by world and arguments. */
+/** Puts values into the slots of some variables. */
+function bind(slots: Slots, places: readonly number[], values: readonly Value[]): Slots {
+  for (let nth = 0; nth < places.length; nth++) slots[places[nth]!] = values[nth]!;
+  return slots;
+}
+
+function valuesAt(slots: Slots, places: readonly number[]): Value[] {
+  const values: Value[] = [];
+  for (const place of places) values.push(slots[place]!);
+  return values;
+}
+
+/** Compiles a definition, before or after the step. Results are cached for the latest world. */
 function definitionTest(name: string, isAfter: boolean) {
   const word = DEFINED.get(name)!;
   const { parameters } = signatureOf(word);
+  const places = parameters.map(slotOf);
   const body = parseFormula(word.formula!, parameters);
   const test = compile(isAfter ? after(body) : body);
-  const results = new WeakMap<World, Map<string, boolean>>();
+  let cache: { world: World; results: Map<string, boolean> } | undefined;
   return (world: World, values: readonly Value[]): boolean => {
-    const known = getOrAdd(results, world, () => new Map());
-    const binding = () => Object.fromEntries(parameters.map((one, i) => [one, values[i]!]));
-    return getOrAdd(known, values.join(), () => test(world, binding()));
+    if (cache?.world !== world) cache = { world, results: new Map() };
+    const evaluate = () => test(world, bind(NO_VALUES.slice(), places, values));
+    return getOrAdd(cache.results, values.join(), evaluate);
   };
 }
 
 function atomTest(atom: Atom): Test {
   const { relation, args, time } = atom;
-  const [left, right] = args as [string, string];
-  if (relation === "<=") return (_, binding) => binding[left]! <= binding[right]!;
-  if (relation === "=") return (_, binding) => binding[left] === binding[right];
+  const places = args.map(slotOf);
+  const [left, right] = places as [number, number];
+  if (relation === "<=") return (_, slots) => slots[left]! <= slots[right]!;
+  if (relation === "=") return (_, slots) => slots[left] === slots[right];
   if (time === "new") {
     const before = atomTest({ ...atom, time: "before" });
     const then = atomTest({ ...atom, time: "after" });
-    return (world, binding) => then(world, binding) && !before(world, binding);
+    return (world, slots) => then(world, slots) && !before(world, slots);
   }
   const isAfter = time === "after";
-  const isTrue = DEFINED.has(relation)
-    ? definitionTest(relation, isAfter)
-    : (world: World, values: readonly Value[]) => world.isTrue(relation, values, isAfter);
-  return (world, binding) => isTrue(world, args.map((name) => binding[name]!));
+  if (!DEFINED.has(relation)) {
+    return (world, slots) => world.isTrue(relation, valuesAt(slots, places), isAfter);
+  }
+  const isTrue = definitionTest(relation, isAfter);
+  return (world, slots) => isTrue(world, valuesAt(slots, places));
 }
 
 /**
@@ -73,31 +95,34 @@ function atomTest(atom: Atom): Test {
  * as its variables are bound, and a `new` atom binds its variables directly.
  */
 function search(variables: readonly string[], conditions: readonly Formula[]): Test {
-  const isOpen = (name: string) => variables.includes(name);
+  const openIn = (formula: Formula) =>
+    freeVariables(formula).filter((name) => variables.includes(name));
   const [first, ...others] = conditions;
   if (first === undefined) return () => true;
-  const open = freeVariables(first).filter(isOpen);
-  if (open.length === 0) {
-    const test = compile(first);
-    const rest = search(variables, others);
-    return (world, binding) => test(world, binding) && rest(world, binding);
+  const closed = conditions.find((condition) => openIn(condition).length === 0);
+  if (closed) {
+    const test = compile(closed);
+    const rest = search(variables, conditions.filter((condition) => condition !== closed));
+    return (world, slots) => test(world, slots) && rest(world, slots);
   }
+  const open = openIn(first);
   if (first.kind === "atom" && first.time === "new" && open.length === first.args.length) {
+    const places = open.map(slotOf);
     const rest = search(variables.filter((name) => !open.includes(name)), others);
-    return (world, binding) =>
-      world.added(first.relation).some((values) => {
-        open.forEach((name, i) => binding[name] = values[i]!);
-        return rest(world, binding);
-      });
+    return (world, slots) =>
+      world.added(first.relation).some((values) => rest(world, bind(slots, places, values)));
   }
   const next = open[0]!;
-  const sort = sortOf(open[0]!);
+  const place = slotOf(next);
+  const sort = sortOf(next);
   const rest = search(variables.filter((name) => name !== next), conditions);
-  return (world, binding) =>
-    world.domains[sort].some((value) => {
-      binding[next] = value;
-      return rest(world, binding);
-    });
+  return (world, slots) => {
+    for (const value of world.domains[sort]) {
+      slots[place] = value;
+      if (rest(world, slots)) return true;
+    }
+    return false;
+  };
 }
 
 /** Splits a clause into its premises and its conclusion. */
@@ -117,26 +142,26 @@ function compile(formula: Formula): Test {
       return atomTest(formula);
     case "not": {
       const body = compile(formula.body);
-      return (world, binding) => !body(world, binding);
+      return (world, slots) => !body(world, slots);
     }
     case "implies": {
       const premise = compile(formula.premise);
       const conclusion = compile(formula.conclusion);
-      return (world, binding) => !premise(world, binding) || conclusion(world, binding);
+      return (world, slots) => !premise(world, slots) || conclusion(world, slots);
     }
     case "and":
     case "or": {
       const parts = formula.parts.map(compile);
       const method = formula.kind === "and" ? "every" : "some";
-      return (world, binding) => parts[method as "some"]((part) => part(world, binding));
+      return (world, slots) => parts[method as "some"]((part) => part(world, slots));
     }
     case "exists": {
       const find = search(formula.variables, conjunctsOf(formula.body));
-      return (world, binding) => find(world, { ...binding });
+      return (world, slots) => find(world, slots.slice());
     }
     case "forall": {
       const refute = counterexampleSearch(formula.variables, formula.body);
-      return (world, binding) => !refute(world, { ...binding });
+      return (world, slots) => !refute(world, slots.slice());
     }
   }
 }
@@ -154,14 +179,18 @@ export const evaluatorOf: (text: string) => (world: World) => Evaluation = memoi
   const clauses = conjunctsOf(parseFormula(text)).map((clause) => {
     const { variables, body } = clause.kind === "forall" ? clause : { variables: [], body: clause };
     const trigger = search(variables, splitClause(body).premises);
-    return { trigger, refute: counterexampleSearch(variables, body) };
+    return { variables, trigger, refute: counterexampleSearch(variables, body) };
   });
+  const slots = NO_VALUES.slice();
   return (world) => {
-    const triggered = clauses.filter(({ trigger }) => trigger(world, {}));
-    for (const { refute } of triggered) {
-      const counterexample: Binding = {};
-      if (refute(world, counterexample)) return { isTriggered: true, counterexample };
+    let isTriggered = false;
+    for (const { variables, trigger, refute } of clauses) {
+      if (!trigger(world, slots)) continue;
+      isTriggered = true;
+      if (!refute(world, slots)) continue;
+      const values = variables.map((name) => [name, slots[slotOf(name)]!]);
+      return { isTriggered, counterexample: Object.fromEntries(values) };
     }
-    return { isTriggered: triggered.length > 0 };
+    return { isTriggered };
   };
 });

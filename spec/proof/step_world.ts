@@ -13,7 +13,8 @@ import {
   type SegmentId,
 } from "../../model/mod.ts";
 import { heldBy } from "./actor_facts.ts";
-import type { World } from "./evaluate.ts";
+import { type Bits, hasBit } from "./bits.ts";
+import type { Value, World } from "./evaluate.ts";
 import type { FactSet } from "./fact_set.ts";
 import type { QuorumKind, QuorumSets } from "./quorum_sets.ts";
 import { range, type VolumeHistory } from "./volume_history.ts";
@@ -68,49 +69,55 @@ export function horizonOf({ actor, machine, after }: ActorStep, history: VolumeH
   return { groups: [g], memberships, segments: machine === "segment" ? [actor] : [], quorums: [] };
 }
 
-type Relations = Readonly<Record<string, (...values: never[]) => boolean>>;
-
-/** The fixed relations. A set of segments is represented by its index in the horizon. */
-function fixedRelations(history: VolumeHistory, { quorums }: Horizon): Relations {
-  const isQuorum = (kind: QuorumKind) => (g: PgId, c: Epoch, w: number) =>
-    history.quorumsOf(g, c)?.has(kind, quorums[w]!) ?? false;
-  return {
-    in: (n: SegmentId, w: number) => quorums[w]!.has(n),
-    inGroup: (n: SegmentId, g: PgId) => history.groupOfActor(n) === g,
-    stores: (g: PgId, x: number) => history.groupOf(x) === g,
-    writes: isQuorum("writes"),
-    oldWrites: isQuorum("oldWrites"),
-    reads: isQuorum("reads"),
-    needs: (x: number, y: number) => history.needs(x, y),
-    withinLal: (x: number, v: number) => x - v <= history.lal,
-    annuls: (e: number, x: number) => history.annuls(e, x),
-    reserves: (e: number, x: number) => history.reserves(e, x),
-    inherits: (e: number, x: number) => history.inherits(e, x),
-    rewinds: (b: number, x: number) => history.rewinds(b, x),
-  };
+/** What gives the fixed relations their meaning. A set of segments is an index into `quorums`. */
+interface Setting {
+  readonly history: VolumeHistory;
+  readonly quorums: Horizon["quorums"];
 }
 
+const isQuorum =
+  (kind: QuorumKind) => ({ history, quorums }: Setting, g: PgId, c: Epoch, w: number) =>
+    history.quorumsOf(g, c)?.has(kind, quorums[w]!) ?? false;
+
+const FIXED_RELATIONS = new Map<string, (setting: Setting, ...values: never[]) => boolean>([
+  ["in", ({ quorums }, n: SegmentId, w: number) => quorums[w]!.has(n)],
+  ["inGroup", ({ history }, n: SegmentId, g: PgId) => history.groupOfActor(n) === g],
+  ["stores", ({ history }, g: PgId, x: number) => history.groupOf(x) === g],
+  ["writes", isQuorum("writes")],
+  ["oldWrites", isQuorum("oldWrites")],
+  ["reads", isQuorum("reads")],
+  ["needs", ({ history }, x: number, y: number) => history.needs(x, y)],
+  ["withinLal", ({ history }, x: number, v: number) => x - v <= history.lal],
+  ["annuls", ({ history }, e: Epoch, x: number) => history.annuls(e, x)],
+  ["reserves", ({ history }, e: Epoch, x: number) => history.reserves(e, x)],
+  ["inherits", ({ history }, e: Epoch, x: number) => history.inherits(e, x)],
+  ["rewinds", ({ history }, b: Epoch, x: number) => history.rewinds(b, x)],
+]);
+
 /** A segment at one moment. */
-export interface SegmentState {
-  readonly context: SegmentContext;
+export interface SegmentState
+  extends Pick<SegmentContext, "epoch" | "truncationEpoch" | "membership"> {
+  readonly held: Bits;
   readonly isLost: boolean;
 }
 
-/**
- * The state relations of some segments. All relations are false for other segments, so no rule can
- * depend on them.
- */
-function stateRelations(segments: Readonly<Record<SegmentId, SegmentState>>): Relations {
-  const held = new Map(Object.entries(segments).map(([n, one]) => [n, heldBy(one.context)]));
-  return {
-    rejects: (n: SegmentId, e: number) => n in segments && segments[n]!.context.epoch > e,
-    knowsAtMost: (n: SegmentId, t: number) =>
-      n in segments && segments[n]!.context.truncationEpoch <= t,
-    holds: (n: SegmentId, x: number) => held.get(n)?.(x) ?? false,
-    lost: (n: SegmentId) => segments[n]?.isLost ?? false,
-    left: (n: SegmentId, c: number) => n in segments && segments[n]!.context.membership > c,
-  };
+/** All that the rules can read of the context of a segment. */
+export function segmentState(context: SegmentContext, isLost: boolean): SegmentState {
+  const { epoch, truncationEpoch, membership } = context;
+  return { epoch, truncationEpoch, membership, held: heldBy(context), isLost };
 }
+
+/**
+ * The relations on the state of a segment. All are false for a segment that does not act, so no rule
+ * can depend on that segment.
+ */
+const STATE_RELATIONS = new Map<string, (segment: SegmentState, value: number) => boolean>([
+  ["rejects", ({ epoch }, e) => epoch > e],
+  ["knowsAtMost", ({ truncationEpoch }, t) => truncationEpoch <= t],
+  ["holds", ({ held }, x) => hasBit(held, x)],
+  ["lost", ({ isLost }) => isLost],
+  ["left", ({ membership }, c) => membership > c],
+]);
 
 /** The state before or after a step: the segments, and the facts that are known then. */
 export interface Side {
@@ -118,30 +125,41 @@ export interface Side {
   readonly facts: FactSet;
 }
 
-/** The world of a step from `before` to `after`. */
-export function worldOf(
-  history: VolumeHistory,
-  horizon: Horizon,
-  before: Side,
-  after: Side,
-): World {
-  const fixed = fixedRelations(history, horizon);
-  const states = [before, after].map((side) => stateRelations(side.segments));
-  const added = after.facts.without(history.facts, before.facts);
+/** The two sides of a step, and the facts that the step adds, by relation. */
+export interface Change {
+  readonly before: Side;
+  readonly after: Side;
+  readonly added: ReadonlyMap<string, readonly Value[][]>;
+}
+
+/** The change of a moment in which nothing happens. */
+export const standstill = (side: Side): Change => ({ before: side, after: side, added: new Map() });
+
+/** The world of a step. */
+export function worldOf(history: VolumeHistory, horizon: Horizon, change: Change): World {
+  const { before, after, added } = change;
+  const setting = { history, quorums: horizon.quorums };
   return {
     domains: {
       Segment: horizon.segments,
-      Epoch: history.epochs,
+      Epoch: history.epochsFrom(FIRST_EPOCH),
       Lsn: history.lsns,
       Group: horizon.groups,
       Membership: horizon.memberships,
       Quorum: [...horizon.quorums.keys()],
     },
     isTrue(relation, values, isAfter) {
-      const test = fixed[relation] ?? states[Number(isAfter)]![relation];
-      if (test) return test(...values as never[]);
-      return history.facts.has(relation, values) || before.facts.has(relation, values) ||
-        isAfter && after.facts.has(relation, values);
+      const a = values[0] as never;
+      const b = values[1] as never;
+      const ofState = STATE_RELATIONS.get(relation);
+      if (ofState) {
+        const segment = (isAfter ? after : before).segments[a];
+        return segment !== undefined && ofState(segment, b);
+      }
+      const fixed = FIXED_RELATIONS.get(relation);
+      if (fixed) return fixed(setting, a, b, values[2] as never);
+      return before.facts.has(relation, values) || isAfter && after.facts.has(relation, values) ||
+        history.facts.has(relation, values);
     },
     added: (relation) => added.get(relation) ?? [],
   };

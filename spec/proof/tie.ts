@@ -12,17 +12,20 @@ import type { ActorStep, LocalState } from "../../checker/mod.ts";
 import { FIRST_EPOCH, type PgId, type SegmentId, type VolumeContext } from "../../model/mod.ts";
 import { getOrAdd } from "../monitor/collections.ts";
 import { ActorFacts, recordsIn, stateBefore } from "./actor_facts.ts";
+import { bit } from "./bits.ts";
 import { type Binding, evaluatorOf, type World } from "./evaluate.ts";
 import { FactSet } from "./fact_set.ts";
 import { sortOf } from "./formula.ts";
 import type { QuorumTable } from "./quorum_sets.ts";
 import { QUORUMS_MEET, RULES, START, type Statement } from "./rules.ts";
 import {
+  type Change,
   type Horizon,
   horizonOf,
   quorumsIn,
   type SegmentState,
-  type Side,
+  segmentState,
+  standstill,
   worldOf,
 } from "./step_world.ts";
 import { MESSAGES, signatureOf } from "./vocabulary.ts";
@@ -120,15 +123,14 @@ const RULES_ON_NEW_FACTS = RULES.filter(({ formula }) => /\bnew\b/.test(formula)
 const MESSAGE_FACTS = MESSAGES.map((word) => signatureOf(word).name);
 
 /** Detects a step that adds a message fact for a segment other than the acting segment. */
-function inventedMessage(world: World, actor: string): BrokenRule | undefined {
-  const [invented] = MESSAGE_FACTS.flatMap((relation) =>
-    world.added(relation).filter(([n]) => n !== actor).map((values) =>
-      `${relation}(${values.join(", ")})`
-    )
-  );
-  return invented === undefined
-    ? undefined
-    : { property: PRESUPPOSITIONS.message.name, why: `no message has told it ${invented}` };
+function inventedMessage({ added }: Change, actor: string): BrokenRule | undefined {
+  for (const [relation, facts] of added) {
+    const invented = MESSAGE_FACTS.includes(relation) && facts.find(([n]) => n !== actor);
+    if (!invented) continue;
+    const why = `no message has told it ${relation}(${invented.join(", ")})`;
+    return { property: PRESUPPOSITIONS.message.name, why };
+  }
+  return undefined;
 }
 
 /**
@@ -167,7 +169,7 @@ function checkQuorums(history: VolumeHistory, g: PgId): StepResult {
     const quorums = quorumsIn([sets], "writes", "oldWrites", "reads");
     const horizon = { groups: [g], memberships: [c], ...quorums };
     const side = { segments: {}, facts: new FactSet() };
-    return evaluateAll([QUORUMS_MEET], worldOf(history, horizon, side, side), horizon);
+    return evaluateAll([QUORUMS_MEET], worldOf(history, horizon, standstill(side)), horizon);
   });
 }
 
@@ -177,24 +179,57 @@ function groupsPlacedBy({ actor, event }: ActorStep, history: VolumeHistory): re
   return event.type === "propose" ? [history.groupOfActor(actor)] : [];
 }
 
-function sidesOf(step: ActorStep, history: VolumeHistory): [before: Side, after: Side] {
-  const { actor, machine, event, sent } = step;
-  const wasLost = step.before.matches("destroyed") || step.before.matches("retired");
-  const sides = [stateBefore(step), step.after].map((state, i) => {
-    // Only these events may lose a disk. If a segment is emptied on another event, its records
-    // count as dropped.
-    const isLost = wasLost || i === 1 && ["destroy", "discard"].includes(event.type);
-    const facts = new ActorFacts(history);
-    facts.noteState(machine, actor, state);
-    const { context } = state;
-    return { segments: machine === "segment" ? { [actor]: { context, isLost } } : {}, facts };
-  });
-  const before = sides[0]!;
-  const after = sides[1]!;
-  before.facts.noteMessage((event["segment"] ?? event["from"]) as SegmentId, event);
-  for (const message of sent) after.facts.noteMessage(actor, message);
-  after.facts.noteStep(step);
-  return [before, after];
+/** The facts that a step sends or creates, apart from those in the actor's next state. */
+function factsMadeBy(step: ActorStep, history: VolumeHistory): ActorFacts {
+  const facts = new ActorFacts(history);
+  for (const message of step.sent) facts.noteMessage(step.actor, message);
+  facts.noteStep(step);
+  return facts;
+}
+
+/** The acting segment before and after a step; no segments for the step of another actor. */
+function segmentsOf(step: ActorStep): Record<SegmentId, SegmentState>[] {
+  const { actor, machine, event, before, after } = step;
+  if (machine !== "segment") return [{}, {}];
+  const wasLost = before.value === "destroyed" || before.value === "retired";
+  // Only these events may lose a disk. If a segment is emptied on another event, its records count
+  // as dropped.
+  const isLost = wasLost || event.type === "destroy" || event.type === "discard";
+  return [
+    { [actor]: segmentState(stateBefore(step).context, wasLost) },
+    { [actor]: segmentState(after.context, isLost) },
+  ];
+}
+
+function changeOf(step: ActorStep, history: VolumeHistory, decided: FactSet): Change {
+  const { actor, machine, event } = step;
+  const known = new ActorFacts(history);
+  known.noteState(machine, actor, stateBefore(step));
+  known.noteMessage((event["segment"] ?? event["from"]) as SegmentId, event);
+  const facts = factsMadeBy(step, history);
+  facts.noteState(machine, actor, step.after);
+  facts.addAll(decided);
+  const [before, after] = segmentsOf(step);
+  return {
+    before: { segments: before!, facts: known },
+    after: { segments: after!, facts },
+    added: facts.without(known, history.facts),
+  };
+}
+
+/** The rules that a change could break. Every rule allows a step that changes no relation. */
+function rulesConcerning({ before, after, added }: Change, actor: string): readonly Statement[] {
+  const old = before.segments[actor];
+  const now = Object.entries(after.segments[actor] ?? {});
+  if (now.some(([field, value]) => old![field as keyof SegmentState] !== value)) return RULES;
+  return added.size > 0 ? RULES_ON_NEW_FACTS : [];
+}
+
+function checkRules(step: ActorStep, history: VolumeHistory, change: Change): StepResult[] {
+  const rules = rulesConcerning(change, step.actor);
+  if (rules.length === 0) return [];
+  const horizon = horizonOf(step, history);
+  return [evaluateAll(rules, worldOf(history, horizon, change), horizon)];
 }
 
 /** Adds what an actor decides in a step to the history, and returns the facts of the decisions. */
@@ -211,25 +246,34 @@ function noteDecisions(history: VolumeHistory, step: ActorStep): FactSet {
   return decided;
 }
 
-/** Checks one step of an actor, and adds its decisions to the history. */
-export function checkStep(history: VolumeHistory, step: ActorStep): StepResult {
+/** Checks what a step changes against the rules, and adds its decisions to the history. */
+function checkChange(step: ActorStep, history: VolumeHistory): StepResult {
   const decided = noteDecisions(history, step);
-  const [before, after] = sidesOf(step, history);
-  after.facts.addAll(decided);
-  const horizon = horizonOf(step, history);
-  const world = worldOf(history, horizon, before, after);
+  const change = changeOf(step, history, decided);
   const results = [
     ...groupsPlacedBy(step, history).map((g) => checkQuorums(history, g)),
-    evaluateAll(step.machine === "segment" ? RULES : RULES_ON_NEW_FACTS, world, horizon),
+    ...checkRules(step, history, change),
   ];
-  const triggered = [...ON_EVERY_STEP, ...new Set(results.flatMap(({ triggered }) => triggered))];
-  const { conflict } = history;
-  const broken = inventedMessage(world, step.actor) ?? strayBacktrack(step) ??
-    discardedMember(step, history) ?? results.find(({ broken }) => broken)?.broken ??
-    (conflict && { property: PRESUPPOSITIONS[conflict.of].name, why: conflict.why });
   history.facts.addAll(decided);
-  const where = `${step.actor} takes "${step.event.type}"`;
-  return { triggered, ...broken && { broken: { ...broken, why: `${where}: ${broken.why}` } } };
+  const triggered = [...ON_EVERY_STEP];
+  for (const result of results) {
+    for (const name of result.triggered) if (!triggered.includes(name)) triggered.push(name);
+  }
+  const broken = inventedMessage(change, step.actor) ?? results.find((one) => one.broken)?.broken;
+  return broken ? { triggered, broken } : { triggered };
+}
+
+/** Checks one step of an actor, and adds its decisions to the history. */
+export function checkStep(history: VolumeHistory, step: ActorStep): StepResult {
+  // Most steps only send a request, which is no fact of the proof.
+  const isIdle = step.after === step.before && factsMadeBy(step, history).isEmpty;
+  const result: StepResult = isIdle ? { triggered: ON_EVERY_STEP } : checkChange(step, history);
+  const { conflict } = history;
+  const broken = strayBacktrack(step) ?? discardedMember(step, history) ?? result.broken ??
+    (conflict && { property: PRESUPPOSITIONS[conflict.of].name, why: conflict.why });
+  if (broken === undefined) return result;
+  const why = `${step.actor} takes "${step.event.type}": ${broken.why}`;
+  return { ...result, broken: { ...broken, why } };
 }
 
 /** An actor in its first state. */
@@ -247,13 +291,12 @@ export function checkStart(history: VolumeHistory, actors: readonly FirstState[]
     history.note(DECISIONS_OF[machine]?.(state) ?? {}, history.facts, actor);
     facts.noteState(machine, actor, state);
     if (machine !== "segment") continue;
-    segments[actor] = { context: state.context, isLost: false };
-    facts.add("truncated", [actor, FIRST_EPOCH], [state.context.truncationEpoch]);
+    segments[actor] = segmentState(state.context, false);
+    facts.add("truncated", [actor, FIRST_EPOCH], bit(state.context.truncationEpoch));
   }
   const { groups } = history;
   const { quorums } = quorumsIn(groups.map((g) => history.quorumsOf(g, FIRST_EPOCH)), "writes");
   const memberships = [FIRST_EPOCH, FIRST_EPOCH + 1];
   const horizon = { groups, memberships, quorums, segments: Object.keys(segments) };
-  const side = { segments, facts };
-  return evaluateAll([START], worldOf(history, horizon, side, side), horizon);
+  return evaluateAll([START], worldOf(history, horizon, standstill({ segments, facts })), horizon);
 }

@@ -29,6 +29,7 @@ import {
   type WriterContext,
 } from "../../model/mod.ts";
 import { getOrAdd } from "../monitor/collections.ts";
+import { bit, type Bits, bitsFromTo, bitsOf, bitsOfRanges, lsnsOf } from "./bits.ts";
 import { FactSet } from "./fact_set.ts";
 import { QuorumSets } from "./quorum_sets.ts";
 
@@ -142,7 +143,11 @@ export class VolumeHistory {
   #epochs: [first: Epoch, last: Epoch];
   #highestLsn = 0;
   readonly #records = new Map<number, RedoRecord>();
+  /** For each group, the LSNs of the records that were written for other groups. */
+  readonly #foreign = new Map<PgId, Bits>();
   readonly #ranges = new Map<Epoch, readonly Annulment[]>();
+  /** The LSNs that the truncation of each opened epoch annuls. */
+  readonly #annulledOnOpening = new Map<Epoch, Bits>();
   readonly #collected = new Map<Epoch, RecoveredVolume["collected"]>();
   readonly #targets = new Map<Epoch, Lsn>();
 
@@ -196,11 +201,11 @@ export class VolumeHistory {
       this.#noteQuorums(this.groupOfActor(actor), epoch, this.#quorumsFor(memberships), facts);
     }
     for (const g of opening ? this.groups : []) {
-      facts.add("openedUnder", [g, knownEpoch(opening!.members, g)], [opening!.epoch]);
+      facts.add("openedUnder", [g, knownEpoch(opening!.members, g)], bit(opening!.epoch));
     }
     for (const truncation of truncations) {
       this.#noteRanges(truncation);
-      facts.add("decided", [], [truncation.epoch]);
+      facts.add("decided", [], bit(truncation.epoch));
     }
     if (recovered) {
       const ranges = annulmentsAfter(recovered as never, this.lal);
@@ -212,9 +217,10 @@ export class VolumeHistory {
       if (records.at(-1)?.cpl === false) {
         this.conflict = { of: "mtr", why: `the log ends at LSN ${records.at(-1)!.lsn}, no CPL` };
       }
-      facts.add("opened", [], [epoch]);
-      facts.add("wrote", [epoch], records.map(({ lsn }) => lsn));
-      facts.add("durable", [epoch], range(1, Number(vdl)).filter((x) => !this.annuls(epoch, x)));
+      const annulled = getOrAdd(this.#annulledOnOpening, epoch, () => this.annulledIn(epoch));
+      facts.add("opened", [], bit(epoch));
+      facts.add("wrote", [epoch], lsnsOf(records));
+      facts.add("durable", [epoch], bitsFromTo(1, vdl) & ~annulled);
     }
   }
 
@@ -229,7 +235,7 @@ export class VolumeHistory {
     if (known === undefined) {
       epochs[c] = quorums;
       for (const n of quorums.members) this.#groupOfSegment.set(n, g);
-      facts.add("proposed", [g], [c]);
+      facts.add("proposed", [g], bit(c));
     } else if (known.name !== quorums.name) {
       const why = `membership epoch ${c} has first ${known.name}, and then ${quorums.name}`;
       this.conflict = { of: "configuration", why };
@@ -247,9 +253,12 @@ export class VolumeHistory {
 
   #noteRecord(record: RedoRecord): void {
     const lsn = Number(record.lsn);
-    this.compare([record]);
-    if (!this.#records.has(lsn)) this.#records.set(lsn, record);
+    if (this.#records.has(lsn)) return this.compare([record]);
+    this.#records.set(lsn, record);
     this.#highestLsn = Math.max(this.#highestLsn, lsn);
+    for (const g of this.groups) {
+      if (g !== record.pg) this.#foreign.set(g, (this.#foreign.get(g) ?? 0n) | bit(lsn));
+    }
   }
 
   /** Records a conflict if any of these records differs from the record that was written. */
@@ -261,9 +270,13 @@ export class VolumeHistory {
     }
   }
 
-  /** The epochs that have begun, plus one epoch that represents all later epochs. */
-  get epochs(): Epoch[] {
-    return range(this.#epochs[0], this.#epochs[1] + 1);
+  get firstEpoch(): Epoch {
+    return this.#epochs[0];
+  }
+
+  /** The epochs from `first` on that have begun, plus one epoch that represents all later epochs. */
+  epochsFrom(first: Epoch): Epoch[] {
+    return range(Math.max(first, this.#epochs[0]), this.#epochs[1] + 1);
   }
 
   /**
@@ -273,8 +286,9 @@ export class VolumeHistory {
     return range(0, this.#highestLsn + Number(this.lal) + 1);
   }
 
-  isWritten(x: number): boolean {
-    return this.#records.has(x);
+  /** The set of {@link lsns}. */
+  get allLsns(): Bits {
+    return bitsFromTo(0, this.#highestLsn + Number(this.lal) + 1);
   }
 
   /**
@@ -301,8 +315,23 @@ export class VolumeHistory {
     return this.#quorums.get(g)!.length - 1;
   }
 
-  stores(n: SegmentId, x: number): boolean {
-    return this.groupOfActor(n) === this.groupOf(x);
+  /** The LSNs of the group of a segment. */
+  storedBy(n: SegmentId): Bits {
+    return bitsOf(this.lsns.filter((x) => this.groupOf(x) === this.groupOfActor(n)));
+  }
+
+  /**
+   * The LSNs that the writer of an epoch may count for the group of a segment: all but those of
+   * other groups, and those that an epoch up to this one has annulled on opening.
+   */
+  countable(n: SegmentId, e: Epoch): Bits {
+    let others = this.#foreign.get(this.groupOfActor(n)) ?? 0n;
+    for (const [f, annulled] of this.#annulledOnOpening) if (f <= e) others |= annulled;
+    return ~others;
+  }
+
+  annulledIn(e: Epoch): Bits {
+    return bitsOfRanges(this.#ranges.get(e) ?? []);
   }
 
   needs(x: number, y: number): boolean {

@@ -126,11 +126,13 @@ export class CheckedRun {
     const { mutant, rules, invariants = allOfStorage, observer, onLine } = run;
     this.#monitor = new Monitor(rules ? [] : invariants);
     let line = 0;
-    const recorder = new Recorder((event) => {
+    const record = (event: TraceEvent) => {
       onLine?.(event);
       line++;
       this.#monitor.take(new PrintedOnDemand(event, line));
-    });
+    };
+    // The rules of the proof are checked on the steps themselves, and need no trace.
+    const recorder = rules && !onLine ? undefined : new Recorder(record);
     const options = clusterOptionsOf(plan);
     const mutate = mutant && mutating(mutant, options);
     this.#plan = plan;
