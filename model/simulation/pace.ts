@@ -5,8 +5,9 @@
  *
  * @module
  */
-import type { Random } from "../../checker/mod.ts";
-import { type Envelope, instanceOf } from "./volume.ts";
+import { memoizeByName, type Random } from "../../checker/mod.ts";
+import type { AzId } from "../terms.ts";
+import { AZS, type Envelope, instanceOf, placement } from "./volume.ts";
 
 /** How uneven the speeds of a run are. */
 export interface Unevenness {
@@ -16,6 +17,8 @@ export interface Unevenness {
   readonly slow: number;
   /** The percentage of spells in which half or all of the messages are lost. */
   readonly lossy: number;
+  /** The percentage of spells in which one AZ receives nothing, while the others go on. */
+  readonly behind: number;
   /** The percentage of waves of messages that a fault interrupts. */
   readonly risky: number;
   /** The typical length of a spell. Unit: attempts to take a step. */
@@ -33,96 +36,131 @@ interface Spell {
   phases: number;
 }
 
+/** A spell in which one AZ is left behind, or none. */
+interface Lag extends Spell {
+  readonly az?: AzId;
+}
+
 /** The most phases that a spell outlasts. A recovery or a change of members has about five. */
 const MAX_PHASES = 40;
 
 /** Messages of one kind are a new wave after a pause of this length. Unit: as `spell`. */
-const PAUSE = 150;
+const PAUSE = 80;
 
 /** Draws and remembers the speeds of a run. */
 export class Pace {
   readonly #unevenness: Unevenness;
   readonly #random: Random;
-  readonly #spells = new Map<string, Spell>();
-  readonly #spellsOfMessages = new WeakMap<Envelope, readonly Spell[]>();
   /** When a message of each kind last arrived. */
   readonly #arrivals = new Map<string, number>();
   #time = 0;
   #phases = 0;
+  #lag: Lag;
+
+  readonly #spellOf = memoizeByName((_key) => this.#draw());
+
+  /** A step depends on its verb, and on its verb at its actor. */
+  readonly #spellsOfStep = memoizeByName((verb) =>
+    memoizeByName((actor) => [this.#spellOf(verb), this.#spellOf(`${verb} ${actor}`)])
+  );
+
+  /** A message depends on its kind, its receiver, its link, and its kind at its receiver. */
+  readonly #spellsOfMessage = new Map<string, readonly Spell[]>();
 
   constructor(unevenness: Unevenness, random: Random) {
     this.#unevenness = unevenness;
     this.#random = random;
+    this.#lag = this.#drawLag();
   }
 
   /** Lets one unit of time pass. `phases` counts the phases of recoveries and changes so far. */
   tick(phases: number): void {
     this.#time++;
     this.#phases = phases;
+    if (this.#isOver(this.#lag)) this.#lag = this.#drawLag();
   }
 
-  /** The speed of a step that delivers nothing: that of its verb, and of the verb at its actor. */
+  /** The speed of a step that delivers nothing, from 0 to 1. */
   speedOfStep(step: string): number {
-    const [verb, , actor] = step.split(" ");
-    return this.#spellOf(verb!).speed * this.#spellOf(`${verb} ${actor}`).speed;
+    const [verb, , actor = ""] = step.split(" ");
+    return this.#speedIn(this.#spellsOfStep(verb!)(actor));
   }
 
   /** The speed of a message, from 0 to 1. */
   speedOf(message: Envelope): number {
-    let speed = 1;
-    for (const spell of this.#spellsOf(message)) speed *= this.#renewed(spell).speed;
-    return speed;
+    const speed = this.#speedIn(this.#spellsOf(message));
+    return this.#isBehind(message) ? speed * this.#lag.speed : speed;
   }
 
   /** The probability that a message is lost. */
   lossOf(message: Envelope): number {
-    return Math.max(...this.#spellsOf(message).map(({ loss }) => loss));
+    let loss = this.#isBehind(message) ? this.#lag.loss : 0;
+    for (const spell of this.#spellsOf(message)) loss = Math.max(loss, spell.loss);
+    return loss;
   }
 
   /**
    * Does the arrival of a message trigger a fault? The chance grows with the pause before the
    * message, so that the short phases of rare operations are hit as often as the steady writes.
+   * The receiver may then know what nobody else does, so its AZ is the next to be left behind.
    */
-  triggersFault({ event: { type } }: Envelope): boolean {
+  triggersFault({ to, event: { type } }: Envelope): boolean {
     const pause = this.#time - (this.#arrivals.get(type) ?? -PAUSE);
     this.#arrivals.set(type, this.#time);
-    return this.#random.fraction() * 100 < this.#unevenness.risky * Math.min(1, pause / PAUSE);
+    if (!this.#isAmong(this.#unevenness.risky * Math.min(1, pause / PAUSE))) return false;
+    this.#lag = this.#drawLag(placement[to]?.az);
+    return true;
   }
 
-  /** A message depends on its kind, its receiver, its link, and its kind at its receiver. */
+  #isBehind({ to }: Envelope): boolean {
+    return this.#lag.az !== undefined && this.#lag.az === placement[to]?.az;
+  }
+
   #spellsOf(message: Envelope): readonly Spell[] {
-    const known = this.#spellsOfMessages.get(message);
+    const known = this.#spellsOfMessage.get(message.name);
     if (known !== undefined) return known;
     const { type } = message.event;
     const from = instanceOf(message.from);
     const to = instanceOf(message.to);
-    const spells = [type, to, `${from}>${to}`, `${type} ${to}`].map((key) => this.#spellOf(key));
-    this.#spellsOfMessages.set(message, spells);
+    const spells = [type, to, `${from}>${to}`, `${type} ${to}`].map(this.#spellOf);
+    this.#spellsOfMessage.set(message.name, spells);
     return spells;
   }
 
-  #spellOf(key: string): Spell {
-    const spell = this.#spells.get(key) ?? this.#draw();
-    this.#spells.set(key, spell);
-    return this.#renewed(spell);
+  #speedIn(spells: readonly Spell[]): number {
+    let speed = 1;
+    for (const spell of spells) {
+      if (this.#isOver(spell)) Object.assign(spell, this.#draw());
+      speed *= spell.speed;
+    }
+    return speed;
   }
 
-  #renewed(spell: Spell): Spell {
-    const isOver = this.#time >= spell.time || this.#phases >= spell.phases;
-    return isOver ? Object.assign(spell, this.#draw()) : spell;
+  #isOver({ time, phases }: Spell): boolean {
+    return this.#time >= time || this.#phases >= phases;
+  }
+
+  #isAmong(percent: number): boolean {
+    return this.#random.fraction() * 100 < percent;
   }
 
   #draw(): Spell {
     const { asleep, slow, lossy, spell } = this.#unevenness;
-    const fraction = () => this.#random.fraction();
-    const isAmong = (percent: number) => fraction() * 100 < percent;
-    const speed = isAmong(slow) ? 0.1 ** (1 + fraction()) : 1;
-    const loss = isAmong(50) ? 0.5 : 1;
+    const speed = this.#isAmong(slow) ? 0.1 ** (1 + this.#random.fraction()) : 1;
+    const loss = this.#isAmong(50) ? 0.5 : 1;
     return {
-      speed: isAmong(asleep) ? 0 : speed,
-      loss: isAmong(lossy) ? loss : 0,
-      time: this.#time + spell * 4 ** (2 * fraction() - 1),
-      phases: this.#phases + 1 + fraction() * MAX_PHASES,
+      speed: this.#isAmong(asleep) ? 0 : speed,
+      loss: this.#isAmong(lossy) ? loss : 0,
+      time: this.#time + spell * 4 ** (2 * this.#random.fraction() - 1),
+      phases: this.#phases + 1 + this.#random.fraction() * MAX_PHASES,
     };
+  }
+
+  /** The messages to an AZ that is left behind are all lost, or all wait. */
+  #drawLag(az = AZS[Math.floor(this.#random.fraction() * AZS.length)]!): Lag {
+    const spell = this.#draw();
+    if (!this.#isAmong(this.#unevenness.behind)) return spell;
+    const fate = this.#isAmong(75) ? { speed: 1, loss: 1 } : { speed: 0, loss: 0 };
+    return { ...spell, ...fate, az };
   }
 }

@@ -42,6 +42,8 @@ export interface Plan {
   readonly recoveries?: number;
   /** Whether segments coalesce, stage and collect. */
   readonly gc: boolean;
+  /** The number of targets that a backtrack window keeps from garbage collection. Default: 6. */
+  readonly window?: number;
   /** Whether clients read. */
   readonly reads: boolean;
   /** The number of replicas of each volume. */

@@ -8,6 +8,7 @@
  *
  * @module
  */
+import type { Delivery } from "../../checker/mod.ts";
 import { to } from "../bounded_system.ts";
 import {
   allMembers,
@@ -19,7 +20,7 @@ import type { MembershipContext } from "../membership/membership.ts";
 import type { RecoveryContext } from "../recovery/recovery_state.ts";
 import type { ReplicaContext } from "../replica/replica.ts";
 import { holds, keptRecords, nextToApply, type SegmentContext } from "../segment/segment_state.ts";
-import { isHidden, minLsn, type PgId, type SegmentId } from "../terms.ts";
+import { isHidden, type Lsn, minLsn, type PgId, type SegmentId } from "../terms.ts";
 import { holders, pgmrplOf } from "../writer/writer_state.ts";
 import { type Envelope, instanceOf, type SimulatedVolume } from "./volume.ts";
 
@@ -125,31 +126,45 @@ function writeBack(volume: SimulatedVolume, actor: string, context: RecoveryCont
   });
 }
 
-/** A segment sends a peer what the peer lacks: a truncation, a baseline, or records. */
+/**
+ * What a segment has that a peer lacks: a truncation, or else a baseline, or else records. Each is
+ * an event that makes the segment send, or an offer that the segment has already sent.
+ */
+export function newsFor(volume: SimulatedVolume, from: SegmentId, peer: SegmentId): Delivery[] {
+  const own = volume.context<SegmentContext>(from);
+  const other = volume.context<SegmentContext>(peer);
+  if (own.truncationEpoch > other.truncationEpoch) {
+    return [to(from, "tellTruncation", {}, { truncate: peer })];
+  }
+  if (own.collected > other.scl && volume.isFull(from)) {
+    return [to(from, "tellBaseline", {}, { hydrate: peer })];
+  }
+  const offers = own.sentRecords.filter(({ record: { lsn } }) =>
+    lsn > other.scl && !holds(other, lsn)
+  );
+  return [
+    ...offers.map((offer) => to(peer, "gossip", { from, ...offer })),
+    ...lackingHidden(own, other).map((lsn) => to(from, "tellUndone", { lsn }, { hide: peer })),
+  ];
+}
+
+/** The records of a segment that a peer should keep hidden, and lacks. */
+function lackingHidden(own: SegmentContext, { annulled, hidden }: SegmentContext): Lsn[] {
+  if (!annulled.some((range) => range.hidden)) return [];
+  return keptRecords(own).map(({ lsn }) => lsn)
+    .filter((lsn) => isHidden(annulled, lsn) && !hidden.some((record) => record.lsn === lsn));
+}
+
+/** A segment sends a peer what the peer lacks. */
 export function gossip(volume: SimulatedVolume, from: SegmentId, peer: SegmentId): boolean {
   if (from === peer || !volume.is(from, "online") || !volume.is(peer, "online")) return false;
   volume.drainQueues(peer);
-  const [own, other] = [from, peer].map((one) => volume.context<SegmentContext>(one));
-  if (own!.truncationEpoch > other!.truncationEpoch) {
-    return volume.give(to(from, "tellTruncation", {}, { truncate: peer }));
+  const news = newsFor(volume, from, peer);
+  for (const one of news) {
+    if (one.to === from) volume.give(one);
+    else volume.post(from, one);
   }
-  if (own!.collected > other!.scl && volume.isFull(from)) {
-    return volume.give(to(from, "tellBaseline", {}, { hydrate: peer }));
-  }
-  const offers = own!.sentRecords.filter(({ record: { lsn } }) =>
-    lsn > other!.scl && !holds(other!, lsn)
-  );
-  for (const offer of offers) volume.post(from, to(peer, "gossip", { from, ...offer }));
-  return sendUndone(volume, from, peer) || offers.length > 0;
-}
-
-/** A segment sends a peer the records that the peer should keep hidden, and lacks. */
-function sendUndone(volume: SimulatedVolume, from: SegmentId, peer: SegmentId): boolean {
-  const { annulled, hidden } = volume.context<SegmentContext>(peer);
-  if (!annulled.some((range) => range.hidden)) return false;
-  const lacking = keptRecords(volume.context(from))
-    .filter(({ lsn }) => isHidden(annulled, lsn) && !hidden.some((record) => record.lsn === lsn));
-  return any(lacking, ({ lsn }) => volume.give(to(from, "tellUndone", { lsn }, { hide: peer })));
+  return news.length > 0;
 }
 
 /** A segment applies its records to blocks, stages its log, and drops its obsolete messages. */

@@ -19,11 +19,15 @@ import {
 } from "./control_plane.ts";
 import { Pace } from "./pace.ts";
 import { type Fault, FAULTS, type Plan } from "./plan.ts";
+import { newsFor } from "./retries.ts";
 import { takeStep } from "./steps.ts";
-import { AZS, type Envelope, placement, type SimulatedVolume } from "./volume.ts";
+import { AZS, type Envelope, instanceOf, placement, type SimulatedVolume } from "./volume.ts";
 
 /** The probability that a step is a delivery, if any message can be delivered. */
 const DELIVERY_SHARE = 0.8;
+
+/** The most messages that are considered for one delivery. */
+const MAX_PICKS = 12;
 
 /** The length of the quiet period between two fault periods. Unit: steps. */
 const LULL = 80;
@@ -31,7 +35,7 @@ const LULL = 80;
 /** The network drops a message whenever more than this many messages are in flight. */
 const MAX_IN_FLIGHT = 300;
 
-/** The number of targets kept in a backtrack window. */
+/** The number of targets kept in a backtrack window, unless the plan says otherwise. */
 const WINDOW = 6;
 /** The maximum number of volumes, clones included. */
 const MAX_VOLUMES = 3;
@@ -59,9 +63,11 @@ export class Scheduler {
   readonly #uneven: Pace | undefined;
   /** The routines to pick from. With drawn speeds, some are busy and are listed several times. */
   readonly #mix: readonly Routine[];
+  readonly #window: number;
   #steps = 0;
   #recoveries = 0;
-  #isTriggered = false;
+  /** The sender of the message that has triggered a fault, until that fault is attempted. */
+  #trigger: { readonly volume: SimulatedVolume; readonly sender: string } | undefined;
 
   /** @param allows Returns false for steps that the caller controls itself. */
   constructor(
@@ -78,6 +84,7 @@ export class Scheduler {
     this.#mix = this.#routines.flatMap((routine) =>
       Array<Routine>(plan.pace && this.#chance(0.3) ? 5 : 1).fill(routine)
     );
+    this.#window = plan.window ?? WINDOW;
     this.#lastingFaults = FAULTS.filter((fault) =>
       plan.rates[fault] && fault !== "loss" && fault !== "duplicate"
     );
@@ -126,6 +133,10 @@ export class Scheduler {
     return this.isSettling ? undefined : this.#uneven;
   }
 
+  get #mayRecover(): boolean {
+    return this.#recoveries < (this.#plan.recoveries ?? Infinity);
+  }
+
   #chance(probability: number): boolean {
     return this.#random.fraction() < probability;
   }
@@ -136,11 +147,9 @@ export class Scheduler {
 
   #propose(volume: SimulatedVolume): Proposal {
     const { down, cuts } = this.#cluster;
-    if (this.#isTriggered && this.#chance(0.4)) {
-      this.#isTriggered = false;
-      const fault = !this.#isCalm && this.#pick(this.#lastingFaults);
-      if (fault) return this.#fault(volume, fault);
-    }
+    const interruption = this.#trigger && this.#chance(0.8) &&
+      this.#interruption();
+    if (interruption) return interruption;
     if (!this.#isCalm && this.#chance(this.#faultShare)) {
       return this.#fault(volume, this.#drawFault());
     }
@@ -161,6 +170,16 @@ export class Scheduler {
     return (!isSlow || this.#chance(0.1)) && this.#atItsSpeed(routine);
   }
 
+  /** Proposes the fault that a message has triggered. Often its sender dies in mid-broadcast. */
+  #interruption(): Proposal {
+    const { volume, sender } = this.#trigger!;
+    this.#trigger = undefined;
+    const fault = !this.#isCalm && this.#pick(this.#lastingFaults);
+    const isAimed = fault && this.#plan.rates.kill && this.#mayRecover && sender.startsWith("w");
+    if (isAimed && this.#chance(0.6)) return `kill ${volume.name} ${sender}`;
+    return fault && this.#fault(volume, fault);
+  }
+
   /** Lets a step through with a probability that is its speed. */
   #atItsSpeed(step: Proposal): Proposal {
     return step && (!this.#pace || this.#chance(this.#pace.speedOfStep(step))) && step;
@@ -171,11 +190,10 @@ export class Scheduler {
     const open = this.#openMessages(volume);
     const pace = this.#pace;
     if (pace === undefined) return open.length > 0 ? this.#pick(open) : undefined;
-    const speeds = open.map((message) => pace.speedOf(message));
-    let left = this.#random.fraction() * Math.max(1, speeds.reduce((a, b) => a + b, 0));
-    for (const [nth, message] of open.entries()) {
-      left -= speeds[nth]!;
-      if (left < 0) return message;
+    // Rejection sampling, which mostly asks for the speed of only one message.
+    for (let tries = Math.min(open.length, MAX_PICKS); tries > 0; tries--) {
+      const message = this.#pick(open)!;
+      if (this.#chance(pace.speedOf(message))) return message;
     }
     return undefined;
   }
@@ -185,8 +203,9 @@ export class Scheduler {
     const { lossy, trigger } = this.#plan;
     const loss = Math.max((lossy?.[type] ?? 0) / 100, this.#pace?.lossOf(message) ?? 0);
     const isLost = !this.#isCalm && this.#chance(loss);
-    this.#isTriggered ||= !isLost &&
-      (type === trigger || this.#pace?.triggersFault(message) === true);
+    if (!isLost && (type === trigger || this.#pace?.triggersFault(message))) {
+      this.#trigger = { volume, sender: instanceOf(message.from) };
+    }
     return `${isLost ? "drop" : "deliver"} ${volume.name} ${name}`;
   }
 
@@ -282,7 +301,10 @@ export class Scheduler {
     return `ask-members ${volume.name} ${actor} ${this.#pick(volume.groups)}`;
   }
 
-  /** Half of the gossip goes to the member that lags most, so that a newcomer catches up. */
+  /**
+   * Half of the gossip goes to the member that lags most, so that a newcomer catches up. While the
+   * cluster settles, a member asks a peer that has news, or a repair could take very long.
+   */
   #gossip(volume: SimulatedVolume): Proposal {
     const members = volume.membersOf(this.#pick(volume.groups)!).filter((one) =>
       volume.is(one, "online")
@@ -291,6 +313,10 @@ export class Scheduler {
     const from = this.#pick(members);
     const other = this.#pick(members);
     if (other === undefined) return false;
+    if (this.isSettling) {
+      const source = this.#pick(members.filter((one) => newsFor(volume, one, other).length > 0));
+      return `gossip ${volume.name} ${source ?? from} ${other}`;
+    }
     const last = members.reduce((a, b) => sclOf(b) < sclOf(a) ? b : a, other);
     return `gossip ${volume.name} ${from} ${this.#chance(0.5) ? last : other}`;
   }
@@ -298,7 +324,7 @@ export class Scheduler {
   #background(volume: SimulatedVolume): Proposal {
     if (!this.#plan.gc) return false;
     if (this.#chance(this.#plan.pace ? 0.25 : 0.05)) return this.#onWriter(volume, "collect");
-    if (this.#chance(0.1)) return this.#onWriter(volume, "narrow-window", `${WINDOW}`);
+    if (this.#chance(0.1)) return this.#onWriter(volume, "narrow-window", `${this.#window}`);
     return `coalesce ${volume.name} ${this.#pick([...volume.segments.keys()])}`;
   }
 
@@ -342,7 +368,7 @@ export class Scheduler {
     const members = volume.membersOf(pg);
     const segment = this.#pick(members)!;
     const instance = `w${this.#pick(instances) ?? 0}`;
-    const mayRecover = this.#recoveries < (this.#plan.recoveries ?? Infinity);
+    const mayRecover = this.#mayRecover;
     const { down, volumes } = this.#cluster;
     switch (fault) {
       case "loss":
@@ -385,7 +411,7 @@ export class Scheduler {
     const forward = undoneMarks.length > 0 && this.#chance(0.7) &&
       `forward ${name} ${this.#pick(undoneMarks)}`;
     if (forward && this.#allows(forward)) return forward;
-    return marks.length > 0 && `backtrack ${name} ${this.#pick(marks.slice(-WINDOW))}`;
+    return marks.length > 0 && `backtrack ${name} ${this.#pick(marks.slice(-this.#window))}`;
   }
 
   /** Proposes to replace a member that may be healthy, or to interfere with a change. */

@@ -28,24 +28,28 @@ const rates = fc
   .map((all) => Object.fromEntries(all.filter(([, rate]) => rate > 0)));
 
 const paces = fc.record({
-  asleep: oneOf(0, 4, 8, 15),
-  slow: oneOf(0, 10, 25),
-  lossy: oneOf(0, 4, 12),
-  risky: oneOf(0, 4, 12),
-  spell: oneOf(100, 400, 1500),
+  asleep: oneOf(0, 0, 4, 12),
+  slow: oneOf(0, 0, 15),
+  lossy: oneOf(0, 0, 8),
+  behind: oneOf(0, 70, 100),
+  risky: oneOf(0, 5, 20),
+  spell: oneOf(100, 100, 400, 1500),
 }, { noNullPrototype: true });
 
 const plans: fc.Arbitrary<Plan> = fc.record({
   groups: oneOf(1, 1, 2),
-  copies: oneOf(3, 6),
+  copies: oneOf(3, 3, 6),
   tails: oneOf(false, false, true),
   queues: oneOf(false, false, false, true),
   pages: oneOf(1, 2, 4),
   lal: oneOf(1, 2, 5, 12),
   gc: oneOf(false, true, true, true, true),
+  window: oneOf(6, 1),
+  // A volume that has gone idle has its whole log garbage-collected, which a busy one never has.
+  records: oneOf(undefined, undefined, undefined, 3, 10),
   reads: fc.boolean(),
   replicas: oneOf(0, 0, 1, 2),
-  storm: oneOf(undefined, 120, 300),
+  storm: oneOf(undefined, undefined, 300),
   outage: oneOf(30, 120, 500),
   rates,
   pace: paces,
