@@ -86,13 +86,12 @@ export function isMadeUp(
   caughtUp: SegmentSet,
   placement: Placement,
 ): boolean {
-  const isWriteQuorum = (membership: SegmentSet, segments: readonly SegmentId[]) => {
-    const { write, members } = groupOfMembership(membership, placement);
-    return meets(write, segments, members);
-  };
+  const before = groupOfMembership(old, placement);
+  const after = groupOfMembership(next, placement);
+  const heirs = Object.keys(caughtUp);
   return subsetsOf(Object.keys(old))
-    .filter((segments) => isWriteQuorum(old, segments))
-    .every((quorum) => isWriteQuorum(next, [...quorum, ...Object.keys(caughtUp)]));
+    .filter((segments) => meets(before.write, segments, before.members))
+    .every((quorum) => meets(after.write, [...quorum, ...heirs], after.members));
 }
 
 function subsetsOf([first, ...others]: readonly SegmentId[]): SegmentId[][] {

@@ -49,6 +49,12 @@ type Proposal = string | false | undefined;
 
 type Routine = (volume: SimulatedVolume) => Proposal;
 
+/** Does a writer still reject the mini-transaction that a client has submitted last? */
+function isThrottled(volume: SimulatedVolume, writer: string): boolean {
+  const state = volume.actors.local(writer)!;
+  return state.context.batch.length > 0 && !state.can({ type: "allocate" });
+}
+
 /** Drives a cluster at random. The same seed and plan give the same steps. */
 export class Scheduler {
   /** When true, no new faults begin, and ongoing faults end. */
@@ -244,8 +250,12 @@ export class Scheduler {
     return this.#chance(moving.length < 8 ? 0.7 : 0.15);
   }
 
+  #writer({ writers }: SimulatedVolume): string | undefined {
+    return this.#chance(0.75) ? writers.at(-1) : this.#pick(writers);
+  }
+
   #onWriter(volume: SimulatedVolume, verb: string, rest = ""): Proposal {
-    const writer = this.#chance(0.75) ? volume.writers.at(-1) : this.#pick(volume.writers);
+    const writer = this.#writer(volume);
     return writer && `${verb} ${volume.name} ${writer}${rest && ` ${rest}`}`;
   }
 
@@ -261,11 +271,10 @@ export class Scheduler {
     const isLight = this.isSettling && !this.#cluster.volumes.values().every(isHealthy);
     if (left <= 0 || isLight && this.#chance(0.9)) return false;
     const length = 1 + Math.floor(this.#random.fraction() ** 2 * left);
-    return this.#onWriter(
-      volume,
-      "commit",
-      Array.from({ length }, () => this.#page(volume)).join(),
-    );
+    const writer = this.#writer(volume);
+    if (writer === undefined || isThrottled(volume, writer)) return false;
+    const pages = Array.from({ length }, () => this.#page(volume));
+    return `commit ${volume.name} ${writer} ${pages}`;
   }
 
   #read(volume: SimulatedVolume): Proposal {

@@ -15,7 +15,7 @@ import {
   type Machine,
 } from "../../checker/mod.ts";
 import { membership, type MembershipContext } from "../membership/membership.ts";
-import { allMembers, type Placement } from "../membership/configuration.ts";
+import { allMembers, type Placement, type QuorumConfig } from "../membership/configuration.ts";
 import { ackEvent } from "../system/network.ts";
 import type { Group } from "../quorum/quorum.ts";
 import { recovery } from "../recovery/recovery.ts";
@@ -97,6 +97,9 @@ export interface Origin {
  */
 export const instanceOf = (actor: string): string => actor.replace("recovery", "w");
 
+/** The members of each configuration. The scheduler asks for them in most steps. */
+const membersIn = new WeakMap<QuorumConfig, readonly SegmentId[]>();
+
 /** The actors of one volume, and the messages in flight between them. */
 export class SimulatedVolume {
   readonly name: VolumeId;
@@ -160,8 +163,11 @@ export class SimulatedVolume {
   }
 
   /** The segments that count in the quorums of a group. */
-  membersOf(pg: PgId): SegmentId[] {
-    return Object.keys(allMembers(this.context<MembershipContext>(pg).configuration));
+  membersOf(pg: PgId): readonly SegmentId[] {
+    const { configuration } = this.context<MembershipContext>(pg);
+    const members = membersIn.get(configuration) ?? Object.keys(allMembers(configuration));
+    membersIn.set(configuration, members);
+    return members;
   }
 
   /**

@@ -4,7 +4,6 @@
  * @module
  */
 import { memoizeByName } from "../../checker/mod.ts";
-import { getOrAdd } from "../monitor/collections.ts";
 import {
   after,
   type Atom,
@@ -56,6 +55,21 @@ function valuesAt(slots: Slots, places: readonly number[]): Value[] {
   return values;
 }
 
+/** The results of a definition, as a tree with one level for each argument. */
+interface Results {
+  result?: boolean;
+  children?: Map<Value, Results>;
+}
+
+function childOf(node: Results, value: Value): Results {
+  node.children ??= new Map();
+  const known = node.children.get(value);
+  if (known) return known;
+  const child = {};
+  node.children.set(value, child);
+  return child;
+}
+
 /** Compiles a definition, before or after the step. Results are cached for the latest world. */
 function definitionTest(name: string, isAfter: boolean) {
   const word = DEFINED.get(name)!;
@@ -63,11 +77,13 @@ function definitionTest(name: string, isAfter: boolean) {
   const places = parameters.map(slotOf);
   const body = parseFormula(word.formula!, parameters);
   const test = compile(isAfter ? after(body) : body);
-  let cache: { world: World; results: Map<string, boolean> } | undefined;
+  let cache: Results & { readonly world: World } | undefined;
   return (world: World, values: readonly Value[]): boolean => {
-    if (cache?.world !== world) cache = { world, results: new Map() };
-    const evaluate = () => test(world, bind(NO_VALUES.slice(), places, values));
-    return getOrAdd(cache.results, values.join(), evaluate);
+    if (cache?.world !== world) cache = { world };
+    let node: Results = cache;
+    for (const value of values) node = childOf(node, value);
+    node.result ??= test(world, bind(NO_VALUES.slice(), places, values));
+    return node.result;
   };
 }
 
