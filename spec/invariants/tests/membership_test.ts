@@ -122,6 +122,38 @@ checkRows("write,ack,vdl", [OLD, FIRST_RECORD], [
     ack("a1", 1), ack("c1", 1), VDL, FINAL],
 ]);
 
+const truncates = (...segments: string[]) =>
+  segments.map((seg) => `truncate seg=${seg} vepoch=2 from=1 to=11`).join("\n");
+
+/** The group line of a change that replaces all three members at once: eight memberships. */
+function replacingAll(): string {
+  const sets = ["a1", "a2"].flatMap((a) =>
+    ["b1", "b2"].flatMap((b) => ["c1", "c2"].map((c) => `2/{${a},${b},${c}}`))
+  );
+  const members = "a1@A,a2@A,b1@B,b2@B,c1@C,c2@C";
+  return `group pg=p0 members=${members} write=${sets.join("&")} read=${sets.join("|")}`;
+}
+
+// deno-fmt-ignore
+checkRows("write,store,gossip,truncate,recovery,disk-loss", [
+  OLD,
+  "lal records=10",
+  FIRST_RECORD,
+  stores("a1 b1 c1"),
+  truncates("a1", "c1"),
+  "recovery vepoch=2 responders=a1,c1 from=1 to=11",
+  JOINT,
+], [
+  ["a new storage segment has every record, but not the annulled range that the old one knew",
+    "R9", "violated", "gossip seg=c2 from=b1 lsn=1", FINAL],
+  ["a new storage segment has stored the annulled range that the old one knew",
+    "R9", "holds", truncates("c2"), FINAL],
+  ["a new storage segment loses its disk after it has stored the annulled range",
+    "R9", "holds", truncates("c2"), "disk-loss node=c2", FINAL],
+  ["all three storage segments begin to be replaced while their newcomers are empty",
+    "R9", "not-applicable", replacingAll()],
+]);
+
 describe("correct membership changes of non-Aurora stores violate no invariant", () => {
   const commit = (lsn: number, segments: string) => [
     `write lsn=${lsn} pg=p0 prev=${lsn - 1} txn=t${lsn} cpl commit`,

@@ -171,7 +171,10 @@ export class Nodes {
     );
   }
 
-  /** Is a clone or a membership change in progress? Losing AZ+1 is not survivable during either. */
+  /**
+   * Is a clone or a membership change in progress? `drive` cannot see either, and so cannot tell
+   * whether one more lost disk leaves a read quorum.
+   */
   get isChanging(): boolean {
     return this.#cluster.volumes.values().some((volume) =>
       volume.origin?.waiting.size ||
