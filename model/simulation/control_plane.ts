@@ -153,13 +153,14 @@ export function takeAzBack(group: GroupAt): boolean {
 
 /** The step without which a group could not become healthy, if the group needs a new proposal. */
 export function neededProposal({ volume, pg }: GroupAt): string | undefined {
-  if (volume.is(pg, "sealing") || volume.origin?.waiting.size) return undefined;
+  if (volume.origin?.waiting.size) return undefined;
   const { configuration: { memberships, isUnderRepair }, entered } = volume.context<
     MembershipContext
   >(pg);
   const lost = lostMembers(volume, pg);
   // Only a clone can lack a read quorum, when too few source segments had the fork point.
   if (!keeps("read", volume, memberships[0]!, lost)) return `delete ${volume.name}`;
+  if (volume.is(pg, "sealing")) return undefined;
   // A segment that has entered the epoch may have had the only copy of a required record.
   const isOutdated = lost.some((one) => memberships.at(-1)![one] || entered[one]) ||
     !isUnderRepair && !memberships.every((each) => keeps("write", volume, each, lost));
