@@ -125,6 +125,20 @@ describe("a storage segment hides the records that a backtrack undoes", () => {
     assertEquals(after(...back, truncate(3, { ...UNDONE, from: 2n })), [2n, []]);
   });
 
+  it("after a forward backtrack, a storage segment does not count the returning records as backed up", () => {
+    const { scl, staged }: SegmentContext = play(
+      segment,
+      stores[0]!,
+      truncate(2, UNDONE),
+      { type: "store", record: record(5n, 1n), epoch: 2 },
+      { type: "stage" },
+      { type: "fence", epoch: 3 },
+      { type: "writeBack", record: record(2n), epoch: 3 },
+      truncate(3, { from: 2n, to: 7n, hidden: true }),
+    ).context;
+    assertEquals([scl, staged], [2n, 1n]);
+  });
+
   it("a storage segment drops a hidden record when a truncation annuls it for good", () => {
     const erases = truncate(3, { from: 1n, to: 4n });
     assertEquals(after(...stores, truncate(2, UNDONE), erases), [1n, []]);

@@ -407,12 +407,22 @@ export function withoutAnnulled(
     scl,
     applied: applied.filter((lsn) => survives({ lsn })),
     blocks: filterBlocks(copy.blocks, (lsn) => survives({ lsn })),
-    staged: minLsn(staged, scl),
+    staged: minLsn(lastSurvivingAncestor(copy, staged, ranges), scl),
     sentRecords: copy.sentRecords.filter(({ record }) => survives(record)),
     annulledRecords: [...new Set([...copy.annulledRecords, ...dead.map(({ lsn }) => lsn)])].sort(
       compareLsns,
     ),
   };
+}
+
+/**
+ * Follows the back-links from an LSN to the first record that is not annulled. A lower LSN alone
+ * proves nothing: a forward backtrack returns to records of another branch.
+ */
+function lastSurvivingAncestor(copy: SegmentContext, lsn: Lsn, ranges: readonly Annulment[]): Lsn {
+  if (!isAnnulled(ranges, lsn)) return lsn;
+  const record = copy.hotLog.find((one) => one.lsn === lsn);
+  return record ? lastSurvivingAncestor(copy, record.prev, ranges) : copy.collected;
 }
 
 /** Adds the records that a truncation hides to the hidden records, before the log drops them. */

@@ -132,6 +132,18 @@ describe("the simulated cluster keeps its data through scripted faults, clones a
     assertEquals(trace.match(/\nbacktrack /g)?.length, 2);
   });
 
+  it("the simulated cluster deletes a clone that got too few storage copies, also while it changes members", () => {
+    const run = new CheckedRun({ ...SCRIPTED, groups: 1 });
+    assert(run.take("clone v1 w1"));
+    const { waiting } = run.cluster.volumes.get("v2")!.origin!;
+    // The forks of all other segments fail.
+    assert(run.take("fork v2 a1"));
+    waiting.clear();
+    assert(run.take("give-up-az v2 p1 C"));
+    run.settle();
+    assertEquals([run.failure, [...run.cluster.volumes.keys()]], [undefined, ["v1"]]);
+  });
+
   it("the simulated cluster goes forward to an undone commit after all its segments were replaced", () => {
     const read = ({ cluster }: CheckedRun) =>
       `read v1 w3 p1.9 ${cluster.volumes.get("v1")!.membersOf("p1")[0]}`;
