@@ -96,7 +96,7 @@ export const membership = (config: MembershipConfig) =>
         "A read quorum of the old members overlaps every write quorum, so it stops older requests and knows their results (derived from S18 §4.1).",
       isOneMembership: "The proposal leaves no change under way (a choice of the model).",
       isCaughtUp:
-        "A segment needs the latest volume epoch, truncation and records of the old members (derived from S18 §2.4, §4.1).",
+        "A segment needs the latest volume epoch, truncation and records of the old members (derived from S18 §4.1).",
       lacksOnlyFence:
         "A fenced segment takes no records from its peers, so the volume epoch is passed on last (derived from S18 §2.4).",
       isRepaired:

@@ -3,26 +3,66 @@
  */
 import { assert, assertEquals } from "@std/assert";
 import { it } from "@std/testing/bdd";
+import { assign } from "xstate";
+import {
+  isCaughtUp,
+  maxLsn,
+  type MembershipContext,
+  type ReplicaContext,
+  type SegmentReport,
+} from "../../model/mod.ts";
 import { print } from "../../traces/mod.ts";
 import { mutantNamed } from "../mutants/catalogue.ts";
 import type { Mutant } from "../mutants/mutant.ts";
 import { replayDraw, runSeed, shrinkSeed } from "../simulation/swarm.ts";
 import { verdictOn } from "../testing/verdicts.ts";
 
-/** The default number of seeds of `simulate --swarm`, which takes less than a minute. */
-const SEEDS = 600;
+/** The seeds that a swarm runs in two minutes of processor time, or less. */
+const SEEDS = 1500;
+
+/** Bugs that have no mutant, because no scope was written for them. */
+const UNLISTED: Readonly<Record<string, Pick<Mutant, "rule" | "replacement">>> = {
+  "only-last-record-required": {
+    rule: "membership.isCaughtUp",
+    replacement: ({ context: { required }, event: { report } }: Reported) =>
+      isCaughtUp(report, { ...required, requiredLsns: required.requiredLsns.slice(-1) }),
+  },
+  "only-first-held-record-applied": {
+    rule: "replica.applyHeld",
+    replacement: assign(({ context, event: { page } }) => {
+      const { pages, applied, fetching } = context as ReplicaContext;
+      const { held } = fetching[page]!;
+      const block = [...pages[page]!, ...held.slice(0, 1)];
+      return { pages: { ...pages, [page]: block }, applied: maxLsn(applied, ...held) };
+    }),
+  },
+};
+
+/** The arguments of a guard on the report of a segment. */
+interface Reported {
+  readonly context: MembershipContext;
+  readonly event: { readonly report: SegmentReport };
+}
+
+function bugNamed(name: string): Mutant {
+  const unlisted = UNLISTED[name];
+  return unlisted ? { name, summary: "", scope: "", caughtBy: "", ...unlisted } : mutantNamed(name);
+}
 
 /**
  * For each bug, a seed that is known to find it. A change of the model or of the simulation may
- * outdate a seed. The test then tries all other seeds, which takes up to a minute.
+ * outdate a seed. The test then tries all other seeds.
  */
 const KNOWN_SEEDS = {
-  "acks-outlive-membership": 235,
-  "recovery-ignores-membership": 4,
-  "only-last-range-kept": 2,
-  "ranges-of-all-answers-united": 144,
-  "new-members-fenced-on-read-quorum": 209,
+  "acks-outlive-membership": 1289,
+  "recovery-ignores-membership": 6,
+  "only-last-range-kept": 15,
+  "ranges-of-all-answers-united": 15,
+  "new-members-fenced-on-read-quorum": 25,
   "rewind-overlooks-clones-of-clones": 12,
+  "no-truncation-for-collected-records": 234,
+  "only-last-record-required": 214,
+  "only-first-held-record-applied": 81,
 };
 
 /** A seed up to `seeds` whose run fails with a mutant. The search starts at `first`. */
@@ -36,7 +76,7 @@ function failingSeed(mutant: Mutant, seeds: number, first = 1): number {
 
 for (const [name, known] of Object.entries(KNOWN_SEEDS)) {
   it(`random simulation with varied fault mixes finds the planted bug ${name} within ${SEEDS} seeds`, () => {
-    const seed = failingSeed(mutantNamed(name), SEEDS, known);
+    const seed = failingSeed(bugNamed(name), SEEDS, known);
     assert(!runSeed(seed)!.failure, `seed ${seed} fails without the mutant, too`);
   });
 }

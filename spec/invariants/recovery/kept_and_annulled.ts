@@ -21,7 +21,6 @@ import {
   not,
   onEach,
   onlySegments,
-  or,
   type Position,
   some,
   text,
