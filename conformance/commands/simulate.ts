@@ -58,8 +58,9 @@ export const options = {
   replay: {
     type: "string",
     value: "FILE",
-    summary: "Replays the saved file of a failed run of `full` or of a swarm",
-    besides: ["json", "rules"],
+    summary:
+      "Replays the saved file of a failed run of `full` or of a swarm, and writes its trace beside the file",
+    besides: ["json", "rules", "mutant"],
   },
   ...SHARD_OPTIONS,
   json: { type: "boolean", summary: "Prints one JSON document" },
@@ -126,10 +127,11 @@ function assertConsistent(values: SimulateValues, positionals: readonly string[]
 /** Replays a saved run, writes its trace next to the saved file, and checks the trace. */
 async function replayFile(
   path: string,
-  { json, rules }: SimulateValues,
+  { json, rules, mutant }: SimulateValues,
   io: Io,
 ): Promise<ExitCode> {
-  const { saved, lines, skipped, failure } = await replaySavedRun(path, rules);
+  const changes = { ...rules && { rules }, ...mutant && { mutant } };
+  const { saved, lines, skipped, failure } = await replaySavedRun(path, changes);
   const file = `${path.replace(/\.json$/, "")}.trace`;
   const text = textOf(lines.map((line) => print(line)));
   await writeOutput(file, "trace", text, io);

@@ -1,5 +1,6 @@
 import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
+import { FULL } from "../../model/simulation/mod.ts";
 import { inTempFolder, runCli } from "../testing/commands.ts";
 
 const simulate = (line: string) => runCli("simulate", ...line.split(" "));
@@ -34,6 +35,29 @@ describe("random simulation (`--swarm`) saves a run that finds a planted bug, an
         new RegExp(`Mutant +fire-and-forget[^]+VIOLATED +\\S+ \\(${property}\\)`),
       );
       assertEquals((await runCli("check", `${folder}/failed.trace`, "--only", property)).code, 1);
+    }));
+});
+
+describe("saved runs and bounded models can be checked with a planted bug, or against the proof's rules", () => {
+  it("`simulate --replay` with a planted bug shows the stall that a saved run once had", () =>
+    inTempFolder(async (folder) => {
+      const file = `${folder}/stall.json`;
+      await Deno.copyFile("spec/simulation/testdata/az_lost_during_a_replacement.json", file);
+      const fixed = await simulate(`--replay ${file}`);
+      const planted = await simulate(`--replay ${file} --mutant change-needs-a-write-quorum`);
+      assertEquals([fixed.code, planted.code], [0, 1]);
+    }));
+
+  it("`--rules` rejects a run or a model with a forward backtrack, which the proof does not cover", () =>
+    inTempFolder(async (folder) => {
+      const saved = { simulation: { plan: FULL }, path: ["forward v1 2"] };
+      await Deno.writeTextFile(`${folder}/forward.json`, JSON.stringify(saved));
+      const replayed = await simulate(`--replay ${folder}/forward.json --rules`);
+      const searched = await runCli("verify", "backtrack-forward", "--rules");
+      for (const { code, err } of [replayed, searched]) {
+        assertEquals(code, 3);
+        assertMatch(err, /forward backtrack, which the proof does\s+not\s+cover/);
+      }
     }));
 });
 

@@ -5,6 +5,6 @@ Deno.test("`simulate full` reports its steps, commits and faults, and exits with
   const { code, out, err } = await runCli("simulate", "full", "--steps", "1000");
   assertEquals([code, err], [0, ""]);
   assertMatch(out, /Run +seed 1, [\d,]+ steps and \d+ commits/);
-  assertMatch(out, /Faults +drop \d+, duplicate \d+/);
+  assertMatch(out, /Injected +drop \d+, duplicate \d+/);
   assertStringIncludes(out, "No invariant was violated");
 });

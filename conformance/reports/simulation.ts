@@ -106,9 +106,13 @@ export function simulationText(
   const faults = Object.entries(faultsOf(simulation))
     .map(([verb, count]) => `${verb} ${formatCount(count)}`);
   const lines = [
-    ...titleLines(name, mutant?.summary ?? TITLES[name], page),
+    ...titleLines(
+      mutant ? `${name}, mutant ${mutant.name}` : name,
+      mutant?.summary ?? TITLES[name],
+      page,
+    ),
     ...labelledRows(simulation.full ? fullRows(simulation) : swarmRows(simulation), page),
-    ...labelled("Faults", faults.join(", "), page),
+    ...labelled("Injected", faults.join(", "), page),
   ];
   if (shrunk?.failure === undefined) return textOf([...lines, ...passedLines(simulation, page)]);
   const seed = `${tried.at(-1)!.seed}, shrunk to ${describeDraw(shrunk.draw)}`;
@@ -135,7 +139,11 @@ function swarmRows(simulation: Simulation): Row[] {
   const seeds = `${countOf(tried.length, "seed")} from ${tried[0]!.seed} to ${tried.at(-1)!.seed}`;
   const text = `${seeds}, ${countOf(totalOf(simulation, "steps"), "step")}` +
     ` and ${countOf(totalOf(simulation, "commits"), "commit")}` +
-    (skipped > 0 ? `; ${formatCount(skipped)} skipped, which lack the machines to check` : "");
+    (skipped > 0
+      ? `; ${formatCount(skipped)} skipped, whose systems the ${
+        simulation.mutant ? "mutant does" : "rules do"
+      } not apply to`
+      : "");
   return [["Runs", text]];
 }
 

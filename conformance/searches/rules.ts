@@ -4,8 +4,10 @@
  * @module
  */
 import { explore, replay, type Trail } from "../../checker/mod.ts";
+import { storageScopes } from "../../model/mod.ts";
 import { tieOfScope } from "../../spec/proof/mod.ts";
 import { scopes, smallScopes, type VerifyOptions } from "../../spec/verification.ts";
+import { UsageError } from "../cli/command.ts";
 import type { Io } from "../cli/terminal.ts";
 import {
   type RulesRun,
@@ -21,16 +23,29 @@ import { storageScopesNamed } from "./names.ts";
 import { withProgress } from "./progress.ts";
 import type { ScopeSearch } from "./scope_search.ts";
 
-/** The search for steps that violate a rule. Default scopes: the mutant's, or all of the storage. */
+const goesForward = (scope: string) =>
+  storageScopes[scope]!.bounds.recovery?.forwardTo !== undefined;
+
+/**
+ * The search for steps that violate a rule. Default scopes: the mutant's, or all of the storage that
+ * the proof covers.
+ *
+ * @throws {UsageError} If the proof does not cover a scope.
+ */
 export function rulesSearch(
   names: readonly string[],
   { mutant, maxStates, all = false }: Pick<VerifyOptions, "mutant" | "maxStates"> & TextOptions,
   io: Io,
 ): ScopeSearch<RulesRun> {
+  const chosen = names.length > 0 || mutant
+    ? storageScopesNamed(names, mutant, "--rules")
+    : smallScopes.filter((name) => scopes[name]!.kind === "storage" && !goesForward(name));
+  const uncovered = chosen.find(goesForward);
+  if (uncovered !== undefined) {
+    throw new UsageError(`${uncovered} has a forward backtrack, which the proof does not cover`);
+  }
   return {
-    scopes: names.length > 0 || mutant
-      ? storageScopesNamed(names, mutant, "--rules")
-      : smallScopes.filter((name) => scopes[name]!.kind === "storage"),
+    scopes: chosen,
     search(scope) {
       const { system, properties } = tieOfScope(scope, mutant);
       const { checks, complete, violation } = withProgress(

@@ -110,21 +110,27 @@ export async function saveFailedRun(
 }
 
 /**
- * Reads a saved run and replays it, with the rules of the proof if the run had them or `withRules`
- * is set. Throws a {@link UsageError} if that is impossible.
+ * Reads a saved run and replays it. `changes` may add the rules of the proof, or set the mutant.
+ * Throws a {@link UsageError} if that is impossible.
  */
 export async function replaySavedRun(
   file: string,
-  withRules = false,
+  changes: Pick<SavedRun, "mutant" | "rules">,
 ): Promise<ReturnType<typeof replayDraw> & { saved: SavedRun }> {
   const text = await readable(file, readFile(file, "utf8"));
   try {
-    const saved: SavedRun = { ...JSON.parse(text), ...withRules && { rules: true } };
+    const saved: SavedRun = { ...JSON.parse(text), ...changes };
     const { simulation, mutant, rules, path } = saved;
     if (!(simulation instanceof Object) || !Array.isArray(path)) {
       throw new TypeError("expected the file that a failed run has written");
     }
     if (rules && !("plan" in simulation)) throw new TypeError("--rules needs a simulated cluster");
+    const forward = path.findIndex((step) => String(step).startsWith("forward "));
+    if (rules && forward >= 0) {
+      throw new TypeError(
+        `step ${forward + 1} is a forward backtrack, which the proof does not cover`,
+      );
+    }
     const options = { mutant: mutant === undefined ? mutant : mutantNamed(mutant), rules };
     const replay = replayDraw(simulation, path, options);
     return { saved, ...replay };

@@ -106,6 +106,10 @@ export const NOT_PROVED: readonly { readonly name: string; readonly says: string
     says: "The contents of pages. The theorems are about records, and a garbage-collected record " +
       "counts as held. Reads, replicas, undo and the sharing of pages by clones are not covered.",
   },
+  {
+    name: "disks",
+    says: "Disks that lie. A disk is taken to keep what was written until it is destroyed.",
+  },
   { name: "progress", says: "Nothing says that a commit, a recovery or a repair ever ends." },
   { name: "forward", says: "A backtrack that goes forward, to a record that was annulled." },
   {

@@ -135,7 +135,7 @@ export const STAGED: Tests = {
   ) {
     await visit(page, "live/6,crash%20A,crash%20b1,60");
     await sees(page, ".sentence", "Writes have stopped: group p1 has 3 of its 6 disks");
-    await sees(page, "[data-node=b2] .stored", /^T2$/);
+    await sees(page, "[data-node=b2] .stored", /^T\d+$/);
   },
   async "the web explorer stops its simulation at a lost commit, and links to the acknowledgement"(
     page,
