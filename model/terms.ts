@@ -86,6 +86,11 @@ export interface RedoRecord {
   /** Back-link: the previous record in the same protection group. */
   readonly prev: Lsn;
   /**
+   * If the back-link skips an annulled range: the volume epoch of the record's writer. A segment
+   * that lacks that epoch's truncation would take the skipped records for another group's. Derived.
+   */
+  readonly linkEpoch?: Epoch;
+  /**
    * True for a Consistency Point LSN: the last record of its mini-transaction. Source: S17 §4.1.
    */
   readonly cpl: boolean;

@@ -253,17 +253,18 @@ describe("a new writer continues correctly from a log whose start was garbage-co
   };
   const contextAfter = (...events: Parameters<typeof play>[1][]): WriterContext =>
     play(writer(config), { type: "open", start }, ...events).context;
-  const first = { ...record(13n, 2n, { commits: "T3" }) };
+  const first = { ...record(13n, 2n, { commits: "T3" }), linkEpoch: 2 };
 
   it("a new writer does not repeat a garbage-collected commit, and links to the last collected record", () => {
     assertEquals(contextAfter({ type: "allocate" }).log, [first]);
   });
 
   it("a new writer undoes an uncommitted change whose record was garbage-collected", () => {
-    const { pg, prev, cpl, lsn } = first;
+    const { pg, prev, linkEpoch, cpl, lsn } = first;
     assertEquals(contextAfter({ type: "undo" }).log, [{
       pg,
       prev,
+      linkEpoch,
       cpl,
       lsn,
       txn: "T2",

@@ -73,7 +73,8 @@ export function withLatestOffers(copy: SegmentContext): Pick<SegmentContext, "se
   const isCollected = ({ record }: SentRecord) => !hotLog.some(({ lsn }) => lsn === record.lsn);
   const offers = hotLog.map((record) => ({
     record,
-    truncationEpoch,
+    // A record that a recovery has written back may be newer than the segment's own truncation.
+    truncationEpoch: Math.max(truncationEpoch, record.linkEpoch ?? FIRST_EPOCH),
     ...membershipStamp(membership),
   }));
   return { sentRecords: [...copy.sentRecords.filter(isCollected), ...offers] };

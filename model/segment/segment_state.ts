@@ -217,7 +217,7 @@ export interface SentAck extends MembershipStamp {
 /** A record in flight to the peers of a segment. */
 export interface SentRecord extends MembershipStamp {
   readonly record: RedoRecord;
-  /** The epoch of the latest truncation that the segment knew when the record was sent. */
+  /** The epoch of the truncation that a receiver must know: the sender's, or else the record's. */
   readonly truncationEpoch: Epoch;
 }
 

@@ -169,11 +169,11 @@ export function gossip(volume: SimulatedVolume, from: SegmentId, peer: SegmentId
 
 /** A segment applies its records to blocks, stages its log, and drops its obsolete messages. */
 export function coalesce(volume: SimulatedVolume, segment: SegmentId): boolean {
-  const isDue = () =>
-    volume.is(segment, "online") && volume.isFull(segment) &&
-    nextToApply(volume.context(segment)) !== undefined;
+  if (!volume.is(segment, "online") || !volume.isFull(segment)) return false;
+  // A mutant may apply the same record for ever.
+  const most = volume.context<SegmentContext>(segment).hotLog.length;
   let count = 0;
-  while (isDue()) {
+  while (count < most && nextToApply(volume.context(segment)) !== undefined) {
     const isTaken = volume.give(to(segment, "coalesce"));
     if (!isTaken) break;
     count++;

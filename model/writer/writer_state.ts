@@ -369,10 +369,12 @@ export function nextCompensation(
 function nextLsnAndLink(
   records: readonly RedoRecord[],
   pg: PgId,
-  { vdl, annulledUpto, collected }: WriterStart,
-): Pick<RedoRecord, "lsn" | "prev"> {
+  { epoch, vdl, annulledUpto, collected }: WriterStart,
+): Pick<RedoRecord, "lsn" | "prev" | "linkEpoch"> {
   const last = records.at(-1)?.lsn ?? NO_LSN;
-  return { lsn: (last > vdl ? last : annulledUpto) + 1n, prev: lastLsnOf(records, pg, collected) };
+  const prev = lastLsnOf(records, pg, collected);
+  const lsn = (last > vdl ? last : annulledUpto) + 1n;
+  return prev < annulledUpto ? { lsn, prev, linkEpoch: epoch } : { lsn, prev };
 }
 
 // Undo: after a crash, the writer undoes the changes of uncommitted transactions one by one, while

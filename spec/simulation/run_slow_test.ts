@@ -144,6 +144,38 @@ describe("the simulated cluster keeps its data through scripted faults, clones a
     assertEquals([run.failure, [...run.cluster.volumes.keys()]], [undefined, ["v1"]]);
   });
 
+  it("a storage copy that missed a backtrack takes no later record from a peer that missed it too", () => {
+    for (const rules of [false, true]) {
+      const run = new CheckedRun({ ...SCRIPTED, groups: 1 }, { rules });
+      const { inFlight } = run.cluster.volumes.get("v1")!;
+      const take = (step: string, lost = /^$/) => {
+        assert(run.take(step), step);
+        while (inFlight.length > 0) {
+          const { name } = inFlight[0]!;
+          run.take(`${lost.test(name) ? "drop" : "deliver"} v1 ${name}`);
+        }
+      };
+      take("commit v1 w1 p1.0");
+      for (const step of ["commit v1 w1 p1.0", "backtrack v1 1", "commit v1 w2 p1.0"]) {
+        take(step, />c[12]:/);
+      }
+      // The recovery writes the last commit back to c1, which then misses the truncation.
+      take("fail-over v1", />c2:|>c1:truncate|>b2:report/);
+      take("replace v1 p1 a1");
+      take("reconfigure v1 p1", />c2:/);
+      for (const step of ["gossip v1 c1 c2", "read v1 w1 p1.0 c2"]) {
+        take(step);
+      }
+      assertEquals(run.failure, undefined);
+    }
+  });
+
+  it("a simulation with a planted bug that applies a log record for ever ends with a violation", () => {
+    const mutant = mutantNamed("redo-applied-twice");
+    const { failure } = runPlan(FULL, 1, ({ path }) => path.length < 2000, { mutant });
+    assert(failure !== undefined);
+  });
+
   it("the simulated cluster goes forward to an undone commit after all its segments were replaced", () => {
     const read = ({ cluster }: CheckedRun) =>
       `read v1 w3 p1.9 ${cluster.volumes.get("v1")!.membersOf("p1")[0]}`;
