@@ -79,6 +79,9 @@ export function isCaughtUp(report: SegmentReport, required: Requirement): boolea
  * Checks whether each write quorum of the old members, together with the caught-up segments,
  * contains a write quorum of the next members. This is true if all newcomers of a replacement are
  * caught up, if a write quorum of the next members is caught up, and if the members stay the same.
+ *
+ * Collected records exist only in blocks, so a tail segment cannot make up for a full segment: the
+ * condition must also hold among the full segments alone.
  */
 export function isMadeUp(
   old: SegmentSet,
@@ -88,10 +91,13 @@ export function isMadeUp(
 ): boolean {
   const before = groupOfMembership(old, placement);
   const after = groupOfMembership(next, placement);
-  const heirs = Object.keys(caughtUp);
-  return subsetsOf(Object.keys(old))
-    .filter((segments) => meets(before.write, segments, before.members))
-    .every((quorum) => meets(after.write, [...quorum, ...heirs], after.members));
+  const holdsAmong = (counts: (segment: SegmentId) => boolean) => {
+    const heirs = Object.keys(caughtUp).filter(counts);
+    return subsetsOf(Object.keys(old).filter(counts))
+      .filter((segments) => meets(before.write, segments, before.members))
+      .every((quorum) => meets(after.write, [...quorum, ...heirs], after.members));
+  };
+  return holdsAmong(() => true) && holdsAmong((segment) => placement[segment]!.kind === "full");
 }
 
 function subsetsOf([first, ...others]: readonly SegmentId[]): SegmentId[][] {

@@ -4,6 +4,7 @@ import { groupOf, layoutOf } from "../quorum/volume.ts";
 import { recovery } from "../recovery/recovery.ts";
 import type { RecoveryContext, RecoveryEvent } from "../recovery/recovery_state.ts";
 import type { RecoveryAnswer, SegmentReport } from "../segment/messages.ts";
+import { placementFor } from "../simulation/volume.ts";
 import type { SegmentSet } from "../terms.ts";
 import { play } from "../testing/machines.ts";
 import { EIGHT_SEGMENTS } from "../testing/small_volumes.ts";
@@ -102,6 +103,13 @@ describe("new members take over once the copies that are caught up make up for t
       assert(!isMadeUp(old, next, of(tooFew), placement));
     });
   }
+
+  it("copies that keep only the log do not make up for a copy that also keeps the data blocks", () => {
+    const withTails = placementFor({ p1: groupOf(layoutOf("fullAndTail", 1)) });
+    const next = of("a1 a2 b1 b2 c2 c3");
+    assert(!isMadeUp(SIX, next, of("a1 a2 b1 b2 c2"), withTails));
+    assert(isMadeUp(SIX, next, of("c3"), withTails));
+  });
 });
 
 describe("each change of a replica set's members takes a new epoch, which a read quorum must enter", () => {
