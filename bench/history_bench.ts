@@ -12,10 +12,12 @@ import { formatUsages, HERE, measure } from "./revisions.ts";
 const CLIENTS = 8;
 const ACTIVE_KEYS = 16;
 const APPENDS_PER_KEY = 32;
+/** With this lag, the cycles of stale reads overlap, and join the whole history into one component. */
+const LAG = 100;
 
 /**
  * Generates transactions of one to four reads or appends, eight at once. A full list is replaced by
- * a new key. A share of the read-only transactions sees the state of 50 transactions ago.
+ * a new key. A share of the read-only transactions sees the state of `LAG` transactions ago.
  */
 function* historyEvents(transactions: number, staleShare: number): Iterable<HistoryEvent> {
   const random = new Random(1);
@@ -40,7 +42,7 @@ function* historyEvents(transactions: number, staleShare: number): Iterable<Hist
       return [kind, key, values];
     });
     recent.push(values);
-    if (recent.length > 50) recent.shift();
+    if (recent.length > LAG) recent.shift();
     const invoked = value.map((step): Step => step[0] === "append" ? step : ["r", step[1], null]);
     yield { type: "invoke", process: i % CLIENTS, f: "txn", value: invoked };
     open.push({ type: "ok", process: i % CLIENTS, f: "txn", value });
@@ -57,7 +59,7 @@ const [other, count = "1000000"] = Deno.args;
 const histories = {
   "JSON Lines": () => toJsonLines(historyEvents(Number(count), 0)),
   EDN: () => toJepsen(historyEvents(Number(count), 0)),
-  "stale reads": () => toJsonLines(historyEvents(Number(count), 0.5)),
+  "stale reads": () => toJsonLines(historyEvents(Number(count), 1)),
 };
 const file = await Deno.makeTempFile();
 try {
