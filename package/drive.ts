@@ -10,6 +10,7 @@ export type {
   Handler,
   Hello,
   ListOperation,
+  OnConnection,
   Reply,
   Requests,
   StorageNode,

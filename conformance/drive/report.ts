@@ -24,7 +24,7 @@ import {
 import { type Mechanism, MECHANISMS, type Scenario } from "./scenarios/scenario.ts";
 import type { Store } from "./protocol/connection.ts";
 import { NEEDS_ROOT } from "./protocol/protocol.ts";
-import { type Fault, FAULTS } from "./scenarios/faults.ts";
+import { type Hazard, HAZARDS } from "./scenarios/faults.ts";
 import { whyUnavailable } from "./scenarios/schedule.ts";
 import { SCENARIOS } from "./scenarios/select.ts";
 import type { Shrunk } from "./shrink.ts";
@@ -128,7 +128,7 @@ function withoutBystanders(results: readonly ScenarioResult[]): ScenarioResult[]
 }
 
 function faultsOf(scenarios: readonly ScenarioResult[], store: Store, command: string) {
-  const byTitle = Map.groupBy(Object.keys(FAULTS) as Fault[], (fault) => FAULTS[fault].title);
+  const byTitle = Map.groupBy(Object.keys(HAZARDS) as Hazard[], (verb) => HAZARDS[verb].title);
   return [...byTitle].map(([name, verbs]): ReportedFault => {
     const counts = scenarios.flatMap(({ faults }) => verbs.map((verb) => faults[verb] ?? 0));
     const count = counts.reduce((sum, one) => sum + one, 0);

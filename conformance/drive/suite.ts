@@ -13,7 +13,7 @@ import { mistakeIn } from "./expectations.ts";
 import type { StoreSource } from "./host_task.ts";
 import { testbedCommand } from "./launch.ts";
 import { ALONE, Crowd } from "./run/crowd.ts";
-import type { Fault } from "./scenarios/faults.ts";
+import type { Hazard } from "./scenarios/faults.ts";
 import type { FileSystem } from "./testbed/disk.ts";
 import { Connection, type Store, type Target } from "./protocol/connection.ts";
 import { keepRun } from "./run/folder.ts";
@@ -113,7 +113,7 @@ export interface ScenarioResult {
   /** The number of commits acknowledged in the counted runs. */
   readonly commits: number;
   /** How often each fault happened in the counted runs. */
-  readonly faults: Readonly<Partial<Record<Fault, number>>>;
+  readonly faults: Readonly<Partial<Record<Hazard, number>>>;
   /** The scenario's expected failures, unless it was skipped, and whether a run has shown each. */
   readonly expected?: readonly (ExpectedFailure & { readonly happened: boolean })[];
   /** The failing run, if the verdict is `failed` or `expected`. */

@@ -19,11 +19,14 @@ describe("the fault injector `drive` passes a correct simulated cluster, and cat
     }
   });
 
-  it("the simulated cluster skips only the scenarios with disk faults or damaged files", async () => {
+  it("the simulated cluster skips only the scenarios with disk faults, damaged files, maintenance or connections", async () => {
     await using suite = await Suite.open(open({}), { seed: 1, damageFiles: true });
     assertEquals(
       selectScenarios().filter((one) => suite.whySkipped(one)),
-      selectScenarios(["disk-faults", "damaged-files"]),
+      selectScenarios([
+        ...["disk-faults", "damaged-files", "maintenance", "stale-connections"],
+        ...["power-cut-after-maintenance", "power-cut-after-commit-after-maintenance"],
+      ]),
     );
   });
 

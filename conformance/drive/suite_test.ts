@@ -261,7 +261,7 @@ describe("an expected failure excuses one rule in one scenario, and hides no oth
     const stores = [snapshotStore(strict), snapshotStore(strict, 5)];
     let runs = 0;
     const adapter: Adapter = {
-      hello: stores[0]!.hello,
+      hello: async () => ({ ...await stores[0]!.hello(), maintenance: [] }),
       reset(request) {
         runs++;
         return stores[runs - 1]!.reset(request);

@@ -5,7 +5,7 @@
  */
 import type { ExpectedFailure } from "./protocol/protocol.ts";
 import type { Run } from "./run/run.ts";
-import type { Fault } from "./scenarios/faults.ts";
+import type { Hazard } from "./scenarios/faults.ts";
 import type { Mechanism } from "./scenarios/scenario.ts";
 
 /** The runs that count towards the verdict of a scenario: those that passed or violated a rule. */
@@ -18,7 +18,7 @@ export class Tally {
 
   /** @param expected The expected failures of all scenarios. */
   constructor(name: string, store: string, expected: readonly ExpectedFailure[]) {
-    const faults: Partial<Record<Fault, number>> = {};
+    const faults: Partial<Record<Hazard, number>> = {};
     this.totals = { name, store, runs: 0, commits: 0, faults };
     this.#expected = expected.filter(({ scenario }) => scenario === name);
   }

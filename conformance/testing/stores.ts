@@ -21,7 +21,7 @@ const THREE_NODES = {
 } as const;
 
 /** The list of each key. A list is replaced, and never changed. */
-type Lists = Map<number, readonly number[]>;
+export type Lists = Map<number, readonly number[]>;
 
 /** Runs operations on some lists. */
 export function applied(operations: readonly ListOperation[], lists: Lists): Reply {
@@ -252,7 +252,14 @@ export function diskStore(quirks: Quirks = {}, hello: Partial<Hello> = {}): Adap
   let store: DiskStore;
   const harm = (fault: keyof Requests) => ({ node }: { node: string }) => store.harm(node, fault);
   return {
-    hello: () => ({ name: "disk", ...THREE_NODES, clients: 2, recoverySeconds: 4, ...hello }),
+    hello: () => ({
+      name: "disk",
+      ...THREE_NODES,
+      clients: 2,
+      recoverySeconds: 4,
+      maintenance: ["nothing"],
+      ...hello,
+    }),
     reset({ volume }) {
       store = new DiskStore(quirks, volume);
       return OK;
@@ -261,6 +268,7 @@ export function diskStore(quirks: Quirks = {}, hello: Partial<Hello> = {}): Adap
     transact: (request) => store.transact(request),
     writer: () => store.writer,
     failover: () => OK,
+    maintain: () => OK,
     crash: harm("crash"),
     "cut-power": harm("cut-power"),
     wipe: harm("wipe"),

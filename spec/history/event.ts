@@ -25,7 +25,7 @@ export interface HistoryEvent {
   /** The client or operator. A process runs one operation at a time. Default: 0. */
   readonly process?: Scalar;
   /**
-   * `mark`, `backtrack`, `clone`, `delete`, or a fault such as `crash`. A transaction is known by
+   * `mark`, `backtrack`, `clone`, `delete`, `maintain`, or a fault such as `crash`. A transaction is known by
    * its `value`, whatever this field says.
    */
   readonly f?: string;
@@ -39,6 +39,10 @@ export interface HistoryEvent {
   readonly mark?: string;
   /** The name of a new clone. */
   readonly as?: string;
+  /** The maintenance operation of a `maintain`. It is not checked. */
+  readonly operation?: string;
+  /** The client connection that the request named. It is not checked. */
+  readonly connection?: string;
   /** The target of a fault, or the node that ran a transaction. */
   readonly node?: string;
   /** The nodes from which a partition separates `node`. They are not checked. */
@@ -76,6 +80,7 @@ export const OPERATOR_VERBS: readonly string[] = [
   "backtrack",
   "clone",
   "delete",
+  "maintain",
   ...FAULTS,
 ];
 

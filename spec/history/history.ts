@@ -119,6 +119,8 @@ export class History {
     if (verb === "backtrack") return this.#beginBacktrack(event, line);
     if (verb === "clone") return this.#beginClone(event, line);
     if (verb === "delete") return this.#beginDeletion(event);
+    // Maintenance must not change what clients see, and so excuses nothing.
+    if (verb === "maintain") return () => {};
     if (!isFault(verb)) return beginIdle(verb, event, line);
     const end = this.faults.begin(event, this.#now);
     return (outcome) => end(outcome, this.#now);

@@ -155,7 +155,7 @@ export class Connection implements AsyncDisposable {
     onReply: (reply: Reply) => void,
   ): void {
     this.#ids++;
-    const request = { id: this.#ids, op, ...fields };
+    const request: Request = { id: this.#ids, op, ...fields as object };
     this.#pending.set(request.id, { request, sent: this.now, onReply });
     this.#transport.send(request);
   }
@@ -266,7 +266,10 @@ export function mistakeIn(reply: unknown, request: Request | undefined): string 
   return mistake && `sent a wrong reply to ${request.op}: ${mistake}`;
 }
 
-function mistakeInHello({ capabilities, nodes }: Store): string | undefined {
+function mistakeInHello({ capabilities, nodes, maintenance = [] }: Store): string | undefined {
+  if (capabilities.includes("maintain") !== maintenance.length > 0) {
+    return "the capability maintain and a list of maintenance need each other";
+  }
   const lonely = capabilities.find((name) => name in NEEDS && !capabilities.includes(NEEDS[name]!));
   if (lonely !== undefined) return `the capability ${lonely} needs ${NEEDS[lonely]}`;
   const isUnique = new Set(nodes.map(({ name }) => name)).size === nodes.length;

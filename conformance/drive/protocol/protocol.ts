@@ -54,6 +54,12 @@ export interface Hello {
   readonly jobs?: number;
   /** True if `transact` accepts `replica`. */
   readonly replicas?: boolean;
+  /** True if `transact` accepts `replica` together with any of the `nodes`. */
+  readonly readsOnEveryNode?: boolean;
+  /** True if requests may name a client connection, which the adapter then keeps open. */
+  readonly connections?: boolean;
+  /** The operations that `maintain` accepts, such as `compact`: small letters, digits, hyphens. */
+  readonly maintenance?: readonly string[];
   /** The maximum number of operations in one transaction. Default: 4. */
   readonly transactionSize?: number;
   /** How many transactions run at once. Default: 4. */
@@ -73,6 +79,9 @@ export const HELLO_DEFAULTS = {
   unavailable: {},
   jobs: 1,
   replicas: false,
+  readsOnEveryNode: false,
+  connections: false,
+  maintenance: [],
   transactionSize: 4,
   clients: 4,
   timeoutSeconds: 1,
@@ -86,6 +95,15 @@ export const NEEDS_ROOT = "needs root";
 export type ListOperation =
   | readonly [kind: "append", key: number, value: number]
   | readonly [kind: "read", key: number];
+
+/** The field of a request that a client makes. */
+export interface OnConnection {
+  /**
+   * The client connection, if the hello has `connections`. Open it when it is first named, and keep
+   * it open, with all that it has cached, until the process that holds it dies.
+   */
+  readonly connection?: string;
+}
 
 /** The requests by name, each with its fields. */
 export interface Requests {
@@ -102,10 +120,10 @@ export interface Requests {
     readonly faults: readonly string[];
   };
   /** Runs a transaction on the writer of a volume. The reply has `reads`. */
-  readonly transact: {
+  readonly transact: OnConnection & {
     readonly volume: string;
     readonly operations: readonly ListOperation[];
-    /** A former writer, to which this client is still connected. */
+    /** A former writer, to which this client is still connected; with `replica`, the node to read. */
     readonly node?: string;
     /** True to run on a replica, which may lag. Such a transaction only reads. */
     readonly replica?: true;
@@ -141,13 +159,19 @@ export interface Requests {
   /** Replaces the writer, which may be alive, by another one. */
   readonly failover: { readonly volume: string };
   /** Names the current state of a volume. Transactions go on meanwhile. */
-  readonly mark: { readonly volume: string; readonly mark: string };
+  readonly mark: OnConnection & { readonly volume: string; readonly mark: string };
   /** Takes a volume back to one of its marks. No transaction runs on the volume meanwhile. */
-  readonly backtrack: { readonly volume: string; readonly mark: string };
+  readonly backtrack: OnConnection & { readonly volume: string; readonly mark: string };
   /** Makes the volume `as` from the current state of a volume, or from one of its marks. */
-  readonly clone: { readonly volume: string; readonly as: string; readonly mark?: string };
+  readonly clone: OnConnection & {
+    readonly volume: string;
+    readonly as: string;
+    readonly mark?: string;
+  };
   /** Deletes a volume. Its clones stay. */
-  readonly delete: { readonly volume: string };
+  readonly delete: OnConnection & { readonly volume: string };
+  /** Runs one of the hello's `maintenance` operations. No read and no mark may change by it. */
+  readonly maintain: OnConnection & { readonly volume: string; readonly operation: string };
   /** Advances virtual time. An adapter that answers `tick` has no other clock. */
   readonly tick: { readonly ms: number };
   /** Asks for the trace of the run since `reset`. The reply has `events`. */

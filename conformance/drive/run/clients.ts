@@ -8,6 +8,7 @@ import { FIRST_VOLUME, type HistoryEvent, type Step } from "../../../spec/histor
 import type { Connection } from "../protocol/connection.ts";
 import type { ListOperation, Reply, Requests } from "../protocol/protocol.ts";
 import { Answers } from "./answers.ts";
+import { ClientConnections } from "./client_connections.ts";
 
 /** The number of keys in use at once. */
 const ACTIVE_KEYS = 4;
@@ -78,6 +79,7 @@ export class Clients {
   hasCrossReads = false;
   /** How the adapter has answered the clients and the operator. */
   readonly answers = new Answers();
+  readonly connections: ClientConnections;
   readonly #connection: Connection;
   readonly #onCommit: (transaction: Transaction) => void;
   readonly #random: Random;
@@ -96,6 +98,7 @@ export class Clients {
     this.#connection = connection;
     this.#onCommit = onCommit;
     this.#random = new Random(seed);
+    this.connections = new ClientConnections(connection.store.connections, this.#random);
     this.#began = connection.now;
     this.active = connection.store.clients;
   }
@@ -169,7 +172,8 @@ export class Clients {
     const target = isOnReplica ? { replica: true } as const : node !== undefined && { node };
     this.allowance--;
     client.due = now + timeoutSeconds * 1000;
-    const transaction = this.run({ volume, operations, ...target }, (completion) => {
+    const request = { volume, operations, ...target, ...this.connections.next() };
+    const transaction = this.run(request, (completion) => {
       if (client.open !== transaction) return;
       client.due = completion ? -Infinity : this.#connection.now + REST * timeoutSeconds * 1000;
     });
@@ -207,12 +211,13 @@ export class Clients {
     return ["append", key, this.#counts.values];
   }
 
-  /** The transactions that read every key of a volume. */
+  /** The transactions that read every key of a volume, on a new connection. */
   readsOfAll(volume: string): Requests["transact"][] {
     const { transactionSize } = this.#connection.store;
     const reads = Array.from({ length: this.#counts.keys }, (_, key) => ["read", key] as const);
     const batches = Map.groupBy(reads, ([, key]) => Math.floor(key / transactionSize));
-    return [...batches.values()].map((operations) => ({ volume, operations }));
+    const connection = this.connections.fresh();
+    return [...batches.values()].map((operations) => ({ volume, operations, ...connection }));
   }
 
   /** The first acknowledged append that a read of its key lacks. */
@@ -271,9 +276,9 @@ export class Clients {
 function eventOf(
   type: HistoryEvent["type"],
   process: number,
-  { volume, node, replica }: Requests["transact"],
+  { volume, node, replica, connection }: Requests["transact"],
   value: readonly Step[],
 ): HistoryEvent {
-  const event = { type, process, f: "txn", volume, value };
+  const event = { type, process, f: "txn", volume, value, ...connection && { connection } };
   return replica ? { ...event, replica } : node === undefined ? event : { ...event, node };
 }

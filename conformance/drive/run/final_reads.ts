@@ -3,9 +3,25 @@
  *
  * @module
  */
+import { FIRST_VOLUME } from "../../../spec/history/mod.ts";
 import type { Claims } from "./claims.ts";
 import type { Completion } from "./clients.ts";
 import { RETRY, type Session } from "./session.ts";
+
+/**
+ * Reads every key of the first volume on each node, which may lag. Each key is read twice, so that
+ * a node that has skipped a commit shows a later commit first, and then lacks the earlier one.
+ */
+export async function readEveryNode(session: Session): Promise<void> {
+  const { clients, connection } = session;
+  const requests = clients.readsOfAll(FIRST_VOLUME);
+  for (const request of [...requests, ...requests]) {
+    for (const { name: node } of connection.store.nodes) {
+      clients.run({ ...request, replica: true, node }, () => {});
+    }
+    await session.drain();
+  }
+}
 
 /**
  * Reads every key of a volume on which no transaction is open. Below strict serializability a read

@@ -5,13 +5,13 @@
  */
 import { FIRST_VOLUME } from "../../../spec/history/mod.ts";
 import type { Connection } from "../protocol/connection.ts";
-import { isFault } from "../scenarios/faults.ts";
+import { type Hazard, isFault } from "../scenarios/faults.ts";
 import { Layout } from "../scenarios/node_sets.ts";
 import { withLosableSets } from "../scenarios/schedule.ts";
 import { Claims } from "./claims.ts";
 import { Clients } from "./clients.ts";
 import type { Seat } from "./crowd.ts";
-import { readAll } from "./final_reads.ts";
+import { readAll, readEveryNode } from "./final_reads.ts";
 import { Health } from "./health.ts";
 import { Nodes } from "./nodes.ts";
 import { type Miss, missed, missOf, Session, unsupported } from "./session.ts";
@@ -24,8 +24,12 @@ export class Operator {
   readonly clients: Clients;
   readonly claims: Claims;
   readonly nodes: Nodes;
+  /** How often each hazard that is no fault has happened. */
+  readonly hazards = new Map<Hazard, number>();
   readonly #session: Session;
   readonly #volumes: Volumes;
+  /** How many steps have asked for the next maintenance operation. */
+  #turns = 0;
 
   constructor(connection: Connection, seed: number, seat: Seat) {
     const { store } = connection;
@@ -71,6 +75,7 @@ export class Operator {
       await this.#takeWorkloadStep(verb, Number(word));
       return undefined;
     }
+    if (verb === "use") return this.#use(word);
     if (verb === "heal") return await nodes.heal(await nodes.select(word));
     if (isFault(verb)) return await nodes.harm(verb, await nodes.select(word));
     const volume = word || FIRST_VOLUME;
@@ -83,10 +88,37 @@ export class Operator {
       // During an election nobody may answer, and a second failover does no harm.
       return missOf(await nodes.insist(() => nodes.failOver(), ["failed", "unknown"]));
     }
+    if (verb === "maintain") return await this.#maintain(volume, name);
     if (verb === "mark") return await this.#volumes.mark(volume, name);
     if (verb === "backtrack") return await this.#volumes.backtrack(volume, name);
     if (verb === "clone") return await this.#volumes.clone(volume, name, mark);
     return await this.#volumes.delete(volume);
+  }
+
+  #use(connection: string): undefined {
+    const { connections } = this.clients;
+    if (connection !== connections.inUse) this.#count("use");
+    connections.inUse = connection;
+  }
+
+  /** Runs a maintenance operation by its name, `all` of them in order, or the `next` in turn. */
+  async #maintain(volume: string, name: string): Promise<Miss | undefined> {
+    const { maintenance } = this.#session.connection.store;
+    if (name === "next") {
+      this.#turns++;
+      return await this.#maintain(volume, maintenance[(this.#turns - 1) % maintenance.length]!);
+    }
+    let firstMiss: Miss | undefined;
+    for (const operation of name === "all" ? maintenance : [name]) {
+      const miss = await this.#volumes.maintain(volume, operation);
+      if (miss === undefined) this.#count("maintain");
+      firstMiss ??= miss;
+    }
+    return firstMiss;
+  }
+
+  #count(hazard: Hazard): void {
+    this.hazards.set(hazard, (this.hazards.get(hazard) ?? 0) + 1);
   }
 
   async #takeWorkloadStep(verb: "clients" | "cross-reads" | "wait", count: number): Promise<void> {
@@ -104,6 +136,21 @@ export class Operator {
     clients.active = 0;
     // On a slow store, the reads would time out behind the transactions that are still open.
     await session.drain();
+    await this.#readEverything();
+    // A cache may still have what maintenance has deleted.
+    if (claims.hasStalled || !this.hazards.has("maintain") || !session.connection.can("crash")) {
+      return;
+    }
+    await nodes.harm("crash", await nodes.select("all"));
+    await nodes.heal([...nodes.health.faulty.keys()]);
+    if (!claims.hasStalled) await this.#commit(1);
+    await session.drain();
+    await this.#readEverything();
+  }
+
+  async #readEverything(): Promise<void> {
+    const { clients, claims, nodes } = this;
+    const session = this.#session;
     if (clients.volumes.includes(FIRST_VOLUME)) await nodes.writer();
     for (const volume of clients.volumes) {
       const patience = claims.hasStalled ? session.timeout : session.recovery;
@@ -113,6 +160,8 @@ export class Operator {
       claims.stall(`${volume} answered no read`, error, { volume, kind: "read" });
     }
     await session.drain();
+    const isReadable = !claims.hasStalled && clients.volumes.includes(FIRST_VOLUME);
+    if (isReadable && session.connection.store.readsOnEveryNode) await readEveryNode(session);
   }
 
   /**
@@ -158,6 +207,7 @@ export class Operator {
       if (await this.nodes.revive(since)) since = session.connection.now;
       else if (session.isOverdue(since, this.nodes.patience)) return false;
       await this.nodes.replaceFaultyWriter();
+      if (this.nodes.health.faulty.size === 0) this.clients.connections.renew();
     }
   }
 }

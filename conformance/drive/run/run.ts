@@ -19,7 +19,7 @@ import { Operator } from "./operator.ts";
 import type { Miss } from "./session.ts";
 import { hasMechanism, type Mechanism, MECHANISMS } from "../scenarios/scenario.ts";
 import { ALONE, type Seat } from "./crowd.ts";
-import { type Fault, FAULTS } from "../scenarios/faults.ts";
+import { FAULTS, type Hazard } from "../scenarios/faults.ts";
 import { faultsIn, type Schedule, whyUnsupported } from "../scenarios/schedule.ts";
 
 /** The inputs that fully determine a run in virtual time. */
@@ -48,8 +48,8 @@ export class Run {
   suspects: ReadonlyMap<string, readonly Mechanism[]> = new Map();
   /** How the adapter has answered. */
   answers = new Answers();
-  /** How often each fault happened. */
-  faults: ReadonlyMap<Fault, number> = new Map();
+  /** How often each fault, and each other hazard, happened. */
+  faults: ReadonlyMap<Hazard, number> = new Map();
   /** The verdicts on what the clients saw. */
   values: FileReport | undefined;
   /** The trace that the adapter passed along, and the verdicts of the monitor on it. */
@@ -101,7 +101,7 @@ export class Run {
       operator.nodes.writers.values().some((node) => operator.nodes.health.faulty.has(node));
     await operator.finish();
     this.commits = operator.clients.commits.values().reduce((sum, count) => sum + count, 0);
-    this.faults = operator.nodes.faults;
+    this.faults = new Map([...operator.nodes.faults, ...operator.hazards]);
     this.values = valuesReport(operator, connection.store.consistency);
     if (events) this.protocol = await monitored(connection);
     const evidence = { type: "ok", until: Infinity, hasLostWriter: false } as const;

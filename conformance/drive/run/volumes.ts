@@ -30,13 +30,28 @@ export class Volumes {
     this.#claims = claims;
   }
 
-  /** Retries a volume action while it fails, replacing a faulty writer between attempts. */
+  /** Requests a volume action. After a failure, replaces a faulty writer, or else the connection. */
+  async #attempt<Name extends Action>(f: Name, fields: Requests[Name]): Promise<Reply> {
+    const { connections } = this.#clients;
+    const reply = await this.#session.act(f, { ...fields, ...connections.next() });
+    if (reply.outcome !== "failed") return reply;
+    await this.#nodes.replaceFaultyWriter();
+    if (this.#nodes.health.faulty.size === 0) connections.renew();
+    return reply;
+  }
+
+  /** Retries a volume action while it fails. */
   #act<Name extends Action>(f: Name, fields: Requests[Name]): Promise<Reply> {
-    return this.#nodes.insist(async () => {
-      const reply = await this.#session.act(f, fields);
-      if (reply.outcome === "failed") await this.#nodes.replaceFaultyWriter();
-      return reply;
-    });
+    return this.#nodes.insist(() => this.#attempt(f, fields));
+  }
+
+  /** Runs a maintenance operation. No store claims that it works during a fault. */
+  async maintain(volume: string, operation: string): Promise<Miss | undefined> {
+    const fields = { volume, operation };
+    const isHealthy = this.#nodes.health.faulty.size === 0;
+    return missOf(
+      await (isHealthy ? this.#act("maintain", fields) : this.#attempt("maintain", fields)),
+    );
   }
 
   async mark(volume: string, mark: string): Promise<Miss | undefined> {

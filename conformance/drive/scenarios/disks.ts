@@ -38,6 +38,12 @@ const OPERATIONS: readonly Operation[] = [
     proof: "wipe losable1",
   },
   { name: "failover", mechanism: FAILOVER, steps: "commit 3; failover" },
+  { name: "maintenance", mechanism: ORDER, steps: "commit 10; maintain v1 all" },
+  {
+    name: "commit-after-maintenance",
+    mechanism: ORDER,
+    steps: "commit 10; maintain v1 all; commit 1",
+  },
 ];
 
 /** One more commit or sync often hides a loss, so no client runs between operation and cut. */
@@ -46,7 +52,7 @@ function cutAfter({ name, mechanism, steps, proof }: Operation): Scenario {
     `power-cut-after-${name}`,
     [mechanism],
     `All nodes lose power as soon as the ${
-      name.replace("-", " ")
+      name.replaceAll("-", " ")
     } has succeeded, and nothing is lost.`,
     ["clients 0", steps, "cut-power all; heal all; commit 2", proof].filter(Boolean).join("; "),
   );

@@ -42,6 +42,16 @@ export const FAULTS = {
 /** The verb of one of the {@link FAULTS}. */
 export type Fault = keyof typeof FAULTS;
 
+/** Everything that a report counts, by the verb of its step: the faults, and what clients do. */
+export const HAZARDS = {
+  ...FAULTS,
+  maintain: { title: "maintenance" },
+  use: { title: "stale connection" },
+} as const;
+
+/** The verb of one of the {@link HAZARDS}. */
+export type Hazard = keyof typeof HAZARDS;
+
 /** Is this the verb of a fault? */
 export function isFault(verb: string): verb is Fault {
   return Object.hasOwn(FAULTS, verb);

@@ -6,6 +6,7 @@
  * @module
  */
 import { ON_DISKS } from "./disks.ts";
+import { WITH_MAINTENANCE } from "./maintenance.ts";
 import { MECHANISMS, type Scenario, scenario, times } from "./scenario.ts";
 
 const [QUORUM, ORDER, FAILOVER, BACKTRACK, CLONES] = MECHANISMS;
@@ -123,6 +124,12 @@ export const NAMED: readonly Scenario[] = [
     [BACKTRACK],
     "After a backtrack the volume has exactly the state of the mark.",
     "commit 10; mark v1 m1; commit 10; backtrack v1 m1; commit 10",
+  ),
+  scenario(
+    "backtrack-to-a-quiet-mark",
+    [BACKTRACK],
+    "A mark that is set while no transaction runs has neither one commit more nor one less.",
+    "clients 0; commit 5; wait 20; mark v1 m1; commit 3; backtrack v1 m1",
   ),
   scenario(
     "backtrack-twice",
@@ -276,6 +283,13 @@ export const NAMED: readonly Scenario[] = [
     { down: "node" },
   ),
   scenario(
+    "backtrack-without-an-az",
+    [QUORUM, BACKTRACK],
+    "An AZ misses a backtrack, and serves no undone commit in the many reads after its return.",
+    "commit 5; mark v1 m1; commit 10; crash az3; backtrack v1 m1; heal all; commit 60",
+    { down: "az" },
+  ),
+  scenario(
     "clone-then-disks-wiped",
     [QUORUM, CLONES],
     "A clone and its source both survive wiped disks.",
@@ -366,4 +380,5 @@ export const NAMED: readonly Scenario[] = [
     { down: "node" },
   ),
   ...ON_DISKS,
+  ...WITH_MAINTENANCE,
 ];

@@ -7,13 +7,13 @@
 import fc from "fast-check";
 import type { Store } from "../protocol/connection.ts";
 import { type Mechanism, MECHANISMS, type Scenario } from "./scenario.ts";
-import { faultsIn, type Schedule, whyUnsupported } from "./schedule.ts";
+import { hazardsIn, type Schedule, whyUnsupported } from "./schedule.ts";
 
 const [QUORUM, ORDER, FAILOVER, BACKTRACK, CLONES] = MECHANISMS;
 
 /**
- * Phrases are templates of step sequences. `#` is a number, `V` a volume, `M` a mark, and `NEW` a new
- * name.
+ * Phrases are templates of step sequences. `#` is a number, `V` a volume, `M` a mark, `NEW` a new
+ * name, and `OP` one of the store's maintenance operations.
  */
 function random(name: string, mechanism: Mechanism, summary: string, phrases: string[]): Scenario {
   return { name, summary, mechanisms: [mechanism], phrases };
@@ -22,7 +22,7 @@ function random(name: string, mechanism: Mechanism, summary: string, phrases: st
 /** A random scenario about the faults that are phrases on their own. */
 function aboutFaults(...args: Parameters<typeof random>): Scenario {
   const scenario = random(...args);
-  return { ...scenario, faults: faultsIn(scenario.phrases!.filter((one) => !one.includes(";"))) };
+  return { ...scenario, faults: hazardsIn(scenario.phrases!.filter((one) => !one.includes(";"))) };
 }
 
 const each = (verbs: string, sets: string) =>
@@ -93,6 +93,19 @@ export const RANDOM: readonly Scenario[] = [
     "damage losable#",
     "crash all; damage losable#; heal all",
   ]),
+  aboutFaults("random-maintenance", ORDER, "Maintenance runs among all other steps and faults.", [
+    "maintain V OP",
+    "commit #0; maintain V OP",
+    "mark V NEW; commit #; maintain V OP; backtrack V M",
+    "clone V NEW; commit #; maintain V OP",
+    "clients 0; maintain V OP; cut-power all; heal all; clients #",
+    ...each("fill-disk fail-sync", "all").map((fault) => `${fault}; maintain V OP; heal all`),
+  ]),
+  aboutFaults("random-stale-connections", ORDER, "Two connections take turns with all steps.", [
+    ...each("use", "c1 c2 any"),
+    ...["commit #", "maintain V OP", "mark V NEW", "backtrack V M", "clone V NEW", "delete V"]
+      .flatMap((step) => [`use c1; ${step}; use c2`, `use c2; ${step}; use c1`]),
+  ]),
 ];
 
 /** The steps that may separate two phrases of a schedule. */
@@ -106,9 +119,12 @@ const MAX_PHRASES = 12;
 /** The maximum number of simultaneous volumes in a run. */
 const MAX_VOLUMES = 3;
 
+/** The phrases that a store supports. A phrase with `OP` becomes one phrase for each operation. */
 function usable(phrases: readonly string[], store: Store): string[] {
   const isSupported = (step: string) => !whyUnsupported(step.replaceAll("#", "1"), store);
-  return phrases.filter((phrase) => phrase.split("; ").every(isSupported));
+  const forms = (phrase: string) =>
+    phrase.includes("OP") ? store.maintenance.map((one) => phrase.replace("OP", one)) : [phrase];
+  return phrases.flatMap(forms).filter((phrase) => phrase.split("; ").every(isSupported));
 }
 
 /**

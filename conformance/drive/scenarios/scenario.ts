@@ -1,12 +1,12 @@
 /**
  * What a scenario is, and whether it applies to a store. The scenarios themselves are in `named.ts`,
- * `disks.ts` and `random.ts`.
+ * `disks.ts`, `maintenance.ts` and `random.ts`.
  *
  * @module
  */
 import type { RuleName } from "../../../spec/history/mod.ts";
 import type { Store } from "../protocol/connection.ts";
-import type { Fault } from "./faults.ts";
+import type { Hazard } from "./faults.ts";
 import { TOLERANCES } from "./node_sets.ts";
 import type { Tolerance } from "../protocol/protocol.ts";
 import { type Schedule, whyUnsupported } from "./schedule.ts";
@@ -33,8 +33,8 @@ export interface Scenario {
   readonly steps?: Schedule;
   /** For a random scenario, the templates of the steps that it is about. See `random.ts`. */
   readonly phrases?: readonly string[];
-  /** For a random scenario about some faults: a run counts only if one of them happens. */
-  readonly faults?: readonly Fault[];
+  /** For a random scenario about some hazards: a run counts only if one of them happens. */
+  readonly faults?: readonly Hazard[];
   /** The least `tolerates.down` that the store must claim for the scenario to apply. */
   readonly down?: Tolerance;
   /** The number of seeds to run on a store with virtual time. Default: 1. */

@@ -5,7 +5,7 @@
  * @module
  */
 import type { Store } from "../protocol/connection.ts";
-import { type Fault, FAULTS, isFault } from "./faults.ts";
+import { type Fault, FAULTS, type Hazard, HAZARDS, isFault } from "./faults.ts";
 import { Layout, NODE_SET, TOLERANCES } from "./node_sets.ts";
 
 /** Steps such as `commit 10`, `crash az1` and `clone v1 v2`. */
@@ -22,6 +22,8 @@ const STEP = new RegExp(`^(${
     "(mark|backtrack) v\\d+ m\\d+",
     "clone v\\d+ v\\d+( m\\d+)?",
     "(delete|idle) v\\d+",
+    "maintain v\\d+ [a-z0-9-]+",
+    "use (c1|c2|any)",
   ].join("|")
 })$`);
 
@@ -48,6 +50,7 @@ export function whyUnavailable(verb: string, store: Store): string | undefined {
   if (verb === "cut-power" && !store.survivesPowerCuts) {
     return "the store does not claim to survive power cuts";
   }
+  if (verb === "use") return store.connections ? undefined : "the adapter has no connections";
   const request = isFault(verb) ? FAULTS[verb].request : verb;
   if (!store.capabilities.includes(request)) {
     return store.unavailable[request] ?? `the adapter has no ${request}`;
@@ -57,11 +60,14 @@ export function whyUnavailable(verb: string, store: Store): string | undefined {
 
 /** Why a store cannot take a step, if it cannot. */
 export function whyUnsupported(step: string, store: Store): string | undefined {
-  const [verb = "", set = ""] = withLosableSets(step, store).split(" ");
+  const [verb = "", set = "", name = ""] = withLosableSets(step, store).split(" ");
   const { nodes, tolerates } = store;
   if (WORKLOAD_VERBS.includes(verb) || step === "heal all") return undefined;
   const unavailable = verb === "heal" ? undefined : whyUnavailable(verb, store);
   if (unavailable !== undefined) return unavailable;
+  if (verb === "maintain" && !["all", "next", ...store.maintenance].includes(name)) {
+    return `the store has no maintenance ${name}`;
+  }
   if (set === "writer") return whyUnavailable(set, store);
   if (!NODE_SET.test(set)) return undefined;
   if (step.includes("losable") && tolerates.wiped === TOLERANCES[0]) {
@@ -74,7 +80,13 @@ export function whyUnsupported(step: string, store: Store): string | undefined {
   return `the store does not claim to survive "${set.replace(/(?<=[a-z])\d+/, "")}" wiped`;
 }
 
+/** The hazards of a schedule, each once. */
+export function hazardsIn(steps: Schedule): Hazard[] {
+  const verbs = new Set(steps.map((step) => step.split(" ")[0]!));
+  return [...verbs].filter((verb): verb is Hazard => Object.hasOwn(HAZARDS, verb));
+}
+
 /** The faults of a schedule, each once. */
 export function faultsIn(steps: Schedule): Fault[] {
-  return [...new Set(steps.map((step) => step.split(" ")[0]!))].filter(isFault);
+  return hazardsIn(steps).filter(isFault);
 }

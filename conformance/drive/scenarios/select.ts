@@ -4,8 +4,8 @@
  * @module
  */
 import { unknownName } from "../../cli/command.ts";
-import type { Fault } from "./faults.ts";
-import { faultsIn } from "./schedule.ts";
+import type { Hazard } from "./faults.ts";
+import { hazardsIn } from "./schedule.ts";
 import { NAMED } from "./named.ts";
 import { RANDOM } from "./random.ts";
 import { MECHANISMS, type Scenario } from "./scenario.ts";
@@ -16,17 +16,19 @@ export const SCENARIOS: readonly Scenario[] = [...NAMED, ...RANDOM];
 const hyphenated = (mechanism: string) => mechanism.replace(" ", "-");
 
 /** The groups of scenarios by fault. A scenario is in the first group of which it has a fault. */
-const BY_FAULT: Readonly<Record<string, readonly Fault[]>> = {
+const BY_FAULT: Readonly<Record<string, readonly Hazard[]>> = {
+  "stale-connections": ["use"],
   "damaged-files": ["damage"],
   "disk-faults": ["fill-disk", "fail-sync"],
   "power-cuts": ["cut-power"],
   partitions: ["isolate", "partition", "bridge", "block-in", "block-out"],
+  maintenance: ["maintain"],
 };
 
 const GROUPS = ["named", "random", ...MECHANISMS.map(hyphenated), ...Object.keys(BY_FAULT)];
 
 /** The words that select a scenario. */
-function wordsOf({ name, steps, faults = faultsIn(steps ?? []), mechanisms }: Scenario): string[] {
+function wordsOf({ name, steps, faults = hazardsIn(steps ?? []), mechanisms }: Scenario): string[] {
   const group = Object.keys(BY_FAULT).find((one) =>
     BY_FAULT[one]!.some((fault) => faults.includes(fault))
   );

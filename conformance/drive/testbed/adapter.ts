@@ -74,6 +74,8 @@ export function testbedAdapter(store: ServerStore, options: TestbedOptions): Ada
     backtrack: action("backtrack"),
     clone: action("clone"),
     delete: action("delete"),
+    maintain: (request) =>
+      driver.act((cluster) => store.maintenance![request.operation]!(cluster, request)),
     close: () => driver.close(),
   };
 }
@@ -91,13 +93,17 @@ function helloOf(store: ServerStore, options: TestbedOptions): Hello {
   const actions = ["writer", "failover", "mark", "backtrack", "clone", "delete"] as const;
   const { tolerates = { down: "none", wiped: "none" } } = store;
   const claims = Object.entries(store).filter(([key]) => key in HELLO_DEFAULTS);
+  const maintenance = Object.keys(store.maintenance ?? {});
   const runsPerCore = Math.min(RUNS_PER_CORE, NODES_PER_CORE / nodes.length);
   return {
     ...Object.fromEntries(claims),
     name: store.name,
     nodes,
     tolerates,
+    readsOnEveryNode: store.replicas ?? false,
+    maintenance,
     capabilities: [
+      ...maintenance.length > 0 ? ["maintain"] : [],
       ...["restart", "heal", ...faults.split(" ")].filter((name) => !(name in unavailable)),
       ...actions.filter((name) => store[name] || name === "writer" && nodes.length === 1),
     ],
@@ -167,7 +173,7 @@ class Driver {
   }
 
   async transact(
-    { volume, operations, node: name, replica }: Requests["transact"],
+    { volume, operations, node: name, replica, connection }: Requests["transact"],
   ): Promise<Reply> {
     const { cluster } = this;
     const node = await cluster.findSpare(volume) ?? this.#route(name, replica);
@@ -179,7 +185,10 @@ class Driver {
     const reply = await replyTo(async () => {
       reads = await within(this.#limits.transaction, (signal) => {
         const options = { volume, replica: replica ?? false, signal, cluster };
-        return this.#store.transact(node, operations, options);
+        return this.#store.transact(node, operations, {
+          ...options,
+          ...connection && { connection },
+        });
       });
     });
     if (reply.outcome === "ok") return { ...reply, reads: reads ?? [], node: node.name };

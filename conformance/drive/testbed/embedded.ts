@@ -8,6 +8,7 @@ import { once } from "node:events";
 import { connect, createServer } from "node:net";
 import { createInterface } from "node:readline";
 import { text } from "node:stream/consumers";
+import type { Requests } from "../protocol/protocol.ts";
 import { messageOf } from "./errors.ts";
 import {
   type Cluster,
@@ -21,8 +22,13 @@ import {
 
 const ACTIONS = ["mark", "backtrack", "clone", "delete"] as const;
 
-/** A method of the store, and its arguments after the database. */
-type Call = readonly [method: "transact" | typeof ACTIONS[number], ...args: unknown[]];
+/** A request to the store. */
+type Call = {
+  [Name in "transact" | "maintain" | typeof ACTIONS[number]]: readonly [Name, Requests[Name]];
+}["transact" | "maintain" | typeof ACTIONS[number]];
+
+/** The connection that a process opens on its start, and that a request without a name uses. */
+const FIRST_CONNECTION = "c1";
 
 interface Answer {
   readonly reads?: Reads;
@@ -41,15 +47,17 @@ export function asServer(
   { open: _, ...store }: EmbeddedStore<unknown>,
   commandOf: (place: Place) => Command,
 ): ServerStore {
-  const actions = ACTIONS.filter((name) => store[name]).map((name) => [
-    name,
-    ({ nodes }: Cluster, request: object) => call(nodes[0]!, [name, request]),
-  ]);
+  const forward = (name: Call[0]) => ({ nodes }: Cluster, request: object) =>
+    call(nodes[0]!, [name, request] as Call);
+  const actions = ACTIONS.filter((name) => store[name]).map((name) => [name, forward(name)]);
+  const operations = Object.keys(store.maintenance ?? {});
   return {
     ...store,
     ...Object.fromEntries(actions),
+    maintenance: Object.fromEntries(operations.map((name) => [name, forward("maintain")])),
     start: ({ host, port, dir }) => commandOf({ host, port, dir }),
-    transact: (node, operations, { volume }) => call(node, ["transact", operations, { volume }]),
+    transact: (node, operations, { volume, connection }) =>
+      call(node, ["transact", { volume, operations, ...connection && { connection } }]),
   };
 }
 
@@ -64,14 +72,26 @@ async function call(node: Node, request: Call): Promise<Reads> {
   return reads;
 }
 
+async function perform(store: EmbeddedStore<unknown>, database: unknown, [name, request]: Call) {
+  if (name === "transact") {
+    return {
+      reads: await store.transact(database, request.operations, { volume: request.volume }),
+    };
+  }
+  if (name === "maintain") await store.maintenance![request.operation]!(database, request);
+  else await store[name]!(database, request as never);
+  return {};
+}
+
 /** Opens the store, and then answers calls one at a time until the process is killed. */
 export async function serveEmbedded(store: EmbeddedStore<unknown>, place: Place): Promise<void> {
-  const database = await store.open(place.dir);
+  const databases = new Map([[FIRST_CONNECTION, await store.open(place.dir)]]);
   const answerTo = async (line: string): Promise<Answer> => {
     try {
-      const [method, ...args]: Call = JSON.parse(line);
-      const result = await Reflect.apply(store[method]!, store, [database, ...args]);
-      return method === "transact" ? { reads: result } : {};
+      const request: Call = JSON.parse(line);
+      const { connection = FIRST_CONNECTION } = request[1];
+      if (!databases.has(connection)) databases.set(connection, await store.open(place.dir));
+      return await perform(store, databases.get(connection), request);
     } catch (error) {
       const { name = "Error" } = Object(error);
       const message = messageOf(error);

@@ -66,7 +66,10 @@ export async function programStore(
     const message = answer.error ?? answer.outcome;
     throw answer.outcome === "unknown" ? new Error(message) : new Rejected(message);
   };
-  const { capabilities = [], ...hello } = await send("hello", { version: 1 }) as unknown as Hello;
+  const answer = await send("hello", { version: 1 }) as unknown as Hello;
+  const { capabilities = [], maintenance = [], ...hello } = answer;
+  const maintain = (cluster: Cluster, request: object) =>
+    ask("maintain", cluster, undefined, request);
   const optional: Partial<ServerStore> = {
     writer: async (node, cluster) => (await ask("writer", cluster, node, { volume: "v1" })).node,
     failover: (cluster) => ask("failover", cluster, undefined, { volume: "v1" }),
@@ -82,10 +85,11 @@ export async function programStore(
   return {
     ...hello,
     ...Object.fromEntries(Object.entries(optional).filter(([op]) => capabilities.includes(op))),
+    maintenance: Object.fromEntries(maintenance.map((name) => [name, maintain])),
     start: async (node, cluster) => (await ask("start", cluster, node)).command,
     create: (node, cluster) => ask("reset", cluster, node, { volume: "v1" }),
-    async transact(node, operations, { cluster, volume, replica }) {
-      const fields = { volume, operations, ...replica && { replica } };
+    async transact(node, operations, { cluster, volume, replica, connection }) {
+      const fields = { volume, operations, connection, ...replica && { replica } };
       return (await ask("transact", cluster, node, fields)).reads ?? [];
     },
   };

@@ -4,7 +4,13 @@
  *
  * @module
  */
-import type { Hello, ListOperation, Requests, StorageNode } from "../protocol/protocol.ts";
+import type {
+  Hello,
+  ListOperation,
+  OnConnection,
+  Requests,
+  StorageNode,
+} from "../protocol/protocol.ts";
 
 /** A program and its arguments. No shell reads them. */
 export type Command = readonly string[];
@@ -51,7 +57,7 @@ export interface Cluster {
 }
 
 /** What a request says about a transaction, beyond its operations. */
-export interface TransactionOptions {
+export interface TransactionOptions extends OnConnection {
   /** The volume: `v1`, or the name of a clone. */
   readonly volume: string;
   /** True if the transaction only reads. The node may lag, but not go back. Needs `replicas`. */
@@ -68,6 +74,7 @@ export interface StoreBasics<Target> extends
     | "consistency"
     | "survivesPowerCuts"
     | "knownFailures"
+    | "connections"
     | "transactionSize"
     | "clients"
     | "timeoutSeconds"
@@ -81,6 +88,13 @@ export interface StoreBasics<Target> extends
   clone?(target: Target, request: Requests["clone"]): unknown;
   /** Deletes a volume. Its clones stay. */
   delete?(target: Target, request: Requests["delete"]): unknown;
+  /**
+   * The operations that must not change what clients read, nor what a mark restores, by name:
+   * compaction, garbage collection, a checkpoint. Give each mode of an operation its own name.
+   */
+  readonly maintenance?: Readonly<
+    Record<string, (target: Target, request: Requests["maintain"]) => unknown>
+  >;
 }
 
 /** A store whose nodes are server programs. An exception means that the outcome is unknown. */
@@ -119,7 +133,10 @@ export interface ServerStore extends StoreBasics<Cluster>, Pick<Hello, "replicas
 
 /** A store that is a library. It runs in a process of its own, one request at a time. */
 export interface EmbeddedStore<Database> extends StoreBasics<Database> {
-  /** Opens the store in a folder, and creates it if the folder is empty. */
+  /**
+   * Opens the store in a folder, and creates it if the folder is empty. With `connections`, it is
+   * called once for each connection, and the results stay open side by side.
+   */
   open(dir: string): Eventually<Database>;
   /** Runs the operations as one transaction. An exception means that the outcome is unknown. */
   transact(
@@ -142,7 +159,7 @@ export class Rejected extends Error {
 }
 
 const BASICS = "name consistency survivesPowerCuts knownFailures transactionSize clients " +
-  "timeoutSeconds recoverySeconds transact mark backtrack clone delete";
+  "timeoutSeconds recoverySeconds connections transact mark backtrack clone delete maintenance";
 const OF_SERVERS = "nodes tolerates replicas install start create writer failover rejoin repair";
 
 /**
@@ -174,6 +191,12 @@ function mistakeIn(store: ServerStore | EmbeddedStore<unknown>): string | undefi
   const fields = `${BASICS} ${isEmbedded ? "open" : OF_SERVERS}`.split(" ");
   const stray = Object.keys(store).find((key) => !fields.includes(key));
   if (stray !== undefined) return `\`${stray}\` is unknown; the fields are ${fields.join(", ")}`;
+  const wrong = Object.entries(store.maintenance ?? {}).find(([, run]) =>
+    typeof run !== "function"
+  );
+  if (wrong) {
+    return "`maintenance` maps names to functions, as in { compact: (db) => db.compact() }";
+  }
   if (isEmbedded) return undefined;
   const { nodes = 1, tolerates } = store;
   const count = typeof nodes === "number" ? nodes : nodes.length;

@@ -44,15 +44,16 @@ const PARTITIONS: Readonly<Record<string, string>> = {
 };
 
 function textOf(event: HistoryEvent): string {
-  const { value, node, mark, as, peers, direction = "" } = event;
+  const { value, node, mark, as, operation, connection, peers, direction = "" } = event;
   const f = verbOf(event);
   const cut = Array.isArray(peers) && `${PARTITIONS[direction] ?? "from"} ${peers.join(", ")}`;
-  if (f !== "txn") return [f, node, cut, mark, as].filter(Boolean).join(" ");
+  const on = connection === undefined ? "" : ` on ${connection}`;
+  if (f !== "txn") return [f, node, cut, mark, as, operation].filter(Boolean).join(" ") + on;
   return (value ?? []).map(([kind, key, operand]) =>
     kind === "append"
       ? `append(${key}, ${operand})`
       : `read(${key})${Array.isArray(operand) ? ` = [${operand.slice(-8).join(", ")}]` : ""}`
-  ).join(" ");
+  ).join(" ") + on;
 }
 
 const OUTCOMES: Readonly<Record<string, HistoryBar["outcome"]>> = {

@@ -1,0 +1,107 @@
+/**
+ * The scenarios with maintenance and with stale connections. Stores with branches lose data where
+ * garbage collection overlooks a mark or a clone, or acts on what an idle connection last saw.
+ *
+ * @module
+ */
+import { type Mechanism, MECHANISMS, type Scenario, scenario } from "./scenario.ts";
+
+const [QUORUM, ORDER, FAILOVER, BACKTRACK, CLONES] = MECHANISMS;
+
+const MAINTENANCE: readonly Scenario[] = [
+  scenario(
+    "maintenance-under-load",
+    [ORDER],
+    "Maintenance among transactions changes nothing that clients read, also after a restart.",
+    "commit 30; maintain v1 all; commit 10; maintain v1 all; commit 1",
+  ),
+  scenario(
+    "maintenance-with-a-node-down",
+    [QUORUM, FAILOVER],
+    "A node that was down during maintenance catches up, and can then take over.",
+    "commit 5; crash node2; commit 30; maintain v1 all; heal all; commit 5; crash writer; commit 5",
+    { down: "node" },
+  ),
+  scenario(
+    "maintenance-keeps-marks",
+    [BACKTRACK],
+    "A mark can be restored after maintenance, and so can an older one after more maintenance.",
+    "commit 5; mark v1 m1; commit 5; mark v1 m2; commit 10; maintain v1 all; backtrack v1 m2; " +
+      "maintain v1 all; commit 5; backtrack v1 m1; commit 5",
+  ),
+  scenario(
+    "maintenance-of-a-source",
+    [CLONES],
+    "Maintenance of a source takes nothing from its clone.",
+    "commit 10; clone v1 v2; commit 10; maintain v1 all; commit 5",
+  ),
+  scenario(
+    "maintenance-of-a-clone",
+    [CLONES],
+    "Maintenance of a clone takes nothing from its source.",
+    "commit 10; clone v1 v2; commit 10; maintain v2 all; commit 5",
+  ),
+  scenario(
+    "maintenance-after-deletes",
+    [CLONES],
+    "Maintenance after a deletion keeps what the deleted volume shared with the others.",
+    "commit 10; clone v1 v2; commit 5; clone v2 v3; commit 5; delete v2; maintain v1 all; " +
+      "commit 2; delete v1; maintain v3 all; commit 2",
+  ),
+  scenario(
+    "maintenance-under-an-idle-clone",
+    [BACKTRACK, CLONES],
+    "After a source goes back, its maintenance keeps the undone commits that a clone has.",
+    "commit 3; mark v1 m1; commit 10; clone v1 v2; idle v2; backtrack v1 m1; commit 3; " +
+      "maintain v1 all; commit 2",
+  ),
+];
+
+/** What one connection does while the other is idle. `NEW` is the name of a new volume. */
+const MISSED: readonly (readonly [name: string, mechanism: Mechanism, steps: string])[] = [
+  ["commits", ORDER, "commit 5"],
+  ["maintenance", ORDER, "commit 5; maintain v1 all; commit 2"],
+  ["a-backtrack", BACKTRACK, "backtrack v1 m1; commit 2"],
+  ["a-clone", CLONES, "commit 2; clone v1 NEW; idle NEW; commit 2"],
+  ["a-delete", CLONES, "clone v1 NEW; commit 2; delete NEW; commit 2"],
+];
+
+/** What the idle connection does first when it wakes. */
+const FIRST_ACTS = { commit: "commit 2", maintenance: "maintain v1 next" };
+
+/**
+ * A connection is stale only until its first request, so each round can try one maintenance
+ * operation. Random schedules try the others.
+ */
+const ROUNDS = 3;
+
+const STALE_CONNECTIONS: readonly Scenario[] = MISSED.flatMap(([missed, mechanism, steps]) =>
+  Object.entries(FIRST_ACTS).map(([act, first]) => {
+    const round = `use c2; commit 2; use c1; ${steps}; use c2; ${first}`;
+    return scenario(
+      `stale-${act}-after-${missed}`,
+      [mechanism],
+      `A connection sits idle during ${missed.replace("-", " ")}. Its next ${act} does no harm.`,
+      [
+        // Without clients, the step alone decides what the stale connection does first.
+        "clients 0; commit 2",
+        ...mechanism === BACKTRACK ? ["mark v1 m1"] : [],
+        ...Array.from({ length: ROUNDS }, (_, nth) => round.replaceAll("NEW", `v${nth + 2}`)),
+        "use c1; commit 2",
+      ].join("; "),
+    );
+  })
+);
+
+/** The scenarios with a fixed schedule that need maintenance or named connections. */
+export const WITH_MAINTENANCE: readonly Scenario[] = [
+  ...MAINTENANCE,
+  scenario(
+    "two-connections",
+    [ORDER],
+    "Transactions on two connections keep the consistency level of the store.",
+    "use any; commit 40",
+    { triggers: "consistency" },
+  ),
+  ...STALE_CONNECTIONS,
+];

@@ -1,0 +1,78 @@
+import { assert, assertEquals, assertRejects } from "@std/assert";
+import { describe, it } from "@std/testing/bdd";
+import { diskStore, majorityStore, resultOf, runOf } from "../../testing/stores.ts";
+import {
+  skippingStore,
+  versionedStore,
+  type VersionQuirk,
+} from "../../testing/versioned_stores.ts";
+import { AdapterError } from "../protocol/protocol.ts";
+import { Suite } from "../suite.ts";
+import { selectScenarios } from "./select.ts";
+
+/** The verdicts of the scenarios with maintenance or stale connections that apply to the store. */
+async function verdictsOn(quirk?: VersionQuirk): Promise<Record<string, string>> {
+  await using suite = await Suite.open(versionedStore(quirk), { seed: 1 });
+  const verdicts: Record<string, string> = {};
+  for (const scenario of selectScenarios(["maintenance", "stale-connections"])) {
+    const { verdict } = await suite.test(scenario);
+    if (verdict !== "skipped") verdicts[scenario.name] = verdict;
+  }
+  return verdicts;
+}
+
+describe("the fault injector finds data loss by maintenance and by stale client connections", () => {
+  it("a correct store passes maintenance scenarios, also if it rejects stale connections", async () => {
+    for (const quirk of [undefined, "rejects-when-stale"] as const) {
+      const verdicts = Object.entries(await verdictsOn(quirk));
+      assert(verdicts.length >= 10);
+      assertEquals(verdicts.filter(([, verdict]) => verdict !== "passed"), [], quirk);
+    }
+  });
+
+  for (
+    const [bug, quirk, scenario] of [
+      ["drops a marked version", "collects-marks", "maintenance-keeps-marks"],
+      ["trusts a stale connection", "collects-from-its-cache", "stale-maintenance-after-commits"],
+    ] as const
+  ) {
+    it(`a store whose garbage collection ${bug} fails a scripted scenario`, async () => {
+      assertEquals((await resultOf(versionedStore(quirk), scenario)).verdict, "failed");
+      assertEquals((await resultOf(versionedStore(quirk), "concurrent-commits")).verdict, "passed");
+    });
+  }
+
+  it("a store whose stale connection overwrites newer commits is reported as losing them", async () => {
+    const store = versionedStore("writes-from-its-cache");
+    const { failure } = await resultOf(store, "stale-commit-after-commits");
+    assertEquals(failure?.rules[0], "commit-is-never-lost");
+  });
+
+  it("a run records and counts each maintenance operation, and reads last on a new connection", async () => {
+    const { history, faults } = await runOf(versionedStore(), "use c2; commit 1; maintain v1 all");
+    const done = history.filter(({ f, type }) => f === "maintain" && type === "ok");
+    assertEquals(done.map((one) => `${one.operation} ${one.connection}`), ["compact c2", "gc c2"]);
+    assertEquals([faults.get("maintain"), history.at(-1)!.connection], [2, "c3"]);
+  });
+
+  it("after maintenance, the last reads are repeated after a restart, which empties every cache", async () => {
+    const lastOf = async (schedule: string) => {
+      const { history } = await runOf(diskStore(), schedule);
+      return history.findLast(({ f }) => f !== "txn")?.f;
+    };
+    assertEquals(await lastOf("commit 2; maintain v1 all"), "restart");
+    assertEquals(await lastOf("commit 2"), undefined);
+  });
+
+  it("an adapter that lists maintenance operations but cannot run them is rejected", async () => {
+    const opening = () => Suite.open(majorityStore({ maintenance: ["gc"] }), { seed: 1 });
+    await assertRejects(opening, AdapterError, "need each other");
+  });
+});
+
+it("the last reads on every node catch a follower that has skipped any one of 40 commits", async () => {
+  const violatedWith = async (skipped: number) =>
+    (await runOf(skippingStore(skipped), "commit 45")).violated.length > 0;
+  assertEquals(await violatedWith(Infinity), false);
+  for (let skipped = 1; skipped <= 40; skipped++) assert(await violatedWith(skipped), `${skipped}`);
+});
