@@ -20,7 +20,7 @@ export interface Member {
 
 /** The parts of etcd's answers that the client reads. Keys and values are in Base64. */
 interface Status {
-  readonly header: { readonly member_id: string };
+  readonly header: { readonly member_id: string; readonly revision: string };
   readonly leader?: string;
 }
 interface Range {
@@ -32,6 +32,7 @@ interface Transaction {
 
 const CALL_MS = 1000;
 const STATUS_MS = 300;
+const DEFRAGMENT_MS = 10_000;
 
 /** Asks a member. Rejects unless the call succeeds before the signal, by default in a second. */
 export async function call<Answer>(
@@ -81,6 +82,18 @@ export function leaderOf({ nodes }: Cluster): Promise<Node> {
 /** Lists the members that a member knows. */
 export async function membersOf(node: Node): Promise<readonly Member[]> {
   return (await call<{ members: Member[] }>(node, "cluster/member/list")).members;
+}
+
+/** Discards the history below the current revision, on all members. */
+export async function compact(node: Node): Promise<void> {
+  // A put makes a new revision, because etcd rejects a second compaction of the same one.
+  const { header } = await call<Status>(node, "kv/put", { key: btoa("compacted") });
+  await call(node, "kv/compaction", { revision: header.revision, physical: true });
+}
+
+/** Rewrites the database file of a member without its free pages. */
+export function defragment(node: Node): Promise<unknown> {
+  return call(node, "maintenance/defragment", {}, AbortSignal.timeout(DEFRAGMENT_MS));
 }
 
 /** Runs a transaction. With `serializable`, the member reads its own state, which may lag. */

@@ -12,7 +12,7 @@ import {
   Rejected,
   type StoreDefinition,
 } from "../../testbed/store.ts";
-import { call, leaderOf, type Member, membersOf, transact } from "./client.ts";
+import { call, compact, defragment, leaderOf, type Member, membersOf, transact } from "./client.ts";
 
 /** The unsafe settings that `--misconfig` can select. */
 export const MISCONFIGURATIONS: Readonly<Record<string, string>> = {
@@ -56,6 +56,10 @@ export async function open({ misconfig }: { misconfig?: string }): Promise<Store
     failover: (cluster) => operator.failOver(cluster),
     rejoin: (node, cluster) => operator.rejoin(node, cluster),
     repair: (node, cluster) => operator.repair(node, cluster),
+    maintenance: {
+      compact: (cluster) => retry(async () => await compact(await leaderOf(cluster))),
+      defragment: ({ nodes }) => Promise.all(nodes.filter((one) => one.isHealthy).map(defragment)),
+    },
   });
 }
 

@@ -14,6 +14,7 @@ const SAMPLE = [
   "partial-partition",
   "writer-cannot-send",
   "power-cut-after-mark",
+  "maintenance-keeps-marks",
   "power-cut-after-restore",
   "power-cut-after-repair",
   "disk-full",

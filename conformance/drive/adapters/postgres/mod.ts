@@ -64,6 +64,8 @@ export async function open({ misconfig }: { misconfig?: string }): Promise<Store
     }
     return runs.get(cluster)!;
   };
+  const running = (sql: string) => (cluster: Cluster, { volume }: Requests["maintain"]) =>
+    of(cluster).named(volume).maintain(sql);
   return defineStore({
     name: `PostgreSQL ${binaries.major}`,
     nodes: NODES.map((name) => ({ name, az: name[0]! })),
@@ -85,6 +87,11 @@ export async function open({ misconfig }: { misconfig?: string }): Promise<Store
     backtrack: (cluster, { volume, mark }) => of(cluster).named(volume).backtrack(mark),
     clone: (cluster, request) => of(cluster).clone(request),
     delete: (cluster, { volume }) => of(cluster).delete(volume),
+    maintenance: {
+      vacuum: running("VACUUM list"),
+      "vacuum-full": running("VACUUM FULL list"),
+      checkpoint: running("CHECKPOINT"),
+    },
   });
 }
 

@@ -140,6 +140,11 @@ export class Volume {
     await this.#backups.mark(this.#requireWriter(), name).catch(rethrowAsRejected);
   }
 
+  /** Runs a statement of maintenance on the primary. The standbys follow through the log. */
+  async maintain(sql: string): Promise<void> {
+    await query(this.#requireWriter(), sql);
+  }
+
   async backtrack(mark: string): Promise<void> {
     // With fewer copies of the new term, a failover could bring the abandoned branch back.
     const nodes = this.nodes.filter((node) => node.isHealthy);

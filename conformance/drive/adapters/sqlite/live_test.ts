@@ -16,6 +16,8 @@ Deno.test("SQLite on ext4 keeps its commits and backups through power cuts and d
     "disk-full-then-restart-and-power-cut",
     "sync-fails-then-power-cut",
     "source-backtracks",
+    "maintenance-keeps-marks",
+    "stale-maintenance-after-a-backtrack",
   ]));
 
 Deno.test("SQLite on XFS keeps a backup even if the power is cut right after the backup is taken", async () => {

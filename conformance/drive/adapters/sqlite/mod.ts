@@ -43,8 +43,18 @@ export function open({ misconfig }: { misconfig?: string }): StoreDefinition {
     backtrack: (volumes, { volume, mark }) => volumes.backtrack(volume, mark),
     clone: (volumes, { volume, as, mark }) => volumes.clone(volume, as, mark),
     delete: (volumes, { volume }) => volumes.delete(volume),
+    connections: true,
+    maintenance: {
+      "checkpoint-passive": executing("PRAGMA wal_checkpoint(PASSIVE)"),
+      vacuum: executing("VACUUM"),
+      "checkpoint-restart": executing("PRAGMA wal_checkpoint(RESTART)"),
+      "checkpoint-truncate": executing("PRAGMA wal_checkpoint(TRUNCATE)"),
+    },
   });
 }
+
+const executing = (sql: string) => (volumes: Volumes, { volume }: { volume: string }) =>
+  volumes.connect(volume).exec(sql);
 
 function version(): string {
   using database = new DatabaseSync(":memory:");
