@@ -64,6 +64,8 @@ export class History {
   #lastLine = 0;
   /** The branch of each volume, or why the volume cannot be used. */
   readonly #volumes = new Map<string, Branch | string>();
+  /** The volumes whose name is free again. */
+  readonly #deleted = new Set<string>();
   readonly #marks = new Map<unknown, Operation>();
   /** Entries are never deleted: the tables that a map then discards would fill the old heap. */
   readonly #pending = new Map<Scalar, Pending | undefined>();
@@ -196,7 +198,9 @@ export class History {
 
   #markOf({ mark: name, volume = FIRST_VOLUME }: HistoryEvent, line: number): Operation {
     const mark = this.#marks.get(name);
-    if (mark?.outcome === "ok" && mark.branch.volume === volume) return mark;
+    const branch = this.#volumes.get(volume);
+    const isInherited = mark && branch instanceof Branch && branch.departureFrom(mark.branch);
+    if (mark?.outcome === "ok" && (mark.branch.volume === volume || isInherited)) return mark;
     throw new HistoryError(line, `volume ${volume} has no mark ${name}`);
   }
 
@@ -205,7 +209,7 @@ export class History {
    */
   #beginBacktrack(event: HistoryEvent, began: number): Completion {
     const fork = this.#markOf(event, began);
-    const { volume } = fork.branch;
+    const { volume = FIRST_VOLUME } = event;
     const before = this.#volumes.get(volume)!;
     const retire = this.#beginDeletion(event);
     this.#volumes.set(volume, `the backtrack of line ${began} has not succeeded or failed`);
@@ -223,14 +227,17 @@ export class History {
     branch.retired = this.#now;
     return (outcome) => {
       if (outcome === "failed") branch.retired = Infinity;
+      if (outcome === "ok") this.#deleted.add(volume);
     };
   }
 
   #beginClone(event: HistoryEvent, began: number): Completion {
     const { as: volume, mark } = event;
-    if (typeof volume !== "string" || this.#volumes.has(volume)) {
-      throw new HistoryError(began, 'a clone needs the name of a new volume in "as"');
+    const isTaken = this.#volumes.has(volume!) && !this.#deleted.has(volume!);
+    if (typeof volume !== "string" || isTaken) {
+      throw new HistoryError(began, 'a clone needs the name of a new or deleted volume in "as"');
     }
+    this.#deleted.delete(volume);
     const kind = mark === undefined ? "clone" : "restore";
     const fork = kind === "clone"
       ? this.#operation(kind, event, began)
@@ -247,6 +254,7 @@ export class History {
     const { branches } = this.operations;
     branches.push(new Branch(branches.length, volume, origin));
     this.#volumes.set(volume, branches.at(-1)!);
+    this.#deleted.delete(volume);
     this.hasSnapshots ||= origin !== undefined;
   }
 }
