@@ -82,7 +82,7 @@ async function timeDrive(): Promise<void> {
     if (run.violated.length > 0) throw new Error("a false alarm");
   };
   await drive();
-  const requests = run.history.filter(({ type }) => type === "invoke")
+  const requests = [...run.history].filter(({ type }) => type === "invoke")
     .map(({ volume, value }) => ({ op: "transact", volume, operations: value }));
   const [driving, looping] = await best(drive, () => bareLoop(requests));
   const share = looping / driving;

@@ -36,9 +36,11 @@ import {
   testCasesOf,
 } from "../drive/report.ts";
 import { readPlan } from "../drive/run/folder.ts";
-import type { Plan } from "../drive/run/run.ts";
+import type { Plan } from "../drive/run/plan.ts";
+import { WORKLOAD_LIMITS, type WorkloadSettings } from "../drive/run/workload.ts";
 import { MECHANISMS, type Scenario } from "../drive/scenarios/scenario.ts";
 import { SCENARIOS, selectScenarios } from "../drive/scenarios/select.ts";
+import { soak } from "../drive/scenarios/soak.ts";
 import { DEFAULT_SECONDS, type ScenarioResult } from "../drive/suite.ts";
 import { FILE_SYSTEMS, type FileSystem } from "../drive/testbed/disk.ts";
 import { recordings, writePage } from "../explorer/write.ts";
@@ -70,6 +72,29 @@ export const options = {
     summary: `Total duration of the random scenarios (default: ${DEFAULT_SECONDS})`,
   },
   seed: { type: "number", value: "N", from: 0, summary: "The random seed (default: 1)" },
+  soak: {
+    type: "string",
+    value: "DURATION",
+    summary: "Runs no scenarios, but one run under full load and faults: 90s, 10m or 2h",
+  },
+  keys: {
+    type: "number",
+    value: "N",
+    ...WORKLOAD_LIMITS.keys,
+    summary: "The keys in use at once (default: 4, or 256 with --soak)",
+  },
+  clients: {
+    type: "number",
+    value: "N",
+    ...WORKLOAD_LIMITS.clients,
+    summary: "The transactions that run at once (default: what the store declares)",
+  },
+  "value-size": {
+    type: "number",
+    value: "BYTES",
+    ...WORKLOAD_LIMITS.valueSize,
+    summary: "Pads each value to this size, and checks the padding",
+  },
   mutant: { type: "string", value: "NAME", summary: "For the model: injects this bug" },
   misconfig: {
     type: "string",
@@ -140,7 +165,7 @@ export async function run(args: string[], terminal: Io): Promise<number> {
   if (values.list) return list(selectScenarios(values.only), values, io);
   const adapter = await chosenAdapter(positionals, args.slice(end + 1), values);
   const plan = values.replay === undefined ? undefined : await readPlan(values.replay);
-  const scenarios = plan ? [replayed(plan)] : selectScenarios(values.only);
+  const scenarios = plan ? [replayed(plan)] : chosenScenarios(values);
   const expected = values.expect === undefined ? [] : await readExpectations(values.expect);
   if (values.junit !== undefined) await tryOutput(values.junit, "JUnit report");
   if (values.html !== undefined) await tryOutput(values.html, "page of the explorer");
@@ -165,6 +190,24 @@ export async function run(args: string[], terminal: Io): Promise<number> {
       return EXIT[verdictOfJobs(jobs)];
     },
   );
+}
+
+const SECONDS_PER_UNIT: Readonly<Record<string, number>> = { s: 1, m: 60, h: 3600 };
+const MAX_SOAK_HOURS = 72;
+
+function chosenScenarios({ only, soak: duration }: Values): Scenario[] {
+  if (duration === undefined) return selectScenarios(only);
+  if (only !== undefined) throw new UsageError("--soak runs no scenarios, so it takes no --only");
+  const [, count, unit = ""] = /^(\d+(?:\.\d+)?)([smh])$/.exec(duration) ?? [];
+  const seconds = Number(count) * SECONDS_PER_UNIT[unit]!;
+  if (seconds > 0 && seconds <= MAX_SOAK_HOURS * 3600) return [soak(seconds)];
+  throw new UsageError(
+    `--soak takes a duration of up to ${MAX_SOAK_HOURS}h, such as 90s or 10m, not ${duration}`,
+  );
+}
+
+function workloadOf({ keys, clients, "value-size": valueSize }: Values): WorkloadSettings {
+  return { ...keys && { keys }, ...clients && { clients }, ...valueSize && { valueSize } };
 }
 
 const JOB_VERDICTS = {
@@ -274,7 +317,9 @@ async function driveAll(
       valuesOnly: values["values-only"],
       out: values.out ?? "counterexamples",
       keep: values.keep,
-      shrinkSeconds: driving.plan ? undefined : seconds,
+      workload: workloadOf(values),
+      // Each attempt to shrink a soak is as long as the soak, so the user has to ask for that.
+      shrinkSeconds: driving.plan ? undefined : values.soak ? values.seconds : seconds,
       onStart: (started) => store = started,
       onResult(result) {
         results.push(result);

@@ -17,7 +17,8 @@ describe("fault scenarios check a database at the consistency level that it decl
   it("a database with snapshot isolation passes every fault scenario at its own level", async () => {
     const once = SCENARIOS.map((scenario) => ({ ...scenario, seeds: 1 }));
     const options = { seed: 1, seconds: 0, damageFiles: true };
-    const { results } = await runScenarios(snapshotStore({ connections: true }), once, options);
+    const store = snapshotStore({ connections: true, inheritsMarks: true, reusesNames: true });
+    const { results } = await runScenarios(store, once, options);
     const others = results.filter(({ verdict }) => verdict !== "passed");
     assertEquals(others.map(({ name, reason, failure }) => [name, reason ?? failure?.rules]), [
       ["replica-reads", "the store has no replicas"],

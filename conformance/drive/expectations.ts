@@ -12,10 +12,11 @@ import { readable } from "../runtime/files.ts";
 import type { ExpectedFailure } from "./protocol/protocol.ts";
 import { CLAIMED_RULES } from "./run/claims.ts";
 import { SCENARIOS } from "./scenarios/select.ts";
+import { SOAK } from "./scenarios/soak.ts";
 
 /** Describes the first expected failure that names no scenario or no rule, if there is one. */
 export async function mistakeIn(expected: readonly ExpectedFailure[]): Promise<string | undefined> {
-  const scenarios = SCENARIOS.map(({ name }) => name);
+  const scenarios = [...SCENARIOS.map(({ name }) => name), SOAK];
   const rules = Object.keys({ ...RULES, ...CLAIMED_RULES });
   for (const { scenario, rule } of expected) {
     if (!scenario || !rule) {

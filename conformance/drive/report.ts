@@ -144,9 +144,19 @@ function verdictWord(verdict: DriveVerdict, style: Style): string {
   return style[look](word.padEnd(8));
 }
 
-function detailOf({ failure, reason, runs, commits }: ScenarioResult): string {
+function detailOf({ failure, reason, runs, commits, reached }: ScenarioResult): string {
   const size = `${runs > 1 ? `${countOf(runs, "run")}, ` : ""}${countOf(commits, "commit")}`;
-  return printable(failure?.rules[0] ?? reason?.split("\n")[0] ?? size);
+  const extent = reached === undefined ? size : `${size}, up to ${reached}`;
+  return printable(failure?.rules[0] ?? reason?.split("\n")[0] ?? extent);
+}
+
+/** The most steps that a failure shows. Its folder has all. */
+const STEPS_SHOWN = 80;
+
+function scheduleText(steps: readonly string[]): string {
+  const omitted = steps.length - STEPS_SHOWN;
+  const shown = omitted > 1 ? [`(${omitted} earlier steps)`, ...steps.slice(omitted)] : steps;
+  return shown.join("; ") || "no step";
 }
 
 /** One scenario in one line. */
@@ -193,7 +203,7 @@ export function failureLines(
       ["Clients", values.verdict === "violated" ? [] : "saw nothing wrong in this run"],
     ],
     steps: [
-      ["Schedule", `${steps.join("; ") || "no step"} (seed ${seed})`],
+      ["Schedule", `${scheduleText(steps)} (seed ${seed})`],
       ["Shrunk", shrunk ? shrunkText(failure!, shrunk) : []],
       ["Kept in", folder ?? []],
     ],

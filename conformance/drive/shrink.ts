@@ -4,7 +4,7 @@
  * @module
  */
 import { DeltaDebugger } from "../../checker/delta_debugger.ts";
-import type { Plan } from "./run/run.ts";
+import type { Plan } from "./run/plan.ts";
 
 /** The result of shrinking a failing schedule. */
 export interface Shrunk {
@@ -44,7 +44,7 @@ export async function shrunk(
   for (const steps of search.candidates()) {
     if (!hasTime(0.5)) break;
     for (let nth = 0; nth < (isVirtual ? SEEDS_IN_VIRTUAL_TIME : 1); nth++) {
-      const plan = { seed: best.seed + nth, steps };
+      const plan = { ...first, seed: best.seed + nth, steps };
       if (!await fails(plan, true)) continue;
       best = plan;
       search.keep(steps);

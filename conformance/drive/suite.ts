@@ -19,7 +19,10 @@ import { Connection, type Store, type Target } from "./protocol/connection.ts";
 import { keepRun } from "./run/folder.ts";
 import { AdapterError, type ExpectedFailure } from "./protocol/protocol.ts";
 import { draw, schedulesOf } from "./scenarios/random.ts";
-import { type Plan, Run } from "./run/run.ts";
+import { Journal } from "./run/journal.ts";
+import type { Plan } from "./run/plan.ts";
+import { Run } from "./run/run.ts";
+import type { WorkloadSettings } from "./run/workload.ts";
 import { type Mechanism, type Scenario, whySkipped } from "./scenarios/scenario.ts";
 import { type Shrunk, shrunk } from "./shrink.ts";
 import { Tally } from "./tally.ts";
@@ -45,6 +48,8 @@ export interface SuiteOptions {
    * shrinking.
    */
   readonly shrinkSeconds?: number | undefined;
+  /** The settings that replace those of each scenario's workload. */
+  readonly workload?: WorkloadSettings | undefined;
   /** The failures that the user expects, besides the store's `knownFailures`. */
   readonly expected?: readonly ExpectedFailure[] | undefined;
   /** True to leave the protocol events of an adapter unchecked. */
@@ -110,6 +115,8 @@ export interface ScenarioResult {
   readonly reason?: string;
   /** The number of runs that count towards the verdict. */
   readonly runs: number;
+  /** For a scenario that enumerates its schedules, the position of the last one that ran. */
+  readonly reached?: string;
   /** The number of commits acknowledged in the counted runs. */
   readonly commits: number;
   /** How often each fault happened in the counted runs. */
@@ -134,6 +141,23 @@ interface Group {
   hasShrunk: boolean;
   /** The seed of the first run in which the store has committed and read. */
   workingSeed?: number;
+}
+
+/** The plans of a scenario that applies to the store. Only a scenario's own `plans` ever end. */
+function* plansOf(scenario: Scenario, store: Store, first: number): Iterable<Plan> {
+  const { steps, plans } = scenario;
+  if (plans) return yield* plans(store, first);
+  const schedules = !steps && schedulesOf(scenario, store);
+  const seeds = new Random(first);
+  for (let runs = 0;; runs++) {
+    const seed = steps ? first + 1000 * runs : Math.floor(seeds.fraction() * 2 ** 31);
+    yield { seed, steps: steps ?? draw(schedules as Parameters<typeof draw>[0], seed) };
+  }
+}
+
+function withWorkload(plan: Plan, settings: WorkloadSettings | undefined): Plan {
+  const workload = { ...plan.workload, ...settings };
+  return Object.keys(workload).length > 0 ? { ...plan, workload } : plan;
 }
 
 /** An adapter under test. */
@@ -204,7 +228,7 @@ export class Suite implements AsyncDisposable {
   /** Why a scenario does not apply to the store, if its hello says so. */
   whySkipped(scenario: Scenario): string | undefined {
     const { store } = this.#connection;
-    const schedules = scenario.steps ? undefined : schedulesOf(scenario, store);
+    const schedules = scenario.phrases && schedulesOf(scenario, store);
     return typeof schedules === "string" ? schedules : whySkipped(scenario, store);
   }
 
@@ -234,7 +258,7 @@ export class Suite implements AsyncDisposable {
     const isOpen = () => best?.verdict === "unknown" && excused === undefined;
     for (const one of plan ? [plan] : this.#plans(scenario, seconds, isOpen)) {
       this.#options.onProgress?.(scenario.steps ? name : `${name}, run ${tally.totals.runs + 1}`);
-      last = await this.#run(scenario, one);
+      last = await this.#run(scenario, withWorkload(one, this.#options.workload));
       await this.#assertUsable(scenario, last);
       if (last.violated.length > 0) {
         tally.add(last);
@@ -257,6 +281,7 @@ export class Suite implements AsyncDisposable {
       ...tally.totals,
       mechanisms: testable(scenario, store).filter((one) => !isPassed || tally.exercised.has(one)),
       ...best!,
+      ...last!.plan.position && { reached: last!.plan.position },
       ...isPassed && tally.expectations,
       ...folder && { folder },
     };
@@ -268,17 +293,17 @@ export class Suite implements AsyncDisposable {
     seconds: number,
     isUndecided: () => boolean,
   ): Iterable<Plan> {
-    const { seed: first } = this.#options;
     const { steps } = scenario;
     const least = this.#connection.can("tick") ? scenario.seeds ?? 1 : 1;
-    const schedules = !steps && schedulesOf(scenario, this.#connection.store);
-    const seeds = new Random(first);
+
     const deadline = performance.now() + (steps ? 0 : seconds * 1000);
     const attempts = steps ? ATTEMPTS : RANDOM_ATTEMPTS;
     const isOpen = (runs: number) => runs < (isUndecided() ? attempts : 0);
-    for (let runs = 0; runs < least || isOpen(runs) || performance.now() < deadline; runs++) {
-      const seed = steps ? first + 1000 * runs : Math.floor(seeds.fraction() * 2 ** 31);
-      yield { seed, steps: steps ?? draw(schedules as Parameters<typeof draw>[0], seed) };
+    let runs = 0;
+    for (const plan of plansOf(scenario, this.store, this.#options.seed)) {
+      yield plan;
+      runs++;
+      if (runs >= least && !isOpen(runs) && performance.now() >= deadline) return;
     }
   }
 
@@ -293,7 +318,7 @@ export class Suite implements AsyncDisposable {
     if (run.hasWorked) this.#group.workingSeed ??= run.plan.seed;
     if (run.hasWorked || run.violated.length === 0) return;
     const { workingSeed } = this.#group;
-    const isTrial = workingSeed === undefined && run.history.every(({ f }) => f === "txn");
+    const isTrial = workingSeed === undefined && run.history.actions.length === 0;
     const plan = { seed: workingSeed ?? run.plan.seed, steps: ["commit 1"] };
     const trial = isTrial ? run : await this.#execute(scenario, plan, `${this.#runs}-trial`);
     if (trial.hasWorked) return;
@@ -325,10 +350,13 @@ export class Suite implements AsyncDisposable {
     }
   }
 
-  /** @param logs The name of a new folder for the logs of the store. */
-  async #execute(scenario: Scenario, plan: Plan, logs: string): Promise<Run> {
-    const run = new Run(plan, join(this.#scratch.path, logs));
-    await mkdir(run.logs);
+  /** @param name The name of a new folder for the history and the logs of the store. */
+  async #execute(scenario: Scenario, plan: Plan, name: string): Promise<Run> {
+    const folder = join(this.#scratch.path, name);
+    const run = new Run(plan, join(folder, "logs"), new Journal(join(folder, "history")));
+    await mkdir(run.logs, { recursive: true });
+    run.onProgress = (seconds) =>
+      this.#options.onProgress?.(`${scenario.name}, ${Math.floor(seconds)} of ${plan.seconds} s`);
     try {
       // Load on the machine does not slow down virtual time.
       using seat = this.#connection.can("tick") ? ALONE : await this.#group.crowd.enter();

@@ -33,7 +33,8 @@ describe("the fault injector `drive` passes a correct simulated cluster, and cat
   it("a partition of the simulated cluster stops a writer's commits, in either direction", async () => {
     const { failover: _, ...withoutFailover } = open({});
     for (const fault of ["partition", "block-in", "block-out", "bridge"]) {
-      const { history } = await runOf(withoutFailover, `commit 2; ${fault} writer; wait 300`);
+      const run = await runOf(withoutFailover, `commit 2; ${fault} writer; wait 300`);
+      const history = [...run.history];
       const began = history.findLastIndex(({ f }) => f === "partition");
       const during = history.slice(began, history.findIndex(({ f }) => f === "heal"));
       const pinned = during.filter(({ node }) => node === history[began]!.node);

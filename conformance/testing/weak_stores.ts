@@ -16,7 +16,7 @@ function listsOf(store: Adapter, { volume, operations }: Transaction) {
     volume,
     operations: keys.map((key) => ["read", key]),
   }) as Reply;
-  return reads && new Map(keys.map((key, i) => [key, reads[i]!]));
+  return reads && new Map(keys.map((key, i) => [key, reads[i] as number[]]));
 }
 
 const UNAVAILABLE: Reply = { outcome: "failed", error: "unavailable" };
@@ -91,7 +91,7 @@ export function laggingStore(lag: number): Adapter {
       for (const [, , value] of appends) appendedAt.set(value, now);
       if (appends.length > 0 || reply.reads === undefined) return reply;
       const isVisible = (value: number) => appendedAt.get(value)! + lag <= now;
-      return { ...reply, reads: reply.reads.map((list) => list.filter(isVisible)) };
+      return { ...reply, reads: reply.reads.map((list) => (list as number[]).filter(isVisible)) };
     },
   };
 }

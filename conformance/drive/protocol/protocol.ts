@@ -58,6 +58,10 @@ export interface Hello {
   readonly readsOnEveryNode?: boolean;
   /** True if requests may name a client connection, which the adapter then keeps open. */
   readonly connections?: boolean;
+  /** True if a clone can be restored to the marks that its source had set on the way to it. */
+  readonly inheritsMarks?: boolean;
+  /** True if a clone can take the name of a deleted volume. */
+  readonly reusesNames?: boolean;
   /** The operations that `maintain` accepts, such as `compact`: small letters, digits, hyphens. */
   readonly maintenance?: readonly string[];
   /** The maximum number of operations in one transaction. Default: 4. */
@@ -81,6 +85,8 @@ export const HELLO_DEFAULTS = {
   replicas: false,
   readsOnEveryNode: false,
   connections: false,
+  inheritsMarks: false,
+  reusesNames: false,
   maintenance: [],
   transactionSize: 4,
   clients: 4,
@@ -91,9 +97,12 @@ export const HELLO_DEFAULTS = {
 /** The reason in `unavailable` for which the report shows how to run the command as root. */
 export const NEEDS_ROOT = "needs root";
 
-/** One operation of a transaction: append a value to the list of a key, or read the whole list. */
+/**
+ * One operation of a transaction: append a value to the list of a key, or read the whole list. With
+ * `--value-size`, an append also has `padded`: ASCII text to store and return in place of the value.
+ */
 export type ListOperation =
-  | readonly [kind: "append", key: number, value: number]
+  | readonly [kind: "append", key: number, value: number, padded?: string]
   | readonly [kind: "read", key: number];
 
 /** The field of a request that a client makes. */
@@ -192,7 +201,7 @@ export interface Reply {
   /** Why the outcome is not `ok`. */
   readonly error?: string;
   /** For `transact`: the list that each read returned, in order. An absent key reads as `[]`. */
-  readonly reads?: readonly (readonly number[])[];
+  readonly reads?: readonly (readonly (number | string)[])[];
   /**
    * For `writer`: the node that is the writer. For `transact` on a replica, optionally: the node
    * that answered, which must then never go back to an earlier state while it has no fault.

@@ -6,8 +6,10 @@
  */
 import { type Anomaly, FIRST_VOLUME, type HistoryEvent } from "../../../spec/history/mod.ts";
 import type { Store } from "../protocol/connection.ts";
-import type { Acknowledged, Completion, Transaction } from "./clients.ts";
+import type { Acknowledged } from "./acknowledged.ts";
+import type { Completion, Transaction } from "./clients.ts";
 import type { Health } from "./health.ts";
+import type { Journal } from "./journal.ts";
 
 /** The rules that follow from what a store claims to tolerate. */
 export const CLAIMED_RULES = {
@@ -42,9 +44,9 @@ export class Claims {
   readonly broken = new Map<BrokenClaim["rule"], BrokenClaim>();
   readonly #store: Store;
   readonly #health: Health;
-  readonly #history: readonly HistoryEvent[];
+  readonly #history: Journal;
 
-  constructor(store: Store, health: Health, history: readonly HistoryEvent[]) {
+  constructor(store: Store, health: Health, history: Journal) {
     this.#store = store;
     this.#health = health;
     this.#history = history;
@@ -57,10 +59,11 @@ export class Claims {
   /** The operator's last action, and then the last transaction of the stalled kind, if it is later. */
   #lastProgress(stalled: Stalled | undefined): Anomaly["operations"] {
     const history = this.#history;
-    const acted = history.findLastIndex(({ f, type }) => f !== "txn" && type === "ok") + 1;
-    const { f, node = "", volume = "" } = history[acted - 1] ?? {};
+    const action = history.actions.findLast(({ type }) => type === "ok");
+    const { f, node = "", volume = "", line: acted = 0 } = action ?? {};
     const cited = f ? [{ line: acted, text: `${f} ${node}${volume}`.trim() }] : [];
-    const line = stalled ? history.findLastIndex((event) => isOfKind(event, stalled)) + 1 : 0;
+    let line = 0;
+    for (const [at, event] of history.entries()) if (stalled && isOfKind(event, stalled)) line = at;
     if (stalled && line > acted) {
       cited.push({ line, text: `T${line} ok: the last ${stalled.kind} on ${stalled.volume}` });
     }

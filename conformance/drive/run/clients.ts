@@ -1,24 +1,26 @@
 /**
- * The clients of a run: Jepsen's list-append workload, and the history that it leaves.
+ * The clients of a run, which send the transactions of the workload and record their outcomes.
  *
  * @module
  */
 import { Random } from "../../../checker/mod.ts";
-import { FIRST_VOLUME, type HistoryEvent, type Step } from "../../../spec/history/mod.ts";
+import {
+  FIRST_VOLUME,
+  type HistoryEvent,
+  type Scalar,
+  type Step,
+} from "../../../spec/history/mod.ts";
 import type { Connection } from "../protocol/connection.ts";
 import type { ListOperation, Reply, Requests } from "../protocol/protocol.ts";
 import { Answers } from "./answers.ts";
 import { ClientConnections } from "./client_connections.ts";
-
-/** The number of keys in use at once. */
-const ACTIVE_KEYS = 4;
-/** The number of appends after which a key is retired. */
-const APPENDS_PER_KEY = 24;
+import type { Journal } from "./journal.ts";
+import { Workload, type WorkloadSettings } from "./workload.ts";
 
 /** The share of reads among operations. */
-const READ_SHARE = 0.4;
+export const READ_SHARE = 0.4;
 /** The share of replica reads among transactions. */
-const REPLICA_SHARE = 0.2;
+export const REPLICA_SHARE = 0.2;
 
 /** The maximum number of open transactions per client, however slow the store is. */
 const MAX_OPEN = 12;
@@ -53,24 +55,16 @@ export interface Completion {
   readonly line: number;
 }
 
-/** An acknowledged append, with the line of its acknowledgement. */
-export interface Acknowledged {
-  readonly key: number;
-  readonly value: number;
-  readonly line: number;
-}
-
 /** Receives the end of a transaction: its completion if it is `ok`. */
 type OnEnd = (completion: Completion | undefined) => void;
 
 /** Runs transactions on the volumes of one run, and records them. */
 export class Clients {
-  /** The history of the run. */
-  readonly history: HistoryEvent[] = [];
+  /** The number of clients of each volume. */
+  readonly count: number;
   /** How many transactions with an append each volume has acknowledged. */
   readonly commits = new Map<string, number>();
-  /** The acknowledged appends that each volume must have, inherited ones included. */
-  readonly acknowledged = new Map<string, Acknowledged[]>([[FIRST_VOLUME, []]]);
+
   /** The number of active clients per volume. */
   active: number;
   /** How many more transactions may begin. */
@@ -86,21 +80,28 @@ export class Clients {
   readonly #began: number;
   readonly #clients = new Map<string, Client[]>();
   readonly #open = new Set<Transaction>();
-  readonly #keys = Array.from({ length: ACTIVE_KEYS }, (_, key) => ({ key, appends: 0 }));
+  readonly #workload: Workload;
   /**
    * The process ids without an open transaction. As in Jepsen, an unknown outcome retires the id.
    */
   readonly #idle: number[] = [];
-  #counts = { keys: ACTIVE_KEYS, values: 0, processes: 0 };
+  #processes = 0;
   #formerWriter: Client | undefined;
 
-  constructor(connection: Connection, seed: number, onCommit: (one: Transaction) => void) {
+  constructor(
+    connection: Connection,
+    readonly history: Journal,
+    { seed, workload = {} }: { readonly seed: number; readonly workload?: WorkloadSettings },
+    onCommit: (one: Transaction) => void,
+  ) {
     this.#connection = connection;
     this.#onCommit = onCommit;
     this.#random = new Random(seed);
     this.connections = new ClientConnections(connection.store.connections, this.#random);
     this.#began = connection.now;
-    this.active = connection.store.clients;
+    this.#workload = new Workload(this.#random, connection.store.transactionSize, workload);
+    this.count = workload.clients ?? connection.store.clients;
+    this.active = this.count;
   }
 
   /** The volumes that clients use. */
@@ -111,14 +112,13 @@ export class Clients {
   /** Adds an event to the history and returns its line number. */
   record(event: HistoryEvent): number {
     const time = Math.round((this.#connection.now - this.#began) * 1e3) * 1e3;
-    this.history.push(Object.assign(event, { time }));
-    return this.history.length;
+    return this.history.add(Object.assign(event, { time }));
   }
 
   /** Starts the workload on a volume. */
   connect(volume: string): void {
-    const { clients: length } = this.#connection.store;
-    this.#clients.set(volume, Array.from({ length }, () => ({ volume, due: -Infinity })));
+    const clients = Array.from({ length: this.count }, () => ({ volume, due: -Infinity }));
+    this.#clients.set(volume, clients);
   }
 
   /**
@@ -162,13 +162,13 @@ export class Clients {
   }
 
   #offer(client: Client, now: number): void {
-    const { replicas, timeoutSeconds, clients } = this.#connection.store;
-    if (client.due > now || this.allowance <= 0 || this.#open.size >= MAX_OPEN * clients) return;
+    const { replicas, timeoutSeconds } = this.#connection.store;
+    if (client.due > now || this.allowance <= 0 || this.#open.size >= MAX_OPEN * this.count) return;
     const { volume, node } = client;
     const isOnReplica = replicas && node === undefined && this.#random.fraction() < REPLICA_SHARE;
     const operations = this.hasCrossReads && !isOnReplica
-      ? this.#crossReads()
-      : this.#operations(isOnReplica ? 1 : READ_SHARE);
+      ? this.#workload.crossReads()
+      : this.#workload.mixed(isOnReplica ? 1 : READ_SHARE);
     const target = isOnReplica ? { replica: true } as const : node !== undefined && { node };
     this.allowance--;
     client.due = now + timeoutSeconds * 1000;
@@ -180,58 +180,20 @@ export class Clients {
     client.open = transaction;
   }
 
-  #operations(readShare: number): ListOperation[] {
-    const below = (limit: number) => Math.floor(this.#random.fraction() * limit);
-    const operations: ListOperation[] = [];
-    for (let left = below(this.#connection.store.transactionSize); left >= 0; left--) {
-      const slot = this.#keys[below(ACTIVE_KEYS)]!;
-      const isRead = this.#random.fraction() < readShare;
-      operations.push(isRead ? ["read", slot.key] : this.#append(slot));
-    }
-    return operations;
-  }
-
-  /** Any two of these that overlap and append to different keys are a write skew, if both commit. */
-  #crossReads(): ListOperation[] {
-    const slots = this.#keys.slice(0, this.#connection.store.transactionSize);
-    const own = slots[Math.floor(this.#random.fraction() * slots.length)]!;
-    const reads = slots.filter((slot) => slot !== own).map(({ key }) => ["read", key] as const);
-    return [...reads, this.#append(own)];
-  }
-
-  /** Returns an append of a new value to the key in `slot`. A full key is replaced by a new key. */
-  #append(slot: { key: number; appends: number }): ListOperation {
-    const { key } = slot;
-    this.#counts.values++;
-    slot.appends++;
-    if (slot.appends === APPENDS_PER_KEY) {
-      Object.assign(slot, { key: this.#counts.keys, appends: 0 });
-      this.#counts.keys++;
-    }
-    return ["append", key, this.#counts.values];
-  }
-
   /** The transactions that read every key of a volume, on a new connection. */
   readsOfAll(volume: string): Requests["transact"][] {
     const { transactionSize } = this.#connection.store;
-    const reads = Array.from({ length: this.#counts.keys }, (_, key) => ["read", key] as const);
+    const reads = Array.from({ length: this.#workload.keys }, (_, key) => ["read", key] as const);
     const batches = Map.groupBy(reads, ([, key]) => Math.floor(key / transactionSize));
     const connection = this.connections.fresh();
     return [...batches.values()].map((operations) => ({ volume, operations, ...connection }));
   }
 
-  /** The first acknowledged append that a read of its key lacks. */
-  missingFrom({ volume, steps }: Completion): Acknowledged | undefined {
-    return this.acknowledged.get(volume)!.find(({ key, value }) =>
-      steps.some((step) => step[0] === "read" && step[1] === key && !step[2]!.includes(value))
-    );
-  }
-
   /** Begins one transaction. */
   run(request: Requests["transact"], onEnd: OnEnd): Transaction {
-    const process = this.#idle.pop() ?? this.#counts.processes;
-    if (process === this.#counts.processes) this.#counts.processes++;
-    const line = this.record(eventOf("invoke", process, request, request.operations));
+    const process = this.#idle.pop() ?? this.#processes;
+    if (process === this.#processes) this.#processes++;
+    const line = this.record(eventOf("invoke", process, request, request.operations.map(stepOf)));
     const transaction = { request, process, line };
     this.#open.add(transaction);
     this.#connection.send("transact", request, (reply) => onEnd(this.#end(transaction, reply)));
@@ -251,26 +213,37 @@ export class Clients {
     if (outcome !== "unknown") this.#idle.push(process);
     if (outcome !== "ok") {
       const type = outcome === "unknown" ? outcome : "failed";
-      this.record({ ...eventOf(type, process, request, operations), ...error && { error } });
+      const event = eventOf(type, process, request, operations.map(stepOf));
+      this.record({ ...event, ...error && { error } });
       return undefined;
     }
     const lists = (reads ?? []).values();
-    // The lists are copied, because an adapter object may go on to change them.
     const value = operations.map((one): Step =>
-      one[0] === "read" ? ["read", one[1], lists.next().value!.slice()] : one
+      one[0] === "read" ? ["read", one[1], this.#unpadded(lists.next().value!)] : stepOf(one)
     );
     const replica = request.replica && node !== undefined && { node };
     const line = this.record({ ...eventOf("ok", process, request, value), ...replica });
-    const appends = operations.filter((one) => one[0] === "append");
-    if (appends.length > 0) {
-      this.acknowledged.get(volume)!.push(
-        ...appends.map(([, key, value]) => ({ key, value, line })),
-      );
+    if (operations.some(([kind]) => kind === "append")) {
       this.commits.set(volume, (this.commits.get(volume) ?? 0) + 1);
       this.#onCommit(transaction);
     }
     return { volume, steps: value, line };
   }
+
+  #unpadded(list: readonly (number | string)[]): Scalar[] {
+    return list.map((read) => {
+      const value = this.#workload.unpadded(read);
+      if (value !== undefined) return value;
+      throw this.#connection.error(
+        "returns no padding: for --value-size, store and return the fourth element of an append",
+      );
+    });
+  }
+}
+
+/** An operation as the history has it, without padding. */
+function stepOf(operation: ListOperation): Step {
+  return operation[0] === "append" ? ["append", operation[1], operation[2]] : operation;
 }
 
 function eventOf(

@@ -3,7 +3,8 @@
  *
  * @module
  */
-import { FIRST_VOLUME } from "../../../spec/history/mod.ts";
+import { FIRST_VOLUME, type Scalar } from "../../../spec/history/mod.ts";
+import { acknowledgedOn } from "./acknowledged.ts";
 import type { Claims } from "./claims.ts";
 import type { Completion } from "./clients.ts";
 import { RETRY, type Session } from "./session.ts";
@@ -43,13 +44,16 @@ export async function readAll(
   let open = 0;
   let due = -Infinity;
   let answers = 0;
+  const awaited = session.mayReadStale ? acknowledgedOn(volume, clients.history) : undefined;
   const isSettled = (read: Completion, isLastTry: boolean) => {
-    const missing = session.mayReadStale ? clients.missingFrom(read) : undefined;
+    const [missing] = read.steps.flatMap(([, key, list]) =>
+      awaited?.get(key)?.filter(({ value }) => !(list as Scalar[]).includes(value)) ?? []
+    );
     if (missing !== undefined && isLastTry) claims.lose(missing, read);
     return missing === undefined || isLastTry;
   };
   const offer = () => {
-    while (waiting.length > 0 && open < connection.store.clients && connection.now >= due) {
+    while (waiting.length > 0 && open < clients.count && connection.now >= due) {
       const request = waiting.shift()!;
       const isLastTry = session.mayReadStale && session.isOverdue(began, session.recovery);
       open++;

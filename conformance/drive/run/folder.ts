@@ -8,10 +8,15 @@ import { join } from "node:path";
 import { type Level, LEVELS, toJepsen } from "../../../spec/history/mod.ts";
 import { UsageError } from "../../cli/command.ts";
 import { readable } from "../../runtime/files.ts";
-import { HISTORY_FILE, type Plan, type Run, TRACE_FILE } from "./run.ts";
+import type { Plan } from "./plan.ts";
+import { HISTORY_FILE, type Run, TRACE_FILE } from "./run.ts";
+import { WORKLOAD_LIMITS, type WorkloadSettings } from "./workload.ts";
 import { isStep } from "../scenarios/schedule.ts";
 
 const PLAN_FILE = "run.json";
+
+/** Unit: characters. */
+const BLOCK_SIZE = 1 << 20;
 
 /** What is kept beside a run's own results. */
 interface Circumstances {
@@ -32,8 +37,8 @@ export async function keepRun(
 ): Promise<void> {
   const files = {
     [PLAN_FILE]: `${JSON.stringify({ scenario, consistency, ...plan, replay }, null, 2)}\n`,
-    [HISTORY_FILE]: history.map((event) => `${JSON.stringify(event)}\n`).join(""),
-    "jepsen.edn": [...toJepsen(history)].join(""),
+    [HISTORY_FILE]: inBlocks(Iterator.from(history).map((event) => `${JSON.stringify(event)}\n`)),
+    "jepsen.edn": inBlocks(toJepsen(history)),
     [TRACE_FILE]: protocol?.trace,
     "adapter.log": stderr || undefined,
   };
@@ -44,6 +49,18 @@ export async function keepRun(
   }
   await rm(join(folder, "logs"), { recursive: true, force: true });
   await cp(logs, join(folder, "logs"), { recursive: true });
+}
+
+/** Joins lines into blocks. A long history fits no single string, and a write per line is slow. */
+function* inBlocks(lines: Iterable<string>): Iterable<string> {
+  let block = "";
+  for (const line of lines) {
+    block += line;
+    if (block.length < BLOCK_SIZE) continue;
+    yield block;
+    block = "";
+  }
+  yield block;
 }
 
 /** The consistency level of the saved run in a folder, if it has a readable `run.json` that names one. */
@@ -60,13 +77,18 @@ export async function levelOfRun(folder: string): Promise<Level | undefined> {
 export async function readPlan(place: string): Promise<Plan & { readonly scenario?: string }> {
   const path = place.endsWith(".json") ? place : join(place, PLAN_FILE);
   const text = await readable(path, readFile(path, "utf8"));
-  const { scenario, seed, steps } =
+  const { scenario, seed, steps, workload } =
     await Promise.resolve(text).then(JSON.parse).catch(() => ({})) ?? {};
   if (!Number.isSafeInteger(seed) || !Array.isArray(steps)) {
     throw new UsageError(`${path} is no run: expected JSON with "seed" and "steps"`);
   }
+  for (const [name, value] of Object.entries<number>(workload ?? {})) {
+    const limits = WORKLOAD_LIMITS[name as keyof WorkloadSettings];
+    if (Number.isInteger(value) && value >= limits?.from && value <= limits?.to) continue;
+    throw new UsageError(`${path}: a workload cannot have "${name}": ${JSON.stringify(value)}`);
+  }
   const wrong = steps.findIndex((step) => !isStep(step));
-  if (wrong < 0) return { scenario, seed, steps };
+  if (wrong < 0) return { scenario, seed, steps, ...workload && { workload } };
   throw new UsageError(
     `${path}: step ${wrong + 1}, ${JSON.stringify(steps[wrong])}, is not a step`,
   );

@@ -13,7 +13,9 @@ import { Clients } from "./clients.ts";
 import type { Seat } from "./crowd.ts";
 import { readAll, readEveryNode } from "./final_reads.ts";
 import { Health } from "./health.ts";
+import type { Journal } from "./journal.ts";
 import { Nodes } from "./nodes.ts";
+import type { Plan } from "./plan.ts";
 import { type Miss, missed, missOf, Session, unsupported } from "./session.ts";
 import { Volumes } from "./volumes.ts";
 
@@ -31,13 +33,13 @@ export class Operator {
   /** How many steps have asked for the next maintenance operation. */
   #turns = 0;
 
-  constructor(connection: Connection, seed: number, seat: Seat) {
+  constructor(connection: Connection, plan: Plan, history: Journal, seat: Seat) {
     const { store } = connection;
     const health = new Health(new Layout(store.nodes), store.tolerates);
-    this.clients = new Clients(connection, seed, (commit) => this.claims.checkQuorum(commit));
-    this.claims = new Claims(store, health, this.clients.history);
+    this.clients = new Clients(connection, history, plan, (one) => this.claims.checkQuorum(one));
+    this.claims = new Claims(store, health, history);
     this.#session = new Session(connection, this.clients, seat);
-    this.nodes = new Nodes(this.#session, health, this.claims, seed);
+    this.nodes = new Nodes(this.#session, health, this.claims, plan.seed);
     this.#volumes = new Volumes(this.#session, this.nodes, this.claims);
   }
 
@@ -71,7 +73,7 @@ export class Operator {
     const { store } = this.#session.connection;
     const [verb = "", word = "", name = "", mark] = withLosableSets(step, store).split(" ");
     if (verb === "commit") return await this.#commit(Number(word));
-    if (verb === "clients" || verb === "cross-reads" || verb === "wait") {
+    if (["clients", "cross-reads", "full-load", "wait"].includes(verb)) {
       await this.#takeWorkloadStep(verb, Number(word));
       return undefined;
     }
@@ -121,9 +123,10 @@ export class Operator {
     this.hazards.set(hazard, (this.hazards.get(hazard) ?? 0) + 1);
   }
 
-  async #takeWorkloadStep(verb: "clients" | "cross-reads" | "wait", count: number): Promise<void> {
+  async #takeWorkloadStep(verb: string, count: number): Promise<void> {
     if (verb === "clients") this.clients.active = count;
     else if (verb === "cross-reads") this.clients.hasCrossReads = true;
+    else if (verb === "full-load") this.#session.isFullLoad = true;
     else await this.#session.work(count / 100 * this.#session.timeout);
   }
 

@@ -9,7 +9,7 @@ const reasonsOf = ({ misses }: Run) => misses.map(({ reason }) => reason);
 
 /** The operator's requests for a node, such as `crash a`, in order. */
 function requestsOf({ history }: Run): string[] {
-  const invoked = history.filter(({ type, f, node }) => type === "invoke" && f !== "txn" && node);
+  const invoked = history.actions.filter(({ type, node }) => type === "invoke" && node);
   return invoked.map(({ f, node }) => `${f} ${node}`);
 }
 
@@ -97,7 +97,7 @@ describe("the fault injector reports a stall only under faults that the database
       return left < 0 ? { outcome: "failed" } : store.transact(request);
     };
     const { violated, history } = await runOf({ ...store, transact }, "commit 50");
-    const last = history.findLastIndex(({ type, value }) =>
+    const last = [...history].findLastIndex(({ type, value }) =>
       type === "ok" && value!.some(([kind]) => kind === "append")
     );
     assertEquals(violated[0]!.violation!.line, last + 1);

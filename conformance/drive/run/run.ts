@@ -3,13 +3,7 @@
  *
  * @module
  */
-import {
-  FIRST_VOLUME,
-  History,
-  type HistoryEvent,
-  type Level,
-  RULES,
-} from "../../../spec/history/mod.ts";
+import { FIRST_VOLUME, History, type Level, RULES } from "../../../spec/history/mod.ts";
 import { historyReport, violationOf } from "../../check/check_history.ts";
 import { type FileReport, type InvariantReport, violatedIn } from "../../check/report.ts";
 import type { Connection, Store } from "../protocol/connection.ts";
@@ -20,13 +14,9 @@ import type { Miss } from "./session.ts";
 import { hasMechanism, type Mechanism, MECHANISMS } from "../scenarios/scenario.ts";
 import { ALONE, type Seat } from "./crowd.ts";
 import { FAULTS, type Hazard } from "../scenarios/faults.ts";
-import { faultsIn, type Schedule, whyUnsupported } from "../scenarios/schedule.ts";
-
-/** The inputs that fully determine a run in virtual time. */
-export interface Plan {
-  readonly seed: number;
-  readonly steps: Schedule;
-}
+import { faultsIn, whyUnsupported } from "../scenarios/schedule.ts";
+import { Journal } from "./journal.ts";
+import type { Plan } from "./plan.ts";
 
 /** The names of the files that the reports of a run refer to. */
 export const HISTORY_FILE = "history.jsonl";
@@ -34,7 +24,8 @@ export const TRACE_FILE = "events.trace";
 
 /** A run of a plan. Its history can be read even if {@link execute} throws. */
 export class Run {
-  history: readonly HistoryEvent[] = [];
+  /** Called before each step of a plan that has `seconds`, with the seconds that have passed. */
+  onProgress: ((seconds: number) => void) | undefined;
   /** The steps that did not happen. */
   readonly misses: (Miss & { readonly step: string })[] = [];
   /** How many transactions with an append were acknowledged. */
@@ -55,8 +46,11 @@ export class Run {
   /** The trace that the adapter passed along, and the verdicts of the monitor on it. */
   protocol: { readonly trace: string; readonly report: FileReport } | undefined;
 
-  /** @param logs A folder for the logs of the store. */
-  constructor(readonly plan: Plan, readonly logs: string) {}
+  /**
+   * @param plan If it has `seconds`, the run replaces it by the plan of the steps that were taken.
+   * @param logs A folder for the logs of the store.
+   */
+  constructor(public plan: Plan, readonly logs: string, readonly history = new Journal()) {}
 
   /** Has the writer carried out both an append and a read? If not, the adapter may be at fault. */
   get hasWorked(): boolean {
@@ -87,16 +81,10 @@ export class Run {
     if (reset.outcome !== "ok") {
       throw connection.error(`cannot reset: ${reset.error ?? reset.outcome}`);
     }
-    const operator = new Operator(connection, seed, seat);
-    this.history = operator.clients.history;
+    const operator = new Operator(connection, this.plan, this.history, seat);
     this.answers = operator.clients.answers;
     await operator.begin();
-    for (const step of steps) {
-      const reason = whyUnsupported(step, connection.store);
-      const miss = reason ? { isUnsupported: true, reason } : await operator.take(step);
-      if (miss !== undefined) this.misses.push({ step, ...miss });
-      if (operator.claims.hasStalled) break;
-    }
+    await this.#takeSteps(operator, connection);
     const hasLostWriter = operator.claims.hasStalled &&
       operator.nodes.writers.values().some((node) => operator.nodes.health.faulty.has(node));
     await operator.finish();
@@ -108,11 +96,28 @@ export class Run {
     this.exercised = mechanismsOf(operator, connection.store, evidence);
     this.suspects = new Map(this.violated.map((rule) => {
       const until = this.#endOf(rule);
-      const isProvoked = this.history.slice(0, until).some(({ f }) => f !== "txn") ||
+      const isProvoked = this.history.actions.some(({ line }) => line <= until) ||
         operator.nodes.mayHaveNewWriter(until);
       const attempts = { type: "invoke", until, hasLostWriter } as const;
       return [rule.id, isProvoked ? mechanismsOf(operator, connection.store, attempts) : []];
     }));
+  }
+
+  async #takeSteps(operator: Operator, connection: Connection): Promise<void> {
+    const { seconds, ...plan } = this.plan;
+    const began = connection.now;
+    const taken: string[] = [];
+    if (seconds !== undefined) this.plan = { ...plan, steps: taken };
+    for (const step of plan.steps) {
+      const passed = (connection.now - began) / 1000;
+      if (passed >= (seconds ?? Infinity)) return;
+      if (seconds !== undefined) this.onProgress?.(passed);
+      taken.push(step);
+      const reason = whyUnsupported(step, connection.store);
+      const miss = reason ? { isUnsupported: true, reason } : await operator.take(step);
+      if (miss !== undefined) this.misses.push({ step, ...miss });
+      if (operator.claims.hasStalled) return;
+    }
   }
 
   /**
@@ -141,7 +146,7 @@ function mechanismsOf(
   store: Store,
   { type, until, hasLostWriter }: Evidence,
 ): Mechanism[] {
-  const requests = history.slice(0, until).filter((one) => one.type === type && one.f !== "txn");
+  const requests = history.actions.filter((one) => one.type === type && one.line <= until);
   const has = (verb: string) => requests.some(({ f }) => f === verb);
   const evidence: Record<Mechanism, boolean> = {
     "quorum writes": nodes.hitSomeAt < until,
@@ -156,7 +161,7 @@ function mechanismsOf(
 /** Checks the history, and adds the broken claims that the history alone does not show. */
 function valuesReport({ clients, claims }: Operator, level: Level): FileReport {
   const history = new History();
-  clients.history.forEach((event, i) => history.add(event, i + 1));
+  for (const [line, event] of clients.history.entries()) history.add(event, line);
   const report = historyReport(history, HISTORY_FILE, level);
   const shown = violatedIn(report).map(({ id }) => id);
   const unshown = [...claims.broken.values()].filter(({ rule }) => !shown.includes(rule));

@@ -42,6 +42,8 @@ export function missOf({ outcome, error }: Reply): Miss | undefined {
 
 /** The requests of one run. All times are in milliseconds, on the clock of the connection. */
 export class Session {
+  /** True if the clients may begin any number of transactions. */
+  isFullLoad = false;
   readonly #seat: Seat;
   /** The start of the period in which transactions are being counted. */
   #counted = -Infinity;
@@ -94,7 +96,7 @@ export class Session {
 
   /** Lets the clients begin as many transactions as they may in one timeout period. */
   renewAllowance(): void {
-    this.clients.allowance = TRANSACTIONS_PER_TIMEOUT;
+    this.clients.allowance = this.isFullLoad ? Infinity : TRANSACTIONS_PER_TIMEOUT;
   }
 
   /**

@@ -6,10 +6,18 @@
 import { FIRST_VOLUME } from "../../../spec/history/mod.ts";
 import type { Reply, Requests } from "../protocol/protocol.ts";
 import type { Claims } from "./claims.ts";
-import type { Acknowledged, Clients } from "./clients.ts";
+import type { Clients } from "./clients.ts";
 import { readAll } from "./final_reads.ts";
 import type { Nodes } from "./nodes.ts";
 import { type Action, type Miss, missed, missOf, type Session } from "./session.ts";
+
+/** A mark that has been set. */
+interface Mark {
+  /** The volume on which the mark was set, until that is deleted. */
+  volume: string | undefined;
+  /** The marks on the way to this one, and the mark itself. */
+  readonly past: readonly string[];
+}
 
 /** The volumes of one run. Each action returns the reason if it did not happen. */
 export class Volumes {
@@ -17,11 +25,10 @@ export class Volumes {
   readonly #clients: Clients;
   readonly #nodes: Nodes;
   readonly #claims: Claims;
-  /** The volume of each mark. */
-  readonly #marks = new Map<string, string>();
-  /** The appends that were acknowledged before each mark was requested. */
-  readonly #marked = new Map<string, readonly Acknowledged[]>();
-  readonly #volumesMade = new Set([FIRST_VOLUME]);
+  /** The marks that were requested. A mark that has failed has only its name. */
+  readonly #marks = new Map<string, Mark | undefined>();
+  /** For each volume whose name is taken, the marks on the way to its state. */
+  readonly #pasts = new Map<string, readonly string[]>([[FIRST_VOLUME, []]]);
 
   constructor(session: Session, nodes: Nodes, claims: Claims) {
     this.#session = session;
@@ -56,10 +63,17 @@ export class Volumes {
 
   async mark(volume: string, mark: string): Promise<Miss | undefined> {
     if (this.#marks.has(mark)) return missed(`${mark} exists`);
-    this.#marked.set(mark, [...this.#clients.acknowledged.get(volume)!]);
     const reply = await this.#act("mark", { volume, mark });
-    this.#marks.set(mark, reply.outcome === "ok" ? volume : "");
+    const past = [...this.#pasts.get(volume)!, mark];
+    this.#marks.set(mark, reply.outcome === "ok" ? { volume, past } : undefined);
+    if (reply.outcome === "ok") this.#pasts.set(volume, past);
     return missOf(reply);
+  }
+
+  /** Can a volume be restored to a mark: one of its own, or one that it has inherited? */
+  #has(volume: string, mark: string): boolean {
+    return this.#marks.get(mark)?.volume === volume ||
+      this.#session.connection.store.inheritsMarks && this.#pasts.get(volume)!.includes(mark);
   }
 
   /** Waits for the open transactions of a volume whose state is about to be discarded, and reads it. */
@@ -75,23 +89,19 @@ export class Volumes {
 
   /** Backtracks a volume. If the outcome is unknown, the volume is not used again. */
   async backtrack(volume: string, mark: string): Promise<Miss | undefined> {
-    if (this.#marks.get(mark) !== volume) return missed(`${volume} has no mark ${mark}`);
+    if (!this.#has(volume, mark)) return missed(`${volume} has no mark ${mark}`);
     await this.#quiesce(volume);
     const reply = await this.#act("backtrack", { volume, mark });
     this.#checkRestored(mark, reply);
-    if (reply.outcome === "ok") {
-      this.#clients.acknowledged.set(volume, [...this.#marked.get(mark)!]);
-    }
+    if (reply.outcome === "ok") this.#pasts.set(volume, this.#marks.get(mark)!.past);
     if (reply.outcome !== "unknown") this.#clients.connect(volume);
     return missOf(reply);
   }
 
   async clone(volume: string, as: string, mark: string | undefined): Promise<Miss | undefined> {
-    if (this.#volumesMade.has(as)) return missed(`${as} exists`);
-    if (mark && this.#marks.get(mark) !== volume) return missed(`${volume} has no mark ${mark}`);
-    this.#volumesMade.add(as);
-    const { acknowledged } = this.#clients;
-    acknowledged.set(as, [...mark ? this.#marked.get(mark)! : acknowledged.get(volume)!]);
+    if (this.#pasts.has(as)) return missed(`the name ${as} is taken`);
+    if (mark && !this.#has(volume, mark)) return missed(`${volume} has no mark ${mark}`);
+    this.#pasts.set(as, mark ? this.#marks.get(mark)!.past : this.#pasts.get(volume)!);
     const reply = await this.#act("clone", { volume, as, ...mark && { mark } });
     if (mark) this.#checkRestored(mark, reply);
     if (reply.outcome === "ok") this.#clients.connect(as);
@@ -109,6 +119,12 @@ export class Volumes {
     await this.#quiesce(volume);
     const reply = await this.#act("delete", { volume });
     if (/failed|unsupported/.test(reply.outcome)) this.#clients.connect(volume);
+    if (reply.outcome === "ok") this.#forget(volume);
     return missOf(reply);
+  }
+
+  #forget(volume: string): void {
+    for (const mark of this.#marks.values()) if (mark?.volume === volume) mark.volume = undefined;
+    if (this.#session.connection.store.reusesNames) this.#pasts.delete(volume);
   }
 }

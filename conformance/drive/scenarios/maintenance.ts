@@ -104,4 +104,12 @@ export const WITH_MAINTENANCE: readonly Scenario[] = [
     { triggers: "consistency" },
   ),
   ...STALE_CONNECTIONS,
+  scenario(
+    "stale-commit-after-a-name-is-reused",
+    [CLONES],
+    "A connection sits idle while its volume is deleted and cloned again. Its commit does no harm.",
+    "clients 0; commit 2; clone v1 v2; use c2; commit 5; use c1; delete v2; commit 1; " +
+      "clone v1 v2; commit 1; use c2; commit 2; use c1; commit 2",
+    { needs: "reusesNames" },
+  ),
 ];

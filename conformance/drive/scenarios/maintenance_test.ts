@@ -6,7 +6,7 @@ import {
   versionedStore,
   type VersionQuirk,
 } from "../../testing/versioned_stores.ts";
-import { AdapterError } from "../protocol/protocol.ts";
+import { type Adapter, AdapterError } from "../protocol/protocol.ts";
 import { Suite } from "../suite.ts";
 import { selectScenarios } from "./select.ts";
 
@@ -50,15 +50,15 @@ describe("the fault injector finds data loss by maintenance and by stale client 
 
   it("a run records and counts each maintenance operation, and reads last on a new connection", async () => {
     const { history, faults } = await runOf(versionedStore(), "use c2; commit 1; maintain v1 all");
-    const done = history.filter(({ f, type }) => f === "maintain" && type === "ok");
+    const done = history.actions.filter(({ f, type }) => f === "maintain" && type === "ok");
     assertEquals(done.map((one) => `${one.operation} ${one.connection}`), ["compact c2", "gc c2"]);
-    assertEquals([faults.get("maintain"), history.at(-1)!.connection], [2, "c3"]);
+    assertEquals([faults.get("maintain"), [...history].at(-1)!.connection], [2, "c3"]);
   });
 
   it("after maintenance, the last reads are repeated after a restart, which empties every cache", async () => {
     const lastOf = async (schedule: string) => {
       const { history } = await runOf(diskStore(), schedule);
-      return history.findLast(({ f }) => f !== "txn")?.f;
+      return history.actions.at(-1)?.f;
     };
     assertEquals(await lastOf("commit 2; maintain v1 all"), "restart");
     assertEquals(await lastOf("commit 2"), undefined);
@@ -75,4 +75,36 @@ it("the last reads on every node catch a follower that has skipped any one of 40
     (await runOf(skippingStore(skipped), "commit 45")).violated.length > 0;
   assertEquals(await violatedWith(Infinity), false);
   for (let skipped = 1; skipped <= 40; skipped++) assert(await violatedWith(skipped), `${skipped}`);
+});
+
+describe("the fault injector tests inherited marks and reused volume names if a store claims them", () => {
+  const CLAIMS = { inheritsMarks: true, reusesNames: true };
+  const NAMES = ["backtrack-to-an-inherited-mark", "name-of-a-deleted-volume"];
+
+  it("a correct store passes with inherited marks and reused names, and skips them unclaimed", async () => {
+    for (const name of [...NAMES, "random-clones"]) {
+      assertEquals((await resultOf(diskStore({}, CLAIMS), name)).verdict, "passed", name);
+    }
+    for (const name of NAMES) assertEquals((await resultOf(diskStore(), name)).verdict, "skipped");
+  });
+
+  it("a store whose clone ignores a backtrack to an inherited mark fails", async () => {
+    const store = { ...diskStore({}, CLAIMS), backtrack: () => ({ outcome: "ok" } as const) };
+    assertEquals((await resultOf(store, NAMES[0]!)).failure?.rules[0], "backtrack-restores-mark");
+  });
+
+  it("a store that gives a new clone the data of a deleted volume of the same name fails", async () => {
+    const correct = diskStore({}, CLAIMS);
+    const made = new Set(["v1"]);
+    const store: Adapter = {
+      ...correct,
+      delete: () => ({ outcome: "ok" }),
+      clone(request) {
+        if (made.has(request.as)) return { outcome: "ok" };
+        made.add(request.as);
+        return correct.clone!(request);
+      },
+    };
+    assertEquals((await resultOf(store, NAMES[1]!)).verdict, "failed");
+  });
 });

@@ -346,6 +346,22 @@ export const NAMED: readonly Scenario[] = [
       "backtrack v2 m1; commit 5",
   ),
   scenario(
+    "backtrack-to-an-inherited-mark",
+    [BACKTRACK, CLONES],
+    "A clone goes back to a mark of its source, and to an older one after the source is deleted.",
+    "commit 5; mark v1 m1; commit 5; mark v1 m2; commit 5; clone v1 v2; commit 5; " +
+      "backtrack v2 m2; commit 5; delete v1; commit 2; backtrack v2 m1; commit 5",
+    { needs: "inheritsMarks" },
+  ),
+  scenario(
+    "name-of-a-deleted-volume",
+    [CLONES],
+    "A clone that takes the name of a deleted volume has none of that volume's data.",
+    "commit 5; clone v1 v2; commit 10; delete v2; commit 2; clone v1 v2; commit 10; delete v1; " +
+      "commit 2; clone v2 v1; commit 5",
+    { needs: "reusesNames" },
+  ),
+  scenario(
     "restore-from-a-mark",
     [BACKTRACK, CLONES],
     "A new volume starts with exactly the state of a mark.",

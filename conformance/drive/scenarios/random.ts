@@ -150,7 +150,7 @@ export function schedulesOf(scenario: Scenario, store: Store): fc.Arbitrary<Sche
     const phrase = fc.tuple(action, fc.constantFrom(...pauses), fc.nat());
     return fc.array(phrase, { minLength: 2, maxLength: MAX_PHRASES, size: "max" });
   })).map((phrases) => {
-    const names = new Names();
+    const names = new Names(store);
     const steps = phrases.flatMap(([action, pause, dice]) =>
       names.fill(`${action}; ${pause}`, dice)
     );
@@ -162,6 +162,13 @@ export function schedulesOf(scenario: Scenario, store: Store): fc.Arbitrary<Sche
 class Names {
   readonly #marks = new Map<string, string[]>([["v1", []]]);
   readonly #counts = { v: 1, m: 0 };
+  /** The names of deleted volumes that the store can use again. */
+  readonly #free: string[] = [];
+  readonly #store: Store;
+
+  constructor(store: Store) {
+    this.#store = store;
+  }
 
   /**
    * Fills in the placeholders of a phrase, omitting impossible steps. `dice` determines the
@@ -186,15 +193,16 @@ class Names {
     if (step.startsWith("delete")) {
       if (marks.size === 1) return [];
       marks.delete(volume);
+      if (this.#store.reusesNames) this.#free.push(volume);
       return [step];
     }
     if (!step.includes("NEW")) return [step];
     const kind = step.startsWith("mark") ? "m" : "v";
     if (kind === "v" && marks.size === MAX_VOLUMES) return [];
     this.#counts[kind]++;
-    const name = `${kind}${this.#counts[kind]}`;
+    const name = kind === "v" && this.#free.pop() || `${kind}${this.#counts[kind]}`;
     if (kind === "m") marks.get(volume)!.push(name);
-    else marks.set(name, []);
+    else marks.set(name, this.#store.inheritsMarks ? [...marks.get(volume) ?? []] : []);
     return [step.replace("NEW", name)];
   }
 }

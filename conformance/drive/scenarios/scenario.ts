@@ -1,11 +1,12 @@
 /**
  * What a scenario is, and whether it applies to a store. The scenarios themselves are in `named.ts`,
- * `disks.ts`, `maintenance.ts` and `random.ts`.
+ * `disks.ts`, `maintenance.ts`, `random.ts`, `sequences.ts` and `soak.ts`.
  *
  * @module
  */
 import type { RuleName } from "../../../spec/history/mod.ts";
 import type { Store } from "../protocol/connection.ts";
+import type { Plan } from "../run/plan.ts";
 import type { Hazard } from "./faults.ts";
 import { TOLERANCES } from "./node_sets.ts";
 import type { Tolerance } from "../protocol/protocol.ts";
@@ -23,6 +24,13 @@ export const MECHANISMS = [
 /** One of the {@link MECHANISMS}. */
 export type Mechanism = typeof MECHANISMS[number];
 
+/** The claims of a hello that a scenario may need, and why the scenario is skipped without each. */
+const WITHOUT = {
+  connections: "the adapter has no connections",
+  inheritsMarks: "the store does not claim that clones inherit marks",
+  reusesNames: "the store does not claim that names can be used again",
+} as const;
+
 /** A test of a store. */
 export interface Scenario {
   readonly name: string;
@@ -33,6 +41,10 @@ export interface Scenario {
   readonly steps?: Schedule;
   /** For a random scenario, the templates of the steps that it is about. See `random.ts`. */
   readonly phrases?: readonly string[];
+  /** For a scenario with neither steps nor phrases: the plans of its runs. */
+  readonly plans?: (store: Store, seed: number) => Iterable<Plan>;
+  /** What the store must claim for the scenario to apply. */
+  readonly needs?: keyof typeof WITHOUT;
   /** For a random scenario about some hazards: a run counts only if one of them happens. */
   readonly faults?: readonly Hazard[];
   /** The least `tolerates.down` that the store must claim for the scenario to apply. */
@@ -49,7 +61,7 @@ export function scenario(
   mechanisms: readonly Mechanism[],
   summary: string,
   steps: string,
-  more: Pick<Scenario, "down" | "triggers" | "seeds"> = {},
+  more: Pick<Scenario, "down" | "needs" | "triggers" | "seeds"> = {},
 ): Scenario {
   return { name, summary, mechanisms, steps: steps.split(/;\s*/), ...more };
 }
@@ -68,11 +80,12 @@ export function hasMechanism(store: Store, mechanism: Mechanism): boolean {
 
 /** Why a scenario does not apply to a store, if it does not. */
 export function whySkipped(
-  { steps = [], mechanisms, down = "none", triggers }: Scenario,
+  { steps = [], mechanisms, down = "none", needs, triggers }: Scenario,
   store: Store,
 ): string | undefined {
   const unsupported = steps.map((step) => whyUnsupported(step, store)).find(Boolean);
   if (unsupported !== undefined) return unsupported;
+  if (needs !== undefined && !store[needs]) return WITHOUT[needs];
   if (triggers === "replica-shows-a-prefix" && !store.replicas) return "the store has no replicas";
   if (mechanisms.join() === "failover" && !hasMechanism(store, "failover")) {
     return "the store has no failover";

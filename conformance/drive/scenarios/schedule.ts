@@ -19,6 +19,7 @@ const STEP = new RegExp(`^(${
     `(${Object.keys(FAULTS).join("|")}|heal) ${SET}`,
     "failover",
     "cross-reads",
+    "full-load",
     "(mark|backtrack) v\\d+ m\\d+",
     "clone v\\d+ v\\d+( m\\d+)?",
     "(delete|idle) v\\d+",
@@ -28,7 +29,7 @@ const STEP = new RegExp(`^(${
 })$`);
 
 /** The steps that only the clients take, and that every store therefore supports. */
-const WORKLOAD_VERBS = ["commit", "wait", "clients", "cross-reads", "idle"];
+const WORKLOAD_VERBS = ["commit", "wait", "clients", "cross-reads", "full-load", "idle"];
 
 /** Is this a step of a schedule? */
 export function isStep(step: unknown): step is string {

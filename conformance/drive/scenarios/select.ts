@@ -9,9 +9,10 @@ import { hazardsIn } from "./schedule.ts";
 import { NAMED } from "./named.ts";
 import { RANDOM } from "./random.ts";
 import { MECHANISMS, type Scenario } from "./scenario.ts";
+import { SHORT_SEQUENCES } from "./sequences.ts";
 
 /** Every scenario, in the order in which they run. */
-export const SCENARIOS: readonly Scenario[] = [...NAMED, ...RANDOM];
+export const SCENARIOS: readonly Scenario[] = [...NAMED, ...RANDOM, SHORT_SEQUENCES];
 
 const hyphenated = (mechanism: string) => mechanism.replace(" ", "-");
 

@@ -16,7 +16,7 @@ import type {
 export type Command = readonly string[];
 
 /** The list that each read of a transaction returned, in order. An absent key reads as `[]`. */
-export type Reads = readonly (readonly number[])[];
+export type Reads = readonly (readonly (number | string)[])[];
 
 /** A value, or a promise of it. */
 export type Eventually<T> = T | Promise<T>;
@@ -75,6 +75,8 @@ export interface StoreBasics<Target> extends
     | "survivesPowerCuts"
     | "knownFailures"
     | "connections"
+    | "inheritsMarks"
+    | "reusesNames"
     | "transactionSize"
     | "clients"
     | "timeoutSeconds"
@@ -159,7 +161,8 @@ export class Rejected extends Error {
 }
 
 const BASICS = "name consistency survivesPowerCuts knownFailures transactionSize clients " +
-  "timeoutSeconds recoverySeconds connections transact mark backtrack clone delete maintenance";
+  "timeoutSeconds recoverySeconds connections inheritsMarks reusesNames " +
+  "transact mark backtrack clone delete maintenance";
 const OF_SERVERS = "nodes tolerates replicas install start create writer failover rejoin repair";
 
 /**

@@ -103,10 +103,10 @@ export async function transact(
   serializable: boolean,
   signal: AbortSignal,
 ): Promise<Reads> {
-  // An append stores its index, which orders the appends of one revision.
-  const success = operations.map(([kind, key, value], index) =>
+  // An append stores its index, which orders the appends of one revision, and then its padded value.
+  const success = operations.map(([kind, key, value, padded = ""], index) =>
     kind === "append"
-      ? { request_put: { key: btoa(`${key}/${value}`), value: btoa(`${index}`) } }
+      ? { request_put: { key: btoa(`${key}/${value}`), value: btoa(`${index} ${padded}`) } }
       : { request_range: { key: btoa(`${key}/`), range_end: btoa(`${key}/~`), serializable } }
   );
   const { responses } = await call<Transaction>(node, "kv/txn", { success }, signal);
@@ -114,8 +114,12 @@ export async function transact(
 }
 
 /** Converts a range to a list, in commit order. A key that was put twice appears twice. */
-function toList({ kvs = [] }: Range): number[] {
-  return kvs
-    .toSorted((a, b) => +a.mod_revision - +b.mod_revision || +atob(a.value) - +atob(b.value))
-    .flatMap(({ key, version }) => Array(+version).fill(Number(atob(key).split("/")[1])));
+function toList({ kvs = [] }: Range): (number | string)[] {
+  const appends = kvs.map(({ key, value, mod_revision, version }) => {
+    const [index, padded] = atob(value).split(" ");
+    const values = Array(+version).fill(padded || Number(atob(key).split("/")[1]));
+    return { revision: +mod_revision, index: +index!, values };
+  });
+  return appends.sort((a, b) => a.revision - b.revision || a.index - b.index)
+    .flatMap(({ values }) => values);
 }

@@ -66,14 +66,15 @@ export async function stepDown(node: Node): Promise<void> {
 }
 
 /** Runs one operation. */
-export async function transact(node: Node, [kind, key, value]: ListOperation): Promise<Reads> {
+export async function transact(node: Node, operation: ListOperation): Promise<Reads> {
+  const [kind, key, value, padded] = operation;
   const subject = `list.${key}`;
   // A deposed leader would answer a plain read with stale data. So a read first publishes an empty
   // list, and then reads up to that message.
-  const values = JSON.stringify(kind === "append" ? [value] : []).padEnd(MESSAGE_BYTES);
+  const values = JSON.stringify(kind === "append" ? [padded ?? value] : []).padEnd(MESSAGE_BYTES);
   const { seq: end } = await ask<Answers["publish"]>(node, subject, values);
   if (kind === "append") return [];
-  const list: number[] = [];
+  const list: (number | string)[] = [];
   for (let seq = 0; seq < end;) {
     const query = JSON.stringify({ seq: seq + 1, next_by_subj: subject });
     const { message } = await ask<Answers["get"]>(node, `$JS.API.STREAM.MSG.GET.${STREAM}`, query);

@@ -31,7 +31,7 @@ export const SCHEMA = `
       IF operation ->> 0 = 'read' THEN
         reads := reads || jsonb_build_array(read_list(operation[1]::bigint));
       ELSE
-        INSERT INTO list VALUES (operation[1]::bigint, jsonb_build_array(operation[2]))
+        INSERT INTO list VALUES (operation[1]::bigint, jsonb_build_array(operation -> -1))
           ON CONFLICT (key) DO UPDATE SET items = list.items || excluded.items;
       END IF;
     END LOOP;

@@ -64,12 +64,12 @@ function version(): string {
 function transact(database: DatabaseSync, operations: readonly ListOperation[]): Reads {
   const append = database.prepare("INSERT INTO lists (key, value) VALUES (?, ?)");
   const read = database.prepare("SELECT value FROM lists WHERE key = ? ORDER BY rowid");
-  const reads: number[][] = [];
+  const reads: (number | string)[][] = [];
   database.exec("BEGIN");
   try {
-    for (const [kind, key, value] of operations) {
-      if (kind === "append") append.run(key, value);
-      else reads.push(read.all(key).map((row) => Number(row.value)));
+    for (const [kind, key, value, padded] of operations) {
+      if (kind === "append") append.run(key, padded ?? value);
+      else reads.push(read.all(key).map((row) => row.value as number | string));
     }
     database.exec("COMMIT");
     return reads;
@@ -97,7 +97,8 @@ class Volumes {
     const database = new DatabaseSync(this.#path(volume));
     try {
       database.exec(`PRAGMA journal_mode = WAL; PRAGMA synchronous = ${this.#synchronous};
-        CREATE TABLE IF NOT EXISTS lists (id INTEGER PRIMARY KEY, key INTEGER, value INTEGER)`);
+        CREATE TABLE IF NOT EXISTS lists (id INTEGER PRIMARY KEY, key INTEGER, value INTEGER);
+        CREATE INDEX IF NOT EXISTS by_key ON lists (key)`);
     } catch (error) {
       database.close();
       throw error;

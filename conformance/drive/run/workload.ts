@@ -1,0 +1,118 @@
+/**
+ * The transactions of a run: Jepsen's list-append workload, with optional padding of its values.
+ *
+ * @module
+ */
+import { Random } from "../../../checker/mod.ts";
+import type { Scalar } from "../../../spec/history/mod.ts";
+import type { ListOperation } from "../protocol/protocol.ts";
+
+/** The settings of a workload. */
+export interface WorkloadSettings {
+  /** The number of keys in use at once. Default: 4, so that transactions conflict often. */
+  readonly keys?: number;
+  /** How many transactions run at once on each volume. Default: the `clients` of the hello. */
+  readonly clients?: number;
+  /** The size to which each value is padded. Unit: bytes. Default: no padding. */
+  readonly valueSize?: number;
+}
+
+/** The range of each of the {@link WorkloadSettings}. */
+export const WORKLOAD_LIMITS = {
+  keys: { from: 1, to: 1_000_000 },
+  clients: { from: 1, to: 1024 },
+  valueSize: { from: 16, to: 1_000_000 },
+} as const;
+
+/** The number of appends after which a key is retired. */
+const APPENDS_PER_KEY = 24;
+
+/** The number of different paddings. It is prime, so that a misplaced padding seldom fits. */
+const PADDINGS = 65_521;
+
+/** A key in use, and the number of its appends. */
+interface Slot {
+  key: number;
+  appends: number;
+}
+
+/** Draws the transactions of one run. Every appended value is new. */
+export class Workload {
+  /** The number of keys so far. Keys count from 0. */
+  keys: number;
+  readonly #random: Random;
+  readonly #transactionSize: number;
+  readonly #valueSize: number | undefined;
+  /** Random text, of which each padding is a part. */
+  readonly #noise: string;
+  readonly #slots: readonly Slot[];
+  #values = 0;
+
+  constructor(random: Random, transactionSize: number, { keys = 4, valueSize }: WorkloadSettings) {
+    this.keys = keys;
+    this.#random = random;
+    this.#transactionSize = transactionSize;
+    this.#valueSize = valueSize;
+    this.#noise = valueSize === undefined ? "" : noise(PADDINGS + valueSize);
+    this.#slots = Array.from({ length: keys }, (_, key) => ({ key, appends: 0 }));
+  }
+
+  /** A transaction of random size, in which `readShare` of the operations are reads. */
+  mixed(readShare: number): ListOperation[] {
+    const operations: ListOperation[] = [];
+    for (let left = this.#below(this.#transactionSize); left >= 0; left--) {
+      const slot = this.#slots[this.#below(this.#slots.length)]!;
+      const isRead = this.#random.fraction() < readShare;
+      operations.push(isRead ? ["read", slot.key] : this.#append(slot));
+    }
+    return operations;
+  }
+
+  /** Any two of these that overlap and append to different keys are a write skew, if both commit. */
+  crossReads(): ListOperation[] {
+    const slots = this.#slots.slice(0, this.#transactionSize);
+    const own = slots[this.#below(slots.length)]!;
+    const reads = slots.filter((slot) => slot !== own).map(({ key }) => ["read", key] as const);
+    return [...reads, this.#append(own)];
+  }
+
+  /**
+   * The value that a read has returned, without padding. A text with wrong padding becomes a value
+   * that nobody has appended, such as `corrupt-17`. Undefined if the adapter ignores the padding.
+   */
+  unpadded(read: number | string): Scalar | undefined {
+    if (typeof read === "number") return this.#valueSize === undefined ? read : undefined;
+    const value = Number.parseInt(read);
+    const isIntact = this.#valueSize !== undefined && read === this.#padded(value);
+    return isIntact ? value : `corrupt-${/^\d{1,12}/.exec(read) ?? "text"}`;
+  }
+
+  #padded(value: number): string {
+    const prefix = `${value}:`;
+    const start = value * this.#valueSize! % PADDINGS;
+    return prefix + this.#noise.slice(start, start + this.#valueSize! - prefix.length);
+  }
+
+  /** Returns an append of a new value to the key in `slot`. A full key is replaced by a new key. */
+  #append(slot: Slot): ListOperation {
+    const { key } = slot;
+    this.#values++;
+    slot.appends++;
+    if (slot.appends === APPENDS_PER_KEY) {
+      Object.assign(slot, { key: this.keys, appends: 0 });
+      this.keys++;
+    }
+    const value = this.#values;
+    return this.#valueSize ? ["append", key, value, this.#padded(value)] : ["append", key, value];
+  }
+
+  #below(limit: number): number {
+    return Math.floor(this.#random.fraction() * limit);
+  }
+}
+
+/** Random small letters and digits, the same on every call. */
+function noise(length: number): string {
+  const random = new Random(1);
+  return Array.from({ length }, () => Math.floor(random.fraction() * 36).toString(36)).join("");
+}

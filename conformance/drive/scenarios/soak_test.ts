@@ -1,0 +1,71 @@
+import { assert, assertEquals, assertRejects } from "@std/assert";
+import { describe, it } from "@std/testing/bdd";
+import { temporaryFolder } from "../../runtime/file_system.ts";
+import { diskStore, majorityStore, resultOf } from "../../testing/stores.ts";
+import { type Adapter, AdapterError } from "../protocol/protocol.ts";
+import { readPlan } from "../run/folder.ts";
+import { Suite } from "../suite.ts";
+import { soak } from "./soak.ts";
+
+describe("a soak is one long run of a store under full load and repeated faults", () => {
+  it("a soak lasts as long as asked, has many faults, and saves its whole history and its steps", async () => {
+    await using out = await temporaryFolder();
+    await using suite = await Suite.open(diskStore(), { seed: 1, out: out.path, keep: true });
+    const { verdict, runs, commits, faults, folder } = await suite.test(soak(60));
+    assertEquals([verdict, runs], ["passed", 1]);
+    assert(commits > 2000 && faults.crash! >= 2 && faults["cut-power"]! >= 2);
+    const lines = Deno.readTextFileSync(`${folder}/history.jsonl`).trim().split("\n");
+    const events = lines.map((line) => JSON.parse(line));
+    const appends = events.filter(({ type, value }) => type === "ok" && /append/.test(value));
+    assertEquals(appends.length, commits);
+    const seconds = appends.at(-1).time / 1e9;
+    assert(seconds >= 60 && seconds < 70, `${seconds}`);
+    const again = await suite.test(soak(60), { plan: await readPlan(folder!) });
+    assertEquals(again.commits, commits);
+  });
+
+  it("a soak finds a store that does not sync its commits", async () => {
+    await using suite = await Suite.open(diskStore({ unsynced: ["commit"] }), { seed: 1 });
+    assertEquals((await suite.test(soak(60))).failure?.rules[0], "commit-is-never-lost");
+  });
+});
+
+describe("the fault injector can pad the values that it writes, and checks the padding", () => {
+  /** A store that keeps each padded value as `stored` returns it. */
+  function textStore(stored: (padded: string, value: number) => string): Adapter {
+    const store = majorityStore();
+    const texts = new Map<number | string, string>();
+    return {
+      ...store,
+      async transact(request) {
+        for (const [kind, , value, padded] of request.operations) {
+          if (kind === "append") texts.set(value, stored(padded!, value));
+        }
+        const { reads, ...reply } = await store.transact(request);
+        return { ...reply, reads: reads!.map((list) => list.map((one) => texts.get(one)!)) };
+      },
+    };
+  }
+  const resultWith = (store: Adapter) =>
+    resultOf(store, "concurrent-commits", { workload: { valueSize: 500 } });
+
+  it("a store that returns each padded value unchanged passes", async () => {
+    const sizes = new Set<number>();
+    const store = textStore((padded) => {
+      sizes.add(padded.length);
+      return padded;
+    });
+    assertEquals([(await resultWith(store)).verdict, [...sizes]], ["passed", [500]]);
+  });
+
+  it("one changed byte in the padding of one value is a violation", async () => {
+    const store = textStore((padded, value) => value === 5 ? `${padded.slice(0, -1)}!` : padded);
+    const { failure } = await resultWith(store);
+    assert(failure!.rules.includes("values-appear-once"));
+    assert(JSON.stringify(failure!.values).includes("corrupt-5"));
+  });
+
+  it("an adapter that drops the padding is an error, and not a pass", async () => {
+    await assertRejects(() => resultWith(majorityStore()), AdapterError, "returns no padding");
+  });
+});
