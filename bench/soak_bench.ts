@@ -12,6 +12,7 @@ import { open } from "../conformance/drive/adapters/etcd/mod.ts";
 import { READ_SHARE, REPLICA_SHARE } from "../conformance/drive/run/clients.ts";
 import { Workload } from "../conformance/drive/run/workload.ts";
 import type { Cluster, Node, ServerStore } from "../conformance/drive/testbed/store.ts";
+import { temporaryFolder } from "../conformance/runtime/file_system.ts";
 import { sleep } from "../conformance/runtime/processes.ts";
 import { HERE } from "./revisions.ts";
 
@@ -73,8 +74,18 @@ function memoryOf(pid: number): number {
   return sumOf(rows.find(([id]) => id === `${pid}`)!);
 }
 
+/** Counts the commits of the first seconds of a history, because the last step may end later. */
+function commitsWithin(seconds: number, file: string): number {
+  const events = Deno.readTextFileSync(file).trim().split("\n").map((line) => JSON.parse(line));
+  return events.filter(({ type, time, value = [] }) =>
+    type === "ok" && time <= seconds * 1e9 && value.some(([kind]: string[]) => kind === "append")
+  ).length;
+}
+
 async function soak(seconds: number) {
-  const command = `drive etcd --soak ${seconds}s --clients ${CLIENTS} --keys ${KEYS} --json`;
+  await using out = await temporaryFolder();
+  const workload = `--clients ${CLIENTS} --keys ${KEYS}`;
+  const command = `drive etcd --soak ${seconds}s ${workload} --json --keep --out ${out.path}`;
   const args = ["run", "--no-check", "-A", "conformance/cli.ts", ...command.split(" ")];
   const began = performance.now();
   const child = new Deno.Command(Deno.execPath(), { args, cwd: HERE, stdout: "piped" }).spawn();
@@ -85,8 +96,9 @@ async function soak(seconds: number) {
   }
   const { success, stdout } = await child.output();
   if (!success) throw new Error(`${command} fails`);
-  const [{ commits, faults }] = JSON.parse(new TextDecoder().decode(stdout)).scenarios;
   const after = (performance.now() - began) / 1000 - seconds;
+  const [{ folder, faults }] = JSON.parse(new TextDecoder().decode(stdout)).scenarios;
+  const commits = commitsWithin(seconds, `${folder}/history.jsonl`);
   console.log(
     `${seconds} s: ${commits} commits, ${JSON.stringify(faults)}, ${megabytes.toFixed(0)} MB; ` +
       `start, last reads and check: ${after.toFixed(0)} s`,

@@ -3,19 +3,19 @@
  *
  * @module
  */
-import { FIRST_VOLUME, type Scalar } from "../../../spec/history/mod.ts";
+import type { Scalar } from "../../../spec/history/mod.ts";
 import { acknowledgedOn } from "./acknowledged.ts";
 import type { Claims } from "./claims.ts";
 import type { Completion } from "./clients.ts";
 import { RETRY, type Session } from "./session.ts";
 
 /**
- * Reads every key of the first volume on each node, which may lag. Each key is read twice, so that
+ * Reads every key of a volume on each node, which may lag. Each key is read twice, so that
  * a node that has skipped a commit shows a later commit first, and then lacks the earlier one.
  */
-export async function readEveryNode(session: Session): Promise<void> {
+export async function readEveryNode(session: Session, volume: string): Promise<void> {
   const { clients, connection } = session;
-  const requests = clients.readsOfAll(FIRST_VOLUME);
+  const requests = clients.readsOfAll(volume);
   for (const request of [...requests, ...requests]) {
     for (const { name: node } of connection.store.nodes) {
       clients.run({ ...request, replica: true, node }, () => {});

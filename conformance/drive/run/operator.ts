@@ -21,6 +21,9 @@ import { Volumes } from "./volumes.ts";
 
 const NO_INSTANCE = "no other instance took over, and `instances` in the hello declares none";
 
+/** The requests that discard data. If one discards too much, a cache may hide that until a restart. */
+const DISCARDING = ["maintain", "backtrack", "delete"];
+
 /** Drives a store that was just reset. */
 export class Operator {
   readonly clients: Clients;
@@ -140,10 +143,8 @@ export class Operator {
     // On a slow store, the reads would time out behind the transactions that are still open.
     await session.drain();
     await this.#readEverything();
-    // A cache may still have what maintenance has deleted.
-    if (claims.hasStalled || !this.hazards.has("maintain") || !session.connection.can("crash")) {
-      return;
-    }
+    const hasDiscarded = clients.history.actions.some(({ f }) => DISCARDING.includes(f!));
+    if (claims.hasStalled || !hasDiscarded || !session.connection.can("crash")) return;
     await nodes.harm("crash", await nodes.select("all"));
     await nodes.heal([...nodes.health.faulty.keys()]);
     if (!claims.hasStalled) await this.#commit(1);
@@ -163,8 +164,8 @@ export class Operator {
       claims.stall(`${volume} answered no read`, error, { volume, kind: "read" });
     }
     await session.drain();
-    const isReadable = !claims.hasStalled && clients.volumes.includes(FIRST_VOLUME);
-    if (isReadable && session.connection.store.readsOnEveryNode) await readEveryNode(session);
+    if (claims.hasStalled || !session.connection.store.readsOnEveryNode) return;
+    for (const volume of clients.volumes) await readEveryNode(session, volume);
   }
 
   /**

@@ -61,7 +61,7 @@ describe("the fault injector restarts a database that stops after a disk fault, 
     it(`a database that stopped committing after a disk fault is restarted for the test step "${step}"`, async () => {
       const run = await runOf(diskStore({ onDiskFault: "gives-up" }), `${fault}; ${step}`);
       assertEquals([rulesOf(run), reasonsOf(run)], [[], []]);
-      assertEquals(requestsOf(run).filter((one) => one.startsWith("crash")), ["crash a"]);
+      assertEquals(requestsOf(run).slice(1, 4), ["heal a", "crash a", "restart a"]);
     });
   }
 
