@@ -63,13 +63,13 @@ function unknown(reason: string, { answers }: Run): RunVerdict {
 
 /** What a run lacks to be evidence for its scenario, if anything. */
 function gapIn(scenario: Scenario, run: Run, store: Store): string | undefined {
-  const { steps, faults, mechanisms, triggers } = scenario;
+  const { phrases, faults, mechanisms, triggers } = scenario;
   const [own] = testable(scenario, store);
-  if (!steps && !run.exercised.includes(own!)) return `no run has exercised ${own}`;
+  if (phrases && !run.exercised.includes(own!)) return `no run has exercised ${own}`;
   const hasFault = faults
     ? faults.some((fault) => run.faults.has(fault))
     : !mechanisms.includes("quorum writes") || run.faults.size > 0;
-  if (!steps && !hasFault) return "none of its faults has happened";
+  if (phrases && !hasFault) return "none of its faults has happened";
   if (run.commits === 0) return "nothing was committed";
   const required = triggers === "consistency" ? RULE_OF_LEVEL[store.consistency] : triggers;
   const idle = run.values!.invariants.find(({ id, verdict }) =>

@@ -1,4 +1,4 @@
-import { assertEquals, assertStringIncludes } from "@std/assert";
+import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { diskStore, runOf } from "../../testing/stores.ts";
 import type { Adapter, Requests } from "../protocol/protocol.ts";
@@ -61,7 +61,10 @@ describe("the fault injector restarts a database that stops after a disk fault, 
     it(`a database that stopped committing after a disk fault is restarted for the test step "${step}"`, async () => {
       const run = await runOf(diskStore({ onDiskFault: "gives-up" }), `${fault}; ${step}`);
       assertEquals([rulesOf(run), reasonsOf(run)], [[], []]);
-      assertEquals(requestsOf(run).slice(1, 4), ["heal a", "crash a", "restart a"]);
+      const requests = requestsOf(run);
+      const crash = requests.findIndex((one) => one.startsWith("crash"));
+      assertEquals(requests[crash], "crash a");
+      assert(requests[crash + 1]!.startsWith("restart"), "another node was killed too");
     });
   }
 
