@@ -126,3 +126,25 @@ Deno.test("the docs' GNU parallel recipe runs all parts of a split job, and merg
     const printed = died.err.replace(/deno run -A \S+/, "deno task");
     assertEquals(outputMismatch([...blocks.at(-1)!.lines, "..."], printed), undefined);
   }));
+
+/** Stands in for `sbatch`: runs two tasks in turn. An earlier attempt of each printed `$DIED`. */
+const SBATCH = `#!/bin/bash
+for i in 1 2; do
+  { echo "$DIED"; SLURM_ARRAY_TASK_ID=$i sh -c "\${@: -1}"; } >"$FOLDER/$i.log" 2>&1
+done`;
+
+Deno.test("the Slurm script merges a campaign, and fails if only an attempt that died saw a failure", () =>
+  inTempFolder(async (bin) => {
+    await Deno.writeTextFile(`${bin}/sbatch`, SBATCH, { mode: 0o755 });
+    const PATH = `${bin}:${dirname(Deno.execPath())}:${Deno.env.get("PATH")}`;
+    for (const [DIED, status] of [["", 0], ["  FAILED    writer-crashes", 1]] as const) {
+      const FOLDER = `${bin}/campaign ${status}`;
+      const { code, stdout } = await new Deno.Command("bash", {
+        args: ["docs/examples/slurm_campaign.sh", FOLDER, "2", "model", "--only", "writer-crashes"],
+        cwd: ROOT,
+        env: { PATH, DIED, FOLDER },
+      }).output();
+      assertMatch(new TextDecoder().decode(stdout), /2 of 2 shards, 2 jobs\n +holds +2 jobs/);
+      assertEquals(code, status);
+    }
+  }));

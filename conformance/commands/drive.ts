@@ -17,7 +17,7 @@ import {
   UsageError,
 } from "../cli/command.ts";
 import { redoubt, shipped } from "../cli/installation.ts";
-import { type Io, pageFor, PLAIN_PAGE, shellQuoted } from "../cli/terminal.ts";
+import { type Io, pageFor, shellQuoted } from "../cli/terminal.ts";
 import { ADAPTERS, openShipped } from "../drive/adapters/mod.ts";
 import { readExpectations } from "../drive/expectations.ts";
 import type { StoreSource } from "../drive/host_task.ts";
@@ -29,9 +29,7 @@ import {
   type DriveReport,
   driveReport,
   driveReportText,
-  failureLines,
   type Findings,
-  scenarioLine,
   scenarioText,
   testCasesOf,
 } from "../drive/report.ts";
@@ -41,6 +39,7 @@ import { WORKLOAD_LIMITS, type WorkloadSettings } from "../drive/run/workload.ts
 import { MECHANISMS, type Scenario } from "../drive/scenarios/scenario.ts";
 import { SCENARIOS, selectScenarios } from "../drive/scenarios/select.ts";
 import { soak } from "../drive/scenarios/soak.ts";
+import { openPart } from "../drive/shard.ts";
 import { DEFAULT_SECONDS, type ScenarioResult } from "../drive/suite.ts";
 import { FILE_SYSTEMS, type FileSystem } from "../drive/testbed/disk.ts";
 import { recordings, writePage } from "../explorer/write.ts";
@@ -55,7 +54,7 @@ import {
 } from "../runtime/files.ts";
 import { untilInterrupted } from "../runtime/interrupts.ts";
 import { ProcessError } from "../runtime/processes.ts";
-import { type JobResult, openShard, verdictOfJobs } from "../runtime/shards.ts";
+import { verdictOfJobs } from "../runtime/shards.ts";
 
 export const options = {
   only: {
@@ -141,6 +140,7 @@ export const options = {
   html: { type: "string", value: "FILE", summary: "Also writes the saved runs as timelines" },
   list: { type: "boolean", summary: "Lists the scenarios", besides: ["only", "json"] },
   ...SHARD_OPTIONS,
+  campaign: { type: "boolean", summary: "Gives each shard all scenarios and a seed of its own" },
 } as const satisfies Options;
 
 export const names: NamedArguments = {
@@ -170,23 +170,22 @@ export async function run(args: string[], terminal: Io): Promise<number> {
   if (values.junit !== undefined) await tryOutput(values.junit, "JUnit report");
   if (values.html !== undefined) await tryOutput(values.html, "page of the explorer");
   if (values.out !== undefined) await tryFolder(values.out);
-  const shard = await openShard(["drive", ...args], values, scenarios, ({ name }) => name);
+  const part = await openPart(args, values, scenarios);
   const replayOf = (folder: string) =>
     redoubt(["drive", "--replay", folder, ...adapter.args].map(shellQuoted).join(" "));
   return await untilInterrupted(
     io,
     "the store is stopped, and there is no verdict",
     async (signal) => {
-      const driving = { values, plan, expected, replayOf, signal };
-      const selected = shard?.jobs ?? scenarios;
+      const driving = { values, seed: part.seed, plan, expected, replayOf, signal };
+      const selected = part.scenarios;
       const findings = await driveAll(adapter, selected, driving, io);
       const again = redoubt(["drive", ...args].map(shellQuoted).join(" "));
       const report = driveReport(selected, findings, again);
       await printReport(report, driving, io);
       if (values.html !== undefined) await writeTimelines(values.html, report.scenarios, io);
+      const jobs = await part.finish(report, replayOf, io);
       if (findings.error !== undefined) throw new AdapterError(findings.error);
-      const jobs = report.scenarios.map((one) => jobResultOf(one, replayOf));
-      await shard?.save(jobs, io);
       return EXIT[verdictOfJobs(jobs)];
     },
   );
@@ -208,21 +207,6 @@ function chosenScenarios({ only, soak: duration }: Values): Scenario[] {
 
 function workloadOf({ keys, clients, "value-size": valueSize }: Values): WorkloadSettings {
   return { ...keys && { keys }, ...clients && { clients }, ...valueSize && { valueSize } };
-}
-
-const JOB_VERDICTS = {
-  failed: "violated",
-  unknown: "unknown",
-  expected: "holds",
-  passed: "holds",
-  skipped: "skipped",
-} as const;
-
-function jobResultOf(scenario: ScenarioResult, replayOf: Driving["replayOf"]): JobResult {
-  const { name, verdict, failure } = scenario;
-  const why = failure ? failureLines(scenario, PLAIN_PAGE, replayOf) : [];
-  const text = [scenarioLine(scenario, PLAIN_PAGE), ...why].join("\n");
-  return { job: name, verdict: JOB_VERDICTS[verdict], text, report: scenario };
 }
 
 function list(scenarios: readonly Scenario[], { json }: Values, io: Io): number {
@@ -287,6 +271,7 @@ function replayed({ scenario, steps }: Plan & { readonly scenario?: string }): S
 
 interface Driving {
   readonly values: Values;
+  readonly seed: number;
   readonly plan: Plan | undefined;
   readonly expected: readonly ExpectedFailure[];
   readonly replayOf: (folder: string) => string;
@@ -308,7 +293,6 @@ async function driveAll(
     return await runScenarios(await adapter.open(), scenarios, {
       ...driving,
       ...progress,
-      seed: values.seed ?? 1,
       seconds,
       jobs: values.jobs,
       failFast: values["fail-fast"],

@@ -16,11 +16,14 @@ import {
 import { redoubt } from "../cli/installation.ts";
 import {
   countOf,
+  formatCount,
   type Io,
   labelled,
   pageFor,
+  printable,
   printableLines,
   shellQuoted,
+  textOf,
 } from "../cli/terminal.ts";
 import { filesIn, readable } from "../runtime/files.ts";
 import {
@@ -65,11 +68,12 @@ export async function run(args: string[], io: Io): Promise<ExitCode> {
   return EXIT[verdict];
 }
 
-/** Prints the explanation of each job that did not pass, and then the jobs by verdict. */
+/** Prints each distinct explanation of a job that did not pass, the jobs by verdict, and totals. */
 function printReport(shards: readonly ShardFile[], jobs: readonly JobResult[], io: Io): void {
   const page = pageFor(io);
-  for (const { verdict, text } of jobs) {
-    if (verdict !== "holds" && text !== "") io.out(`${printableLines(text.trim())}\n\n`);
+  const texts = jobs.filter(({ verdict }) => verdict !== "holds").map(({ text }) => text.trim());
+  for (const text of new Set(texts)) {
+    if (text !== "") io.out(`${printableLines(text)}\n\n`);
   }
   const { command, of } = shards[0]!;
   const size = `${shards.length} of ${countOf(of, "shard")}, ${countOf(jobs.length, "job")}`;
@@ -82,6 +86,17 @@ function printReport(shards: readonly ShardFile[], jobs: readonly JobResult[], i
     const label = wanted === "unreadable" ? "error" : wanted;
     io.out(`${labelled(label, text, page, look).join("\n")}\n`);
   }
+  const totals = Object.entries(totalsOf(jobs)).map(([name, sum]) => `${name} ${formatCount(sum)}`);
+  if (totals.length > 0) io.out(textOf(labelled("in all", totals.map(printable), page)));
+}
+
+/** Adds up the counts of all jobs, by name. */
+function totalsOf(jobs: readonly JobResult[]): Record<string, number> {
+  const totals: Record<string, number> = {};
+  for (const [name, count] of jobs.flatMap(({ counts }) => Object.entries(counts ?? {}))) {
+    totals[name] = (totals[name] ?? 0) + count;
+  }
+  return totals;
 }
 
 function missingText(first: ShardFile, missing: readonly number[]): string {
@@ -144,8 +159,9 @@ async function readShard(path: string): Promise<ShardFile> {
 }
 
 function isShardReport({ command, shard, of, results }: ShardReport): boolean {
-  const isResult = ({ job, verdict, text }: JobResult) =>
-    typeof job === "string" && typeof text === "string" && Object.hasOwn(LOOKS, verdict);
+  const isResult = ({ job, verdict, text, counts = {} }: JobResult) =>
+    typeof job === "string" && typeof text === "string" && Object.hasOwn(LOOKS, verdict) &&
+    Object.values(counts).every(Number.isFinite);
   return [shard, of].every(Number.isSafeInteger) && shard >= 1 && shard <= of && of <= MAX_SHARDS &&
     command.every((word) => typeof word === "string") && results.length > 0 &&
     results.every(isResult);

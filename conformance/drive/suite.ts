@@ -31,6 +31,9 @@ import { blamed, type RunVerdict, testable, verdictOf } from "./verdict.ts";
 /** The default total duration of the random scenarios. Unit: seconds. */
 export const DEFAULT_SECONDS = 30;
 
+/** The distance between the seeds that a named scenario tries. */
+export const SEED_STRIDE = 1000;
+
 /** How many seeds a named scenario tries while its verdict is unknown. */
 const ATTEMPTS = 3;
 /** How many seeds a random scenario tries while its verdict is unknown. */
@@ -150,7 +153,7 @@ function* plansOf(scenario: Scenario, store: Store, first: number): Iterable<Pla
   const schedules = !steps && schedulesOf(scenario, store);
   const seeds = new Random(first);
   for (let runs = 0;; runs++) {
-    const seed = steps ? first + 1000 * runs : Math.floor(seeds.fraction() * 2 ** 31);
+    const seed = steps ? first + SEED_STRIDE * runs : Math.floor(seeds.fraction() * 2 ** 31);
     yield { seed, steps: steps ?? draw(schedules as Parameters<typeof draw>[0], seed) };
   }
 }

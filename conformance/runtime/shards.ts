@@ -16,7 +16,8 @@ export const SHARD_FOLDER = "shards";
 /** The most shards that a run can have. */
 export const MAX_SHARDS = 100_000;
 
-type ShardValues = OptionValues<typeof SHARD_OPTIONS>;
+/** The values of `--shard` and `--results`. */
+export type ShardValues = OptionValues<typeof SHARD_OPTIONS>;
 
 /** The exit code that a job stands for, by name; `skipped` if the job checked nothing. */
 export type JobVerdict = Exclude<keyof typeof EXIT, "fault"> | "skipped";
@@ -27,6 +28,8 @@ export interface JobResult {
   readonly verdict: JobVerdict;
   /** The explanation that `merge` prints if the job did not pass, without colour. */
   readonly text: string;
+  /** How often each thing happened in the job, such as `commits`. `merge` adds these up. */
+  readonly counts?: Readonly<Record<string, number>>;
   /** The job's entry in the output of the command with `--json`. */
   readonly report?: unknown;
 }
@@ -109,7 +112,10 @@ export async function discardReport(command: string, values: ShardValues): Promi
 }
 
 /** The numbers of a shard and the path of its report, or undefined without `--shard`. */
-function placeOf(command: string, { shard: text, results }: ShardValues) {
+export function placeOf(
+  command: string,
+  { shard: text, results }: ShardValues,
+): { shard: number; of: number; path: string } | undefined {
   if (text === undefined) {
     if (results === undefined) return undefined;
     throw new UsageError("--results needs --shard I/N");
