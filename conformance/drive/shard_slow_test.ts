@@ -69,7 +69,11 @@ describe("the shards of `drive` merge into a report of every scenario and seed",
   it("a campaign is rejected without shards, and with so many that their seeds would overlap", () =>
     inTempFolder(async (folder) => {
       const alone = await runCli("drive", "model", "--campaign");
-      const tooMany = await runShard(folder, "1/1001", "model --campaign");
+      const tooMany = await runShard(
+        folder,
+        "1/1001",
+        "model --campaign --only concurrent-commits",
+      );
       for (const { err } of [alone, tooMany]) assertStringIncludes(err, "N up to 1000");
     }));
 });
