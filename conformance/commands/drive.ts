@@ -34,8 +34,7 @@ import {
   testCasesOf,
 } from "../drive/report.ts";
 import { readPlan } from "../drive/run/folder.ts";
-import type { Plan } from "../drive/run/plan.ts";
-import { WORKLOAD_LIMITS, type WorkloadSettings } from "../drive/run/workload.ts";
+import { type Plan, WORKLOAD_LIMITS, type WorkloadSettings } from "../drive/scenarios/plan.ts";
 import { MECHANISMS, type Scenario } from "../drive/scenarios/scenario.ts";
 import { SCENARIOS, selectScenarios } from "../drive/scenarios/select.ts";
 import { soak } from "../drive/scenarios/soak.ts";

@@ -5,7 +5,7 @@
  */
 import type { StoreSource } from "./host_task.ts";
 import type { Store, Target } from "./protocol/connection.ts";
-import type { Plan } from "./run/plan.ts";
+import type { Plan } from "./scenarios/plan.ts";
 import type { Scenario } from "./scenarios/scenario.ts";
 import { secondsOfEach } from "./scenarios/select.ts";
 import { type ScenarioResult, Suite, type SuiteOptions } from "./suite.ts";

@@ -20,9 +20,9 @@ import { keepRun } from "./run/folder.ts";
 import { AdapterError, type ExpectedFailure } from "./protocol/protocol.ts";
 import { draw, schedulesOf } from "./scenarios/random.ts";
 import { Journal } from "./run/journal.ts";
-import type { Plan } from "./run/plan.ts";
+import type { Plan, WorkloadSettings } from "./scenarios/plan.ts";
 import { Run } from "./run/run.ts";
-import type { WorkloadSettings } from "./run/workload.ts";
+
 import { type Mechanism, type Scenario, whySkipped } from "./scenarios/scenario.ts";
 import { type Shrunk, shrunk } from "./shrink.ts";
 import { Tally } from "./tally.ts";

@@ -12,10 +12,11 @@ import {
 } from "../../../spec/history/mod.ts";
 import type { Connection } from "../protocol/connection.ts";
 import type { ListOperation, Reply, Requests } from "../protocol/protocol.ts";
+import type { Plan } from "../scenarios/plan.ts";
 import { Answers } from "./answers.ts";
 import { ClientConnections } from "./client_connections.ts";
 import type { Journal } from "./journal.ts";
-import { Workload, type WorkloadSettings } from "./workload.ts";
+import { Workload } from "./workload.ts";
 
 /** The share of reads among operations. */
 export const READ_SHARE = 0.4;
@@ -91,7 +92,7 @@ export class Clients {
   constructor(
     connection: Connection,
     readonly history: Journal,
-    { seed, workload = {} }: { readonly seed: number; readonly workload?: WorkloadSettings },
+    { seed, workload = {} }: Plan,
     onCommit: (one: Transaction) => void,
   ) {
     this.#connection = connection;

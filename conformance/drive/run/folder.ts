@@ -8,9 +8,9 @@ import { join } from "node:path";
 import { type Level, LEVELS, toJepsen } from "../../../spec/history/mod.ts";
 import { UsageError } from "../../cli/command.ts";
 import { readable } from "../../runtime/files.ts";
-import type { Plan } from "./plan.ts";
+import { type Plan, WORKLOAD_LIMITS, type WorkloadSettings } from "../scenarios/plan.ts";
 import { HISTORY_FILE, type Run, TRACE_FILE } from "./run.ts";
-import { WORKLOAD_LIMITS, type WorkloadSettings } from "./workload.ts";
+
 import { isStep } from "../scenarios/schedule.ts";
 
 const PLAN_FILE = "run.json";

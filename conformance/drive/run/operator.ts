@@ -15,7 +15,7 @@ import { readAll, readEveryNode } from "./final_reads.ts";
 import { Health } from "./health.ts";
 import type { Journal } from "./journal.ts";
 import { Nodes } from "./nodes.ts";
-import type { Plan } from "./plan.ts";
+import type { Plan } from "../scenarios/plan.ts";
 import { type Miss, missed, missOf, Session, unsupported } from "./session.ts";
 import { Volumes } from "./volumes.ts";
 

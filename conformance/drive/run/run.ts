@@ -16,7 +16,7 @@ import { ALONE, type Seat } from "./crowd.ts";
 import { FAULTS, type Hazard } from "../scenarios/faults.ts";
 import { faultsIn, whyUnsupported } from "../scenarios/schedule.ts";
 import { Journal } from "./journal.ts";
-import type { Plan } from "./plan.ts";
+import type { Plan } from "../scenarios/plan.ts";
 
 /** The names of the files that the reports of a run refer to. */
 export const HISTORY_FILE = "history.jsonl";

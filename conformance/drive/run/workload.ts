@@ -6,23 +6,7 @@
 import { Random } from "../../../checker/mod.ts";
 import type { Scalar } from "../../../spec/history/mod.ts";
 import type { ListOperation } from "../protocol/protocol.ts";
-
-/** The settings of a workload. */
-export interface WorkloadSettings {
-  /** The number of keys in use at once. Default: 4, so that transactions conflict often. */
-  readonly keys?: number;
-  /** How many transactions run at once on each volume. Default: the `clients` of the hello. */
-  readonly clients?: number;
-  /** The size to which each value is padded. Unit: bytes. Default: no padding. */
-  readonly valueSize?: number;
-}
-
-/** The range of each of the {@link WorkloadSettings}. */
-export const WORKLOAD_LIMITS = {
-  keys: { from: 1, to: 1_000_000 },
-  clients: { from: 1, to: 1024 },
-  valueSize: { from: 16, to: 1_000_000 },
-} as const;
+import type { WorkloadSettings } from "../scenarios/plan.ts";
 
 /** The number of appends after which a key is retired. */
 const APPENDS_PER_KEY = 24;

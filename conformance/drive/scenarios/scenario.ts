@@ -6,7 +6,7 @@
  */
 import type { RuleName } from "../../../spec/history/mod.ts";
 import type { Store } from "../protocol/connection.ts";
-import type { Plan } from "../run/plan.ts";
+import type { Plan } from "./plan.ts";
 import type { Hazard } from "./faults.ts";
 import { TOLERANCES } from "./node_sets.ts";
 import type { Tolerance } from "../protocol/protocol.ts";

@@ -1,0 +1,34 @@
+/**
+ * The plan of a run: its seed, its schedule and its workload.
+ *
+ * @module
+ */
+import type { Schedule } from "./schedule.ts";
+
+/** The inputs that fully determine a run in virtual time. */
+export interface Plan {
+  readonly seed: number;
+  readonly steps: Schedule;
+  readonly workload?: WorkloadSettings;
+  /** The time after which the remaining steps are left out, on the store's clock. */
+  readonly seconds?: number;
+  /** For a plan of an enumeration, which one it is: `7 of 12 of length 2`. */
+  readonly position?: string;
+}
+
+/** The settings of a workload. */
+export interface WorkloadSettings {
+  /** The number of keys in use at once. Default: 4, so that transactions conflict often. */
+  readonly keys?: number;
+  /** How many transactions run at once on each volume. Default: the `clients` of the hello. */
+  readonly clients?: number;
+  /** The size to which each value is padded. Unit: bytes. Default: no padding. */
+  readonly valueSize?: number;
+}
+
+/** The range of each of the {@link WorkloadSettings}. */
+export const WORKLOAD_LIMITS = {
+  keys: { from: 1, to: 1_000_000 },
+  clients: { from: 1, to: 1024 },
+  valueSize: { from: 16, to: 1_000_000 },
+} as const;
