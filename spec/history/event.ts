@@ -71,6 +71,8 @@ const FAULTS: readonly string[] = [
   "fill-disk",
   "fail-sync",
   "heal",
+  "remove-member",
+  "add-member",
   "failover",
 ];
 

@@ -6,7 +6,7 @@
 import { Column } from "./column.ts";
 import type { HistoryEvent, Outcome } from "./event.ts";
 
-const REMEDIES: readonly unknown[] = ["restart", "heal"];
+const REMEDIES: readonly unknown[] = ["restart", "heal", "add-member"];
 
 /** The faults of a history so far. */
 export class Faults {

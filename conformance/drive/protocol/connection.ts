@@ -36,6 +36,8 @@ const NEEDS: Readonly<Record<string, string>> = {
   partition: "heal",
   "fill-disk": "heal",
   "fail-sync": "heal",
+  "remove-member": "add-member",
+  "add-member": "wipe",
   failover: "writer",
   backtrack: "mark",
 };

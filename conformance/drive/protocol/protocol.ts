@@ -165,6 +165,16 @@ export interface Requests {
   readonly "fail-sync": { readonly node: string };
   /** Ends the fault of a node that was not killed. Starts its server if the fault has stopped it. */
   readonly heal: { readonly node: string };
+  /**
+   * Takes a node out of the members, unless it is out already. The node may have a fault, or be the
+   * writer. Its server is not stopped. Until it is added again, it counts as both down and wiped.
+   */
+  readonly "remove-member": { readonly node: string };
+  /**
+   * Like `restart`, for a node that was wiped after or during a removal that is `ok`. It is `ok` once
+   * the node is a member with all data, and no earlier removal can still take effect.
+   */
+  readonly "add-member": { readonly node: string };
   /** Replaces the writer, which may be alive, by another one. */
   readonly failover: { readonly volume: string };
   /** Names the current state of a volume. Transactions go on meanwhile. */

@@ -38,7 +38,8 @@ export interface Transport {
 
 /** The requests that an adapter need not answer. */
 const OPTIONAL = "writer crash cut-power wipe damage restart pause isolate partition fill-disk " +
-  "fail-sync heal failover mark backtrack clone delete maintain tick events";
+  "fail-sync heal remove-member add-member failover mark backtrack clone delete maintain " +
+  "tick events";
 
 /** Calls the methods of an object. */
 export function objectTransport(adapter: Adapter, listener: Listener): Transport {

@@ -74,7 +74,9 @@ export class Claims {
   stall(what: string, error?: string, stalled?: Stalled): void {
     if (this.hasStalled) return;
     const { tolerates, recoverySeconds } = this.#store;
-    const faults = [...this.#health.faulty].map(([node, fault]) => `${node} (${fault})`).join(", ");
+    const { outOfService, faulty } = this.#health;
+    const faults = [...outOfService].map((node) => `${node} (${faulty.get(node) ?? "removed"})`)
+      .join(", ");
     this.broken.set("store-makes-progress", {
       rule: "store-makes-progress",
       name: "stall",
@@ -112,7 +114,10 @@ export class Claims {
     if (this.#health.dead.size === 0 || volume !== FIRST_VOLUME) return;
     const { all } = this.#health.layout;
     const { wiped } = this.#store.tolerates;
-    const running = all.filter((node) => (this.#health.dead.get(node) ?? Infinity) >= began);
+    // A removed node is lost already, so it takes its share of the tolerance as a running node does.
+    const running = all.filter((node) =>
+      this.#health.removed.has(node) || (this.#health.dead.get(node) ?? Infinity) >= began
+    );
     if (running.length === all.length || !this.#health.layout.isWithin(running, wiped)) return;
     if (this.broken.has("commit-needs-quorum")) return;
     const line = this.#history.length;

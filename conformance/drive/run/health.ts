@@ -17,6 +17,11 @@ export class Health {
   readonly damaged = new Set<string>();
   /** The nodes that have had a disk fault since their last start, and may have given up. */
   readonly shaken = new Set<string>();
+  /**
+   * The nodes that were removed from the members (`ok`), or may have been. Until it is added again,
+   * such a node counts as both down and wiped, whatever other fault it has.
+   */
+  readonly removed = new Map<string, "ok" | "unknown">();
 
   /** @param layout The storage nodes. They are numbered again once the first writer is known. */
   constructor(public layout: Layout, readonly tolerates: Hello["tolerates"]) {}
@@ -38,7 +43,13 @@ export class Health {
   /** Does the store claim to survive if these nodes lose their data too? */
   canLose(nodes: readonly string[]): boolean {
     const wiped = this.faulty.keys().filter((node) => this.faulty.get(node) === "wipe");
-    return this.layout.isWithin([...nodes, ...wiped, ...this.damaged], this.tolerates.wiped);
+    const lost = [...nodes, ...wiped, ...this.damaged, ...this.removed.keys()];
+    return this.layout.isWithin(lost, this.tolerates.wiped);
+  }
+
+  /** The nodes that have a fault, or may be no members. */
+  get outOfService(): ReadonlySet<string> {
+    return new Set([...this.faulty.keys(), ...this.removed.keys()]);
   }
 
   /** Are the faults of the storage nodes within the tolerance, so that the store has a quorum? */
@@ -46,7 +57,7 @@ export class Health {
     const effects = [...this.faulty.values()].map((fault) => FAULTS[fault].effect);
     if (effects.includes("network") || effects.includes("disk")) return false;
     // Without any tolerance, the writer is the store, even if it is not a storage node.
-    if (this.tolerates.down === "none") return this.faulty.size === 0;
+    if (this.tolerates.down === "none") return this.outOfService.size === 0;
     return this.layout.isWithin(this.#impaired, this.tolerates.down);
   }
 
@@ -62,7 +73,7 @@ export class Health {
   }
 
   get #impaired(): string[] {
-    return [...this.faulty.keys(), ...this.damaged];
+    return [...this.outOfService, ...this.damaged];
   }
 
   /** Records a fault that has happened, or may have. */
@@ -73,5 +84,20 @@ export class Health {
     if (FAULTS[fault].effect === "disk") this.shaken.add(node);
     // `restart` ends a disk fault before it starts the new process.
     if (kills(fault)) this.shaken.delete(node);
+  }
+
+  /** The next request that a faulty node needs. A node is added only after a certain removal. */
+  remedyOf(node: string): "heal" | "restart" | "remove-member" | "add-member" {
+    const fault = this.faulty.get(node)!;
+    if (fault !== "wipe" || !this.removed.has(node)) return kills(fault) ? "restart" : "heal";
+    return this.removed.get(node) === "ok" ? "add-member" : "remove-member";
+  }
+
+  /** Records that the request of {@link remedyOf} has taken effect. */
+  recover(node: string): void {
+    const remedy = this.remedyOf(node);
+    if (remedy === "remove-member") this.removed.set(node, "ok");
+    else this.faulty.delete(node);
+    if (remedy === "add-member") this.removed.delete(node);
   }
 }

@@ -97,7 +97,7 @@ export class Nodes {
     const { connection, clients } = this.#session;
     if (!connection.can("failover") || !clients.volumes.includes(FIRST_VOLUME)) return;
     const writer = await this.writer();
-    if (!writer || this.health.faulty.has(writer)) await this.failOver();
+    if (!writer || this.health.outOfService.has(writer)) await this.failOver();
   }
 
   // Faults.
@@ -154,6 +154,11 @@ export class Nodes {
     return replies.map(missOf).find(Boolean);
   }
 
+  /** Empties the disks of nodes that already count as lost, unless they are wiped. */
+  wipe(nodes: readonly string[]): Promise<Miss | undefined> {
+    return this.#inject("wipe", nodes.filter((node) => this.health.faulty.get(node) !== "wipe"));
+  }
+
   /** The fields that the request for a fault has besides its node. */
   #detailsOf(fault: Fault, nodes: readonly string[]): object {
     if (fault === "damage") return { seed: this.#seed + this.#session.clients.history.length };
@@ -176,12 +181,12 @@ export class Nodes {
    * until there is a new writer. Reports a stall if these are all faulty nodes, and one stays out.
    */
   async heal(named: readonly string[]): Promise<Miss | undefined> {
-    const { faulty, damaged } = this.health;
+    const { faulty, damaged, removed } = this.health;
     const { recovery, timeout } = this.#session;
     const nodes = new Set(named);
     const left = () => [...nodes].filter((node) => faulty.has(node));
     const isComplete = left().length === faulty.size;
-    const mayRefuse = new Set(damaged);
+    const mayRefuse = damaged.union(removed);
     let miss: Miss | undefined;
     const attempt = async () => {
       miss = await this.#tryToHeal(left());
@@ -195,20 +200,20 @@ export class Nodes {
     };
     await this.#session.retry(isComplete ? recovery : timeout, attempt, rescue);
     if (miss && isComplete) this.#claims.stall(`${left().join(", ")} did not return`, miss.reason);
-    // A damaged node that was wiped may have to wait for its repair until the others are back.
+    // A node that refused to start and was wiped may have to wait until the others are back.
     return !isComplete && left().every((node) => mayRefuse.has(node)) ? undefined : miss;
   }
 
   async #tryToHeal(nodes: readonly string[]): Promise<Miss | undefined> {
-    const { faulty, dead } = this.health;
-    const remedy = (node: string) => kills(faulty.get(node)!) ? "restart" : "heal";
+    const { health, health: { faulty, dead, removed } } = this;
     for (const node of nodes) dead.delete(node);
-    const misses = (await this.#session.actOn(nodes, remedy)).map(missOf);
-    for (const [i, node] of nodes.entries()) if (!misses[i]) faulty.delete(node);
+    const misses = (await this.#session.actOn(nodes, (node) => health.remedyOf(node))).map(missOf);
+    for (const [i, node] of nodes.entries()) if (!misses[i]) health.recover(node);
     const miss = misses.find(Boolean);
-    if (miss === undefined) return undefined;
-    // A damaged node may refuse to start. It is then wiped, and the next attempt repairs it.
-    await this.#inject("wipe", nodes.filter((node) => faulty.get(node) === "damage"));
+    const left = nodes.filter((node) => faulty.has(node));
+    if (miss === undefined) return left.length > 0 ? await this.#tryToHeal(left) : undefined;
+    // A damaged or removed node may refuse to start. It is then wiped, for the next attempt.
+    await this.wipe(left.filter((node) => faulty.get(node) === "damage" || removed.has(node)));
     await this.replaceFaultyWriter();
     return miss;
   }

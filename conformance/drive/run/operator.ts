@@ -14,6 +14,7 @@ import type { Seat } from "./crowd.ts";
 import { readAll, readEveryNode } from "./final_reads.ts";
 import { Health } from "./health.ts";
 import type { Journal } from "./journal.ts";
+import { Members } from "./members.ts";
 import { Nodes } from "./nodes.ts";
 import type { Plan } from "../scenarios/plan.ts";
 import { type Miss, missed, missOf, Session, unsupported } from "./session.ts";
@@ -33,6 +34,7 @@ export class Operator {
   readonly hazards = new Map<Hazard, number>();
   readonly #session: Session;
   readonly #volumes: Volumes;
+  readonly #members: Members;
   /** How many steps have asked for the next maintenance operation. */
   #turns = 0;
 
@@ -44,6 +46,7 @@ export class Operator {
     this.#session = new Session(connection, this.clients, seat);
     this.nodes = new Nodes(this.#session, health, this.claims, plan.seed);
     this.#volumes = new Volumes(this.#session, this.nodes, this.claims);
+    this.#members = new Members(this.#session, this.nodes, (hazard) => this.#count(hazard));
   }
 
   /** Numbers the nodes starting with the writer, and connects the clients. */
@@ -64,8 +67,14 @@ export class Operator {
 
   /** Why the store's claims do not promise that a step is possible under the present faults. */
   #whyMayMiss(step: string): string | undefined {
-    const { faulty, isTolerated } = this.nodes.health;
-    if (step === "failover" && faulty.size > 0) return "the store takes no failover during a fault";
+    const { faulty, outOfService, removed, isTolerated } = this.nodes.health;
+    if (step === "failover" && outOfService.size > 0) {
+      return "the store takes no failover during a fault";
+    }
+    const hasFault = step.startsWith("add-member")
+      ? faulty.keys().some((node) => !removed.has(node))
+      : step.startsWith("remove-member") && faulty.size > 0;
+    if (hasFault) return "the store takes no change of members during a fault";
     if (!step.endsWith(" writer")) return undefined;
     if (!isTolerated) return "the store has no writer without a quorum";
     return this.nodes.hasWriterLeft ? undefined : NO_INSTANCE;
@@ -82,6 +91,8 @@ export class Operator {
     }
     if (verb === "use") return this.#use(word);
     if (verb === "heal") return await nodes.heal(await nodes.select(word));
+    if (verb === "remove-member") return await this.#members.remove(await nodes.select(word));
+    if (verb === "add-member") return await this.#members.add(await nodes.select(word));
     if (isFault(verb)) return await nodes.harm(verb, await nodes.select(word));
     const volume = word || FIRST_VOLUME;
     if (!this.clients.volumes.includes(volume)) return missed(`there is no volume ${volume}`);
@@ -133,11 +144,12 @@ export class Operator {
     else await this.#session.work(count / 100 * this.#session.timeout);
   }
 
-  /** Heals every node, commits on every volume, and reads everything. */
+  /** Heals and adds every node, commits on every volume, and reads everything. */
   async finish(): Promise<void> {
     const { clients, claims, nodes } = this;
     const session = this.#session;
     await nodes.heal([...nodes.health.faulty.keys()]);
+    if (!claims.hasStalled) await this.#members.add(nodes.health.layout.all);
     if (!claims.hasStalled) await this.#commit(1);
     clients.active = 0;
     // On a slow store, the reads would time out behind the transactions that are still open.
@@ -177,7 +189,7 @@ export class Operator {
     const { clients, nodes: { health } } = this;
     const { active, commits } = clients;
     const volumes = clients.busyVolumes.filter((one) =>
-      health.faulty.size === 0 || one === FIRST_VOLUME
+      health.outOfService.size === 0 || one === FIRST_VOLUME
     );
     const before = new Map(commits);
     const made = (volume: string) => (commits.get(volume) ?? 0) - (before.get(volume) ?? 0);

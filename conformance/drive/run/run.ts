@@ -149,7 +149,7 @@ function mechanismsOf(
   const requests = history.actions.filter((one) => one.type === type && one.line <= until);
   const has = (verb: string) => requests.some(({ f }) => f === verb);
   const evidence: Record<Mechanism, boolean> = {
-    "quorum writes": nodes.hitSomeAt < until,
+    "quorum writes": nodes.hitSomeAt < until || has("remove-member"),
     "ordered commit": true,
     failover: has("failover") || nodes.mayHaveNewWriter(until) || hasLostWriter,
     backtrack: has("backtrack") || requests.some(({ f, mark }) => f === "clone" && mark),

@@ -55,7 +55,7 @@ export class Volumes {
   /** Runs a maintenance operation. No store claims that it works during a fault. */
   async maintain(volume: string, operation: string): Promise<Miss | undefined> {
     const fields = { volume, operation };
-    const isHealthy = this.#nodes.health.faulty.size === 0;
+    const isHealthy = this.#nodes.health.outOfService.size === 0;
     return missOf(
       await (isHealthy ? this.#act("maintain", fields) : this.#attempt("maintain", fields)),
     );
@@ -110,7 +110,7 @@ export class Volumes {
 
   /** A mark that cannot be restored although every node is in service has been lost. */
   #checkRestored(mark: string, { outcome, error }: Reply): void {
-    if (outcome !== "failed" || this.#nodes.health.faulty.size > 0) return;
+    if (outcome !== "failed" || this.#nodes.health.outOfService.size > 0) return;
     this.#claims.stall(`the mark ${mark} could not be restored`, error);
   }
 

@@ -42,9 +42,11 @@ export const FAULTS = {
 /** The verb of one of the {@link FAULTS}. */
 export type Fault = keyof typeof FAULTS;
 
-/** Everything that a report counts, by the verb of its step: the faults, and what clients do. */
+/** Everything that a report counts, by the verb of its step: the faults, and what must do no harm. */
 export const HAZARDS = {
   ...FAULTS,
+  "remove-member": { title: "change of members" },
+  "add-member": { title: "change of members" },
   maintain: { title: "maintenance" },
   use: { title: "stale connection" },
 } as const;

@@ -7,6 +7,7 @@
  */
 import { ON_DISKS } from "./disks.ts";
 import { WITH_MAINTENANCE } from "./maintenance.ts";
+import { WITH_MEMBER_CHANGES } from "./members.ts";
 import { MECHANISMS, type Scenario, scenario, times } from "./scenario.ts";
 
 const [QUORUM, ORDER, FAILOVER, BACKTRACK, CLONES] = MECHANISMS;
@@ -397,4 +398,5 @@ export const NAMED: readonly Scenario[] = [
   ),
   ...ON_DISKS,
   ...WITH_MAINTENANCE,
+  ...WITH_MEMBER_CHANGES,
 ];

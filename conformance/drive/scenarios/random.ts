@@ -106,6 +106,16 @@ export const RANDOM: readonly Scenario[] = [
     ...["commit #", "maintain V OP", "mark V NEW", "backtrack V M", "clone V NEW", "delete V"]
       .flatMap((step) => [`use c1; ${step}; use c2`, `use c2; ${step}; use c1`]),
   ]),
+  aboutFaults("random-members", QUORUM, "Members are removed and added among all other steps.", [
+    ...each("remove-member", "node# losable#"),
+    "remove-member node#; add-member all",
+    "remove-member node#; commit #; add-member all",
+    "remove-member node#; failover; add-member all",
+    ...each("crash pause isolate block-in", "node# writer").flatMap((fault) => [
+      `${fault}; remove-member node#; commit #; heal all; add-member all`,
+      `remove-member node#; ${fault}; add-member all; commit #; heal all`,
+    ]),
+  ]),
 ];
 
 /** The steps that may separate two phrases of a schedule. */

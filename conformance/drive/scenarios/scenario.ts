@@ -1,6 +1,6 @@
 /**
  * What a scenario is, and whether it applies to a store. The scenarios themselves are in `named.ts`,
- * `disks.ts`, `maintenance.ts`, `random.ts`, `sequences.ts` and `soak.ts`.
+ * `disks.ts`, `maintenance.ts`, `members.ts`, `random.ts`, `sequences.ts` and `soak.ts`.
  *
  * @module
  */

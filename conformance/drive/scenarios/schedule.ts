@@ -16,7 +16,7 @@ const SET = `(writer|losable\\d|all-but-losable\\d|${NODE_SET.source.slice(1, -1
 const STEP = new RegExp(`^(${
   [
     "(commit|wait|clients) \\d+",
-    `(${Object.keys(FAULTS).join("|")}|heal) ${SET}`,
+    `(${Object.keys(FAULTS).join("|")}|heal|remove-member|add-member) ${SET}`,
     "failover",
     "cross-reads",
     "full-load",
@@ -76,7 +76,7 @@ export function whyUnsupported(step: string, store: Store): string | undefined {
   }
   const layout = new Layout(nodes);
   if (layout.select(set).length === 0) return "the store has too few nodes";
-  const losesData = isFault(verb) && FAULTS[verb].effect === "data";
+  const losesData = verb === "remove-member" || isFault(verb) && FAULTS[verb].effect === "data";
   if (!losesData || layout.isWithin(layout.select(set), tolerates.wiped)) return undefined;
   return `the store does not claim to survive "${set.replace(/(?<=[a-z])\d+/, "")}" wiped`;
 }

@@ -18,6 +18,7 @@ const hyphenated = (mechanism: string) => mechanism.replace(" ", "-");
 
 /** The groups of scenarios by fault. A scenario is in the first group of which it has a fault. */
 const BY_FAULT: Readonly<Record<string, readonly Hazard[]>> = {
+  members: ["remove-member", "add-member"],
   "stale-connections": ["use"],
   "damaged-files": ["damage"],
   "disk-faults": ["fill-disk", "fail-sync"],

@@ -69,6 +69,8 @@ export function testbedAdapter(store: ServerStore, options: TestbedOptions): Ada
     "fail-sync": fault("fail-sync", (node) => diskOf(node).failSyncs()),
     restart: ({ node }) => driver.restore(node),
     heal: ({ node }) => driver.restore(node),
+    "remove-member": ({ node }) => driver.removeMember(node),
+    "add-member": ({ node }) => driver.restore(node),
     failover: () => driver.failOver(),
     mark: action("mark"),
     backtrack: action("backtrack"),
@@ -90,6 +92,7 @@ function helloOf(store: ServerStore, options: TestbedOptions): Hello {
     ...nodes.length === 1 && { isolate: alone, partition: alone, wipe: alone, damage: alone },
   };
   const faults = "crash cut-power wipe damage pause isolate partition fill-disk fail-sync";
+  const changesMembers = store.removeMember && store.addMember && !("wipe" in unavailable);
   const actions = ["writer", "failover", "mark", "backtrack", "clone", "delete"] as const;
   const { tolerates = { down: "none", wiped: "none" } } = store;
   const claims = Object.entries(store).filter(([key]) => key in HELLO_DEFAULTS);
@@ -104,6 +107,7 @@ function helloOf(store: ServerStore, options: TestbedOptions): Hello {
     maintenance,
     capabilities: [
       ...maintenance.length > 0 ? ["maintain"] : [],
+      ...changesMembers ? ["remove-member", "add-member"] : [],
       ...["restart", "heal", ...faults.split(" ")].filter((name) => !(name in unavailable)),
       ...actions.filter((name) => store[name] || name === "writer" && nodes.length === 1),
     ],
@@ -246,7 +250,15 @@ class Driver {
     return reply;
   }
 
-  /** Ends the fault of a node, and starts or repairs its server. A failure can be retried. */
+  async removeMember(name: string): Promise<Reply> {
+    const node = this.cluster.named(name);
+    node.note("remove-member");
+    const reply = await this.act((cluster) => this.#store.removeMember!(node, cluster));
+    if (reply.outcome !== "failed") node.isRemoved = true;
+    return reply;
+  }
+
+  /** Ends the fault of a node, and starts, repairs or adds its server. A failure can be retried. */
   async restore(name: string): Promise<Reply> {
     const { cluster } = this;
     const node = cluster.named(name);
@@ -257,10 +269,12 @@ class Driver {
     if (!isWiped) node.fault = undefined;
     const reply = await this.act(async () => {
       await cluster.restoreSpares();
-      await (isWiped ? this.#store.repair!(node, cluster) : this.#store.rejoin?.(node, cluster));
+      if (isWiped) await this.#store[node.isRemoved ? "addMember" : "repair"]!(node, cluster);
+      else if (!node.isRemoved) await this.#store.rejoin?.(node, cluster);
     });
     if (reply.outcome !== "ok") return { ...reply, outcome: "failed" };
     node.fault = undefined;
+    if (isWiped) node.isRemoved = false;
     return reply;
   }
 

@@ -36,6 +36,8 @@ export class TestbedNode implements Node {
   readonly dir: string;
   /** The latest request for a fault, until the node is restarted or healed. */
   fault: string | undefined;
+  /** True from a removal from the members that may have taken effect, until the node is added. */
+  isRemoved = false;
   /** Present while the server has exited by itself. */
   exit: ServerExited | undefined;
   readonly #machine: Machine;
@@ -72,7 +74,7 @@ export class TestbedNode implements Node {
   }
 
   get isHealthy(): boolean {
-    return this.isRunning && this.fault === undefined;
+    return this.isRunning && this.fault === undefined && !this.isRemoved;
   }
 
   get shouldRun(): boolean {

@@ -82,8 +82,16 @@ export async function programStore(
     clone: (cluster, request) => ask("clone", cluster, undefined, request),
     delete: (cluster, request) => ask("delete", cluster, undefined, request),
   };
+  const ofMembers: Partial<ServerStore> = {
+    removeMember: (node, cluster) => ask("remove-member", cluster, node, { node: node.name }),
+    async addMember(node, cluster) {
+      await node.start();
+      await ask("add-member", cluster, node, { node: node.name });
+    },
+  };
   return {
     ...hello,
+    ...capabilities.includes("remove-member") && ofMembers,
     ...Object.fromEntries(Object.entries(optional).filter(([op]) => capabilities.includes(op))),
     maintenance: Object.fromEntries(maintenance.map((name) => [name, maintain])),
     start: async (node, cluster) => (await ask("start", cluster, node)).command,

@@ -31,7 +31,7 @@ export interface Node extends StorageNode {
   readonly dir: string;
   /** True while the node's server runs, even if it is paused. */
   readonly isRunning: boolean;
-  /** True if the server runs and the node has no fault. */
+  /** True if the server runs and the node has no fault and was not removed from the members. */
   readonly isHealthy: boolean;
   /**
    * Starts the server unless it is running, by default with the command of the store's `start`.
@@ -131,6 +131,13 @@ export interface ServerStore extends StoreBasics<Cluster>, Pick<Hello, "replicas
    * again. Repeated until it does not throw. Without this, no disk is wiped.
    */
   repair?(node: Node, cluster: Cluster): unknown;
+  /**
+   * Takes a node out of the members, unless it is out already. The node may have a fault, or be the
+   * writer. Leave its server running. Needs `addMember` and `repair`.
+   */
+  removeMember?(node: Node, cluster: Cluster): unknown;
+  /** Like `repair`, for a wiped node that was removed from the members, and must join them again. */
+  addMember?(node: Node, cluster: Cluster): unknown;
 }
 
 /** A store that is a library. It runs in a process of its own, one request at a time. */
@@ -163,7 +170,8 @@ export class Rejected extends Error {
 const BASICS = "name consistency survivesPowerCuts knownFailures transactionSize clients " +
   "timeoutSeconds recoverySeconds connections inheritsMarks reusesNames " +
   "transact mark backtrack clone delete maintenance";
-const OF_SERVERS = "nodes tolerates replicas install start create writer failover rejoin repair";
+const OF_SERVERS = "nodes tolerates replicas install start create writer failover rejoin " +
+  "repair removeMember addMember";
 
 /**
  * Defines a store for `drive` and `scenarioSteps`. A file must export the result.

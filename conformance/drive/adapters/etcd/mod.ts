@@ -56,6 +56,8 @@ export async function open({ misconfig }: { misconfig?: string }): Promise<Store
     failover: (cluster) => operator.failOver(cluster),
     rejoin: (node, cluster) => operator.rejoin(node, cluster),
     repair: (node, cluster) => operator.repair(node, cluster),
+    removeMember,
+    addMember: (node, cluster) => operator.repair(node, cluster),
     maintenance: {
       compact: (cluster) => retry(async () => await compact(await leaderOf(cluster))),
       defragment: ({ nodes }) => Promise.all(nodes.filter((one) => one.isHealthy).map(defragment)),
@@ -66,6 +68,16 @@ export async function open({ misconfig }: { misconfig?: string }): Promise<Store
 /** Waits until a member has all commits, by a linearizable read. */
 function catchUp(node: Node): Promise<unknown> {
   return call(node, "kv/range", { key: btoa("any") });
+}
+
+/** Asks another healthy member to remove a node. After an error, the removal may still commit. */
+async function removeMember(node: Node, { nodes }: Cluster): Promise<void> {
+  const others = nodes.filter((one) => one !== node && one.isHealthy);
+  // A member that lags has an old list of members.
+  const peer = await Promise.any(others.map((one) => catchUp(one).then(() => one)))
+    .catch(() => Promise.reject(new Rejected("no other member has a quorum")));
+  const member = memberOf(node, await membersOf(peer));
+  if (member !== undefined) await call(peer, "cluster/member/remove", { ID: member.ID });
 }
 
 /** What an operator of etcd does. */

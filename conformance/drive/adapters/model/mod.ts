@@ -40,6 +40,7 @@ export function open({ misconfig }: { misconfig?: string }): Adapter {
     tolerates: { down: "az", wiped: "az+1" },
     unavailable: UNAVAILABLE,
     replicas: true,
+    maintenance: ["gc"],
     transactionSize: 3,
     clients: 3,
     timeoutSeconds: 0.4,
@@ -66,10 +67,13 @@ export function open({ misconfig }: { misconfig?: string }): Adapter {
     wipe: ({ node }) => store.wipe(node),
     restart: ({ node }) => store.restore(node),
     heal: ({ node }) => store.restore(node),
+    "remove-member": ({ node }) => store.removeMember(node),
+    "add-member": ({ node }) => store.addMember(node),
     failover: () => store.failOver(),
     mark: (request) => act(store.mark(request), "unknown"),
     backtrack: (request) => act(store.backtrack(request), "unknown"),
     clone: (request) => act(store.clone(request), "failed"),
     delete: ({ volume }) => store.delete(volume),
+    maintain: ({ volume }) => act(store.collectGarbage(volume), "failed"),
   };
 }

@@ -1,6 +1,7 @@
 /**
  * Maps the six nodes that `drive` sees to the simulated cluster, which has one node per segment. A
- * replacement segment belongs to the same `drive` node as the segment that it replaces.
+ * replacement segment belongs to the same `drive` node as the segment that it replaces. The segments
+ * of a removed node are replaced on a stand-in without faults, until the node is added again.
  *
  * @module
  */
@@ -11,6 +12,7 @@ import {
   lostMembers,
   type SimulatedCluster,
   type SimulatedVolume,
+  takeStep,
 } from "../../../../model/simulation/mod.ts";
 import type { Requests } from "../../protocol/protocol.ts";
 
@@ -18,6 +20,8 @@ type Fault = "crash" | "wipe" | "pause" | "isolate" | "partition";
 
 /** The maximum number of healthy members that the cluster replaces spontaneously in a run. */
 const MAX_REPLACEMENTS = 6;
+
+const standInOf = (node: string) => `stand-in of ${node}`;
 
 /** Applies faults to nodes and to the instances of the first volume. */
 export class Nodes {
@@ -28,6 +32,7 @@ export class Nodes {
   readonly #faults = new Map<string, Fault>();
   readonly #partitions = new Map<string, Requests["partition"]>();
   readonly #held = new Map<SimulatedVolume, Envelope[]>();
+  readonly #removed = new Set<string>();
   #replacements = 0;
 
   constructor(cluster: SimulatedCluster, first: SimulatedVolume) {
@@ -156,10 +161,38 @@ export class Nodes {
   placeNewcomers({ suspects }: SimulatedVolume): void {
     for (const [newcomer, suspect] of suspects) {
       if (this.#nodes.has(newcomer)) continue;
-      const node = this.#nodes.get(suspect)!;
+      const home = this.#nodes.get(suspect)!;
+      const node = this.#removed.has(home) ? standInOf(home) : home;
       this.#nodes.set(newcomer, node);
       this.#apply(newcomer, this.#faults.get(node));
     }
+  }
+
+  /**
+   * Begins to replace the members on a node by segments on its stand-in, in each group that has no
+   * other change to make. Returns whether the node holds no member any more.
+   */
+  evacuate(node: string): boolean {
+    this.#removed.add(node);
+    let isEmpty = true;
+    for (const volume of this.#cluster.volumes.values()) {
+      for (const pg of volume.groups) {
+        const own = volume.membersOf(pg).filter((one) => this.#nodes.get(one) === node);
+        if (own.length === 0) continue;
+        isEmpty = false;
+        const isBusy = volume.origin?.waiting.size || !volume.is(pg, "stable");
+        if (isBusy || lostMembers(volume, pg).length > 0) continue;
+        takeStep(this.#cluster, `replace ${volume.name} ${pg} ${own}`);
+        this.placeNewcomers(volume);
+      }
+    }
+    return isEmpty && !this.isChanging;
+  }
+
+  /** Gives a removed node the segments of its stand-in. */
+  takeBack(node: string): void {
+    this.#removed.delete(node);
+    for (const segment of this.#segmentsOn(standInOf(node))) this.#nodes.set(segment, node);
   }
 
   /** Has every volume replaced the segments that it has lost on a node? */

@@ -11,6 +11,7 @@ import {
   Scheduler,
   SimulatedCluster,
   type SimulatedVolume,
+  takeStep,
 } from "../../../../model/simulation/mod.ts";
 import type { Mutant } from "../../../../spec/mod.ts";
 import { mutating, Recorder } from "../../../../spec/simulation/mod.ts";
@@ -67,7 +68,7 @@ export class SimulatedStore {
   readonly #marks = new Map<string, { readonly engine: Engine; readonly scn: Lsn }>();
   /** For each engine, the start time of its latest committed transaction. */
   readonly #lastCommits = new Map<Engine, number>();
-  /** When the repair of each wiped node began. */
+  /** When each repair of a wiped node, and each removal, began. */
   readonly #repairs = new Map<string, number>();
   readonly #first: Engine;
   #running: Running[] = [];
@@ -192,10 +193,15 @@ export class SimulatedStore {
     }
     this.#nodes.holdMessages(volume);
     engine.undo();
-    const marked = this.#marks.values().filter((mark) => mark.engine === engine).toArray();
-    const kept = volume.marks.filter((scn) => marked.some((mark) => mark.scn <= scn)).length;
+    const kept = this.#windowOf(engine);
     // Keep the latest commits, because a mark that is being set is among them.
     if (volume.marks.length > kept + 12) this.#cluster.narrowWindow(volume, writer, kept + 8);
+  }
+
+  /** How many of a volume's latest commits the backtrack window needs to reach all its marks. */
+  #windowOf(engine: Engine): number {
+    const marked = this.#marks.values().filter((mark) => mark.engine === engine).toArray();
+    return engine.volume.marks.filter((scn) => marked.some((mark) => mark.scn <= scn)).length;
   }
 
   // Clients.
@@ -299,6 +305,24 @@ export class SimulatedStore {
     return failed("its segments are being replaced");
   }
 
+  /** Replaces the segments of a node. Those of a wiped node are replaced when it is added. */
+  removeMember(node: string): Promise<Reply> {
+    const task = function* (this: SimulatedStore): Task {
+      const removal = `removal of ${node}`;
+      if (!this.#repairs.has(removal)) this.#repairs.set(removal, this.#now);
+      while (this.#nodes.faultOf(node) !== "wipe" && !this.#nodes.evacuate(node)) yield;
+      this.#repairs.delete(removal);
+      return OK;
+    };
+    const late = { outcome: "unknown", error: "its segments are being replaced" } as const;
+    return this.start(task.call(this), TRANSACTION_MS, () => late);
+  }
+
+  addMember(node: string): Reply {
+    this.#nodes.takeBack(node);
+    return this.restore(node);
+  }
+
   failOver(): Reply {
     this.#cluster.failOver(this.#first.volume);
     return OK;
@@ -362,6 +386,19 @@ export class SimulatedStore {
     }
     this.#named.set(as, engine);
     this.#site.pageTable?.free();
+    return OK;
+  }
+
+  /** Narrows the backtrack window to the oldest mark, and makes all segments collect garbage. */
+  *collectGarbage(name: string): Task {
+    const engine = this.#named.get(name)!;
+    const { volume } = engine;
+    while (!engine.ready) yield;
+    this.#cluster.narrowWindow(volume, engine.writer, Math.max(1, this.#windowOf(engine)));
+    for (const segment of volume.segments.keys()) {
+      takeStep(this.#cluster, `coalesce ${volume.name} ${segment}`);
+    }
+    takeStep(this.#cluster, `collect ${volume.name} ${engine.writer}`);
     return OK;
   }
 

@@ -1,0 +1,83 @@
+import { assert, assertEquals, assertStringIncludes } from "@std/assert";
+import { describe, it } from "@std/testing/bdd";
+import { historyOverview } from "../../explorer/engine/history_overview.ts";
+import { replicatedStore } from "../../testing/replicated_stores.ts";
+import { majorityStore, resultOf, runOf } from "../../testing/stores.ts";
+import type { Adapter } from "../protocol/protocol.ts";
+import type { Run } from "../run/run.ts";
+import { Suite } from "../suite.ts";
+import { selectScenarios } from "./select.ts";
+
+const rulesOf = ({ violated }: Run) => violated.map(({ id }) => id);
+
+/** The operator's requests that took effect. */
+const actionsOf = ({ history }: Run) =>
+  history.filter(({ f, type }) => f !== "txn" && type === "ok").map(({ f, node }) =>
+    `${f} ${node}`
+  );
+
+describe("the fault injector removes and adds members, and finds data loss by such changes", () => {
+  it("a correct store passes changes of members, also with late removals or nodes that refuse to start", async () => {
+    for (const quirk of [undefined, "removes-late", "removed-node-refuses"] as const) {
+      await using suite = await Suite.open(replicatedStore(quirk), { seed: 1 });
+      for (const scenario of selectScenarios(["members"])) {
+        const { verdict, reason, failure } = await suite.test(scenario, { seconds: 0.3 });
+        assertEquals(verdict, "passed", `${quirk} ${scenario.name}: ${reason ?? failure?.steps}`);
+      }
+    }
+  });
+
+  for (
+    const [bug, quirk, scenario] of [
+      ["whose new members lack old commits", "joins-without-data", "members-replaced-in-turn"],
+      ["that commits on one of two members", "half-is-a-quorum", "fewer-members-split"],
+    ] as const
+  ) {
+    it(`a store ${bug} fails, and the shrunk schedule keeps a removal`, async () => {
+      const { failure } = await resultOf(replicatedStore(quirk), scenario, { shrinkSeconds: 0 });
+      assert(failure!.rules.includes("commit-is-never-lost"), `${failure!.rules}`);
+      assert(failure!.steps.length < failure!.shrunk!.from);
+      assertStringIncludes(failure!.steps.join(), "remove-member");
+      assertEquals(
+        (await resultOf(replicatedStore(quirk), "old-writer-returns")).verdict,
+        "passed",
+      );
+    });
+  }
+
+  it("a removed node is wiped and added at the end of a run, which counts and draws both changes", async () => {
+    const run = await runOf(replicatedStore(), "remove-member node2; commit 1");
+    assertEquals(actionsOf(run), ["remove-member b", "wipe b", "add-member b"]);
+    assertEquals([...run.faults], [["remove-member", 1], ["add-member", 1]]);
+    const text = run.history.map((event) => JSON.stringify(event)).join("\n");
+    const { bars } = historyOverview({ name: "history.jsonl", text }).views[0]!;
+    assertEquals(bars.filter((bar) => bar.isFault).map((bar) => bar.text), actionsOf(run));
+  });
+
+  it("a removal with an unknown outcome counts against the tolerance, and is repeated before the addition", async () => {
+    const steps = "crash node1; crash node3; remove-member node2; heal node1; commit 5; wipe node3";
+    const run = await runOf(replicatedStore("removes-late"), steps);
+    assertEquals(rulesOf(run), []);
+    assertEquals(run.misses.map(({ step }) => step), ["remove-member node2", "wipe node3"]);
+    assertEquals(actionsOf(run).slice(-3), ["wipe b", "remove-member b", "add-member b"]);
+  });
+
+  it("a store may commit on one node while the second is dead and the third is removed", async () => {
+    const store = majorityStore();
+    const withOneVote: Adapter = {
+      ...store,
+      wipe: (request) => store.crash!(request),
+      "remove-member": (request) => store.restart!(request),
+      "add-member": (request) => store.restart!(request),
+    };
+    const steps = "crash node2; remove-member node2; crash node3; commit 5";
+    const run = await runOf(withOneVote, steps);
+    assert(run.commits > 5);
+    assertEquals(rulesOf(run), []);
+  });
+
+  it("a store that cannot add a node again while all others are in service has stalled", async () => {
+    const store: Adapter = { ...replicatedStore(), "add-member": () => ({ outcome: "failed" }) };
+    assertEquals(rulesOf(await runOf(store, "remove-member node2")), ["store-makes-progress"]);
+  });
+});
