@@ -1,9 +1,9 @@
 /**
- * In-memory stores for the tests of maintenance, stale connections and reads on every node.
+ * In-memory stores for the tests of maintenance and stale connections.
  *
  * @module
  */
-import type { Adapter, Reply, Requests } from "../drive/protocol/protocol.ts";
+import type { Adapter, Reply } from "../drive/protocol/protocol.ts";
 import { applied, type Lists } from "./stores.ts";
 
 const OK: Reply = { outcome: "ok" };
@@ -72,35 +72,5 @@ export function versionedStore(quirk?: VersionQuirk): Adapter {
       const isCached = isGc && quirk === "collects-from-its-cache";
       return serve(request, change((cached) => isCached ? cached : latest));
     },
-  };
-}
-
-/** A store of three nodes whose follower `c` silently skips one commit, and applies all others. */
-export function skippingStore(skipped: number): Adapter {
-  let lists: Record<"writer" | "follower", Lists>;
-  let commits = 0;
-  const transact = ({ operations, replica, node }: Requests["transact"]): Reply => {
-    // Reads of the workload go to a correct node, so only the last reads can show the bug.
-    if (replica && node === "c") return { ...applied(operations, lists.follower), node };
-    const appends = operations.filter(([kind]) => kind === "append");
-    if (appends.length > 0) commits++;
-    if (commits !== skipped) applied(appends, lists.follower);
-    return applied(operations, lists.writer);
-  };
-  return {
-    hello: () => ({
-      name: "skipping",
-      nodes: ["a", "b", "c"].map((name) => ({ name, az: name })),
-      tolerates: { down: "none", wiped: "none" },
-      replicas: true,
-      readsOnEveryNode: true,
-    }),
-    reset() {
-      lists = { writer: new Map(), follower: new Map() };
-      commits = 0;
-      return OK;
-    },
-    tick: () => OK,
-    transact,
   };
 }

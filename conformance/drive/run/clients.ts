@@ -190,6 +190,11 @@ export class Clients {
     return [...batches.values()].map((operations) => ({ volume, operations, ...connection }));
   }
 
+  /** A transaction that appends a new value to a key, which may be retired. */
+  appendTo(volume: string, key: number): Requests["transact"] {
+    return { volume, operations: [this.#workload.appendTo(key)], ...this.connections.fresh() };
+  }
+
   /** Begins one transaction. */
   run(request: Requests["transact"], onEnd: OnEnd): Transaction {
     const process = this.#idle.pop() ?? this.#processes;

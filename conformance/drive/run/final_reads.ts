@@ -7,27 +7,14 @@ import type { Scalar } from "../../../spec/history/mod.ts";
 import { acknowledgedOn } from "./acknowledged.ts";
 import type { Claims } from "./claims.ts";
 import type { Completion } from "./clients.ts";
+import type { Health } from "./health.ts";
+import { NodeReads } from "./node_reads.ts";
 import { RETRY, type Session } from "./session.ts";
-
-/**
- * Reads every key of a volume on each node, which may lag. Each key is read twice, so that
- * a node that has skipped a commit shows a later commit first, and then lacks the earlier one.
- */
-export async function readEveryNode(session: Session, volume: string): Promise<void> {
-  const { clients, connection } = session;
-  const requests = clients.readsOfAll(volume);
-  for (const request of [...requests, ...requests]) {
-    for (const { name: node } of connection.store.nodes) {
-      clients.run({ ...request, replica: true, node }, () => {});
-    }
-    await session.drain();
-  }
-}
 
 /**
  * Reads every key of a volume on which no transaction is open. Below strict serializability a read
  * may be stale, so one that lacks an acknowledged value is repeated, until the store's time to
- * recover has passed. The value then counts as lost.
+ * recover has passed. The value then counts as lost. After the writer, each node is read.
  *
  * @param patience How long to wait for the next successful read. Unit: milliseconds.
  * @returns False if that time has passed.
@@ -35,11 +22,13 @@ export async function readEveryNode(session: Session, volume: string): Promise<v
 export async function readAll(
   session: Session,
   claims: Claims,
+  health: Health,
   volume: string,
   patience: number,
 ): Promise<boolean> {
   const { clients, connection } = session;
   const waiting = clients.readsOfAll(volume);
+  const nodeReads = new NodeReads(session, volume);
   const began = connection.now;
   let open = 0;
   let due = -Infinity;
@@ -60,6 +49,7 @@ export async function readAll(
       clients.run(request, (read) => {
         open--;
         if (read !== undefined) answers++;
+        if (read !== undefined) nodeReads.expect(read);
         if (read !== undefined && isSettled(read, isLastTry)) return;
         waiting.push(request);
         due = connection.now + RETRY * session.timeout;
@@ -75,5 +65,6 @@ export async function readAll(
     });
     if (answers === old) return false;
   }
+  await nodeReads.run(health);
   return true;
 }

@@ -11,7 +11,7 @@ import { withLosableSets } from "../scenarios/schedule.ts";
 import { Claims } from "./claims.ts";
 import { Clients } from "./clients.ts";
 import type { Seat } from "./crowd.ts";
-import { readAll, readEveryNode } from "./final_reads.ts";
+import { readAll } from "./final_reads.ts";
 import { Health } from "./health.ts";
 import type { Journal } from "./journal.ts";
 import { Members } from "./members.ts";
@@ -170,14 +170,12 @@ export class Operator {
     if (clients.volumes.includes(FIRST_VOLUME)) await nodes.writer();
     for (const volume of clients.volumes) {
       const patience = claims.hasStalled ? session.timeout : session.recovery;
-      const isRead = await readAll(session, claims, volume, patience);
+      const isRead = await readAll(session, claims, nodes.health, volume, patience);
       if (isRead) continue;
       const error = clients.answers.errorOf("read");
       claims.stall(`${volume} answered no read`, error, { volume, kind: "read" });
     }
     await session.drain();
-    if (claims.hasStalled || !session.connection.store.readsOnEveryNode) return;
-    for (const volume of clients.volumes) await readEveryNode(session, volume);
   }
 
   /**

@@ -83,7 +83,7 @@ export class Volumes {
     await session.drain(volume);
     // Without a quorum, a store that may read stale need never catch up.
     if (session.mayReadStale && !this.#nodes.health.isTolerated) return;
-    await readAll(session, this.#claims, volume, session.timeout);
+    await readAll(session, this.#claims, this.#nodes.health, volume, session.timeout);
     await session.drain(volume);
   }
 

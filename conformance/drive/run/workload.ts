@@ -80,12 +80,17 @@ export class Workload {
   /** Returns an append of a new value to the key in `slot`. A full key is replaced by a new key. */
   #append(slot: Slot): ListOperation {
     const { key } = slot;
-    this.#values++;
     slot.appends++;
     if (slot.appends === APPENDS_PER_KEY) {
       Object.assign(slot, { key: this.keys, appends: 0 });
       this.keys++;
     }
+    return this.appendTo(key);
+  }
+
+  /** Returns an append of a new value to a key. */
+  appendTo(key: number): ListOperation {
+    this.#values++;
     const value = this.#values;
     return this.#valueSize ? ["append", key, value, this.#padded(value)] : ["append", key, value];
   }

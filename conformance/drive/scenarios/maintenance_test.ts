@@ -1,11 +1,7 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { diskStore, majorityStore, resultOf, runOf } from "../../testing/stores.ts";
-import {
-  skippingStore,
-  versionedStore,
-  type VersionQuirk,
-} from "../../testing/versioned_stores.ts";
+import { versionedStore, type VersionQuirk } from "../../testing/versioned_stores.ts";
 import { type Adapter, AdapterError } from "../protocol/protocol.ts";
 import { Suite } from "../suite.ts";
 import { selectScenarios } from "./select.ts";
@@ -69,13 +65,6 @@ describe("the fault injector finds data loss by maintenance and by stale client 
     const opening = () => Suite.open(majorityStore({ maintenance: ["gc"] }), { seed: 1 });
     await assertRejects(opening, AdapterError, "need each other");
   });
-});
-
-it("the last reads on every node catch a follower that has skipped any one of 40 commits", async () => {
-  const violatedWith = async (skipped: number) =>
-    (await runOf(skippingStore(skipped), "commit 45")).violated.length > 0;
-  assertEquals(await violatedWith(Infinity), false);
-  for (let skipped = 1; skipped <= 40; skipped++) assert(await violatedWith(skipped), `${skipped}`);
 });
 
 describe("the fault injector tests inherited marks and reused volume names if a store claims them", () => {

@@ -1,0 +1,80 @@
+import { assert, assertEquals } from "@std/assert";
+import { describe, it } from "@std/testing/bdd";
+import { Random } from "../../../checker/mod.ts";
+import { History } from "../../../spec/history/mod.ts";
+import { FOLLOWER, followerStore } from "../../testing/followers.ts";
+import { resultOf, runOf } from "../../testing/stores.ts";
+import { type Adapter, HELLO_DEFAULTS } from "../protocol/protocol.ts";
+import { Connection } from "../protocol/connection.ts";
+import { draw, schedulesOf } from "../scenarios/random.ts";
+import { SCENARIOS } from "../scenarios/select.ts";
+import type { Plan } from "./plan.ts";
+import { Run } from "./run.ts";
+
+const EVERY_FEATURE = { connections: true, inheritsMarks: true, reusesNames: true };
+
+async function runOfPlan(adapter: Adapter, plan: Plan): Promise<Run> {
+  await using connection = await Connection.open(adapter);
+  const run = new Run(plan, "");
+  await run.execute(connection, false);
+  return run;
+}
+
+/** A plan of each named and each random scenario. */
+async function plansOf(seed: number): Promise<Plan[]> {
+  await using connection = await Connection.open(followerStore({}, EVERY_FEATURE));
+  return SCENARIOS.flatMap((scenario) => {
+    if (scenario.steps) return [{ seed, steps: scenario.steps }];
+    const schedules = scenario.phrases && schedulesOf(scenario, connection.store);
+    return typeof schedules === "object" ? [{ seed, steps: draw(schedules, seed) }] : [];
+  });
+}
+
+/** Did a backtrack or a deletion discard commits while the follower was out of service? */
+function discardsUnseen(run: Run): boolean {
+  const history = new History();
+  return [...run.history].some((event, i) => {
+    history.add(event, i + 1);
+    const isDiscarded = event.type === "ok" && ["backtrack", "delete"].includes(event.f!);
+    return isDiscarded && history.faults.healthySince(FOLLOWER) === Infinity;
+  });
+}
+
+describe("reads on every node tell a follower that has skipped a commit from one that lags", () => {
+  it("a skipped commit is caught in every scenario, unless it is undone while the follower is down", async () => {
+    let caught = 0;
+    for (const seed of [1, 2, 3]) {
+      const random = new Random(seed);
+      for (const plan of await plansOf(seed)) {
+        const { commits } = await runOfPlan(followerStore({}, EVERY_FEATURE), plan);
+        const skips = seed === 1 ? commits : Math.ceil(random.fraction() * commits);
+        const run = await runOfPlan(followerStore({ skips }, EVERY_FEATURE), plan);
+        const where = `commit ${skips} of ${commits}, seed ${seed}: ${plan.steps.join("; ")}`;
+        if (run.violated.length > 0) caught++;
+        else assert(discardsUnseen(run), where);
+      }
+    }
+    assert(caught > 300, `${caught}`);
+  });
+
+  for (const consistency of [HELLO_DEFAULTS.consistency, "read-committed"] as const) {
+    it(`at ${consistency}, a follower is caught whichever commit it skips, even if it also lags`, async () => {
+      const steps = "commit 5; mark v1 m1; commit 5; clone v1 v2; commit 3; backtrack v1 m1";
+      const { commits } = await runOf(followerStore({}, { consistency }), steps);
+      for (let skips = 1; skips <= commits; skips++) {
+        for (const lags of [0, 1]) {
+          const { violated } = await runOf(followerStore({ skips, lags }, { consistency }), steps);
+          assert(violated.length > 0, `commit ${skips}, lag ${lags}`);
+        }
+      }
+    });
+  }
+
+  it("a follower that only lags passes, even if it never catches up", async () => {
+    for (const lags of [1, 5, Infinity]) {
+      for (const name of ["replica-reads", "source-backtracks", "clone-outlives-source"]) {
+        assertEquals((await resultOf(followerStore({ lags }), name)).verdict, "passed", name);
+      }
+    }
+  });
+});

@@ -1,0 +1,41 @@
+/**
+ * An in-memory store with a follower that may skip a commit, for the tests of reads on every node.
+ *
+ * @module
+ */
+import type { Adapter, Hello, Reply, Requests } from "../drive/protocol/protocol.ts";
+import { diskStore } from "./stores.ts";
+
+/** The node that may skip a commit. Only the reads that name it reach it. */
+export const FOLLOWER = "c";
+
+/** How the follower of a {@link followerStore} behaves. By default it is correct. */
+export interface Following {
+  /** The number of the commit, counted from 1, whose values the follower never shows. */
+  readonly skips?: number;
+  /** How many of the latest commits the follower has not applied yet. */
+  readonly lags?: number;
+}
+
+/** A {@link diskStore} for one run, which can be read on every node. */
+export function followerStore(
+  { skips, lags = 0 }: Following,
+  hello: Partial<Hello> = {},
+): Adapter {
+  const store = diskStore({}, { replicas: true, readsOnEveryNode: true, ...hello });
+  /** For each value, the number of its commit. */
+  const commitOf = new Map<unknown, number>();
+  let commits = 0;
+  const isApplied = (commit: number) => commit !== skips && commit <= commits - lags;
+  const transact = (request: Requests["transact"]): Reply => {
+    const reply = store.transact(request) as Reply;
+    if (reply.outcome !== "ok") return reply;
+    const appends = request.operations.filter((one) => one[0] === "append");
+    if (appends.length > 0) commits++;
+    for (const [, , value] of appends) commitOf.set(value, commits);
+    if (!request.replica || request.node !== FOLLOWER) return reply;
+    const reads = reply.reads!.map((list) => list.filter((one) => isApplied(commitOf.get(one)!)));
+    return { ...reply, reads, node: FOLLOWER };
+  };
+  return { ...store, transact };
+}
