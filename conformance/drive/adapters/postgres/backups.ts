@@ -6,10 +6,17 @@
  */
 import { readdirSync } from "node:fs";
 import type { Binaries } from "../../../postgres/binaries.ts";
-import { USER } from "../../../postgres/connections.ts";
 import { type Cluster, type Node, Rejected } from "../../testbed/store.ts";
 import { query } from "./clients.ts";
-import { dataOf, load, prepareStart, runScript, shutDown, untilReady } from "./server.ts";
+import {
+  addressOf,
+  dataOf,
+  load,
+  prepareStart,
+  runScript,
+  shutDown,
+  untilReady,
+} from "./server.ts";
 
 /** The timeline that a point-in-time recovery follows. */
 export type Timeline = "of the mark" | "latest";
@@ -127,11 +134,6 @@ export class Backups {
     const wal = `${dataOf(writer)}/pg_wal`;
     await copyFiles(spare, wal, /^[\dA-F]+(\.history)?$/, `${folder}/archive`);
   }
-}
-
-/** The connection string of a node's server. */
-export function addressOf({ host, port }: Node): string {
-  return `host=${host} port=${port} user=${USER} sslmode=disable gssencmode=disable`;
 }
 
 async function commitMark(writer: Node): Promise<Mark> {

@@ -2,8 +2,9 @@
  * Drives a live PostgreSQL on the testbed. Needs PostgreSQL and root, so only `deno task test:live`
  * runs it.
  */
-import { assertEquals } from "@std/assert";
+import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { assertCaught, assertPasses, resultsOf } from "../../../testing/adapters.ts";
+import { inTempFolder } from "../../../testing/commands.ts";
 import { MISCONFIGURATIONS } from "./mod.ts";
 
 /** With the next test, these send every request, and inject every fault that is on by default. */
@@ -30,6 +31,17 @@ Deno.test("a cloned PostgreSQL database keeps committing if its source is delete
   const [result] = await resultsOf({ shipped: "postgres" }, ["clone-outlives-source"], options);
   assertEquals(result!.verdict, "passed");
 });
+
+Deno.test("a former PostgreSQL primary is rewound without a new backup, and survives a power cut", () =>
+  inTempFolder(async (out) => {
+    const steps = "commit 3; isolate writer; commit 3; heal all; cut-power all".split("; ");
+    const options = { plan: { seed: 1, steps }, out, keep: true };
+    const [result] = await resultsOf({ shipped: "postgres" }, ["old-writer-returns"], options);
+    assertEquals(result!.verdict, "passed");
+    const log = Deno.readTextFileSync(`${result!.folder}/logs/a1.log`);
+    assertStringIncludes(log, "pg_rewind");
+    assert(!log.includes("cp -a"), log);
+  }));
 
 /** For each misconfiguration, a scenario that catches it and the rule that it violates there. */
 const CAUGHT_BY: Readonly<Record<string, readonly [scenario: string, rule: string]>> = {

@@ -5,6 +5,7 @@
  */
 import { rmSync, writeFileSync } from "node:fs";
 import { type Binaries, INITDB_OPTIONS } from "../../../postgres/binaries.ts";
+import { USER } from "../../../postgres/connections.ts";
 import { sleep } from "../../../runtime/processes.ts";
 import type { Command, Node } from "../../testbed/store.ts";
 import { query, SCHEMA } from "./clients.ts";
@@ -27,6 +28,8 @@ const SETTINGS: Settings = {
   wal_retrieve_retry_interval: "100ms",
   // A standby notices a connection that broke during a partition when it next sends on it.
   wal_receiver_status_interval: "1s",
+  // pg_rewind needs this to find every page that has changed.
+  wal_log_hints: "on",
   // A standby never follows a promotion. It is rebuilt from the new primary.
   recovery_target_timeline: "current",
 };
@@ -39,6 +42,11 @@ const WAIT_MS = 10_000;
 /** The data folder of a node's server. */
 export function dataOf(node: Node): string {
   return `${node.dir}/pgdata`;
+}
+
+/** The connection string of a node's server. */
+export function addressOf({ host, port }: Node): string {
+  return `host=${host} port=${port} user=${USER} sslmode=disable gssencmode=disable`;
 }
 
 /** Runs a shell script on a node, with `args` as `$1`, `$2` and so on. */
@@ -92,6 +100,22 @@ export async function shutDown(binaries: Binaries, node: Node): Promise<void> {
 export async function load(node: Node, source: string): Promise<void> {
   await node.stop();
   await runScript(node, 'rm -rf "$2"; cp -a "$1" "$2"; sync -f "$2"', source, dataOf(node));
+}
+
+/**
+ * Shuts a node's server down, and takes its data durably back to where the timeline of a primary
+ * forked off. Returns that timeline, which the node must then follow as a standby.
+ */
+export async function rewind(binaries: Binaries, node: Node, primary: Node): Promise<string> {
+  await shutDown(binaries, node);
+  // Before version 16, pg_rewind sees a new timeline only after a checkpoint.
+  await query(primary, "CHECKPOINT");
+  // If the node has nothing to undo, pg_rewind copies no file, not even the history of the timeline.
+  const script = `"$1" --target-pgdata="$2" --source-server="$3" --no-sync
+    cp "$4"/pg_wal/*.history "$2/pg_wal"; sync -f "$2"`;
+  const source = `${addressOf(primary)} dbname=postgres`;
+  await runScript(node, script, binaries.path("pg_rewind"), dataOf(node), source, dataOf(primary));
+  return await waitFor(primary, "SELECT timeline_id::text AS result FROM pg_control_checkpoint()");
 }
 
 /** Stops a node's server, and removes its data durably. */

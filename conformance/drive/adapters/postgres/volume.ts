@@ -1,6 +1,7 @@
 /**
  * A volume of the `postgres` adapter: a primary and its standbys. This file is the operator that
- * PostgreSQL lacks. It decides who is promoted, and rebuilds the other nodes.
+ * PostgreSQL lacks. It decides who is promoted, rewinds the former primary, and rebuilds the
+ * other nodes.
  *
  * Each failover and each backtrack begins a new term. A node whose data is of an earlier term is
  * outdated: it starts as a standby of no primary, until it is rebuilt. The terms are the operator's
@@ -11,9 +12,9 @@
 import type { Binaries } from "../../../postgres/binaries.ts";
 import type { ListOperation } from "../../protocol/protocol.ts";
 import { type Command, type Node, type Reads, Rejected } from "../../testbed/store.ts";
-import { addressOf, type Backups, type Timeline } from "./backups.ts";
+import type { Backups, Timeline } from "./backups.ts";
 import { query, readSnapshot, rethrowAsRejected, transact } from "./clients.ts";
-import { erase, load, prepareStart, untilReady, waitFor } from "./server.ts";
+import { addressOf, erase, load, prepareStart, rewind, untilReady, waitFor } from "./server.ts";
 
 /** The choices on which the safety of a volume depends. */
 export interface Configuration {
@@ -48,6 +49,10 @@ export class Volume {
   /** The term of each node's data. A node without data has no entry. */
   readonly #terms: Map<Node, number>;
   #term = FIRST_TERM;
+  /** The primary from whose timeline the writer's forks, and the term in which it may be rewound. */
+  #former: { readonly node: Node; readonly term: number } | undefined;
+  /** The timeline that each rewound standby follows. Its data begins on an earlier one. */
+  readonly #timelines = new Map<Node, string>();
 
   /** @param nodes Stopped nodes with copies of one data folder. The first is the writer. */
   constructor(
@@ -78,6 +83,7 @@ export class Volume {
       synchronous_commit: commit,
       synchronous_standby_names: copies > 1 ? `ANY ${copies - 1} (${this.nodes.map(nameOf)})` : "",
       primary_conninfo: follows ? source : "",
+      recovery_target_timeline: this.#timelines.get(node) ?? "current",
     });
   }
 
@@ -114,7 +120,11 @@ export class Volume {
     await this.#backups.shareTimelines(node);
     await query(node, "SELECT pg_promote(wait => false)");
     await waitFor(node, "SELECT true AS result WHERE NOT pg_is_in_recovery()");
+    // After other failovers, two nodes may have different timelines of the same number.
+    const isDirect = this.#terms.get(node) === this.#terms.get(this.writer);
+    this.#former = isDirect ? { node: this.writer, term: this.#term } : undefined;
     this.#terms.set(node, this.#term);
+    this.#timelines.delete(node);
     this.writer = node;
     await this.#rebuildOutdated();
   }
@@ -189,14 +199,31 @@ export class Volume {
 
   async #rebuildOutdated(): Promise<void> {
     const outdated = this.nodes.filter((node) => node.isHealthy && !this.#isCurrent(node));
-    if (outdated.length === 0) return;
-    await this.#install(await this.#backups.forStandby(this.writer), outdated);
+    const former = outdated.find((node) =>
+      node === this.#former?.node && this.#term === this.#former.term && this.#terms.has(node)
+    );
+    const others = outdated.filter((node) => node !== former);
+    if (others.length > 0) await this.#install(await this.#backups.forStandby(this.writer), others);
+    // A rewind that has failed may leave the data in any state.
+    if (former) await this.#rewind(former).catch(() => this.repair(former));
+  }
+
+  /** Makes a former primary a standby of the writer with pg_rewind, and waits until it is consistent. */
+  async #rewind(node: Node): Promise<void> {
+    // A clean shutdown of a primary would wait for its standbys, so the node first becomes a standby.
+    await this.#fence(node);
+    this.#terms.delete(node);
+    this.#timelines.set(node, await rewind(this.#binaries, node, this.writer));
+    this.#terms.set(node, this.#term);
+    await node.start();
+    await untilReady(node);
   }
 
   /** Restarts nodes in the present term, each on a copy of a data folder. */
   async #install(data: string, nodes: readonly Node[]): Promise<void> {
     const installs = nodes.map(async (node) => {
       this.#terms.delete(node);
+      this.#timelines.delete(node);
       await load(node, data);
       this.#terms.set(node, this.#term);
       await node.start();
