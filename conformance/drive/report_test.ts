@@ -34,7 +34,7 @@ describe("the fault-injection report says which faults were injected, and why th
       "  Faults    crash 2",
       "  Untested  power cut: the store does not claim to survive power cuts",
       "            wiped disk, complete partition, partial partition, one-way partition, full disk, " +
-      "failed sync, maintenance: in no scenario that ran",
+      "failed sync, change of members, maintenance: in no scenario that ran",
       "            pause: the adapter has no pause",
       "            isolation: needs nft",
       "            damaged file: off unless --damage-files is given",

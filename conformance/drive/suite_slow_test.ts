@@ -30,6 +30,21 @@ describe("the fault injector `drive` passes a correct simulated cluster, and cat
     );
   });
 
+  it("maintenance makes the simulated cluster collect garbage, and a removal replaces its segments", async () => {
+    const linesAfter = async (schedule: string, pattern: RegExp) => {
+      const store = open({});
+      await runOf(
+        { ...store, reset: (request) => store.reset({ ...request, events: true }) },
+        schedule,
+      );
+      return (await store.events!({})).events!.filter((line) => pattern.test(line));
+    };
+    const garbageOrNewcomer = /^collect |^store seg=a5 /;
+    assertEquals(await linesAfter("commit 5", garbageOrNewcomer), []);
+    assert((await linesAfter("commit 5; maintain v1 gc", /^collect /)).length > 0);
+    assert((await linesAfter("commit 5; remove-member node2", /^store seg=a5 /)).length > 0);
+  });
+
   it("a partition of the simulated cluster stops a writer's commits, in either direction", async () => {
     const { failover: _, ...withoutFailover } = open({});
     for (const fault of ["partition", "block-in", "block-out", "bridge"]) {

@@ -244,7 +244,7 @@ class DiskStore {
 }
 
 /**
- * A store on three nodes in virtual time, with marks, clones and every fault but pause and isolation.
+ * A store on three nodes in virtual time, with every request but pause and isolation.
  * It commits while two nodes run. The nodes share one disk, so a power cut on any of them loses all
  * that is not synced.
  */
@@ -278,6 +278,8 @@ export function diskStore(quirks: Quirks = {}, hello: Partial<Hello> = {}): Adap
     "fail-sync": harm("fail-sync"),
     restart: ({ node }) => store.restart(node),
     heal: ({ node }) => store.heal(node),
+    "remove-member": () => OK,
+    "add-member": ({ node }) => store.restart(node),
     mark: ({ volume, mark }) => store.copy("mark", volume, mark),
     backtrack: ({ volume, mark }) => store.copy("backtrack", mark, volume),
     clone: ({ volume, as, mark }) => store.copy(mark ? "restore" : "clone", mark ?? volume, as),

@@ -12,9 +12,7 @@ const rulesOf = ({ violated }: Run) => violated.map(({ id }) => id);
 
 /** The operator's requests that took effect. */
 const actionsOf = ({ history }: Run) =>
-  history.filter(({ f, type }) => f !== "txn" && type === "ok").map(({ f, node }) =>
-    `${f} ${node}`
-  );
+  history.actions.filter(({ type }) => type === "ok").map(({ f, node }) => `${f} ${node}`);
 
 describe("the fault injector removes and adds members, and finds data loss by such changes", () => {
   it("a correct store passes changes of members, also with late removals or nodes that refuse to start", async () => {
@@ -49,7 +47,7 @@ describe("the fault injector removes and adds members, and finds data loss by su
     const run = await runOf(replicatedStore(), "remove-member node2; commit 1");
     assertEquals(actionsOf(run), ["remove-member b", "wipe b", "add-member b"]);
     assertEquals([...run.faults], [["remove-member", 1], ["add-member", 1]]);
-    const text = run.history.map((event) => JSON.stringify(event)).join("\n");
+    const text = [...run.history].map((event) => JSON.stringify(event)).join("\n");
     const { bars } = historyOverview({ name: "history.jsonl", text }).views[0]!;
     assertEquals(bars.filter((bar) => bar.isFault).map((bar) => bar.text), actionsOf(run));
   });

@@ -1,0 +1,27 @@
+import { assertEquals } from "@std/assert";
+import { it } from "@std/testing/bdd";
+import { programStore } from "./program.ts";
+import type { Cluster, Node } from "./store.ts";
+
+/** A shell adapter that answers `ok` only to a removal and then an addition of n2, and then ends. */
+const ADAPTER = `
+  read line
+  echo '{"id":1,"name":"shell","nodes":[],"tolerates":{"down":"node","wiped":"node"},' \\
+    '"capabilities":["start","repair","remove-member","add-member","wipe","restart"]}'
+  for request in '2,"op":"remove-member"' '3,"op":"add-member"'; do
+    read line
+    case $line in *$request',"node":"n2","at":{"name":"n2"'*) word=ok;; *) word=failed;; esac
+    echo '{"id":'"\${request%,*}"',"outcome":"'$word'"}'
+  done`;
+
+it("an adapter program on the testbed is asked to remove a node, and to add it once it is started", async () => {
+  const ended = Promise.withResolvers<string>();
+  const store = await programStore(["sh", "-c", ADAPTER], ended.resolve);
+  let starts = 0;
+  const node = { name: "n2", start: () => Promise.resolve(starts++) } as unknown as Node;
+  const cluster = { nodes: [node] } as unknown as Cluster;
+  await store.removeMember!(node, cluster);
+  assertEquals(starts, 0);
+  await store.addMember!(node, cluster);
+  assertEquals([starts, await ended.promise], [1, "sh ended with exit code 0"]);
+});
