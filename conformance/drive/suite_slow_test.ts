@@ -19,13 +19,13 @@ describe("the fault injector `drive` passes a correct simulated cluster, and cat
     }
   });
 
-  it("the simulated cluster skips only the scenarios with disk faults, damaged files, maintenance or connections", async () => {
+  it("the simulated cluster skips only the scenarios with disk faults, damaged files, or features that it lacks", async () => {
     await using suite = await Suite.open(open({}), { seed: 1, damageFiles: true });
     assertEquals(
       selectScenarios().filter((one) => suite.whySkipped(one)),
       selectScenarios([
-        ...["disk-faults", "damaged-files", "maintenance", "stale-connections"],
-        ...["power-cut-after-maintenance", "power-cut-after-commit-after-maintenance"],
+        ...["disk-faults", "damaged-files", "stale-connections"],
+        ...["backtrack-to-an-inherited-mark", "name-of-a-deleted-volume"],
       ]),
     );
   });

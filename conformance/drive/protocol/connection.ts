@@ -37,7 +37,7 @@ const NEEDS: Readonly<Record<string, string>> = {
   "fill-disk": "heal",
   "fail-sync": "heal",
   "remove-member": "add-member",
-  "add-member": "wipe",
+  "add-member": "remove-member",
   failover: "writer",
   backtrack: "mark",
 };

@@ -56,6 +56,8 @@ export function whyUnavailable(verb: string, store: Store): string | undefined {
   if (!store.capabilities.includes(request)) {
     return store.unavailable[request] ?? `the adapter has no ${request}`;
   }
+  // A node is wiped before it is added again.
+  if (verb === "remove-member") return whyUnavailable("wipe", store);
   return verb === "bridge" && store.nodes.length < 3 ? "the store has too few nodes" : undefined;
 }
 

@@ -92,7 +92,6 @@ function helloOf(store: ServerStore, options: TestbedOptions): Hello {
     ...nodes.length === 1 && { isolate: alone, partition: alone, wipe: alone, damage: alone },
   };
   const faults = "crash cut-power wipe damage pause isolate partition fill-disk fail-sync";
-  const changesMembers = store.removeMember && store.addMember && !("wipe" in unavailable);
   const actions = ["writer", "failover", "mark", "backtrack", "clone", "delete"] as const;
   const { tolerates = { down: "none", wiped: "none" } } = store;
   const claims = Object.entries(store).filter(([key]) => key in HELLO_DEFAULTS);
@@ -107,7 +106,8 @@ function helloOf(store: ServerStore, options: TestbedOptions): Hello {
     maintenance,
     capabilities: [
       ...maintenance.length > 0 ? ["maintain"] : [],
-      ...changesMembers ? ["remove-member", "add-member"] : [],
+      ...store.removeMember ? ["remove-member"] : [],
+      ...store.addMember ? ["add-member"] : [],
       ...["restart", "heal", ...faults.split(" ")].filter((name) => !(name in unavailable)),
       ...actions.filter((name) => store[name] || name === "writer" && nodes.length === 1),
     ],

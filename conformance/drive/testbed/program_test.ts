@@ -7,7 +7,7 @@ import type { Cluster, Node } from "./store.ts";
 const ADAPTER = `
   read line
   echo '{"id":1,"name":"shell","nodes":[],"tolerates":{"down":"node","wiped":"node"},' \\
-    '"capabilities":["start","repair","remove-member","add-member","wipe","restart"]}'
+    '"capabilities":["start","repair","remove-member","add-member"]}'
   for request in '2,"op":"remove-member"' '3,"op":"add-member"'; do
     read line
     case $line in *$request',"node":"n2","at":{"name":"n2"'*) word=ok;; *) word=failed;; esac
