@@ -18,7 +18,10 @@ it("an adapter program on the testbed is asked to remove a node, and to add it o
   const ended = Promise.withResolvers<string>();
   const store = await programStore(["sh", "-c", ADAPTER], ended.resolve);
   let starts = 0;
-  const node = { name: "n2", start: () => Promise.resolve(starts++) } as unknown as Node;
+  const start = () => {
+    starts++;
+  };
+  const node = { name: "n2", start } as unknown as Node;
   const cluster = { nodes: [node] } as unknown as Cluster;
   await store.removeMember!(node, cluster);
   assertEquals(starts, 0);
