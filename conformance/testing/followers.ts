@@ -7,7 +7,7 @@ import type { Adapter, Hello, Reply, Requests } from "../drive/protocol/protocol
 import { diskStore } from "./stores.ts";
 
 /** The node that may skip a commit. Only the reads that name it reach it. */
-export const FOLLOWER = "c";
+const FOLLOWER = "c";
 
 /** How the follower of a {@link followerStore} behaves. By default it is correct. */
 export interface Following {

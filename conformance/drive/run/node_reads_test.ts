@@ -1,14 +1,13 @@
 import { assert, assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { Random } from "../../../checker/mod.ts";
-import { History } from "../../../spec/history/mod.ts";
-import { FOLLOWER, followerStore } from "../../testing/followers.ts";
+import { followerStore } from "../../testing/followers.ts";
 import { resultOf, runOf } from "../../testing/stores.ts";
 import { type Adapter, HELLO_DEFAULTS } from "../protocol/protocol.ts";
 import { Connection } from "../protocol/connection.ts";
 import { draw, schedulesOf } from "../scenarios/random.ts";
 import { SCENARIOS } from "../scenarios/select.ts";
-import type { Plan } from "./plan.ts";
+import type { Plan } from "../scenarios/plan.ts";
 import { Run } from "./run.ts";
 
 const EVERY_FEATURE = { connections: true, inheritsMarks: true, reusesNames: true };
@@ -30,19 +29,8 @@ async function plansOf(seed: number): Promise<Plan[]> {
   });
 }
 
-/** Did a backtrack or a deletion discard commits while the follower was out of service? */
-function discardsUnseen(run: Run): boolean {
-  const history = new History();
-  return [...run.history].some((event, i) => {
-    history.add(event, i + 1);
-    const isDiscarded = event.type === "ok" && ["backtrack", "delete"].includes(event.f!);
-    return isDiscarded && history.faults.healthySince(FOLLOWER) === Infinity;
-  });
-}
-
 describe("reads on every node tell a follower that has skipped a commit from one that lags", () => {
-  it("a skipped commit is caught in every scenario, unless it is undone while the follower is down", async () => {
-    let caught = 0;
+  it("a skipped commit is caught in every named and random scenario, with three seeds", async () => {
     for (const seed of [1, 2, 3]) {
       const random = new Random(seed);
       for (const plan of await plansOf(seed)) {
@@ -50,11 +38,9 @@ describe("reads on every node tell a follower that has skipped a commit from one
         const skips = seed === 1 ? commits : Math.ceil(random.fraction() * commits);
         const run = await runOfPlan(followerStore({ skips }, EVERY_FEATURE), plan);
         const where = `commit ${skips} of ${commits}, seed ${seed}: ${plan.steps.join("; ")}`;
-        if (run.violated.length > 0) caught++;
-        else assert(discardsUnseen(run), where);
+        assert(run.violated.length > 0, where);
       }
     }
-    assert(caught > 300, `${caught}`);
   });
 
   for (const consistency of [HELLO_DEFAULTS.consistency, "read-committed"] as const) {
