@@ -12,9 +12,7 @@ import { NodeReads } from "./node_reads.ts";
 import { RETRY, type Session } from "./session.ts";
 
 /**
- * Reads every key of a volume on which no transaction is open. Below strict serializability a read
- * may be stale, so one that lacks an acknowledged value is repeated, until the store's time to
- * recover has passed. The value then counts as lost. After the writer, each node is read.
+ * Reads every key of a volume on which no transaction is open: on the writer, and then on each node.
  *
  * @param patience How long to wait for the next successful read. Unit: milliseconds.
  * @returns False if that time has passed.
@@ -26,9 +24,31 @@ export async function readAll(
   volume: string,
   patience: number,
 ): Promise<boolean> {
+  const { commits } = session.clients;
+  const nodeReads = new NodeReads(session, volume);
+  const readWriter = () =>
+    readOnWriter(session, claims, volume, patience, (read) => nodeReads.expect(read));
+  if (!await readWriter()) return false;
+  const before = commits.get(volume);
+  await nodeReads.run(health);
+  // Only a read after the last commit can show that a value is lost.
+  return commits.get(volume) === before || await readWriter();
+}
+
+/**
+ * Reads every key on the writer. Below strict serializability a read may be stale, so one that lacks
+ * an acknowledged value is repeated, until the store's time to recover has passed. The value then
+ * counts as lost.
+ */
+async function readOnWriter(
+  session: Session,
+  claims: Claims,
+  volume: string,
+  patience: number,
+  onRead: (read: Completion) => void,
+): Promise<boolean> {
   const { clients, connection } = session;
   const waiting = clients.readsOfAll(volume);
-  const nodeReads = new NodeReads(session, volume);
   const began = connection.now;
   let open = 0;
   let due = -Infinity;
@@ -48,9 +68,11 @@ export async function readAll(
       open++;
       clients.run(request, (read) => {
         open--;
-        if (read !== undefined) answers++;
-        if (read !== undefined) nodeReads.expect(read);
-        if (read !== undefined && isSettled(read, isLastTry)) return;
+        if (read !== undefined) {
+          answers++;
+          onRead(read);
+          if (isSettled(read, isLastTry)) return;
+        }
         waiting.push(request);
         due = connection.now + RETRY * session.timeout;
       });
@@ -65,6 +87,5 @@ export async function readAll(
     });
     if (answers === old) return false;
   }
-  await nodeReads.run(health);
   return true;
 }

@@ -155,7 +155,9 @@ export class Operator {
     // On a slow store, the reads would time out behind the transactions that are still open.
     await session.drain();
     await this.#readEverything();
-    const hasDiscarded = clients.history.actions.some(({ f }) => DISCARDING.includes(f!));
+    const hasDiscarded = clients.history.actions.some(({ f, type }) =>
+      DISCARDING.includes(f!) && (type === "ok" || type === "unknown")
+    );
     if (claims.hasStalled || !hasDiscarded || !session.connection.can("crash")) return;
     await nodes.harm("crash", await nodes.select("all"));
     await nodes.heal([...nodes.health.faulty.keys()]);

@@ -98,3 +98,14 @@ describe("the fault injector tests inherited marks and reused volume names if a 
     assertEquals((await resultOf(store, NAMES[1]!)).verdict, "failed");
   });
 });
+
+it("after a commit that probes a lagging node, the last reads on the writer are repeated", async () => {
+  const store = majorityStore({ replicas: true, readsOnEveryNode: true });
+  const transact: Adapter["transact"] = (request) =>
+    request.replica
+      ? { outcome: "ok", reads: request.operations.map(() => []) }
+      : store.transact(request);
+  const { history, values } = await runOf({ ...store, transact }, "commit 5");
+  const last = [...history].at(-1)!;
+  assertEquals([last.replica, last.value![0]![0], values!.verdict], [undefined, "read", "holds"]);
+});

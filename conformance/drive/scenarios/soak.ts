@@ -31,7 +31,7 @@ function faultsOf({ tolerates }: Store): string[] {
   const verbs = ["crash", "cut-power", "pause", "isolate"];
   return [
     ...verbs.flatMap((verb) => TOLERATED[tolerates.down].map((set) => `${verb} ${set}`)),
-    ...tolerates.down === "none" ? [] : ["wipe node2"],
+    ...tolerates.down === "none" ? [] : ["wipe node2", "remove-member node3"],
     ...["failover", "crash all; heal all", "cut-power all; heal all"],
   ];
 }
@@ -49,7 +49,7 @@ function soakSchedule(store: Store, seed: number, seconds: number): Schedule {
   while (planned < seconds) {
     const duration = pick(DURATIONS)!;
     steps.push(...pick(faults) ?? [], "commit 1", `wait ${duration}`);
-    steps.push("maintain v1 next", "heal all", "commit 1", "wait 100");
+    steps.push("maintain v1 next", "heal all", "add-member all", "commit 1", "wait 100");
     planned += (duration + 100) / 100 * store.timeoutSeconds;
   }
   return steps.filter(isSupported);
