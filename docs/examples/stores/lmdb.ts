@@ -1,17 +1,31 @@
 import { open } from "npm:lmdb@3.5.9";
 import { defineStore } from "@redoubt/redoubt/drive";
+import { volumesOf } from "./folder.ts";
+
+/** Each volume and each mark is a database file. `backup` makes the copies. */
+function openVolumes(dir: string) {
+  // Without overlapping syncs, a commit returns only once it is on disk.
+  const { get } = volumesOf((name) =>
+    open<(number | string)[], number>({ path: `${dir}/${name}.mdb`, overlappingSync: false })
+  );
+  const copy = async (from: string, to: string) => (await get(from)).backup(`${dir}/${to}.mdb`, false);
+  return { get, copy };
+}
 
 export default defineStore({
   name: "lmdb 3.5.9",
-  // Without overlapping syncs, a commit returns only once it is on disk.
-  open: (path) => open<number[], number>({ path: `${path}/db`, overlappingSync: false }),
-  transact: (db, operations) =>
-    db.transactionSync(() =>
-      operations.flatMap(([kind, key, value]) => {
+  open: openVolumes,
+  async transact({ get }, operations, { volume }) {
+    const db = await get(volume);
+    return db.transactionSync(() =>
+      operations.flatMap(([kind, key, value, padded]) => {
         const list = db.get(key) ?? [];
         if (kind === "read") return [list];
-        db.putSync(key, [...list, value]);
+        db.putSync(key, [...list, padded ?? value]);
         return [];
       })
-    ),
+    );
+  },
+  mark: ({ copy }, { volume, mark }) => copy(volume, `${volume}.${mark}`),
+  clone: ({ copy }, { volume, as, mark }) => copy(mark ? `${volume}.${mark}` : volume, as),
 });

@@ -1,19 +1,34 @@
 import { connect } from "npm:@tursodatabase/database@0.8.4";
 import { defineStore } from "@redoubt/redoubt/drive";
+import { volumesOf } from "./folder.ts";
 import { type Query, SCHEMA, transact } from "./sql.ts";
 
-export default defineStore<Query>({
-  name: "Turso 0.8.4",
-  connections: true,
-  async open(dir) {
-    const db = await connect(`${dir}/lists.db`);
+/** Each volume and each mark is a database file. `VACUUM INTO` makes the copies. */
+function open(dir: string) {
+  const { get } = volumesOf(async (name): Promise<Query> => {
+    const db = await connect(`${dir}/${name}.db`);
     await db.exec(`PRAGMA synchronous = FULL; ${SCHEMA}`);
     return async (sql) => (await db.prepare(sql)).all();
-  },
-  transact,
+  });
+  const copy = async (from: string, to: string) =>
+    (await get(from))(`VACUUM INTO '${dir}/${to}.db'`);
+  return { get, copy };
+}
+
+const checkpoint =
+  (mode: string) => async ({ get }: ReturnType<typeof open>, { volume }: { volume: string }) =>
+    (await get(volume))(`PRAGMA wal_checkpoint(${mode})`);
+
+export default defineStore({
+  name: "Turso 0.8.4",
+  connections: true,
+  open,
+  transact: async ({ get }, operations, { volume }) => transact(await get(volume), operations),
+  mark: ({ copy }, { volume, mark }) => copy(volume, `${volume}.${mark}`),
+  clone: ({ copy }, { volume, as, mark }) => copy(mark ? `${volume}.${mark}` : volume, as),
   maintenance: {
-    "checkpoint-passive": (query) => query("PRAGMA wal_checkpoint(PASSIVE)"),
-    "checkpoint-restart": (query) => query("PRAGMA wal_checkpoint(RESTART)"),
-    "checkpoint-truncate": (query) => query("PRAGMA wal_checkpoint(TRUNCATE)"),
+    "checkpoint-passive": checkpoint("PASSIVE"),
+    "checkpoint-restart": checkpoint("RESTART"),
+    "checkpoint-truncate": checkpoint("TRUNCATE"),
   },
 });

@@ -1,0 +1,52 @@
+import { backups, RocksDatabase } from "npm:@harperfast/rocksdb-js@2.15.0";
+import { defineStore, type Reads, Rejected } from "@redoubt/redoubt/drive";
+import { deleteFiles, volumesOf } from "./folder.ts";
+
+/** A volume is a database, a mark is a backup, and a clone is a checkpoint or a restored backup. */
+function open(dir: string) {
+  const { handles, get } = volumesOf((volume) => RocksDatabase.open(`${dir}/${volume}.db`));
+  function close(volume: string) {
+    handles.get(volume)?.close();
+    handles.delete(volume);
+  }
+  async function restore(volume: string, mark: string, into: string) {
+    const folder = `${dir}/${volume}.backups`;
+    const backup = (await backups.list(folder)).find(({ appMetadata }) => appMetadata === mark);
+    if (backup === undefined) throw new Rejected(`the backup of ${mark} is gone or corrupt`);
+    close(into);
+    await backups.restore(folder, `${dir}/${into}.db`, { backupId: backup.backupId });
+  }
+  return { dir, get, close, restore };
+}
+
+export default defineStore({
+  name: "RocksDB 11.13.2 (rocksdb-js 2.15.0)",
+  open,
+  async transact({ get }, operations, { volume }) {
+    const db = await get(volume);
+    const reads = db.transactionSync((transaction) =>
+      operations.flatMap(([kind, key, value, padded]) => {
+        const list = transaction.getSync(key) ?? [];
+        if (kind === "read") return [list];
+        transaction.putSync(key, [...list, padded ?? value]);
+        return [];
+      })
+    );
+    // The binding has no option to sync a write.
+    db.syncWalSync();
+    return reads as Reads;
+  },
+  mark: async ({ dir, get }, { volume, mark }) =>
+    (await get(volume)).backup(`${dir}/${volume}.backups`, { metadata: mark }),
+  backtrack: ({ restore }, { volume, mark }) => restore(volume, mark, volume),
+  clone: async ({ dir, get, restore }, { volume, as, mark }) =>
+    mark ? restore(volume, mark, as) : (await get(volume)).createCheckpoint(`${dir}/${as}.db`),
+  delete({ dir, close }, { volume }) {
+    close(volume);
+    deleteFiles(dir, volume);
+  },
+  maintenance: {
+    flush: async ({ get }, { volume }) => (await get(volume)).flush(),
+    compact: async ({ get }, { volume }) => (await get(volume)).compact({ bottommost: true }),
+  },
+});
