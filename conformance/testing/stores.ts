@@ -103,6 +103,8 @@ export interface Quirks {
    * - `builds-on-it`: a process that restarts next trusts the cache, so its log has a hole.
    */
   readonly onDiskFault?: "gives-up" | "builds-on-it";
+  /** How many transactions still fit into the last block of the log on a full disk. Default: 0. */
+  readonly roomInLastBlock?: number;
   /** What a node with a damaged file does on its start. By default it fixes the file. */
   readonly onDamage?: "refuses" | "blocks-commits" | "spreads-it";
 }
@@ -153,9 +155,11 @@ class DiskStore {
   /** The nodes that run, but make the store reject all requests. */
   readonly #stuck = new Set<string>();
   #nextCommit: Syncing = "first-commit";
+  #room: number;
 
   constructor(quirks: Quirks, volume: string) {
     this.#quirks = quirks;
+    this.#room = quirks.roomInLastBlock ?? 0;
     this.#disk = new Disk(volume);
     this.#sync("creation");
   }
@@ -171,7 +175,12 @@ class DiskStore {
 
   /** Runs a request on the cache, unless the store must reject it. */
   #serve(request: (files: Files) => Reply): Reply {
-    if (this.#faults.values().some((fault) => fault === "fill-disk" || fault === "fail-sync")) {
+    const faults = [...this.#faults.values()];
+    if (faults.includes("fill-disk") && this.#room > 0) {
+      this.#room--;
+      return request(this.#disk.cache!);
+    }
+    if (faults.includes("fill-disk") || faults.includes("fail-sync")) {
       this.#disk.hasFailedWrite = true;
       return failed("cannot write");
     }

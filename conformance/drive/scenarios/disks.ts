@@ -61,9 +61,12 @@ function cutAfter({ name, mechanism, steps, proof }: Operation): Scenario {
 /**
  * After a failed write, the kernel's cache may hold bytes that never reach the disk. A restarted
  * process reads them and builds on them, and only a later cut shows the loss.
+ *
+ * The fault lasts until commits stop, or for 100 of them. On a full disk, dozens of small commits
+ * still fit into the last block of a log.
  */
 function chains(name: string, fault: string, what: string): Scenario[] {
-  const begin = `commit 5; ${fault} all; commit 5; heal all`;
+  const begin = `commit 5; ${fault} all; commit 100; heal all`;
   const end = "commit 10; cut-power all";
   return [
     scenario(name, [ORDER], `No commit is lost when ${what} for a while.`, `${begin}; commit 10`),
@@ -79,7 +82,7 @@ function chains(name: string, fault: string, what: string): Scenario[] {
       `The commits of processes that restart after ${what} survive a power cut.`,
       // The fault begins between commits. If it hits the file system's journal in the middle of
       // one, the machine must restart, and that empties the cache.
-      `clients 0; commit 5; ${fault} all; clients 4; commit 5; crash all; heal all; ${end}`,
+      `clients 0; commit 5; ${fault} all; clients 4; commit 100; crash all; heal all; ${end}`,
     ),
   ];
 }

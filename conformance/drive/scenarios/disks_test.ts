@@ -69,6 +69,12 @@ describe("under disk faults, a store may reject commits or stop, but must not lo
     ]);
   });
 
+  it("a full disk lasts until a write fails, even if dozens of commits fit into the log's last block", async () => {
+    const name = "disk-full-then-restart-and-power-cut";
+    const results = await notPassed({ onDiskFault: "builds-on-it", roomInLastBlock: 80 }, name);
+    assertEquals(results, { [name]: "commit-is-never-lost" });
+  });
+
   it("a store passes the disk-fault scenarios if it rejects all commits from the fault until its restart", async () => {
     assertEquals(await notPassed({ onDiskFault: "gives-up" }, "disk-faults"), {});
   });
