@@ -1,6 +1,6 @@
 import { assert, assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import { diskStore, runOf } from "../../testing/stores.ts";
+import { diskStore, resultOf, runOf } from "../../testing/stores.ts";
 import type { Hello } from "../protocol/protocol.ts";
 import { Suite } from "../suite.ts";
 import { draw, RANDOM, schedulesOf } from "./random.ts";
@@ -37,6 +37,12 @@ describe("randomly generated fault schedules contain only steps that the store u
     const some = faultsOf(await drawn({ survivesPowerCuts: false }, 8, false));
     assertEquals(every.size, 10);
     assertEquals([...every.difference(some)].sort(), ["cut-power", "damage"]);
+  });
+
+  it("random-backtracks is skipped for a store that has marks but cannot backtrack", async () => {
+    const { backtrack: _, ...store } = diskStore();
+    const { verdict, reason } = await resultOf(store, "random-backtracks");
+    assertEquals([verdict, reason], ["skipped", "the adapter has no backtrack"]);
   });
 
   it("a correct store that stops committing after a disk fault passes random fault schedules", async () => {

@@ -83,7 +83,10 @@ export function whySkipped(
   { steps = [], mechanisms, down = "none", needs, triggers }: Scenario,
   store: Store,
 ): string | undefined {
-  const unsupported = steps.map((step) => whyUnsupported(step, store)).find(Boolean);
+  // Marks alone do not exercise the mechanism, and a random scenario has no steps that say so.
+  const implied = mechanisms.join() === "backtrack" ? ["mark v1 m1", "backtrack v1 m1"] : [];
+  const required = [...steps, ...implied];
+  const unsupported = required.map((step) => whyUnsupported(step, store)).find(Boolean);
   if (unsupported !== undefined) return unsupported;
   if (needs !== undefined && !store[needs]) return WITHOUT[needs];
   if (triggers === "replica-shows-a-prefix" && !store.replicas) return "the store has no replicas";
