@@ -36,7 +36,8 @@ export default defineStore({
   clone: async ({ query, attach }, { volume, as, mark }) =>
     query(`COPY FROM DATABASE ${await attach(volume, mark)} TO ${await attach(as)}`),
   maintenance: {
-    checkpoint: async ({ query, attach }, { volume }) => query(`CHECKPOINT ${await attach(volume)}`),
+    checkpoint: async ({ query, attach }, { volume }) =>
+      query(`CHECKPOINT ${await attach(volume)}`),
     "force-checkpoint": async ({ query, attach }, { volume }) =>
       query(`FORCE CHECKPOINT ${await attach(volume)}`),
   },

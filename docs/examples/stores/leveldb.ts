@@ -19,7 +19,9 @@ export default defineStore({
       if (kind === "read") reads.push(list);
       else changed.set(`${key}`, [...list, padded ?? value]);
     }
-    await db.batch([...changed].map(([key, value]) => ({ type: "put", key, value })), { sync: true });
+    await db.batch([...changed].map(([key, value]) => ({ type: "put", key, value })), {
+      sync: true,
+    });
     return reads;
   },
   maintenance: { compact: (db) => db.compactRange("0", "a") },

@@ -8,7 +8,8 @@ function openVolumes(dir: string) {
   const { get } = volumesOf((name) =>
     open<(number | string)[], number>({ path: `${dir}/${name}.mdb`, overlappingSync: false })
   );
-  const copy = async (from: string, to: string) => (await get(from)).backup(`${dir}/${to}.mdb`, false);
+  const copy = async (from: string, to: string) =>
+    (await get(from)).backup(`${dir}/${to}.mdb`, false);
   return { get, copy };
 }
 
