@@ -1,0 +1,69 @@
+"""The volume is a Delta table, and a mark is a version, whose number is kept beside the table."""
+
+import time
+from pathlib import Path
+
+from arro3.core import Array, DataType, Table
+from deltalake import DeltaTable, Field, QueryBuilder, Schema, write_deltalake
+from deltalake.exceptions import CommitFailedError
+
+REJECTIONS = (CommitFailedError,)
+COLUMNS = ("key", "value", "time")
+
+
+class Connection:
+    """One handle of the table. Reads refresh it; other calls rely on the checks for conflicts."""
+
+    def __init__(self, folder):
+        self.marks = Path(folder, "marks")
+        self.marks.mkdir(exist_ok=True)
+        schema = Schema([Field(name, "long") for name in COLUMNS])
+        self.table = DeltaTable.create(f"{folder}/lists", schema, mode="ignore")
+
+    def append(self, volume, key, value):
+        row = zip(COLUMNS, (key, value, time.monotonic_ns()))
+        columns = {name: Array([cell], DataType.int64()) for name, cell in row}
+        write_deltalake(self.table, Table.from_pydict(columns), mode="append")
+
+    def read(self, volume, key):
+        self.table.update_incremental()
+        query = QueryBuilder().register("lists", self.table)
+        rows = query.execute(f"SELECT value FROM lists WHERE key = {key} ORDER BY time")
+        return rows.read_all()["value"].to_pylist()
+
+    def mark(self, volume, mark):
+        self.table.update_incremental()
+        (self.marks / mark).symlink_to(str(self.table.version()))
+
+    def backtrack(self, volume, mark):
+        self.table.restore(int((self.marks / mark).readlink().name))
+
+    def marked_versions(self):
+        return [int(mark.readlink().name) for mark in self.marks.iterdir()]
+
+    def compact(self, volume):
+        self.table.optimize.compact()
+
+    def z_order(self, volume):
+        self.table.optimize.z_order(["key"])
+
+    def vacuum(self, volume):
+        self.table.vacuum(0, dry_run=False, enforce_retention_duration=False, keep_versions=self.marked_versions())
+
+    def vacuum_full(self, volume):
+        self.table.vacuum(dry_run=False, full=True, keep_versions=self.marked_versions())
+
+    def vacuum_full_now(self, volume):
+        self.table.vacuum(0, dry_run=False, full=True, enforce_retention_duration=False, keep_versions=self.marked_versions())
+
+    def checkpoint(self, volume):
+        self.table.create_checkpoint()
+
+    def compact_log(self, volume):
+        self.table.compact_logs(0, self.table.version())
+
+    def clean_log(self, volume):
+        self.table.cleanup_metadata()
+
+    def repair(self, volume):
+        self.table.repair()

@@ -1,0 +1,73 @@
+/**
+ * Puts a Python library on the testbed. A Python file defines the class `Connection`, whose
+ * constructor takes the data folder. Its methods have the names and the fields of the requests,
+ * and `append(volume, key, value)` and `read(volume, key)` stand for transactions.
+ */
+import { spawn } from "node:child_process";
+import { createInterface } from "node:readline";
+import { fileURLToPath } from "node:url";
+import { type ListOperation, Rejected } from "@redoubt/redoubt/drive";
+
+/** Calls a method of one connection with keyword arguments, and returns its result. */
+type Call = (method: string, fields: object) => Promise<unknown>;
+
+/** Answers calls, which are lines of JSON. An exception in `REJECTIONS` has had no effect. */
+const SERVER = `
+import json, runpy, sys
+store = runpy.run_path(sys.argv[1])
+connections = {}
+for line in sys.stdin:
+    number, method, fields = json.loads(line)
+    try:
+        if method == "open":
+            connections[number] = store["Connection"](**fields)
+            answer = {}
+        else:
+            answer = {"result": getattr(connections[number], method)(**fields)}
+    except Exception as error:
+        answer = {"error": repr(error), "isRejected": isinstance(error, store["REJECTIONS"])}
+    print(json.dumps(answer), flush=True)
+`;
+
+/** Starts the `python3` on the path. The function that it returns takes one call at a time. */
+function start(file: URL) {
+  const args = ["-c", SERVER, fileURLToPath(file)];
+  const { stdin, stdout } = spawn("python3", args, { stdio: ["pipe", "pipe", "inherit"] });
+  const answers = createInterface({ input: stdout })[Symbol.asyncIterator]();
+  return async (connection: number, method: string, fields: object) => {
+    stdin.write(`${JSON.stringify([connection, method, fields])}\n`);
+    const { value, done } = await answers.next();
+    if (done) throw new Error("Python has ended");
+    const { result, error, isRejected } = JSON.parse(value);
+    if (error !== undefined) throw isRejected ? new Rejected(error) : new Error(error);
+    return result;
+  };
+}
+
+/** A request that calls the method of this name, with the request's fields as its arguments. */
+export const method = (name: string) => (call: Call, request: object) => {
+  const { volume, mark, as: clone } = request as Record<string, string>;
+  return call(name, { volume, mark, clone });
+};
+
+/** The fields of a store that every Python file supports. All connections share one process. */
+export function python(file: URL) {
+  let send: ReturnType<typeof start> | undefined;
+  let opened = 0;
+  return {
+    connections: true,
+    transactionSize: 1,
+    async open(folder: string): Promise<Call> {
+      send ??= start(file);
+      opened++;
+      const call = send.bind(undefined, opened);
+      await call("open", { folder });
+      return call;
+    },
+    async transact(call: Call, [operation]: readonly ListOperation[], { volume }: { volume: string }) {
+      const [kind, key, value] = operation!;
+      const list = await call(kind, { volume, key, value });
+      return kind === "read" ? [list as number[]] : [];
+    },
+  };
+}
