@@ -105,6 +105,26 @@ export const WITH_MAINTENANCE: readonly Scenario[] = [
   ),
   ...STALE_CONNECTIONS,
   scenario(
+    "stale-commit-on-a-new-clone",
+    [CLONES],
+    "A connection sits idle on a source, and then commits on its new clone. That does no harm.",
+    "clients 0; use c2; commit 2; use c1; clone v1 v2; commit 3; idle v1; use c2; commit 2",
+  ),
+  scenario(
+    "stale-mark-after-commits",
+    [BACKTRACK],
+    "A connection sits idle during commits. Its next mark has those commits, and does no harm.",
+    "clients 0; use c2; commit 2; use c1; commit 5; use c2; mark v1 m1; use c1; commit 2; " +
+      "backtrack v1 m1; commit 2",
+  ),
+  scenario(
+    "stale-maintenance-after-a-restore",
+    [BACKTRACK, CLONES],
+    "A connection sits idle while a restored mark replaces its source. Its maintenance does no harm.",
+    "clients 0; commit 2; mark v1 m1; commit 2; use c2; commit 2; use c1; clone v1 v2 m1; " +
+      "delete v1; use c2; maintain v2 all; use c1; commit 2",
+  ),
+  scenario(
     "stale-commit-after-a-name-is-reused",
     [CLONES],
     "A connection sits idle while its volume is deleted and cloned again. Its commit does no harm.",

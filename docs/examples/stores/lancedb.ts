@@ -1,9 +1,58 @@
 import { connect, type Table } from "npm:@lancedb/lancedb@0.40.0";
-import { defineStore, Rejected } from "@redoubt/redoubt/drive";
+import { defineStore, type EmbeddedStore, Rejected } from "@redoubt/redoubt/drive";
 
-/** A volume is a table, a mark is a tag, and a clone is a shallow clone. */
+/** A connection, which keeps a handle for each volume that it has used. */
+interface Handles {
+  table(volume: string): Promise<Table>;
+}
+
+export const rejected = ({ message }: Error) => Promise.reject(new Rejected(message));
+
+/** LanceDB rightly prunes nothing while an old version has a tag, and rejects a stale compaction. */
+const unlessRejected = (error: Error) =>
+  /tagged version/.test(error.message) ||
+  (/conflict|Incompatible transaction/.test(error.message) ? rejected(error) : Promise.reject(error));
+
+const optimize = (options: () => object) => async ({ table }: Handles, { volume }: { volume: string }) =>
+  (await table(volume)).optimize(options()).catch(unlessRejected);
+
+/** The requests on one volume, which `lancedb_branches.ts` shares. A mark is a tag. */
+export const ON_TABLES: Omit<EmbeddedStore<Handles>, "name" | "open"> = {
+  transactionSize: 1,
+  connections: true,
+  reusesNames: true,
+  async transact({ table }, [operation], { volume }) {
+    const [kind, key, value] = operation!;
+    const lists = await table(volume);
+    if (kind === "append") {
+      await lists.add([{ key, value, time: performance.timeOrigin + performance.now() }]);
+      return [];
+    }
+    await lists.checkoutLatest();
+    const rows = await lists.query().where(`key = ${key}`).toArray();
+    return [rows.sort((a, b) => a.time - b.time).map((row) => row.value)];
+  },
+  async mark({ table }, { volume, mark }) {
+    const lists = await table(volume);
+    await lists.checkoutLatest();
+    await (await lists.tags()).create(mark, await lists.version());
+  },
+  async backtrack({ table }, { volume, mark }) {
+    const lists = await table(volume);
+    await lists.checkout(mark).catch(rejected);
+    await lists.restore();
+  },
+  maintenance: {
+    optimize: optimize(() => ({})),
+    prune: optimize(() => ({ cleanupOlderThan: new Date() })),
+    // This is safe while no other request is under way, as here.
+    "prune-unverified": optimize(() => ({ cleanupOlderThan: new Date(), deleteUnverified: true })),
+  },
+};
+
+/** A volume is a table, and a clone is a shallow clone. */
 async function open(dir: string) {
-  // An interval of 0 is LanceDB's strong consistency: every read looks for the latest version.
+  // An interval of 0 is LanceDB's strong consistency: every request looks for the latest version.
   const db = await connect(dir, { readConsistencyInterval: 0 });
   if ((await db.tableNames()).length === 0) {
     await db.createTable("v1", [{ key: -1, value: 0, time: 0 }]);
@@ -13,46 +62,17 @@ async function open(dir: string) {
     if (!tables.has(name)) tables.set(name, await db.openTable(name));
     return tables.get(name)!;
   };
-  return { db, dir, table };
+  return { db, dir, tables, table };
 }
 
-const rejected = ({ message }: Error) => Promise.reject(new Rejected(message));
-
-/** LanceDB rightly prunes nothing while an old version has a tag. */
-const unlessTagged = (error: Error) => /tagged version/.test(error.message) || Promise.reject(error);
-
-export default defineStore({
+export default defineStore<Awaited<ReturnType<typeof open>>>({
+  ...ON_TABLES,
   name: "LanceDB 0.40.0",
-  transactionSize: 1,
-  connections: true,
-  // On a local disk, LanceDB syncs nothing.
-  survivesPowerCuts: false,
   open,
-  async transact({ table }, [operation], { volume }) {
-    const [kind, key, value] = operation!;
-    const lists = await table(volume);
-    if (kind === "append") {
-      await lists.add([{ key, value, time: performance.timeOrigin + performance.now() }]);
-      return [];
-    }
-    const rows = await lists.query().where(`key = ${key}`).toArray();
-    return [rows.sort((a, b) => a.time - b.time).map((row) => row.value)];
-  },
-  async mark({ table }, { volume, mark }) {
-    const lists = await table(volume);
-    await (await lists.tags()).create(mark, await lists.version());
-  },
-  async backtrack({ table }, { volume, mark }) {
-    const lists = await table(volume);
-    await lists.checkout(mark).catch(rejected);
-    await lists.restore();
-  },
   clone: ({ db, dir }, { volume, as, mark }) =>
     db.cloneTable(as, `${dir}/${volume}.lance`, mark ? { sourceTag: mark } : {}),
-  delete: ({ db }, { volume }) => db.dropTable(volume),
-  maintenance: {
-    optimize: async ({ table }, { volume }) => (await table(volume)).optimize(),
-    "optimize-and-prune": async ({ table }, { volume }) =>
-      (await table(volume)).optimize({ cleanupOlderThan: new Date() }).catch(unlessTagged),
+  async delete({ db, tables }, { volume }) {
+    await db.dropTable(volume);
+    tables.delete(volume);
   },
 });

@@ -57,6 +57,10 @@ export function python(file: URL) {
   return {
     connections: true,
     transactionSize: 1,
+    // Python is slow to start, and answers one call at a time.
+    clients: 2,
+    timeoutSeconds: 10,
+    recoverySeconds: 60,
     async open(folder: string): Promise<Call> {
       send ??= start(file);
       opened++;

@@ -1,0 +1,34 @@
+import { connect, type Table } from "npm:@lancedb/lancedb@0.40.0";
+import { defineStore } from "@redoubt/redoubt/drive";
+import { ON_TABLES, rejected } from "./lancedb.ts";
+
+/** A volume is a branch of one table. With the default options, a handle is refreshed on request. */
+async function open(dir: string) {
+  const db = await connect(dir);
+  const main = await db.createTable("lists", [{ key: -1, value: 0, time: 0 }], { existOk: true });
+  const branches = await main.branches();
+  if (Object.keys(await branches.list()).length === 0) await branches.create("v1");
+  const tables = new Map<string, Table>();
+  const table = async (name: string) => {
+    if (!tables.has(name)) tables.set(name, await branches.checkout(name));
+    return tables.get(name)!;
+  };
+  return { branches, tables, table };
+}
+
+export default defineStore<Awaited<ReturnType<typeof open>>>({
+  ...ON_TABLES,
+  name: "LanceDB 0.40.0 with branches",
+  open,
+  async clone({ branches, tables, table }, { volume, as, mark }) {
+    const tags = await (await table(volume)).tags();
+    const version = mark === undefined ? undefined : await tags.getVersion(mark);
+    tables.set(as, await branches.create(as, volume, version).catch(rejected));
+  },
+  async delete({ branches, tables }, { volume }) {
+    // LanceDB cannot delete a branch from which another was made, so such a branch stays unused.
+    const isParent = Object.values(await branches.list()).some((one) => one.parentBranch === volume);
+    if (!isParent) await branches.delete(volume);
+    tables.delete(volume);
+  },
+});
