@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { type Mechanism, MECHANISMS, type Scenario, scenario } from "./scenario.ts";
+import { type Mechanism, MECHANISMS, type Scenario, scenario, times } from "./scenario.ts";
 
 const [QUORUM, ORDER, FAILOVER, BACKTRACK, CLONES] = MECHANISMS;
 
@@ -108,7 +108,7 @@ export const WITH_MAINTENANCE: readonly Scenario[] = [
     "stale-commit-on-a-new-clone",
     [CLONES],
     "A connection sits idle on a source, and then commits on its new clone. That does no harm.",
-    "clients 0; use c2; commit 2; use c1; clone v1 v2; commit 3; idle v1; use c2; commit 2",
+    "clients 0; use c2; commit 2; use c1; commit 1; clone v1 v2; commit 3; idle v1; use c2; commit 2",
   ),
   scenario(
     "stale-mark-after-commits",
@@ -128,8 +128,9 @@ export const WITH_MAINTENANCE: readonly Scenario[] = [
     "stale-commit-after-a-name-is-reused",
     [CLONES],
     "A connection sits idle while its volume is deleted and cloned again. Its commit does no harm.",
-    "clients 0; commit 2; clone v1 v2; use c2; commit 5; use c1; delete v2; commit 1; " +
-      "clone v1 v2; commit 1; use c2; commit 2; use c1; commit 2",
+    // The source is idle, so the deleted volume has more versions than the one that takes its name.
+    "clients 0; commit 2; clone v1 v2; idle v1; " +
+      times(ROUNDS, "use c2; commit 5; use c1; delete v2; clone v1 v2; commit 1; use c2; commit 1"),
     { needs: "reusesNames" },
   ),
 ];

@@ -10,15 +10,18 @@ from deltalake.exceptions import CommitFailedError
 REJECTIONS = (CommitFailedError,)
 COLUMNS = ("key", "value", "time")
 
+# The default is a week, in which a vacuum would delete nothing. No call overlaps with a vacuum.
+RETENTION = {"delta.deletedFileRetentionDuration": "interval 0 seconds"}
+
 
 class Connection:
-    """One handle of the table. Reads refresh it; other calls rely on the checks for conflicts."""
+    """One handle of the table. Appends and maintenance do not refresh it first."""
 
     def __init__(self, folder):
         self.marks = Path(folder, "marks")
         self.marks.mkdir(exist_ok=True)
         schema = Schema([Field(name, "long") for name in COLUMNS])
-        self.table = DeltaTable.create(f"{folder}/lists", schema, mode="ignore")
+        self.table = DeltaTable.create(f"{folder}/lists", schema, "ignore", configuration=RETENTION)
 
     def append(self, volume, key, value):
         row = zip(COLUMNS, (key, value, time.monotonic_ns()))
@@ -36,10 +39,11 @@ class Connection:
         (self.marks / mark).symlink_to(str(self.table.version()))
 
     def backtrack(self, volume, mark):
+        self.table.update_incremental()
         self.table.restore(int((self.marks / mark).readlink().name))
 
     def marked_versions(self):
-        return [int(mark.readlink().name) for mark in self.marks.iterdir()]
+        return sorted(int(mark.readlink().name) for mark in self.marks.iterdir())
 
     def compact(self, volume):
         self.table.optimize.compact()
@@ -48,13 +52,10 @@ class Connection:
         self.table.optimize.z_order(["key"])
 
     def vacuum(self, volume):
-        self.table.vacuum(0, dry_run=False, enforce_retention_duration=False, keep_versions=self.marked_versions())
+        self.table.vacuum(dry_run=False, keep_versions=self.marked_versions())
 
     def vacuum_full(self, volume):
-        self.table.vacuum(dry_run=False, full=True, keep_versions=self.marked_versions())
-
-    def vacuum_full_now(self, volume):
-        self.table.vacuum(0, dry_run=False, full=True, enforce_retention_duration=False, keep_versions=self.marked_versions())
+        self.table.vacuum(dry_run=False, keep_versions=self.marked_versions(), full=True)
 
     def checkpoint(self, volume):
         self.table.create_checkpoint()

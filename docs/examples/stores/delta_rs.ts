@@ -13,7 +13,6 @@ export default defineStore({
     compact: method("compact"),
     vacuum: method("vacuum"),
     "vacuum-full": method("vacuum_full"),
-    "vacuum-full-now": method("vacuum_full_now"),
     checkpoint: method("checkpoint"),
     "compact-log": method("compact_log"),
     "clean-log": method("clean_log"),

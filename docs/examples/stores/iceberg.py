@@ -13,7 +13,7 @@ SCHEMA = pyarrow.schema([(name, pyarrow.int64()) for name in ("key", "value", "t
 
 
 class Connection:
-    """One handle of the table. Reads refresh it; other calls rely on the checks for conflicts."""
+    """One handle of the table. Appends and maintenance do not refresh it first."""
 
     def __init__(self, folder):
         self.marks = Path(folder, "marks")

@@ -19,6 +19,8 @@ async function open(dir: string) {
 export default defineStore<Awaited<ReturnType<typeof open>>>({
   ...ON_TABLES,
   name: "LanceDB 0.40.0 with branches",
+  // `lancedb.ts` shows what a power cut does.
+  survivesPowerCuts: false,
   open,
   async clone({ branches, tables, table }, { volume, as, mark }) {
     const tags = await (await table(volume)).tags();

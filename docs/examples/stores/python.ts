@@ -60,7 +60,7 @@ export function python(file: URL) {
     // Python is slow to start, and answers one call at a time.
     clients: 2,
     timeoutSeconds: 10,
-    recoverySeconds: 60,
+    recoverySeconds: 30,
     async open(folder: string): Promise<Call> {
       send ??= start(file);
       opened++;
