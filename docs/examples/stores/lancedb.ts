@@ -11,10 +11,13 @@ export const rejected = ({ message }: Error) => Promise.reject(new Rejected(mess
 /** LanceDB rightly prunes nothing while an old version has a tag, and rejects a stale compaction. */
 const unlessRejected = (error: Error) =>
   /tagged version/.test(error.message) ||
-  (/conflict|Incompatible transaction/.test(error.message) ? rejected(error) : Promise.reject(error));
+  (/conflict|Incompatible transaction/.test(error.message)
+    ? rejected(error)
+    : Promise.reject(error));
 
-const optimize = (options: () => object) => async ({ table }: Handles, { volume }: { volume: string }) =>
-  (await table(volume)).optimize(options()).catch(unlessRejected);
+const optimize =
+  (options: () => object) => async ({ table }: Handles, { volume }: { volume: string }) =>
+    (await table(volume)).optimize(options()).catch(unlessRejected);
 
 /** The requests on one volume, which `lancedb_branches.ts` shares. A mark is a tag. */
 export const ON_TABLES: Omit<EmbeddedStore<Handles>, "name" | "open"> = {

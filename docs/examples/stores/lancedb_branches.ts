@@ -29,7 +29,9 @@ export default defineStore<Awaited<ReturnType<typeof open>>>({
   },
   async delete({ branches, tables }, { volume }) {
     // LanceDB cannot delete a branch from which another was made, so such a branch stays unused.
-    const isParent = Object.values(await branches.list()).some((one) => one.parentBranch === volume);
+    const isParent = Object.values(await branches.list()).some((one) =>
+      one.parentBranch === volume
+    );
     if (!isParent) await branches.delete(volume);
     tables.delete(volume);
   },

@@ -68,7 +68,11 @@ export function python(file: URL) {
       await call("open", { folder });
       return call;
     },
-    async transact(call: Call, [operation]: readonly ListOperation[], { volume }: { volume: string }) {
+    async transact(
+      call: Call,
+      [operation]: readonly ListOperation[],
+      { volume }: { volume: string },
+    ) {
       const [kind, key, value] = operation!;
       const list = await call(kind, { volume, key, value });
       return kind === "read" ? [list as number[]] : [];
