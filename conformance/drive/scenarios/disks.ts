@@ -111,6 +111,12 @@ export const ON_DISKS: readonly Scenario[] = [
   ),
   ...OPERATIONS.map(cutAfter),
   ...chains("disk-full", "fill-disk", "all disks are full"),
+  scenario(
+    "disk-full-for-moments",
+    [ORDER],
+    "A commit does not succeed if one of its writes finds the disk full, and the next finds space.",
+    `commit 5; ${times(80, "fill-disk all; heal all; commit 1")}`,
+  ),
   ...chains("sync-fails", "fail-sync", "all syncs fail"),
   scenario(
     "sync-fails-in-an-az",
