@@ -27,7 +27,8 @@ for (const readsFirst of [false, true]) {
   for (const [way, { meanwhile, next }] of Object.entries(WAYS)) {
     const name = readsFirst ? `read, ${way}` : way;
     const idle = new DatabaseSync(name);
-    idle.exec(`CREATE TABLE t (n); INSERT INTO t VALUES (1); ${COMMIT}; SELECT dolt_branch('side')`);
+    idle.exec(`CREATE TABLE t (n); INSERT INTO t VALUES (1); ${COMMIT}`);
+    idle.exec("SELECT dolt_branch('side')");
     const other = new DatabaseSync(name);
     other.exec(meanwhile);
     other.close();

@@ -4,6 +4,7 @@
 # reading it from a cache, and a new process still counts the clone's rows, so the loss shows late.
 # Guess: the prune keeps those files or fails, as it does for a tagged version.
 # Seen: "same process: 3 counted, 3 read", then "new process: 3 counted, Not found".
+# Known: https://github.com/lance-format/lance/issues/7514
 # Needs Node.js and npm.
 set -eu
 cd "$(mktemp -d)"

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# LanceDB 0.40.0, default options: a branch is deleted, and a new one takes its name. A handle of the
+# LanceDB 0.40.0, default options: a branch is deleted and a new one takes its name. A handle of the
 # old branch then adds a row, with no error. That commit builds on the old branch's manifest, whose
 # files are gone, and becomes the latest version of the new branch, which can no longer be read.
 # `readConsistencyInterval: 0` prevents this, although its documentation says that it affects only

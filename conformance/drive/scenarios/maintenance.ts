@@ -108,7 +108,8 @@ export const WITH_MAINTENANCE: readonly Scenario[] = [
     "stale-commit-on-a-new-clone",
     [CLONES],
     "A connection sits idle on a source, and then commits on its new clone. That does no harm.",
-    "clients 0; use c2; commit 2; use c1; commit 1; clone v1 v2; commit 3; idle v1; use c2; commit 2",
+    "clients 0; use c2; commit 2; use c1; commit 1; clone v1 v2; commit 3; idle v1; use c2; " +
+      "commit 2",
   ),
   scenario(
     "stale-mark-after-commits",
@@ -120,7 +121,7 @@ export const WITH_MAINTENANCE: readonly Scenario[] = [
   scenario(
     "stale-maintenance-after-a-restore",
     [BACKTRACK, CLONES],
-    "A connection sits idle while a restored mark replaces its source. Its maintenance does no harm.",
+    "A connection sits idle while a restore replaces a volume. Its maintenance does no harm.",
     "clients 0; commit 2; mark v1 m1; commit 2; use c2; commit 2; use c1; clone v1 v2 m1; " +
       "delete v1; use c2; maintain v2 all; use c1; commit 2",
   ),

@@ -8,16 +8,16 @@ interface Handles {
 
 export const rejected = ({ message }: Error) => Promise.reject(new Rejected(message));
 
-/** LanceDB rightly prunes nothing while an old version has a tag, and rejects a stale compaction. */
-const unlessRejected = (error: Error) =>
-  /tagged version/.test(error.message) ||
-  (/conflict|Incompatible transaction/.test(error.message)
-    ? rejected(error)
-    : Promise.reject(error));
+/** LanceDB rightly prunes nothing while an old version has a tag. */
+const unlessTagged = (error: Error) => /tagged version/.test(error.message) || rejected(error);
 
-const optimize =
-  (options: () => object) => async ({ table }: Handles, { volume }: { volume: string }) =>
-    (await table(volume)).optimize(options()).catch(unlessRejected);
+/** The maintenance operation that compacts a table and prunes all of its old versions. */
+function prune(deleteUnverified: boolean) {
+  return async ({ table }: Handles, { volume }: { volume: string }) => {
+    const lists = await table(volume);
+    await lists.optimize({ cleanupOlderThan: new Date(), deleteUnverified }).catch(unlessTagged);
+  };
+}
 
 /** The requests on one volume, which `lancedb_branches.ts` shares. A mark is a tag. */
 export const ON_TABLES: Omit<EmbeddedStore<Handles>, "name" | "open"> = {
@@ -46,10 +46,10 @@ export const ON_TABLES: Omit<EmbeddedStore<Handles>, "name" | "open"> = {
     await lists.restore();
   },
   maintenance: {
-    optimize: optimize(() => ({})),
-    prune: optimize(() => ({ cleanupOlderThan: new Date() })),
-    // This is safe while no other request is under way, as here.
-    "prune-unverified": optimize(() => ({ cleanupOlderThan: new Date(), deleteUnverified: true })),
+    optimize: async ({ table }, { volume }) => (await table(volume)).optimize().catch(rejected),
+    prune: prune(false),
+    // Deleting unverified files is safe while no other request is under way, as here.
+    "prune-unverified": prune(true),
   },
 };
 

@@ -2,7 +2,7 @@ import { connect, type Table } from "npm:@lancedb/lancedb@0.40.0";
 import { defineStore } from "@redoubt/redoubt/drive";
 import { ON_TABLES, rejected } from "./lancedb.ts";
 
-/** A volume is a branch of one table. With the default options, a handle is refreshed on request. */
+/** A volume is a branch of one table. By default, a handle is refreshed only on request. */
 async function open(dir: string) {
   const db = await connect(dir);
   const main = await db.createTable("lists", [{ key: -1, value: 0, time: 0 }], { existOk: true });
