@@ -8,7 +8,8 @@ import pyarrow
 from pyiceberg.catalog.sql import SqlCatalog
 from pyiceberg.exceptions import CommitFailedException
 
-REJECTIONS = (CommitFailedException,)
+# A ValueError comes before the commit, as when another handle has expired the same snapshot.
+REJECTIONS = (CommitFailedException, ValueError)
 SCHEMA = pyarrow.schema([(name, pyarrow.int64()) for name in ("key", "value", "time")])
 
 
