@@ -443,7 +443,7 @@ export class Suite implements AsyncDisposable {
     const { out, replayOf } = this.#options;
     if (out === undefined) return undefined;
     const { store, stderr } = this.#connection;
-    const folder = join(out, `${store.name.replace(/\W+/g, "-").slice(0, 40)}-${label}`);
+    const folder = join(out, `${(store.name.match(/\w+/g) ?? []).join("-").slice(0, 40)}-${label}`);
     await keepRun(folder, run, {
       scenario: name,
       consistency: store.consistency,
