@@ -37,7 +37,7 @@ import { readPlan } from "../drive/run/folder.ts";
 import { type Plan, WORKLOAD_LIMITS, type WorkloadSettings } from "../drive/scenarios/plan.ts";
 import { MECHANISMS, type Scenario } from "../drive/scenarios/scenario.ts";
 import { SCENARIOS, selectScenarios } from "../drive/scenarios/select.ts";
-import { soak } from "../drive/scenarios/soak.ts";
+import { SOAK, soak } from "../drive/scenarios/soak.ts";
 import { openPart } from "../drive/shard.ts";
 import { DEFAULT_SECONDS, type ScenarioResult } from "../drive/suite.ts";
 import { FILE_SYSTEMS, type FileSystem } from "../drive/testbed/disk.ts";
@@ -60,7 +60,7 @@ export const options = {
     type: "list",
     value: "NAME,...",
     summary:
-      "Runs only these: scenarios, mechanisms such as quorum-writes, power-cuts, disk-faults, partitions, named or random",
+      "Runs only these: scenarios, mechanisms such as quorum-writes, power-cuts, disk-faults, partitions, maintenance, stale-connections, members, named or random",
   },
   seconds: {
     type: "number",
@@ -264,6 +264,7 @@ async function chosenAdapter(
 
 /** Converts a saved run to a scenario. A user-written schedule may test any mechanism. */
 function replayed({ scenario, steps }: Plan & { readonly scenario?: string }): Scenario {
+  if (scenario === SOAK) return soak(0);
   const own = { name: "replay", summary: "", mechanisms: MECHANISMS, steps };
   return SCENARIOS.find(({ name }) => name === scenario) ?? own;
 }

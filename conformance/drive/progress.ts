@@ -11,6 +11,9 @@ import type { ScenarioResult } from "./suite.ts";
 /** The least time between two lines of progress in a pipe. Unit: milliseconds. */
 const PIPE_MS = 5000;
 
+/** How long a pipe may stay silent before it gets a line of progress. Unit: milliseconds. */
+const SILENCE_MS = 20_000;
+
 /** The callbacks that print a suite's progress, and `done`, which clears the progress line. */
 export type Progress =
   & Required<Pick<JobOptions, "onProgress" | "onShrinking" | "onFailure" | "onResult">>
@@ -29,7 +32,9 @@ export function printedProgress(
   const explained = new Set<string>();
   let finished = 0;
   let lastLine = -Infinity;
+  let silentSince = performance.now();
   const announce = (result: ScenarioResult) => {
+    silentSince = performance.now();
     if (announced.has(result.name)) return;
     announced.add(result.name);
     status.done();
@@ -38,7 +43,13 @@ export function printedProgress(
   };
   return {
     done: status.done,
-    onProgress: (text) => status.show(() => `${finished + 1}/${total}  ${text}`),
+    onProgress(text) {
+      const line = `${finished + 1}/${total}  ${text}`;
+      status.show(() => line);
+      if (io.terminal || performance.now() - silentSince < SILENCE_MS) return;
+      silentSince = performance.now();
+      io.err(`${line}\n`);
+    },
     onShrinking(text) {
       status.show(() => text);
       if (io.terminal || performance.now() - lastLine < PIPE_MS) return;

@@ -146,7 +146,7 @@ function verdictWord(verdict: DriveVerdict, style: Style): string {
 
 function detailOf({ failure, reason, runs, commits, reached }: ScenarioResult): string {
   const size = `${runs > 1 ? `${countOf(runs, "run")}, ` : ""}${countOf(commits, "commit")}`;
-  const extent = reached === undefined ? size : `${size}, up to ${reached}`;
+  const extent = reached === undefined ? size : `${size}: ${reached}`;
   return printable(failure?.rules[0] ?? reason?.split("\n")[0] ?? extent);
 }
 

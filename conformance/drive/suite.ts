@@ -9,6 +9,7 @@ import { Random } from "../../checker/mod.ts";
 import type { FileReport } from "../check/report.ts";
 import { countOf } from "../cli/terminal.ts";
 import { temporaryFolder } from "../runtime/file_system.ts";
+import { Interrupted } from "../runtime/processes.ts";
 import { mistakeIn } from "./expectations.ts";
 import type { StoreSource } from "./host_task.ts";
 import { testbedCommand } from "./launch.ts";
@@ -41,6 +42,8 @@ const RANDOM_ATTEMPTS = 12;
 
 /** Of the verdicts on the runs of a scenario, the one that comes first here stands. */
 const PRECEDENCE: readonly RunVerdict["verdict"][] = ["passed", "skipped", "unknown"];
+/** The runs of a scenario with its own plans are no attempts at one test, so each must pass. */
+const PRECEDENCE_OF_PLANS = PRECEDENCE.toReversed();
 
 /** How scenarios are run. */
 export interface SuiteOptions {
@@ -118,7 +121,7 @@ export interface ScenarioResult {
   readonly reason?: string;
   /** The number of runs that count towards the verdict. */
   readonly runs: number;
-  /** For a scenario that enumerates its schedules, the position of the last one that ran. */
+  /** For a scenario that enumerates its schedules, those that have run. */
   readonly reached?: string;
   /** The number of commits acknowledged in the counted runs. */
   readonly commits: number;
@@ -273,7 +276,8 @@ export class Suite implements AsyncDisposable {
       }
       const ofRun = verdictOf(scenario, last, store);
       if (ofRun.verdict === "passed") tally.add(last);
-      const rank = ({ verdict }: RunVerdict) => PRECEDENCE.indexOf(verdict);
+      const precedence = scenario.plans ? PRECEDENCE_OF_PLANS : PRECEDENCE;
+      const rank = ({ verdict }: RunVerdict) => precedence.indexOf(verdict);
       if (best === undefined || rank(ofRun) <= rank(best)) best = ofRun;
     }
     if (excused) return { ...tally.totals, ...tally.expectations, ...excused, verdict: "expected" };
@@ -366,6 +370,11 @@ export class Suite implements AsyncDisposable {
       await run.execute(this.#connection, !this.#options.valuesOnly, seat);
       return run;
     } catch (error) {
+      // A run that is limited by time may have hours of history, which `check` can still read.
+      if (error instanceof Interrupted && plan.seconds !== undefined) {
+        const kept = await this.#keep(scenario, run, `${scenario.name}-${plan.seed}-unfinished`);
+        if (kept) throw new Interrupted(`${error.message}, with the unchecked history in ${kept}`);
+      }
       throw error instanceof AdapterError
         ? await this.#keepUnfinished(scenario, run, error)
         : error;

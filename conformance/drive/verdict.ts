@@ -42,11 +42,13 @@ export function blamed(
 
 /**
  * Decides the verdict of a run without a violation. To pass, a named scenario must take all its
- * steps, and a random scenario must exercise its mechanism and have one of its faults.
+ * steps, and a random scenario must exercise its mechanism and have one of its faults. A scenario
+ * that makes its own plans must take the steps that the store's claims promise.
  */
 export function verdictOf(scenario: Scenario, run: Run, store: Store): RunVerdict {
-  const miss = run.misses.find(({ isUnsupported }) => isUnsupported) ?? run.misses[0];
-  if (scenario.steps && miss !== undefined) {
+  const misses = run.misses.filter(({ isUnsupported }) => !scenario.plans || !isUnsupported);
+  const miss = misses.find(({ isUnsupported }) => isUnsupported) ?? misses[0];
+  if (!scenario.phrases && miss !== undefined) {
     const reason = `"${miss.step}" did not happen: ${miss.reason}`;
     return miss.isUnsupported ? { verdict: "skipped", reason } : unknown(reason, run);
   }
@@ -71,6 +73,7 @@ function gapIn(scenario: Scenario, run: Run, store: Store): string | undefined {
     : !mechanisms.includes("quorum writes") || run.faults.size > 0;
   if (phrases && !hasFault) return "none of its faults has happened";
   if (run.commits === 0) return "nothing was committed";
+  if (run.doubt !== undefined) return run.doubt;
   const required = triggers === "consistency" ? RULE_OF_LEVEL[store.consistency] : triggers;
   const idle = run.values!.invariants.find(({ id, verdict }) =>
     verdict !== "holds" && (id === required || id === "commit-is-never-lost")

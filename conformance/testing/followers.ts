@@ -15,11 +15,15 @@ export interface Following {
   readonly skips?: number;
   /** How many of the latest commits the follower has not applied yet. */
   readonly lags?: number;
+  /** True if a commit replaces whole lists, so that a later append to a key repairs a skip. */
+  readonly copiesLists?: boolean;
+  /** How many of its first reads the follower rejects. */
+  readonly rejects?: number;
 }
 
 /** A {@link diskStore} for one run, which can be read on every node. */
 export function followerStore(
-  { skips, lags = 0 }: Following,
+  { skips, lags = 0, copiesLists, rejects = 0 }: Following,
   hello: Partial<Hello> = {},
 ): Adapter {
   const store = diskStore({}, { replicas: true, readsOnEveryNode: true, ...hello });
@@ -34,7 +38,12 @@ export function followerStore(
     if (appends.length > 0) commits++;
     for (const [, , value] of appends) commitOf.set(value, commits);
     if (!request.replica || request.node !== FOLLOWER) return reply;
-    const reads = reply.reads!.map((list) => list.filter((one) => isApplied(commitOf.get(one)!)));
+    rejects--;
+    if (rejects >= 0) return { outcome: "failed", error: "not ready" };
+    const has = (value: unknown) => isApplied(commitOf.get(value)!);
+    const reads = reply.reads!.map((list) =>
+      copiesLists ? list.slice(0, list.findLastIndex(has) + 1) : list.filter(has)
+    );
     return { ...reply, reads, node: FOLLOWER };
   };
   return { ...store, transact };

@@ -14,7 +14,7 @@ function stepText([kind, key, operand]: Step): string {
 
 /**
  * Converts a history to EDN lines for Jepsen. Jepsen has no branches or stale replicas, so only
- * transactions on the first volume's writer that begin before the first backtrack are included.
+ * transactions on the first volume's writer that begin before a backtrack or deletion are included.
  * Operator actions become nemesis operations. Keys and values must be numbers.
  */
 export function* toJepsen(events: Iterable<HistoryEvent>): Iterable<string> {
@@ -23,7 +23,7 @@ export function* toJepsen(events: Iterable<HistoryEvent>): Iterable<string> {
   let isOnFirstBranch = true;
   for (const { type, process = 0, f = "txn", value, volume, replica, node, time = 0 } of events) {
     const isOnFirstVolume = (volume ?? FIRST_VOLUME) === FIRST_VOLUME;
-    if (f === "backtrack" && isOnFirstVolume) isOnFirstBranch = false;
+    if ((f === "backtrack" || f === "delete") && isOnFirstVolume) isOnFirstBranch = false;
     const isIncluded = type === "invoke"
       ? isOnFirstBranch && isOnFirstVolume && !replica
       : running.has(process);

@@ -42,6 +42,8 @@ function isOfKind({ type, f, volume, replica, value }: HistoryEvent, stalled: St
 /** The claims that a store has broken in one run. Only the first violation of a rule is kept. */
 export class Claims {
   readonly broken = new Map<BrokenClaim["rule"], BrokenClaim>();
+  /** Why the run cannot pass, even if it breaks no claim. */
+  doubt: string | undefined;
   readonly #store: Store;
   readonly #health: Health;
   readonly #history: Journal;
@@ -89,6 +91,12 @@ export class Claims {
       ],
       so: ["the store no longer opens, is stuck, or needs a higher recoverySeconds"],
     });
+  }
+
+  /** Notes nodes that have not shown all commits of a volume, and may therefore have lost some. */
+  doubtNodes(nodes: readonly string[], volume: string): void {
+    this.doubt ??= `reads on ${nodes.join(", ")} did not show all commits of ${volume} in ` +
+      `${this.#store.recoverySeconds} s`;
   }
 
   /** Reports a value that a read still lacks after the store's time to recover. */

@@ -75,13 +75,13 @@ export class Clients {
   /** How the adapter has answered the clients and the operator. */
   readonly answers = new Answers();
   readonly connections: ClientConnections;
+  readonly workload: Workload;
   readonly #connection: Connection;
   readonly #onCommit: (transaction: Transaction) => void;
   readonly #random: Random;
   readonly #began: number;
   readonly #clients = new Map<string, Client[]>();
   readonly #open = new Set<Transaction>();
-  readonly #workload: Workload;
   /**
    * The process ids without an open transaction. As in Jepsen, an unknown outcome retires the id.
    */
@@ -100,7 +100,7 @@ export class Clients {
     this.#random = new Random(seed);
     this.connections = new ClientConnections(connection.store.connections, this.#random);
     this.#began = connection.now;
-    this.#workload = new Workload(this.#random, connection.store.transactionSize, workload);
+    this.workload = new Workload(this.#random, connection.store.transactionSize, workload);
     this.count = workload.clients ?? connection.store.clients;
     this.active = this.count;
   }
@@ -168,8 +168,8 @@ export class Clients {
     const { volume, node } = client;
     const isOnReplica = replicas && node === undefined && this.#random.fraction() < REPLICA_SHARE;
     const operations = this.hasCrossReads && !isOnReplica
-      ? this.#workload.crossReads()
-      : this.#workload.mixed(isOnReplica ? 1 : READ_SHARE);
+      ? this.workload.crossReads()
+      : this.workload.mixed(isOnReplica ? 1 : READ_SHARE);
     const target = isOnReplica ? { replica: true } as const : node !== undefined && { node };
     this.allowance--;
     client.due = now + timeoutSeconds * 1000;
@@ -184,15 +184,10 @@ export class Clients {
   /** The transactions that read every key of a volume, on a new connection. */
   readsOfAll(volume: string): Requests["transact"][] {
     const { transactionSize } = this.#connection.store;
-    const reads = Array.from({ length: this.#workload.keys }, (_, key) => ["read", key] as const);
+    const reads = Array.from({ length: this.workload.keys }, (_, key) => ["read", key] as const);
     const batches = Map.groupBy(reads, ([, key]) => Math.floor(key / transactionSize));
     const connection = this.connections.fresh();
     return [...batches.values()].map((operations) => ({ volume, operations, ...connection }));
-  }
-
-  /** A transaction that appends a new value to a key, which may be retired. */
-  appendTo(volume: string, key: number): Requests["transact"] {
-    return { volume, operations: [this.#workload.appendTo(key)], ...this.connections.fresh() };
   }
 
   /** Begins one transaction. */
@@ -238,7 +233,7 @@ export class Clients {
 
   #unpadded(list: readonly (number | string)[]): Scalar[] {
     return list.map((read) => {
-      const value = this.#workload.unpadded(read);
+      const value = this.workload.unpadded(read);
       if (value !== undefined) return value;
       throw this.#connection.error(
         "returns no padding: for --value-size, store and return the fourth element of an append",

@@ -24,13 +24,18 @@ export async function readAll(
   volume: string,
   patience: number,
 ): Promise<boolean> {
-  const { commits } = session.clients;
+  const { clients: { commits }, connection: { store } } = session;
   const nodeReads = new NodeReads(session, volume);
   const readWriter = () =>
     readOnWriter(session, claims, volume, patience, (read) => nodeReads.expect(read));
   if (!await readWriter()) return false;
+  if (!store.readsOnEveryNode) return true;
   const before = commits.get(volume);
-  await nodeReads.run(health);
+  const nodes = health.layout.all.filter((node) => !health.outOfService.has(node));
+  // During a fault, a store does not claim that the other nodes catch up.
+  const isHealthy = health.outOfService.size === 0 && !claims.hasStalled;
+  const behind = await nodeReads.run(nodes, isHealthy ? session.recovery : session.timeout);
+  if (isHealthy && behind.length > 0) claims.doubtNodes(behind, volume);
   // Only a read after the last commit can show that a value is lost.
   return commits.get(volume) === before || await readWriter();
 }

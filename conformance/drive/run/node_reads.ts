@@ -1,24 +1,31 @@
 /**
  * The reads that show what each node has kept of a volume. A node that has skipped a commit looks
- * like one that lags, until it shows a later value of the same key.
+ * like one that lags, until it shows a later commit. So a lagging node is sent *probes*: commits on
+ * a new key.
  *
  * @module
  */
 import type { Scalar } from "../../../spec/history/mod.ts";
 import type { Requests } from "../protocol/protocol.ts";
 import type { Completion } from "./clients.ts";
-import type { Health } from "./health.ts";
 import { RETRY, type Session } from "./session.ts";
 
-/** How often a node is read while it lags or does not answer. */
-const ROUNDS = 6;
+type Transaction = Requests["transact"];
 
-/** The reads of one volume on every node that is in service. No other transaction may run on it. */
+/** The most probes in one wait, so that their list stays short. */
+const MAX_PROBES = 12;
+
+/** The reads of one volume on some nodes. No other transaction may run on the volume. */
 export class NodeReads {
   readonly #session: Session;
   readonly #volume: string;
   /** For each key, its last value on the writer, and any value that was appended since. */
   readonly #ends = new Map<Scalar, Scalar[]>();
+  /** For each node that has not caught up, the reads that it lacks an end in or has not answered. */
+  readonly #behind = new Map<string, Transaction[]>();
+  /** The keys of which a node has lacked the end although it had shown a probe. */
+  readonly #skipped = new Set<number>();
+  #probeKey: number | undefined;
 
   constructor(session: Session, volume: string) {
     this.#session = session;
@@ -34,56 +41,90 @@ export class NodeReads {
   }
 
   /**
-   * Reads every key on each node, and reads again where a node lags. If it still lags, a value is
-   * appended to each key that it lacks, which it must not show without the values before it.
+   * Reads every key on each node, until the node has caught up. Returns the nodes that have not.
+   *
+   * @param patience How long a node may take. Unit: milliseconds.
    */
-  async run({ outOfService }: Health): Promise<void> {
+  async run(nodes: readonly string[], patience: number): Promise<string[]> {
     const session = this.#session;
-    const { clients, connection: { store } } = session;
-    if (!store.readsOnEveryNode) return;
-    const nodes = store.nodes.map(({ name }) => name).filter((node) => !outOfService.has(node));
-    let requests = clients.readsOfAll(this.#volume).flatMap((request) =>
-      nodes.map((node): Requests["transact"] => ({ ...request, replica: true, node }))
-    );
-    for (let round = 1;; round++) {
-      const { unsettled, lagging } = await this.#read(requests);
-      requests = unsettled;
-      if (requests.length === 0 || round === ROUNDS) return;
-      if (round > 1) await this.#appendTo(lagging);
+    const reads = session.clients.readsOfAll(this.#volume);
+    for (const node of nodes) this.#behind.set(node, reads);
+    // At a weaker level, a node may apply the commits of different keys in any order.
+    await this.#awaitNodes(patience, () => this.#skipped.size > 0 && !session.mayReadStale);
+    const behind = [...this.#behind.keys()];
+    if (behind.length === 0 || this.#skipped.size === 0) return behind;
+    // A later value of the same key shows the skip at every level. It comes last, because it repairs
+    // the node if the store replicates whole lists.
+    for (const key of this.#skipped) {
+      const value = await this.#appendTo(key);
+      this.#ends.get(key)!.push(value);
+    }
+    await this.#awaitNodes(patience, () => false);
+    return behind;
+  }
+
+  async #awaitNodes(patience: number, isDecided: () => boolean): Promise<void> {
+    const session = this.#session;
+    const began = session.connection.now;
+    for (let round = 0;; round++) {
+      for (const node of this.#behind.keys()) await this.#readNode(node);
+      if (this.#behind.size === 0 || isDecided() || session.isOverdue(began, patience)) return;
+      if (round > 0 && round <= MAX_PROBES) {
+        this.#probeKey ??= session.clients.workload.newKey();
+        await this.#appendTo(this.#probeKey);
+      }
       await session.work(RETRY * session.timeout);
     }
   }
 
-  /** Returns the requests that must be repeated, and the keys of which some node lacks the end. */
-  async #read(requests: readonly Requests["transact"][]) {
-    const { clients, connection } = this.#session;
-    const unsettled: Requests["transact"][] = [];
-    const lagging = new Set<number>();
-    for (const [i, request] of requests.entries()) {
-      clients.run(request, (read) => {
-        const keys = read === undefined ? [] : this.#laggingIn(read);
-        for (const key of keys) lagging.add(key);
-        if (read === undefined || keys.length > 0) unsettled.push(request);
-      });
-      if ((i + 1) % connection.store.nodes.length === 0) await this.#session.drain(this.#volume);
+  /** Repeats the open reads of a node, until one of them is not answered. */
+  async #readNode(node: string): Promise<void> {
+    const waiting = this.#behind.get(node)!.slice();
+    const hasProbe = await this.#showsProbe(node, waiting[0]!);
+    const again: Transaction[] = [];
+    let isAnswering = true;
+    while (isAnswering && waiting.length > 0) {
+      const requests = waiting.splice(0, this.#session.clients.count);
+      for (const [i, read] of (await this.#readOn(node, requests)).entries()) {
+        const lacking = read === undefined ? [] : this.#lackingIn(read);
+        if (hasProbe) { for (const key of lacking) this.#skipped.add(key); }
+        if (read === undefined || lacking.length > 0) again.push(requests[i]!);
+        isAnswering &&= read !== undefined;
+      }
     }
-    await this.#session.drain(this.#volume);
-    return { unsettled, lagging };
+    if (again.length === 0) this.#behind.delete(node);
+    else this.#behind.set(node, again.concat(waiting));
   }
 
-  #laggingIn({ steps }: Completion): number[] {
+  /** @param like A read whose volume and connection are used. */
+  async #showsProbe(node: string, like: Transaction): Promise<boolean> {
+    if (this.#probeKey === undefined) return false;
+    const [read] = await this.#readOn(node, [{ ...like, operations: [["read", this.#probeKey]] }]);
+    return read !== undefined && (read.steps[0]![2] as readonly Scalar[]).length > 0;
+  }
+
+  async #readOn(node: string, requests: readonly Transaction[]) {
+    const reads: (Completion | undefined)[] = [];
+    for (const [i, request] of requests.entries()) {
+      this.#session.clients.run({ ...request, replica: true, node }, (read) => reads[i] = read);
+    }
+    await this.#session.drain(this.#volume);
+    return reads;
+  }
+
+  #lackingIn({ steps }: Completion): number[] {
     return steps.filter(([, key, list]) =>
       this.#ends.get(key)?.every((value) => !(list as readonly Scalar[]).includes(value))
     ).map(([, key]) => key as number);
   }
 
-  async #appendTo(keys: Iterable<number>): Promise<void> {
+  /** Appends a new value to a key, and returns the value. */
+  async #appendTo(key: number): Promise<number> {
     const { clients } = this.#session;
-    for (const key of keys) {
-      const request = clients.appendTo(this.#volume, key);
-      this.#ends.get(key)!.push(request.operations[0]![2]!);
-      clients.run(request, () => {});
-      await this.#session.drain(this.#volume);
-    }
+    const append = clients.workload.appendTo(key);
+    const request = { volume: this.#volume, operations: [append], ...clients.connections.fresh() };
+    clients.run(request, () => {});
+    await this.#session.drain(this.#volume);
+    return append[2]!;
   }
 }

@@ -56,8 +56,26 @@ describe("reads on every node tell a follower that has skipped a commit from one
     });
   }
 
-  it("a follower that only lags passes, even if it never catches up", async () => {
-    for (const lags of [1, 5, Infinity]) {
+  it("a skipped last commit is caught if the follower copies whole lists, or is slow to answer", async () => {
+    const { commits: skips } = await runOf(followerStore({}), "commit 10");
+    for (const quirk of [{ copiesLists: true }, { rejects: 20 }]) {
+      const { violated } = await runOf(followerStore({ skips, ...quirk }), "commit 10");
+      assert(violated.length > 0, JSON.stringify(quirk));
+    }
+  });
+
+  it("a follower that never catches up, or never answers, leaves the verdict unknown", async () => {
+    for (const quirk of [{ lags: Infinity }, { rejects: Infinity }]) {
+      const { verdict, reason } = await resultOf(followerStore(quirk), "replica-reads");
+      assertEquals([verdict, reason], [
+        "unknown",
+        "reads on c did not show all commits of v1 in 4 s",
+      ]);
+    }
+  });
+
+  it("a follower that only lags by some commits passes", async () => {
+    for (const lags of [1, 5]) {
       for (const name of ["replica-reads", "source-backtracks", "clone-outlives-source"]) {
         assertEquals((await resultOf(followerStore({ lags }), name)).verdict, "passed", name);
       }

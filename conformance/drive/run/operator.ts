@@ -35,8 +35,6 @@ export class Operator {
   readonly #session: Session;
   readonly #volumes: Volumes;
   readonly #members: Members;
-  /** How many steps have asked for the next maintenance operation. */
-  #turns = 0;
 
   constructor(connection: Connection, plan: Plan, history: Journal, seat: Seat) {
     const { store } = connection;
@@ -70,6 +68,9 @@ export class Operator {
     const { faulty, outOfService, removed, isTolerated } = this.nodes.health;
     if (step === "failover" && outOfService.size > 0) {
       return "the store takes no failover during a fault";
+    }
+    if (step.startsWith("maintain") && outOfService.size > 0) {
+      return "the store takes no maintenance during a fault";
     }
     const hasFault = step.startsWith("add-member")
       ? faulty.keys().some((node) => !removed.has(node))
@@ -117,20 +118,10 @@ export class Operator {
     connections.inUse = connection;
   }
 
-  /** Runs a maintenance operation by its name, `all` of them in order, or the `next` in turn. */
-  async #maintain(volume: string, name: string): Promise<Miss | undefined> {
-    const { maintenance } = this.#session.connection.store;
-    if (name === "next") {
-      this.#turns++;
-      return await this.#maintain(volume, maintenance[(this.#turns - 1) % maintenance.length]!);
-    }
-    let firstMiss: Miss | undefined;
-    for (const operation of name === "all" ? maintenance : [name]) {
-      const miss = await this.#volumes.maintain(volume, operation);
-      if (miss === undefined) this.#count("maintain");
-      firstMiss ??= miss;
-    }
-    return firstMiss;
+  async #maintain(volume: string, operation: string): Promise<Miss | undefined> {
+    const miss = await this.#volumes.maintain(volume, operation);
+    if (miss === undefined) this.#count("maintain");
+    return miss;
   }
 
   #count(hazard: Hazard): void {

@@ -14,7 +14,7 @@ import type { Miss } from "./session.ts";
 import { hasMechanism, type Mechanism, MECHANISMS } from "../scenarios/scenario.ts";
 import { ALONE, type Seat } from "./crowd.ts";
 import { FAULTS, type Hazard } from "../scenarios/faults.ts";
-import { faultsIn, whyUnsupported } from "../scenarios/schedule.ts";
+import { faultsIn, whyUnsupported, withNamedMaintenance } from "../scenarios/schedule.ts";
 import { Journal } from "./journal.ts";
 import type { Plan } from "../scenarios/plan.ts";
 
@@ -37,6 +37,8 @@ export class Run {
    * the violation, even in vain. Empty if no fault, action or new writer came before it.
    */
   suspects: ReadonlyMap<string, readonly Mechanism[]> = new Map();
+  /** Why the run cannot pass, even if it violates no rule. */
+  doubt: string | undefined;
   /** How the adapter has answered. */
   answers = new Answers();
   /** How often each fault, and each other hazard, happened. */
@@ -47,7 +49,8 @@ export class Run {
   protocol: { readonly trace: string; readonly report: FileReport } | undefined;
 
   /**
-   * @param plan If it has `seconds`, the run replaces it by the plan of the steps that were taken.
+   * @param plan The run names each maintenance operation in it, and removes the steps for which its
+   * `seconds` leave no time.
    * @param logs A folder for the logs of the store.
    */
   constructor(public plan: Plan, readonly logs: string, readonly history = new Journal()) {}
@@ -68,12 +71,13 @@ export class Run {
    * @throws {AdapterError} If the adapter cannot reset, hangs, dies or breaks the protocol.
    */
   async execute(connection: Connection, wantsEvents: boolean, seat: Seat = ALONE): Promise<void> {
-    const { seed, steps } = this.plan;
+    const steps = withNamedMaintenance(this.plan.steps, connection.store);
+    this.plan = { ...this.plan, steps };
     connection.claimMachine = () => seat.claim();
     const events = wantsEvents && connection.can("events");
     const reset = await connection.call("reset", {
       volume: FIRST_VOLUME,
-      seed,
+      seed: this.plan.seed,
       logs: this.logs,
       events,
       faults: [...new Set(faultsIn(steps).map((fault) => FAULTS[fault].request))],
@@ -88,6 +92,7 @@ export class Run {
     const hasLostWriter = operator.claims.hasStalled &&
       operator.nodes.writers.values().some((node) => operator.nodes.health.faulty.has(node));
     await operator.finish();
+    this.doubt = operator.claims.doubt;
     this.commits = operator.clients.commits.values().reduce((sum, count) => sum + count, 0);
     this.faults = new Map([...operator.nodes.faults, ...operator.hazards]);
     this.values = valuesReport(operator, connection.store.consistency);

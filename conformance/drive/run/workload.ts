@@ -81,11 +81,14 @@ export class Workload {
   #append(slot: Slot): ListOperation {
     const { key } = slot;
     slot.appends++;
-    if (slot.appends === APPENDS_PER_KEY) {
-      Object.assign(slot, { key: this.keys, appends: 0 });
-      this.keys++;
-    }
+    if (slot.appends === APPENDS_PER_KEY) Object.assign(slot, { key: this.newKey(), appends: 0 });
     return this.appendTo(key);
+  }
+
+  /** Returns a key that has never been used. */
+  newKey(): number {
+    this.keys++;
+    return this.keys - 1;
   }
 
   /** Returns an append of a new value to a key. */

@@ -33,7 +33,8 @@ describe("the fault injector finds data loss by maintenance and by stale client 
     ] as const
   ) {
     it(`a store whose garbage collection ${bug} fails a scripted scenario`, async () => {
-      assertEquals((await resultOf(versionedStore(quirk), scenario)).verdict, "failed");
+      const { failure } = await resultOf(versionedStore(quirk), scenario);
+      assert(failure!.steps.includes("maintain v1 gc"));
       assertEquals((await resultOf(versionedStore(quirk), "concurrent-commits")).verdict, "passed");
     });
   }
@@ -105,7 +106,7 @@ it("after a commit that probes a lagging node, the last reads on the writer are 
     request.replica
       ? { outcome: "ok", reads: request.operations.map(() => []) }
       : store.transact(request);
-  const { history, values } = await runOf({ ...store, transact }, "commit 5");
+  const { history } = await runOf({ ...store, transact }, "commit 5");
   const last = [...history].at(-1)!;
-  assertEquals([last.replica, last.value![0]![0], values!.verdict], [undefined, "read", "holds"]);
+  assertEquals([last.replica, last.value![0]![0]], [undefined, "read"]);
 });

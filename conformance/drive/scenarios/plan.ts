@@ -12,7 +12,7 @@ export interface Plan {
   readonly workload?: WorkloadSettings;
   /** The time after which the remaining steps are left out, on the store's clock. */
   readonly seconds?: number;
-  /** For a plan of an enumeration, which one it is: `7 of 12 of length 2`. */
+  /** For a plan of an enumeration, what is covered once it has run: `7 of 12 of length 1`. */
   readonly position?: string;
 }
 

@@ -46,6 +46,19 @@ export function withLosableSets(step: string, { tolerates: { wiped } }: Store): 
   );
 }
 
+/** Replaces the maintenance `all` by each of a store's operations, and `next` by one after another. */
+export function withNamedMaintenance(steps: Schedule, { maintenance }: Store): Schedule {
+  let turns = 0;
+  return steps.flatMap((step) => {
+    const [verb, volume, name] = step.split(" ");
+    if (verb !== "maintain" || maintenance.length === 0) return step;
+    if (name === "all") return maintenance.map((one) => `maintain ${volume} ${one}`);
+    if (name !== "next") return step;
+    turns++;
+    return `maintain ${volume} ${maintenance[(turns - 1) % maintenance.length]}`;
+  });
+}
+
 /** Why a store cannot have a fault or take an action at all, if it cannot. */
 export function whyUnavailable(verb: string, store: Store): string | undefined {
   if (verb === "cut-power" && !store.survivesPowerCuts) {

@@ -59,7 +59,8 @@ export const SHORT_SEQUENCES: Scenario = {
       // The time may end within this length, so each seed has its own order.
       const orders = fc.noBias(fc.shuffledSubarray(all, { minLength: all.length }));
       for (const [i, steps] of fc.sample(orders, { seed, numRuns: 1 })[0]!.entries()) {
-        const position = `${i + 1} of ${all.length} of length ${length}`;
+        const shorter = length > 1 ? "all shorter sequences and " : "";
+        const position = `${shorter}${i + 1} of ${all.length} of length ${length}`;
         yield { seed, steps: [...start, ...steps], position };
       }
     }

@@ -8,13 +8,21 @@ describe("the fault injector enumerates all short sequences of operations over t
   it("five operations on two connections give 10, 100 and 1,000 different schedules, in that order", async () => {
     await using suite = await Suite.open(versionedStore(), { seed: 1 });
     const plans = [...SHORT_SEQUENCES.plans!(suite.store, 1)];
-    const positions = [9, 109, 1109].map((i) => plans[i]!.position);
+    const positions = [9, 109, 1109].map((i) => plans[i]!.position!.replace(/^all .* and /, ""));
     assertEquals(positions, [
       "10 of 10 of length 1",
       "100 of 100 of length 2",
       "1000 of 1000 of length 3",
     ]);
     assertEquals(new Set(plans.map(({ steps }) => steps.join())).size, 1110);
+  });
+
+  it("the enumeration is unknown if one kind of its steps never happens", async () => {
+    const store = { ...versionedStore(), maintain: () => ({ outcome: "failed" } as const) };
+    await using suite = await Suite.open(store, { seed: 1 });
+    const plans = [...SHORT_SEQUENCES.plans!(suite.store, 1)].slice(0, 10);
+    const result = await suite.test({ ...SHORT_SEQUENCES, plans: () => plans }, { seconds: 60 });
+    assertEquals(result.verdict, "unknown");
   });
 
   it("the enumeration finds a garbage collection that trusts a stale connection", async () => {

@@ -26,33 +26,47 @@ const TOLERATED = {
 /** How long a fault may last. Unit: percent of a client's timeout. */
 const DURATIONS = [200, 400, 800];
 
-/** The faults of a round. The store must go on committing after each. */
-function faultsOf({ tolerates }: Store): string[] {
-  const verbs = ["crash", "cut-power", "pause", "isolate"];
-  return [
-    ...verbs.flatMap((verb) => TOLERATED[tolerates.down].map((set) => `${verb} ${set}`)),
-    ...tolerates.down === "none" ? [] : ["wipe node2", "remove-member node3"],
-    ...["failover", "crash all; heal all", "cut-power all; heal all"],
+/**
+ * The kinds of fault that a store supports, each with its forms. The store must go on committing
+ * after each. A power cut of all nodes shows the most, so even the shortest soak begins with one.
+ */
+function faultsOf(store: Store): Schedule[][] {
+  const sets = TOLERATED[store.tolerates.down];
+  const on = (verb: string, some = sets) => some.map((set) => `${verb} ${set}`);
+  const losable = sets.length > 0 ? ["node1", "node2", "node3"] : [];
+  const kinds = [
+    ["cut-power all; heal all"],
+    on("crash"),
+    on("isolate"),
+    ["failover"],
+    on("cut-power"),
+    on("wipe", losable),
+    ["crash all; heal all"],
+    on("pause"),
+    on("remove-member", losable),
   ];
+  const isSupported = (steps: Schedule) => steps.every((step) => !whyUnsupported(step, store));
+  return kinds.map((forms) => forms.map((one) => one.split("; ")).filter(isSupported))
+    .filter((forms) => forms.length > 0);
 }
 
-/** Draws rounds that last at least `seconds` together. */
+/** Draws rounds that last at least `seconds` together. The kinds of fault take turns. */
 function soakSchedule(store: Store, seed: number, seconds: number): Schedule {
   const random = new Random(seed);
-  const pick = <T>(items: readonly T[]) => items[Math.floor(random.fraction() * items.length)];
-  const isSupported = (step: string) => !whyUnsupported(step, store);
-  const faults = faultsOf(store).map((one) => one.split("; ")).filter((one) =>
-    one.every(isSupported)
-  );
-  const steps = ["full-load", "use any", "commit 1"];
+  const pick = <T>(items: readonly T[]) => items[Math.floor(random.fraction() * items.length)]!;
+  const faults = faultsOf(store);
+  const steps = ["full-load", "use any"];
   let planned = 0;
-  while (planned < seconds) {
-    const duration = pick(DURATIONS)!;
-    steps.push(...pick(faults) ?? [], "commit 1", `wait ${duration}`);
-    steps.push("maintain v1 next", "heal all", "add-member all", "commit 1", "wait 100");
+  for (let round = 0; planned < seconds; round++) {
+    const duration = pick(DURATIONS);
+    const fault = faults.length > 0 ? pick(faults[round % faults.length]!) : [];
+    const during = [...fault, "commit 1", `wait ${duration}`];
+    const after = ["heal all", "add-member all"];
+    pick([during, after]).push("maintain v1 next");
+    steps.push("commit 1", "wait 100", ...during, ...after);
     planned += (duration + 100) / 100 * store.timeoutSeconds;
   }
-  return steps.filter(isSupported);
+  return steps.filter((step) => !whyUnsupported(step, store));
 }
 
 /** The scenario of one run that lasts `seconds`, before its last reads. */

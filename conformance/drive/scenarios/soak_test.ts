@@ -1,6 +1,7 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { temporaryFolder } from "../../runtime/file_system.ts";
+import { Interrupted } from "../../runtime/processes.ts";
 import { diskStore, majorityStore, resultOf } from "../../testing/stores.ts";
 import { type Adapter, AdapterError } from "../protocol/protocol.ts";
 import { readPlan } from "../run/folder.ts";
@@ -24,9 +25,20 @@ describe("a soak is one long run of a store under full load and repeated faults"
     assertEquals(again.commits, commits);
   });
 
-  it("a soak finds a store that does not sync its commits", async () => {
+  it("an interrupted soak saves its history so far", async () => {
+    await using out = await temporaryFolder();
+    const stop = new AbortController();
+    const onProgress = (text: string) => text.startsWith("soak, 1 of") && stop.abort();
+    const options = { seed: 1, out: out.path, signal: stop.signal, onProgress };
+    await using suite = await Suite.open(diskStore(), options);
+    const folder = `${out.path}/disk-soak-1-unfinished`;
+    await assertRejects(() => suite.test(soak(60)), Interrupted, folder);
+    assert(Deno.readTextFileSync(`${folder}/history.jsonl`).includes('"ok"'));
+  });
+
+  it("a soak of two seconds finds a store that does not sync its commits", async () => {
     await using suite = await Suite.open(diskStore({ unsynced: ["commit"] }), { seed: 1 });
-    assertEquals((await suite.test(soak(60))).failure?.rules[0], "commit-is-never-lost");
+    assertEquals((await suite.test(soak(2))).failure?.rules[0], "commit-is-never-lost");
   });
 });
 
