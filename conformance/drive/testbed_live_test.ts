@@ -152,7 +152,7 @@ for (const victim of ["`drive`", "`drive` and its testbed"]) {
     const args = ["run", "-A", CLI, "drive", "etcd", "--only", "sync-fails", "--out", temp.folder];
     const drive = new Deno.Command(Deno.execPath(), { args, stdout: "null" }).spawn();
     const isUp = async () =>
-      (await runToEnd("sh", ["-c", 'grep -qs "testbed: start" "$0"/*/*/n3.log', temp.folder]))
+      (await runToEnd("sh", ["-c", 'grep -qs "testbed: start" "$0"/*/*/logs/n3.log', temp.folder]))
         .success;
     await until("etcd to start", isUp);
     assert((await tracesOf(temp.folder)).some((one) => one.startsWith("/sys/block/")));

@@ -95,6 +95,7 @@ export class Claims {
 
   /** Notes nodes that have not shown all commits of a volume, and may therefore have lost some. */
   doubtNodes(nodes: readonly string[], volume: string): void {
+    if (nodes.length === 0) return;
     this.doubt ??= `reads on ${nodes.join(", ")} did not show all commits of ${volume} in ` +
       `${this.#store.recoverySeconds} s`;
   }

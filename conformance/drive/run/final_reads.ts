@@ -32,10 +32,10 @@ export async function readAll(
   if (!store.readsOnEveryNode) return true;
   const before = commits.get(volume);
   const nodes = health.layout.all.filter((node) => !health.outOfService.has(node));
+  const isLive = health.hasQuorum && !claims.hasStalled;
+  const behind = await nodeReads.run(nodes, isLive ? session.recovery : session.timeout);
   // During a fault, a store does not claim that the other nodes catch up.
-  const isHealthy = health.outOfService.size === 0 && !claims.hasStalled;
-  const behind = await nodeReads.run(nodes, isHealthy ? session.recovery : session.timeout);
-  if (isHealthy && behind.length > 0) claims.doubtNodes(behind, volume);
+  if (isLive && health.outOfService.size === 0) claims.doubtNodes(behind, volume);
   // Only a read after the last commit can show that a value is lost.
   return commits.get(volume) === before || await readWriter();
 }
