@@ -15,7 +15,7 @@ async function assertEnds(broken: string, how: string, lastLine: string, shown =
     await Deno.mkdir(`${folder}/.ci`);
     await Deno.copyFile(new URL("../run", import.meta.url), `${folder}/.ci/run`);
     await Deno.writeTextFile(`${folder}/.ci/nats_server`, '#!/bin/sh\nmkdir "$1"', { mode: 0o755 });
-    for (const name of ["npx", "apt-get", "micromamba", "parallel"]) {
+    for (const name of ["npx", "apt-get", "micromamba", "parallel", "actionlint"]) {
       await Deno.writeTextFile(`${folder}/${name}`, STAND_IN, { mode: 0o755 });
     }
     const env = { PATH: `${folder}:${Deno.env.get("PATH")}`, BROKEN: broken, HOW: how };
@@ -42,7 +42,8 @@ if (Deno.build.os === "linux") {
   }
 
   Deno.test("the CI script fails if a check or a background installation fails", async () => {
-    for (const gate of ["task lint", "apt-get update -qq", "valkey-server=9.1.0"]) {
+    const gates = ["task lint", "apt-get update -qq", "actionlint=1.7.12", "github_campaign.yml"];
+    for (const gate of gates) {
       await assertEnds(gate, "echo no luck; exit 1", "25 passed, 1 failed", "no luck");
     }
   });
