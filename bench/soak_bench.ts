@@ -16,7 +16,7 @@ import { temporaryFolder } from "../conformance/runtime/file_system.ts";
 import { sleep } from "../conformance/runtime/processes.ts";
 import { HERE } from "./revisions.ts";
 
-const SECONDS = Number(Deno.args[0] ?? 60);
+const SECONDS = Number(Deno.args[0] ?? 40);
 const CLIENTS = 16;
 const KEYS = 256;
 
@@ -95,7 +95,7 @@ async function soak(seconds: number) {
     megabytes = Math.max(megabytes, memoryOf(child.pid));
   }
   const { success, stdout } = await child.output();
-  if (!success) throw new Error(`${command} fails`);
+  if (!success) throw new Error(`${command} fails:\n${new TextDecoder().decode(stdout)}`);
   const after = (performance.now() - began) / 1000 - seconds;
   const [{ folder, faults }] = JSON.parse(new TextDecoder().decode(stdout)).scenarios;
   const commits = commitsWithin(seconds, `${folder}/history.jsonl`);

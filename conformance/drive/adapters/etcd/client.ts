@@ -32,7 +32,8 @@ interface Transaction {
 
 const CALL_MS = 1000;
 const STATUS_MS = 300;
-const DEFRAGMENT_MS = 10_000;
+/** After minutes of full load, a compaction or a defragmentation takes seconds. */
+const MAINTENANCE_MS = 15_000;
 
 /** Asks a member. Rejects unless the call succeeds before the signal, by default in a second. */
 export async function call<Answer>(
@@ -88,12 +89,13 @@ export async function membersOf(node: Node): Promise<readonly Member[]> {
 export async function compact(node: Node): Promise<void> {
   // A put makes a new revision, because etcd rejects a second compaction of the same one.
   const { header } = await call<Status>(node, "kv/put", { key: btoa("compacted") });
-  await call(node, "kv/compaction", { revision: header.revision, physical: true });
+  const request = { revision: header.revision, physical: true };
+  await call(node, "kv/compaction", request, AbortSignal.timeout(MAINTENANCE_MS));
 }
 
 /** Rewrites the database file of a member without its free pages. */
 export function defragment(node: Node): Promise<unknown> {
-  return call(node, "maintenance/defragment", {}, AbortSignal.timeout(DEFRAGMENT_MS));
+  return call(node, "maintenance/defragment", {}, AbortSignal.timeout(MAINTENANCE_MS));
 }
 
 /** Runs a transaction. With `serializable`, the member reads its own state, which may lag. */
