@@ -1,66 +1,30 @@
 /**
- * Measures `drive etcd --soak`, with its faults, beside a bare loop of the same transactions on three
- * members on loopback, and its memory beside a soak of five times the length. Needs etcd and root.
+ * Measures `drive etcd --soak`, with its faults, beside a bare loop of the same transactions on the
+ * same testbed, and its memory beside a soak of five times the length. Needs etcd and root.
  *
- *     deno run -A bench/soak_bench.ts [SECONDS]
+ *     deno run -A bench/soak_bench.ts
  *
  * @module
  */
-import { Random } from "../checker/mod.ts";
-import { leaderOf, transact } from "../conformance/drive/adapters/etcd/client.ts";
-import { open } from "../conformance/drive/adapters/etcd/mod.ts";
-import { READ_SHARE, REPLICA_SHARE } from "../conformance/drive/run/clients.ts";
-import { Workload } from "../conformance/drive/run/workload.ts";
-import type { Cluster, Node, ServerStore } from "../conformance/drive/testbed/store.ts";
+import { testbedCommand } from "../conformance/drive/launch.ts";
+import { Connection } from "../conformance/drive/protocol/connection.ts";
 import { temporaryFolder } from "../conformance/runtime/file_system.ts";
 import { sleep } from "../conformance/runtime/processes.ts";
+import { CLIENTS, KEYS, SECONDS } from "./etcd_loop.ts";
 import { HERE } from "./revisions.ts";
-
-const SECONDS = Number(Deno.args[0] ?? 40);
-const CLIENTS = 16;
-const KEYS = 256;
-
-/** Starts the members as the adapter does, with their files in memory as on the testbed. */
-async function startEtcd(): Promise<Cluster & AsyncDisposable> {
-  const folder = await Deno.makeTempDir({ dir: "/dev/shm" });
-  const nodes = [1, 2, 3].map((n) => {
-    const place = { host: "127.0.0.1", port: 23_790 + 10 * n, dir: `${folder}/${n}` };
-    return { name: `n${n}`, isHealthy: true, ...place } as Node;
-  });
-  const cluster = { nodes } as unknown as Cluster;
-  const store = await open({}) as ServerStore;
-  const members = await Promise.all(nodes.map(async (node) => {
-    const [program, ...args] = (await store.start(node, cluster))!;
-    return new Deno.Command(program!, { args, stdout: "null", stderr: "null" }).spawn();
-  }));
-  const stop = async () => {
-    for (const member of members) member.kill("SIGKILL");
-    await Promise.all(members.map(({ status }) => status));
-    await Deno.remove(folder, { recursive: true });
-  };
-  return { ...cluster, [Symbol.asyncDispose]: stop };
-}
 
 /** The commits per second without faults, history or checks. */
 async function bareLoop(): Promise<number> {
-  await using cluster = await startEtcd();
-  await sleep(3000);
-  const leader = await leaderOf(cluster);
-  const followers = cluster.nodes.filter((node) => node !== leader);
-  const random = new Random(1);
-  const workload = new Workload(random, 4, { keys: KEYS });
-  const end = performance.now() + SECONDS * 1000;
-  let commits = 0;
-  await Promise.all(Array.from({ length: CLIENTS }, async (_, client) => {
-    while (performance.now() < end) {
-      const isOnReplica = random.fraction() < REPLICA_SHARE;
-      const operations = workload.mixed(isOnReplica ? 1 : READ_SHARE);
-      const node = isOnReplica ? followers[client % followers.length]! : leader;
-      await transact(node, operations, isOnReplica, new AbortController().signal);
-      if (operations.some(([kind]) => kind === "append")) commits++;
-    }
-  }));
-  return commits / SECONDS;
+  await using logs = await temporaryFolder();
+  const command = await testbedCommand({ url: import.meta.resolve("./etcd_loop.ts") });
+  await using connection = await Connection.open(command);
+  const volume = "v1";
+  await connection.call("reset", { volume, seed: 1, logs: logs.path, events: false, faults: [] });
+  const { error } = await connection.call("maintain", { volume, operation: "loop" });
+  if (error !== undefined) throw new Error(error);
+  // Standard error is a pipe of its own, and may lag behind the reply.
+  await sleep(100);
+  return Number(/(\d+) commits/.exec(connection.stderr)![1]) / SECONDS;
 }
 
 /** The resident memory of a process and of its descendants that run Deno. Unit: megabytes. */
