@@ -62,3 +62,13 @@ it("exporting a history to Jepsen keeps the primary's transactions up to a rewin
     "{:index 5, :time 0, :f :txn, :type :ok, :process A, :value [[:r 1 [1]]]}\n",
   ]);
 });
+
+Deno.test("a history exported for Jepsen leaves out a new volume that takes the first volume's name", () => {
+  const value = [["read", 0, []]] as const;
+  const lines = toJepsen([
+    { type: "invoke", process: "operator", f: "delete", volume: "v1" },
+    { type: "invoke", process: 0, f: "txn", volume: "v1", value },
+    { type: "ok", process: 0, f: "txn", volume: "v1", value },
+  ]);
+  assertEquals([...lines], []);
+});
