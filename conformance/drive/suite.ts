@@ -42,7 +42,7 @@ const RANDOM_ATTEMPTS = 12;
 
 /** Of the verdicts on the runs of a scenario, the one that comes first here stands. */
 const PRECEDENCE: readonly RunVerdict["verdict"][] = ["passed", "skipped", "unknown"];
-/** The runs of a scenario with its own plans are no attempts at one test, so each must pass. */
+/** An enumeration passes only if every schedule does, so there an unknown run decides the verdict. */
 const PRECEDENCE_OF_PLANS = PRECEDENCE.toReversed();
 
 /** How scenarios are run. */
@@ -149,7 +149,7 @@ interface Group {
   workingSeed?: number;
 }
 
-/** The plans of a scenario that applies to the store. Only a scenario's own `plans` ever end. */
+/** The plans of a scenario's runs. Named and random scenarios have an endless supply of seeds. */
 function* plansOf(scenario: Scenario, store: Store, first: number): Iterable<Plan> {
   const { steps, plans } = scenario;
   if (plans) return yield* plans(store, first);

@@ -21,9 +21,9 @@ export class NodeReads {
   readonly #volume: string;
   /** For each key, its last value on the writer, and any value that was appended since. */
   readonly #ends = new Map<Scalar, Scalar[]>();
-  /** For each node that has not caught up, the reads that it lacks an end in or has not answered. */
+  /** For each node that has not caught up, the reads that failed or lacked a key's last value. */
   readonly #behind = new Map<string, Transaction[]>();
-  /** The keys of which a node has lacked the end although it had shown a probe. */
+  /** The keys whose last value a node lacked, although the node had already shown a later commit. */
   readonly #skipped = new Set<number>();
   #probeKey: number | undefined;
 

@@ -30,7 +30,7 @@ export class Operator {
   readonly clients: Clients;
   readonly claims: Claims;
   readonly nodes: Nodes;
-  /** How often each hazard that is no fault has happened. */
+  /** How often maintenance ran, the connection in use changed, and the members changed. */
   readonly hazards = new Map<Hazard, number>();
   readonly #session: Session;
   readonly #volumes: Volumes;

@@ -12,7 +12,7 @@ export function volumesOf<Handle>(open: (volume: string) => Handle | Promise<Han
 }
 
 /** Syncs a file, or the names in a folder. */
-export function sync(path: string): void {
+function sync(path: string): void {
   const file = openSync(path, "r");
   try {
     fsyncSync(file);

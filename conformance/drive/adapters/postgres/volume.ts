@@ -49,7 +49,7 @@ export class Volume {
   /** The term of each node's data. A node without data has no entry. */
   readonly #terms: Map<Node, number>;
   #term = FIRST_TERM;
-  /** The primary from whose timeline the writer's forks, and the term in which it may be rewound. */
+  /** The previous primary, and the only term in which pg_rewind may make it a standby. */
   #former: { readonly node: Node; readonly term: number } | undefined;
   /** The timeline that each rewound standby follows. Its data begins on an earlier one. */
   readonly #timelines = new Map<Node, string>();
