@@ -18,6 +18,7 @@ import { nodesOf, TestbedCluster } from "./cluster.ts";
 import type { LoopDisk } from "./disk.ts";
 import { messageOf } from "./errors.ts";
 import type { TestbedNode } from "./node.ts";
+import { OpenTransactions } from "./open_transactions.ts";
 import { type Eventually, Rejected, type ServerStore } from "./store.ts";
 import { Testbed, type TestbedOptions, unavailableFaults } from "./testbed.ts";
 
@@ -123,6 +124,7 @@ class Driver {
   readonly #options: TestbedOptions;
   /** The time that the store has for a transaction, and for any other call. Unit: milliseconds. */
   readonly #limits: { readonly transaction: number; readonly action: number };
+  readonly #open = new OpenTransactions<TestbedNode>();
   #testbed: Promise<Testbed> | undefined;
   /** The node that was last seen as the writer. */
   #writer: TestbedNode | undefined;
@@ -192,14 +194,11 @@ class Driver {
       return { outcome: "failed", error: node.exit?.message ?? `${node.name} is down` };
     }
     let reads: Reply["reads"];
+    const options = { volume, replica: replica ?? false, cluster, ...connection && { connection } };
+    const send = (signal: AbortSignal) =>
+      this.#store.transact(node, operations, { ...options, signal });
     const reply = await replyTo(async () => {
-      reads = await within(this.#limits.transaction, (signal) => {
-        const options = { volume, replica: replica ?? false, signal, cluster };
-        return this.#store.transact(node, operations, {
-          ...options,
-          ...connection && { connection },
-        });
-      });
+      reads = await this.#open.run(node, () => within(this.#limits.transaction, send));
     });
     if (reply.outcome === "ok") return { ...reply, reads: reads ?? [], node: node.name };
     if (name === undefined && !replica) this.#findWriter();
@@ -210,7 +209,7 @@ class Driver {
     if (name !== undefined) return this.cluster.named(name);
     if (!isForReplica) return this.#writer ?? this.#anyNode();
     const replicas = this.cluster.nodes.filter((node) => node !== this.#writer && node.isRunning);
-    return this.#next(replicas) ?? this.#anyNode();
+    return this.#next(this.#open.leastBusy(replicas)) ?? this.#anyNode();
   }
 
   /** Takes the healthy nodes in turn, or if there are none those that run, or else any. */
