@@ -37,7 +37,12 @@ const AFTER_FAILED_SYNC =
   "acknowledged, and can elect a leader without them.";
 
 /** The lost writes also leave reads that fit no single order, and members that disagree. */
-const LOSS = ["commit-is-never-lost", "writer-is-strictly-serializable", "replica-shows-a-prefix"];
+const LOSS = [
+  "commit-is-never-lost",
+  "writer-is-strictly-serializable",
+  "replica-shows-a-prefix",
+  "replica-never-goes-back",
+];
 
 const KNOWN_FAILURES = [
   "sync-fails-then-power-cut",
