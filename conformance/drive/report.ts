@@ -244,17 +244,30 @@ function expectedLines(scenarios: readonly ScenarioResult[], page: Page): string
   const named = (some: typeof all) =>
     [...Map.groupBy(some, ({ scenario }) => scenario)]
       .map(([scenario, same]) => `${scenario}: ${same.map(({ rule }) => rule).join(", ")}`);
-  const byCause = Map.groupBy(all.filter(({ happened }) => happened), ({ cause }) => cause);
-  const absent = all.filter(({ happened }) => !happened);
+  const seen = all.filter(({ happened }) => happened);
+  const byCause = Map.groupBy(seen, ({ cause }) => cause);
+  // A cause need not violate all of its rules in each run.
+  const absent = all.filter(({ happened, scenario, cause }) =>
+    !happened && !seen.some((one) => one.scenario === scenario && cause && one.cause === cause)
+  );
   return [
     ...[...byCause].flatMap(([cause, some]) => [
       "",
       ...labelled("Expected", named(some), page, "unsure"),
       ...labelled("Cause", cause ? printable(cause) : [], page),
+      ...evidenceLines(scenarios.find(({ name }) => name === some[0]!.scenario)!, page),
     ]),
     ...absent.length > 0 ? ["", "Expected to fail, but did not; either fixed or rare:"] : [],
     ...named(absent).map((text) => `  ${text}`),
   ];
+}
+
+/** The command that explains the anomaly in a scenario's saved history, if it has one. */
+function evidenceLines({ failure, folder }: ScenarioResult, page: Page): string[] {
+  if (!folder || !failure?.rules.some((rule) => Object.hasOwn(RULES, rule))) return [];
+  const { file, consistency } = failure.values;
+  const command = checkCommand(join(folder, file), consistency?.level ?? DEFAULT_LEVEL);
+  return [unwrappedRow("Check", command, page)];
 }
 
 function linesToExpect(scenarios: readonly ScenarioResult[], file: string): string[] {

@@ -127,6 +127,19 @@ describe("the fault-injection report distinguishes a database's known failures f
     );
   });
 
+  it("a known loss is shown with the command that explains it, and without its rules that held", async () => {
+    const scenario = "power-cut-after-first-commit";
+    const rules = ["commit-is-never-lost", "writer-is-strictly-serializable", "values-appear-once"];
+    const knownFailures = rules.map((rule) => ({ scenario, rule, cause: "It does not sync." }));
+    const store = diskStore({ unsynced: ["first-commit"] }, { knownFailures });
+    const { report } = await reportOn(store, scenario);
+    const scenarios = report.scenarios.map((one) => ({ ...one, folder: "kept" }));
+    const text = driveReportText({ ...report, scenarios }, PLAIN_PAGE);
+    assertEquals(report.verdict, "expected");
+    assertMatch(text, /It does not sync\.\n +Check +.* check kept\/history\.jsonl\n/);
+    assert(!text.includes("values-appear-once"), text);
+  });
+
   it("the JSON fault-injection report lists the injected faults, and the cause of a known failure", async () => {
     const { report } = await reportOn(store(), "power-cut-after-mark");
     const { faults, scenarios: [scenario] } = JSON.parse(JSON.stringify(report));
