@@ -1,7 +1,7 @@
 /** Drives a live etcd on the testbed. Needs etcd and root, so only `deno task test:live` runs it. */
 import { assertCaught, assertPasses } from "../../../testing/adapters.ts";
 
-Deno.test("etcd passes every applicable fault scenario, apart from its known loss after a failed sync", (t) =>
+Deno.test("etcd passes every applicable fault scenario when it is operated safely", (t) =>
   assertPasses(t, { shipped: "etcd" }));
 
 Deno.test("etcd loses commits when --force-new-cluster is used on a lagging member", () =>

@@ -30,27 +30,6 @@ const FLAGS = [
   "--strict-reconfig-check=false",
 ];
 
-/** `findings/etcd_loses_writes_acknowledged_after_a_failed_sync.sh` shows this loss. */
-const AFTER_FAILED_SYNC =
-  "After a failed sync, a restarted member reads its WAL from the kernel's cache, and appends " +
-  "after an entry that never reaches the disk. After a power cut it lacks writes that it has " +
-  "acknowledged, and can elect a leader without them.";
-
-/** The lost writes also leave reads that fit no single order, and members that disagree. */
-const LOSS = [
-  "commit-is-never-lost",
-  "writer-is-strictly-serializable",
-  "replica-shows-a-prefix",
-  "replica-never-goes-back",
-];
-
-const KNOWN_FAILURES = [
-  "sync-fails-then-power-cut",
-  "sync-fails-then-restart-and-power-cut",
-  "sync-fails-in-an-az",
-  "random-disk-faults",
-].flatMap((scenario) => LOSS.map((rule) => ({ scenario, rule, cause: AFTER_FAILED_SYNC })));
-
 const RETRY_MS = 25;
 const OPERATOR_MS = 3000;
 
@@ -68,8 +47,6 @@ export async function open({ misconfig }: { misconfig?: string }): Promise<Store
     name: `etcd ${version}`,
     nodes: 3,
     tolerates: { down: "az", wiped: "az" },
-    // An unsafe setting loses commits for its own reason, which must not pass as the known one.
-    knownFailures: misconfig ? [] : KNOWN_FAILURES,
     replicas: true,
     start: (node, { nodes }) => operator.command(node, nodes),
     create: (_, { nodes }) => Promise.all(nodes.map(catchUp)),
