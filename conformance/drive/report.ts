@@ -194,6 +194,8 @@ export function failureLines(
   const excused = others.filter((id) => !unexpected.includes(id));
   const also = all.filter((one) => one !== first && !excused.includes(one.id));
   const violation = violationInTrace(file, first, also);
+  const isAfterRestart = isHarm && first.violation!.line > failure!.endOfSchedule;
+  const ending = isAfterRestart ? ", then the restart that ends every run" : "";
   const lines = violationLines({
     ...violation,
     argument: [
@@ -203,7 +205,7 @@ export function failureLines(
       ["Clients", values.verdict === "violated" ? [] : "saw nothing wrong in this run"],
     ],
     steps: [
-      ["Schedule", `${scheduleText(steps)} (seed ${seed})`],
+      ["Schedule", `${scheduleText(steps)}${ending} (seed ${seed})`],
       ["Shrunk", shrunk ? shrunkText(failure!, shrunk) : []],
       ["Kept in", folder ?? []],
     ],

@@ -74,6 +74,31 @@ it("a rule that a database violates without any fault is not blamed on its rewin
   assertMatch(text, /backtrack +passed/);
 });
 
+it("a database that no restart brings back is not blamed for its rewinds or clones, and the report names the restart", async () => {
+  const store = diskStore();
+  let isBroken = false;
+  const { report } = await reportOn(
+    {
+      ...store,
+      reset: (request) => {
+        isBroken = false;
+        return store.reset(request);
+      },
+      crash: (request) => {
+        isBroken = true;
+        return store.crash!(request);
+      },
+      transact: (request) => isBroken ? { outcome: "failed" } : store.transact(request),
+    },
+    "concurrent-commits",
+    "backtrack-to-a-mark",
+  );
+  const failed = report.mechanisms.filter(({ verdict }) => verdict === "failed");
+  assertEquals(failed.map(({ name }) => name), ["ordered commit"]);
+  const text = failureLines(report.scenarios[0]!, PLAIN_PAGE).join(" ").replaceAll(/ +/g, " ");
+  assertMatch(text, /then the restart that ends every run/);
+});
+
 describe("the fault-injection report distinguishes a database's known failures from new ones", () => {
   const knownFailures = [
     {

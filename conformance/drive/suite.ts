@@ -91,6 +91,8 @@ export interface Failure extends Plan {
   readonly unexpected: readonly string[];
   /** Those of the `rules` that were violated before any fault, action or new writer. */
   readonly unprovoked: readonly string[];
+  /** The last history line before the restart with which every run ends. */
+  readonly endOfSchedule: number;
   /** The verdicts on the history. */
   readonly values: FileReport;
   /** The verdicts on the protocol events, if the adapter passed them along. */
@@ -391,6 +393,7 @@ export class Suite implements AsyncDisposable {
       rules,
       unexpected,
       unprovoked: rules.filter((rule) => run.suspects.get(rule)!.length === 0),
+      endOfSchedule: run.endOfSchedule,
       values: run.values!,
       ...run.protocol && { protocol: run.protocol.report },
     };

@@ -37,6 +37,8 @@ export class Run {
    * the violation, even in vain. Empty if no fault, action or new writer came before it.
    */
   suspects: ReadonlyMap<string, readonly Mechanism[]> = new Map();
+  /** The last history line before the restart with which every run ends. */
+  endOfSchedule = Infinity;
   /** Why the run cannot pass, even if it violates no rule. */
   doubt: string | undefined;
   /** How the adapter has answered. */
@@ -96,13 +98,14 @@ export class Run {
     this.faults = new Map([...operator.nodes.faults, ...operator.hazards]);
     const evidence = { type: "ok", until: Infinity, hasLostWriter: false } as const;
     this.exercised = mechanismsOf(operator, connection.store, evidence);
+    this.endOfSchedule = this.history.length;
     await operator.readAfterRestart();
     this.doubt = operator.claims.doubt;
     this.commits = operator.clients.commits.values().reduce((sum, count) => sum + count, 0);
     this.values = valuesReport(operator, connection.store.consistency);
     if (events) this.protocol = await monitored(connection);
     this.suspects = new Map(this.violated.map((rule) => {
-      const until = this.#endOf(rule);
+      const until = Math.min(this.#endOf(rule), this.endOfSchedule);
       const isProvoked = this.history.actions.some(({ line }) => line <= until) ||
         operator.nodes.mayHaveNewWriter(until);
       const attempts = { type: "invoke", until, hasLostWriter } as const;
