@@ -159,8 +159,11 @@ export class Operator {
     if (clients.volumes.includes(FIRST_VOLUME)) await nodes.writer();
     for (const volume of clients.volumes) {
       const patience = claims.hasStalled ? session.timeout : session.recovery;
+      const since = session.connection.now;
       const isRead = await readAll(session, claims, nodes.health, volume, patience);
       if (isRead) continue;
+      // A store may still commit after a disk fault, and give up a moment later.
+      if (!claims.hasStalled && await nodes.revive(since)) return await this.finish();
       const error = clients.answers.errorOf("read");
       claims.stall(`${volume} answered no read`, error, { volume, kind: "read" });
     }

@@ -73,6 +73,31 @@ describe("the fault injector restarts a database that stops after a disk fault, 
     assertEquals(rulesOf(await runOf(store, fault)), []);
   });
 
+  it("a database that commits once more after a disk fault, and then stops, is restarted for the last reads", async () => {
+    const store = diskStore();
+    let state: "running" | "stopping" | "stopped" = "running";
+    const stopsLate: Adapter = {
+      ...store,
+      heal(request) {
+        state = "stopping";
+        return store.heal!(request);
+      },
+      transact(request) {
+        if (state === "stopped") return { outcome: "failed", error: "stopped" };
+        const isAppend = request.operations.some(([kind]) => kind === "append");
+        if (state === "stopping" && isAppend) state = "stopped";
+        return store.transact(request);
+      },
+      restart(request) {
+        state = "running";
+        return store.restart!(request);
+      },
+    };
+    const run = await runOf(stopsLate, "clients 0; commit 1; fail-sync node1; heal all");
+    assertEquals(rulesOf(run), []);
+    assertEquals(requestsOf(run), ["fail-sync a", "heal a", "crash a", "restart a"]);
+  });
+
   it("the fault injector does not restart a database that recovers from a disk fault by itself", async () => {
     assertEquals(requestsOf(await runOf(diskStore(), fault)), ["fail-sync a", "heal a"]);
   });
