@@ -22,13 +22,18 @@ const AFTER_FAILED_SYNC =
   "after an entry that never reaches the disk. After a power cut it lacks messages that it has " +
   "acknowledged, and can elect a leader without them.";
 
+/** `findings/nats_follower_discards_acknowledged_messages_after_a_full_disk.sh` shows this loss. */
+const AFTER_FULL_DISK =
+  "A follower whose disk was full for a moment goes on acknowledging messages, and then deletes " +
+  "its Raft log. Until it has fetched that again, it can elect a leader without those messages.";
+
 /** The lost messages also leave reads that fit no single order. */
-const KNOWN_FAILURES = ["sync-fails-in-an-az", "random-disk-faults"].flatMap((scenario) =>
-  ["commit-is-never-lost", "writer-is-strictly-serializable"].map((rule) => ({
-    scenario,
-    rule,
-    cause: AFTER_FAILED_SYNC,
-  }))
+const KNOWN_FAILURES = [
+  { scenario: "sync-fails-in-an-az", cause: AFTER_FAILED_SYNC },
+  { scenario: "random-disk-faults", cause: AFTER_FAILED_SYNC },
+  { scenario: "disk-full-for-moments", cause: AFTER_FULL_DISK },
+].flatMap((known) =>
+  ["commit-is-never-lost", "writer-is-strictly-serializable"].map((rule) => ({ ...known, rule }))
 );
 
 /** Defines the store. Throws an {@link AdapterError} if nats-server is missing or too old. */
