@@ -132,3 +132,24 @@ it("a failed fault scenario is printed before it is minimized, and `--fail-fast`
   assertMatch(written.err, /^shrinking power-cut-after-first-commit: 5 of 5 steps left, run 1\n/);
   assertMatch(written.out, /VIOLATED[^]*Shrunk/);
 });
+
+it("under `--json`, a pipe gets lines of progress while fault scenarios pass", () => {
+  const { io, written } = capturedIo();
+  let now = 0;
+  const progress = printedProgress(io, 3, true, () => "", () => now);
+  for (const name of ["first", "second", "third"]) {
+    progress.onProgress(name);
+    now += 15_000;
+    const verdict = "passed";
+    progress.onResult({
+      name,
+      store: "",
+      mechanisms: [],
+      verdict,
+      runs: 1,
+      commits: 1,
+      faults: {},
+    });
+  }
+  assertEquals([written.out, written.err], ["", "3/3  third\n"]);
+});

@@ -19,12 +19,16 @@ export type Progress =
   & Required<Pick<JobOptions, "onProgress" | "onShrinking" | "onFailure" | "onResult">>
   & { readonly done: () => void };
 
-/** @param isJson True if standard output is reserved, so that failures go to standard error. */
+/**
+ * @param isJson True if standard output is reserved, so that failures go to standard error.
+ * @param now The clock. Unit: milliseconds.
+ */
 export function printedProgress(
   io: Io,
   total: number,
   isJson: boolean,
   replayOf: (folder: string) => string,
+  now = () => performance.now(),
 ): Progress {
   const status = statusLine(io);
   const page = pageFor(io);
@@ -32,28 +36,29 @@ export function printedProgress(
   const explained = new Set<string>();
   let finished = 0;
   let lastLine = -Infinity;
-  let silentSince = performance.now();
+  let silentSince = now();
   const announce = (result: ScenarioResult) => {
-    silentSince = performance.now();
     if (announced.has(result.name)) return;
     announced.add(result.name);
+    if (isJson && result.verdict !== "failed") return;
+    silentSince = now();
     status.done();
-    if (!isJson) io.out(scenarioLine(result, page));
-    else if (result.verdict === "failed") io.err(scenarioLine(result, page));
+    if (isJson) io.err(scenarioLine(result, page));
+    else io.out(scenarioLine(result, page));
   };
   return {
     done: status.done,
     onProgress(text) {
       const line = `${finished + 1}/${total}  ${text}`;
       status.show(() => line);
-      if (io.terminal || performance.now() - silentSince < SILENCE_MS) return;
-      silentSince = performance.now();
+      if (io.terminal || now() - silentSince < SILENCE_MS) return;
+      silentSince = now();
       io.err(`${line}\n`);
     },
     onShrinking(text) {
       status.show(() => text);
-      if (io.terminal || performance.now() - lastLine < PIPE_MS) return;
-      lastLine = performance.now();
+      if (io.terminal || now() - lastLine < PIPE_MS) return;
+      lastLine = now();
       io.err(`${text}\n`);
     },
     onFailure: announce,
