@@ -26,6 +26,8 @@ const FLAGS = [
   "--heartbeat-interval=30",
   "--election-timeout=300",
   "--pre-vote",
+  // The default of etcd 3.6. With the 100,000 of 3.4, a new member takes long to replay the log.
+  "--snapshot-count=10000",
   // etcd's strict check rejects a membership change until all members have been connected for 5 s.
   "--strict-reconfig-check=false",
 ];
