@@ -69,6 +69,19 @@ describe("a database that may serve stale reads gets its recovery time to show e
     assertEquals(rulesOf(await runOf(laggingStore(1500), steps)), []);
   });
 
+  it("reads that stay stale during a partial partition are no lost commits", async () => {
+    const store = diskStore({}, { consistency: "serializable" });
+    const transact: Adapter["transact"] = (request) => {
+      const reply = store.transact(request) as Reply;
+      const isPartitioned = (store.writer!({ volume: "v1" }) as Reply).node !== "a";
+      const isStale = isPartitioned && request.operations.every(([kind]) => kind === "read");
+      return isStale ? { ...reply, reads: reply.reads!.map(() => []) } : reply;
+    };
+    const steps = "commit 5; mark v1 m1; bridge node1; commit 5; backtrack v1 m1";
+    const run = await runOf({ ...store, transact }, steps);
+    assertEquals([rulesOf(run), run.misses], [[], []]);
+  });
+
   it("a commit that stays invisible is lost, even if an earlier read has shown it", async () => {
     // Without a restart, nothing but the wait for the commit can show that it is lost.
     const { crash: _, ...store } = diskStore({}, { consistency: "serializable" });

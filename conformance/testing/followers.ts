@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { Adapter, Hello, Reply, Requests } from "../drive/protocol/protocol.ts";
+import type { Adapter, Hello, ListOperation, Reply, Requests } from "../drive/protocol/protocol.ts";
 import { diskStore } from "./stores.ts";
 
 /** The node that may skip a commit. Only the reads that name it reach it. */
@@ -13,6 +13,11 @@ const FOLLOWER = "c";
 export interface Following {
   /** The number of the commit, counted from 1, whose values the follower never shows. */
   readonly skips?: number;
+  /**
+   * Called when the follower is in service while a volume has the commit that it skips. A follower
+   * that is out of service until the commit is undone never receives it, and has skipped nothing.
+   */
+  readonly onSkip?: () => void;
   /** How many of the latest commits the follower has not applied yet. */
   readonly lags?: number;
   /** How long after a commit the follower applies it. Unit: milliseconds. */
@@ -25,7 +30,7 @@ export interface Following {
 
 /** A {@link diskStore} for one run, which can be read on every node. */
 export function followerStore(
-  { skips, lags = 0, delay = 0, copiesLists, rejects = 0 }: Following,
+  { skips, onSkip, lags = 0, delay = 0, copiesLists, rejects = 0 }: Following,
   hello: Partial<Hello> = {},
 ): Adapter {
   const store = diskStore({}, { replicas: true, readsOnEveryNode: true, ...hello });
@@ -33,11 +38,25 @@ export function followerStore(
   const commitOf = new Map<unknown, number>();
   /** The time of each commit. Unit: milliseconds. */
   const times: number[] = [];
+  const volumes = new Set<string>();
+  /** An append of the skipped commit, once that is made. */
+  let skipped: ListOperation | undefined;
   let now = 0;
-  const isApplied = (commit: number) =>
-    commit !== skips && commit <= times.length - lags && times[commit - 1]! + delay <= now;
+  const replicate = () => {
+    if (skipped === undefined || !isDue(skips!)) return;
+    const [, key, value] = skipped;
+    const read = { operations: [["read", key]], replica: true, node: FOLLOWER } as const;
+    for (const volume of volumes) {
+      const { reads } = store.transact({ volume, ...read }) as Reply;
+      if (reads?.[0]!.includes(value!)) onSkip?.();
+    }
+  };
+  const isDue = (commit: number) =>
+    commit <= times.length - lags && times[commit - 1]! + delay <= now;
+  const isApplied = (commit: number) => commit !== skips && isDue(commit);
   const tick = ({ ms }: Requests["tick"]): Reply => {
     now += ms;
+    replicate();
     return { outcome: "ok" };
   };
   const transact = (request: Requests["transact"]): Reply => {
@@ -46,6 +65,9 @@ export function followerStore(
     const appends = request.operations.filter((one) => one[0] === "append");
     if (appends.length > 0) times.push(now);
     for (const [, , value] of appends) commitOf.set(value, times.length);
+    if (times.length === skips) skipped ??= appends[0];
+    volumes.add(request.volume);
+    replicate();
     if (!request.replica || request.node !== FOLLOWER) return reply;
     rejects--;
     if (rejects >= 0) return { outcome: "failed", error: "not ready" };

@@ -160,6 +160,7 @@ class DiskStore {
   readonly #faults = new Map<string, keyof Requests>();
   /** The nodes that run, but make the store reject all requests. */
   readonly #stuck = new Set<string>();
+  readonly #removed = new Set<string>();
   #nextCommit: Syncing = "first-commit";
   #room: number;
 
@@ -194,7 +195,9 @@ class DiskStore {
     return this.#disk.cache ? request(this.#disk.cache) : failed("no such database");
   }
 
-  transact({ volume, operations }: Requests["transact"]): Reply {
+  transact({ volume, operations, replica, node = "" }: Requests["transact"]): Reply {
+    const isAbsent = this.#faults.has(node) || this.#removed.has(node);
+    if (replica && isAbsent) return failed(`${node} is out of service`);
     return this.#serve(({ volumes }) => {
       if (!volumes.has(volume)) return failed("no such volume");
       const reply = applied(operations, volumes.get(volume)!);
@@ -256,6 +259,17 @@ class DiskStore {
     this.#nextCommit = "restart";
     return OK;
   }
+
+  remove(node: string): Reply {
+    this.#removed.add(node);
+    return OK;
+  }
+
+  add(node: string): Reply {
+    const reply = this.restart(node);
+    if (reply.outcome === "ok") this.#removed.delete(node);
+    return reply;
+  }
 }
 
 /**
@@ -293,8 +307,8 @@ export function diskStore(quirks: Quirks = {}, hello: Partial<Hello> = {}): Adap
     "fail-sync": harm("fail-sync"),
     restart: ({ node }) => store.restart(node),
     heal: ({ node }) => store.heal(node),
-    "remove-member": () => OK,
-    "add-member": ({ node }) => store.restart(node),
+    "remove-member": ({ node }) => store.remove(node),
+    "add-member": ({ node }) => store.add(node),
     mark: ({ volume, mark }) => store.copy("mark", volume, mark),
     backtrack: ({ volume, mark }) => store.copy("backtrack", mark, volume),
     clone: ({ volume, as, mark }) => store.copy(mark ? "restore" : "clone", mark ?? volume, as),

@@ -31,13 +31,27 @@ export async function readAll(
   if (!await readWriter()) return false;
   if (!store.readsOnEveryNode) return true;
   const before = commits.get(volume);
-  const nodes = health.layout.all.filter((node) => !health.outOfService.has(node));
   const isLive = health.hasQuorum && !claims.hasStalled;
-  const behind = await nodeReads.run(nodes, isLive ? session.recovery : session.timeout);
+  const behind = await nodeReads.run(health.inService, isLive ? session.recovery : session.timeout);
   // During a fault, a store does not claim that the other nodes catch up.
   if (isLive && health.outOfService.size === 0) claims.doubtNodes(behind, volume);
   // Only a read after the last commit can show that a value is lost.
   return commits.get(volume) === before || await readWriter();
+}
+
+/**
+ * Reads every key of a volume on each node, but not on the writer, where a stale read would count as
+ * a final read and show a lost commit. No transaction may be open on the volume.
+ */
+export async function compareNodes(
+  session: Session,
+  health: Health,
+  volume: string,
+): Promise<void> {
+  if (!session.connection.store.readsOnEveryNode) return;
+  const nodeReads = new NodeReads(session, volume);
+  await nodeReads.expectLongestOn(health.inService);
+  await nodeReads.run(health.inService, session.timeout);
 }
 
 /**

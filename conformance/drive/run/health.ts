@@ -52,6 +52,11 @@ export class Health {
     return new Set([...this.faulty.keys(), ...this.removed.keys()]);
   }
 
+  /** The storage nodes that have no fault, and are members. */
+  get inService(): string[] {
+    return this.layout.all.filter((node) => !this.outOfService.has(node));
+  }
+
   /** Are the faults of the storage nodes within the tolerance, so that the store has a quorum? */
   get hasQuorum(): boolean {
     const effects = [...this.faulty.values()].map((fault) => FAULTS[fault].effect);

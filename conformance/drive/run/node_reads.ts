@@ -19,7 +19,7 @@ const MAX_PROBES = 12;
 export class NodeReads {
   readonly #session: Session;
   readonly #volume: string;
-  /** For each key, its last value on the writer, and any value that was appended since. */
+  /** For each key, the last value that the nodes should show, and any value that was appended since. */
   readonly #ends = new Map<Scalar, Scalar[]>();
   /** For each node that has not caught up, the reads that failed or lacked a key's last value. */
   readonly #behind = new Map<string, Transaction[]>();
@@ -38,6 +38,22 @@ export class NodeReads {
     for (const [, key, list] of steps) {
       const last = (list as readonly Scalar[]).at(-1);
       if (last !== undefined) this.#ends.set(key, [last]);
+    }
+  }
+
+  /** Reads every key on each node once. The nodes should catch up with the longest list of each key. */
+  async expectLongestOn(nodes: readonly string[]): Promise<void> {
+    const lengths = new Map<Scalar, number>();
+    for (const request of this.#session.clients.readsOfAll(this.#volume)) {
+      for (const node of nodes) {
+        const [read] = await this.#readOn(node, [request]);
+        for (const [, key, values] of read?.steps ?? []) {
+          const list = values as readonly Scalar[];
+          if (list.length <= (lengths.get(key) ?? 0)) continue;
+          lengths.set(key, list.length);
+          this.#ends.set(key, [list.at(-1)!]);
+        }
+      }
     }
   }
 

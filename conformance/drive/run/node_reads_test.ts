@@ -3,7 +3,7 @@ import { describe, it } from "@std/testing/bdd";
 import { Random } from "../../../checker/mod.ts";
 import { followerStore } from "../../testing/followers.ts";
 import { resultOf, runOf } from "../../testing/stores.ts";
-import { type Adapter, HELLO_DEFAULTS } from "../protocol/protocol.ts";
+import { type Adapter, type Hello, HELLO_DEFAULTS } from "../protocol/protocol.ts";
 import { Connection } from "../protocol/connection.ts";
 import { draw, schedulesOf } from "../scenarios/random.ts";
 import { SCENARIOS } from "../scenarios/select.ts";
@@ -11,12 +11,22 @@ import type { Plan } from "../scenarios/plan.ts";
 import { Run } from "./run.ts";
 
 const EVERY_FEATURE = { connections: true, inheritsMarks: true, reusesNames: true };
+const LEVELS = [HELLO_DEFAULTS.consistency, "read-committed"] as const;
 
 async function runOfPlan(adapter: Adapter, plan: Plan): Promise<Run> {
   await using connection = await Connection.open(adapter);
   const run = new Run(plan, "");
   await run.execute(connection, false);
   return run;
+}
+
+/** What a plan shows of a follower that skips the commit with the number `skips`. */
+async function outcomeOf(plan: Plan, skips: number, hello: Partial<Hello>) {
+  let hasSkipped = false;
+  const onSkip = () => hasSkipped = true;
+  const { violated } = await runOfPlan(followerStore({ skips, onSkip }, hello), plan);
+  if (violated.length > 0) return "caught";
+  return hasSkipped ? "missed" : "never received";
 }
 
 /** A plan of each named and each random scenario. */
@@ -43,7 +53,7 @@ describe("reads on every node tell a follower that has skipped a commit from one
     }
   });
 
-  for (const consistency of [HELLO_DEFAULTS.consistency, "read-committed"] as const) {
+  for (const consistency of LEVELS) {
     it(`at ${consistency}, a follower is caught whichever commit it skips, even if it also lags`, async () => {
       const steps = "commit 5; mark v1 m1; commit 5; clone v1 v2; commit 3; backtrack v1 m1";
       const { commits } = await runOf(followerStore({}, { consistency }), steps);
@@ -62,15 +72,6 @@ describe("reads on every node tell a follower that has skipped a commit from one
     for (let skips = 1; skips <= commits; skips++) {
       const { violated } = await runOf(followerStore({ skips, delay: 700 }), "commit 2");
       assert(violated.length > 0, `commit ${skips} of ${commits}`);
-    }
-  });
-
-  it("a follower is caught whichever commit it skips before it misses a backtrack", async () => {
-    for (const name of ["backtrack-with-a-node-down", "backtrack-without-an-az"]) {
-      for (let skips = 1; skips <= 15; skips++) {
-        const { verdict } = await resultOf(followerStore({ skips }), name);
-        assertEquals(verdict, "failed", `${name}, commit ${skips}`);
-      }
     }
   });
 
@@ -98,5 +99,59 @@ describe("reads on every node tell a follower that has skipped a commit from one
         assertEquals((await resultOf(followerStore({ lags }), name)).verdict, "passed", name);
       }
     }
+  });
+});
+
+describe("a follower is read before a fault that lasts until its commits are discarded", () => {
+  const start = "commit 2; mark v1 m1; clone v1 v2; commit 2";
+
+  for (
+    const steps of [
+      "crash node3; backtrack v1 m1",
+      "partition node3; commit 2; delete v2; backtrack v1 m1",
+      "bridge node2; commit 2; backtrack v1 m1",
+      "wipe node3; heal node2; delete v2",
+      "remove-member node3; heal all; delete v2",
+      "crash node3; remove-member node3; heal all; delete v2",
+      "crash node1; heal all; crash node3; delete v2; heal all; commit 2; crash node3; delete v1",
+    ]
+  ) {
+    it(`a follower is caught whichever commit it skips in: ${steps}`, async () => {
+      const plan = { seed: 1, steps: `${start}; ${steps}`.split("; ") };
+      for (const consistency of LEVELS) {
+        const hello = { ...EVERY_FEATURE, consistency };
+        const { commits, violated } = await runOfPlan(followerStore({}, hello), plan);
+        assertEquals(violated, []);
+        const outcomes = new Set<string>();
+        for (let skips = 1; skips <= commits; skips++) {
+          outcomes.add(await outcomeOf(plan, skips, hello));
+        }
+        assert(outcomes.has("caught") && !outcomes.has("missed"), consistency);
+      }
+    });
+  }
+
+  it("the clients of a volume go on after the reads and the fault", async () => {
+    const steps = `${start}; crash node3; commit 100; backtrack v1 m1`;
+    const { commits } = await runOf(followerStore({}), steps);
+    assert(commits > 100, `${commits} commits`);
+  });
+
+  /** Does a run read every key, on a new connection, before its first crash? */
+  async function readsBeforeCrash(steps: string, hello: Partial<Hello> = {}): Promise<boolean> {
+    const run = await runOf(
+      followerStore({}, { ...EVERY_FEATURE, ...hello }),
+      `${start}; ${steps}`,
+    );
+    const crash = run.history.actions.find(({ f }) => f === "crash")!;
+    return [...run.history.entries()].some(([line, { f, connection }]) =>
+      line < crash.line && f === "txn" && connection !== "c1"
+    );
+  }
+
+  it("no reads interrupt the load before a fault that ends first, or if nodes cannot be read", async () => {
+    assert(await readsBeforeCrash("crash node3; delete v2"));
+    assert(!await readsBeforeCrash("crash node3; heal all; delete v2"));
+    assert(!await readsBeforeCrash("crash node3; delete v2", { readsOnEveryNode: false }));
   });
 });

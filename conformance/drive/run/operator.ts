@@ -7,7 +7,7 @@ import { FIRST_VOLUME } from "../../../spec/history/mod.ts";
 import type { Connection } from "../protocol/connection.ts";
 import { type Hazard, isFault } from "../scenarios/faults.ts";
 import { Layout } from "../scenarios/node_sets.ts";
-import { withLosableSets } from "../scenarios/schedule.ts";
+import { discardedDuring, type Schedule, withLosableSets } from "../scenarios/schedule.ts";
 import { Claims } from "./claims.ts";
 import { Clients } from "./clients.ts";
 import type { Seat } from "./crowd.ts";
@@ -52,10 +52,17 @@ export class Operator {
     this.clients.connect(FIRST_VOLUME);
   }
 
-  /** Takes a step of the schedule. Returns the reason if the step did not happen. */
-  async take(step: string): Promise<Miss | undefined> {
+  /**
+   * Takes a step of the schedule. Returns the reason if the step did not happen.
+   *
+   * @param later The steps that follow. If they discard commits while this step keeps a node out of
+   * service, this is the last chance to see whether that node has those commits.
+   */
+  async take(step: string, later: Schedule): Promise<Miss | undefined> {
+    const { readsOnEveryNode } = this.#session.connection.store;
+    const toRead = readsOnEveryNode ? discardedDuring(step, later) : [];
     const excuse = this.#whyMayMiss(step);
-    const miss = await this.#take(step);
+    const miss = await this.#volumes.readBefore(toRead, () => this.#take(step));
     if (miss === undefined || miss.isUnsupported || excuse === undefined) return miss;
     return unsupported(`${excuse} (${miss.reason})`);
   }
@@ -102,7 +109,6 @@ export class Operator {
       // During an election nobody may answer, and a second failover does no harm.
       return missOf(await nodes.insist(() => nodes.failOver(), ["failed", "unknown"]));
     }
-    if (verb === "read") return await this.#volumes.read(volume);
     if (verb === "maintain") return await this.#maintain(volume, name);
     if (verb === "mark") return await this.#volumes.mark(volume, name);
     if (verb === "backtrack") return await this.#volumes.backtrack(volume, name);

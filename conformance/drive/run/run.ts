@@ -118,13 +118,14 @@ export class Run {
     const began = connection.now;
     const taken: string[] = [];
     if (seconds !== undefined) this.plan = { ...plan, steps: taken };
-    for (const step of plan.steps) {
+    for (const [i, step] of plan.steps.entries()) {
       const passed = (connection.now - began) / 1000;
       if (passed >= (seconds ?? Infinity)) return;
       if (seconds !== undefined) this.onProgress?.(passed);
       taken.push(step);
       const reason = whyUnsupported(step, connection.store);
-      const miss = reason ? { isUnsupported: true, reason } : await operator.take(step);
+      const later = plan.steps.slice(i + 1);
+      const miss = reason ? { isUnsupported: true, reason } : await operator.take(step, later);
       if (miss !== undefined) this.misses.push({ step, ...miss });
       if (operator.claims.hasStalled) return;
     }

@@ -7,7 +7,7 @@ import { FIRST_VOLUME } from "../../../spec/history/mod.ts";
 import type { Reply, Requests } from "../protocol/protocol.ts";
 import type { Claims } from "./claims.ts";
 import type { Clients } from "./clients.ts";
-import { readAll } from "./final_reads.ts";
+import { compareNodes, readAll } from "./final_reads.ts";
 import type { Nodes } from "./nodes.ts";
 import { type Action, type Miss, missed, missOf, type Session } from "./session.ts";
 
@@ -76,22 +76,34 @@ export class Volumes {
       this.#session.connection.store.inheritsMarks && this.#pasts.get(volume)!.includes(mark);
   }
 
-  /** Reads every key of a volume on every node, while its clients wait. */
-  async read(volume: string): Promise<undefined> {
-    const isIdle = !this.#clients.busyVolumes.includes(volume);
-    await this.#quiesce(volume);
-    if (isIdle) this.#clients.leaveIdle(volume);
-    else this.#clients.connect(volume);
+  /**
+   * Reads those of the named volumes that exist, and then runs `action`. Their clients wait until it
+   * has ended, so that no commit falls between the reads and the action.
+   */
+  async readBefore<T>(named: readonly string[], action: () => Promise<T>): Promise<T> {
+    const volumes = this.#clients.volumes.filter((volume) => named.includes(volume));
+    const busy = this.#clients.busyVolumes.filter((volume) => named.includes(volume));
+    for (const volume of busy) this.#clients.leaveIdle(volume);
+    for (const volume of volumes) await this.#read(volume);
+    const result = await action();
+    for (const volume of busy) this.#clients.connect(volume);
+    return result;
   }
 
-  /** Stops the clients of a volume, waits for their open transactions, and reads the volume. */
+  /** Stops the clients of a volume, and reads it. */
   async #quiesce(volume: string): Promise<void> {
-    const session = this.#session;
     this.#clients.disconnect(volume);
+    await this.#read(volume);
+  }
+
+  /** Waits for the open transactions of a volume, and reads every key on every node. */
+  async #read(volume: string): Promise<void> {
+    const session = this.#session;
     await session.drain(volume);
-    // Without a quorum, a store that may read stale need never catch up.
-    if (session.mayReadStale && !this.#nodes.health.isTolerated) return;
-    await readAll(session, this.#claims, this.#nodes.health, volume, session.timeout);
+    const { health } = this.#nodes;
+    // Under faults that it does not tolerate, a store that may read stale need never catch up.
+    if (session.mayReadStale && !health.isTolerated) await compareNodes(session, health, volume);
+    else await readAll(session, this.#claims, health, volume, session.timeout);
     await session.drain(volume);
   }
 

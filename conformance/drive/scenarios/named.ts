@@ -279,7 +279,7 @@ export const NAMED: readonly Scenario[] = [
     "backtrack-with-a-node-down",
     [QUORUM, BACKTRACK],
     "A node that misses a backtrack does not bring the undone commits back.",
-    "commit 5; mark v1 m1; commit 10; read v1; crash node3; backtrack v1 m1; commit 5; heal all; " +
+    "commit 5; mark v1 m1; commit 10; crash node3; backtrack v1 m1; commit 5; heal all; " +
       "commit 5; crash node2; commit 5",
     { down: "node" },
   ),
@@ -287,7 +287,7 @@ export const NAMED: readonly Scenario[] = [
     "backtrack-without-an-az",
     [QUORUM, BACKTRACK],
     "An AZ misses a backtrack, and serves no undone commit in the many reads after its return.",
-    "commit 5; mark v1 m1; commit 10; read v1; crash az3; backtrack v1 m1; heal all; commit 60",
+    "commit 5; mark v1 m1; commit 10; crash az3; backtrack v1 m1; heal all; commit 60",
     { down: "az" },
   ),
   scenario(

@@ -22,14 +22,14 @@ const STEP = new RegExp(`^(${
     "full-load",
     "(mark|backtrack) v\\d+ m\\d+",
     "clone v\\d+ v\\d+( m\\d+)?",
-    "(delete|idle|read) v\\d+",
+    "(delete|idle) v\\d+",
     "maintain v\\d+ [a-z0-9-]+",
     "use (c1|c2|any)",
   ].join("|")
 })$`);
 
 /** The steps that only the clients take, and that every store therefore supports. */
-const WORKLOAD_VERBS = ["commit", "wait", "clients", "cross-reads", "full-load", "idle", "read"];
+const WORKLOAD_VERBS = ["commit", "wait", "clients", "cross-reads", "full-load", "idle"];
 
 /** Is this a step of a schedule? */
 export function isStep(step: unknown): step is string {
@@ -95,6 +95,25 @@ export function whyUnsupported(step: string, store: Store): string | undefined {
   const losesData = verb === "remove-member" || isFault(verb) && FAULTS[verb].effect === "data";
   if (!losesData || layout.isWithin(layout.select(set), tolerates.wiped)) return undefined;
   return `the store does not claim to survive "${set.replace(/(?<=[a-z])\d+/, "")}" wiped`;
+}
+
+/**
+ * The volumes that the `later` steps may backtrack or delete while a node is still out of service
+ * because of `first`. Only `heal all` and `add-member all` certainly bring a node back.
+ */
+export function discardedDuring(first: string, later: Schedule): string[] {
+  const volumes: string[] = [];
+  const remedies = new Set<string>();
+  for (const step of [first, ...later]) {
+    const [verb = "", volume = ""] = step.split(" ");
+    if (isFault(verb)) remedies.add("heal all");
+    // A node that has a fault can also be removed, and then stays out when the fault ends.
+    if (verb === "remove-member") remedies.add("add-member all");
+    remedies.delete(step);
+    if (remedies.size === 0) break;
+    if (verb === "backtrack" || verb === "delete") volumes.push(volume);
+  }
+  return volumes;
 }
 
 /** The hazards of a schedule, each once. */
