@@ -155,7 +155,11 @@ export class Operator {
   /** Restarts every node and reads everything again, because a cache can hide what a disk has lost. */
   async readAfterRestart(): Promise<void> {
     if (this.claims.hasStalled || !this.#session.connection.can("crash")) return;
-    await this.nodes.harm("crash", await this.nodes.select("all"));
+    const all = await this.nodes.select("all");
+    const miss = await this.nodes.harm("crash", all);
+    if (all.length > 0 && miss?.isUnsupported === false) {
+      this.claims.doubt ??= `the closing restart did not happen: ${miss.reason}`;
+    }
     await this.finish();
   }
 

@@ -131,6 +131,15 @@ describe("every run of the fault injector ends with a restart of all nodes, and 
     );
     assertEquals([node, run.faults.size, run.exercised], ["b", 0, ["ordered commit"]]);
   });
+
+  it("a run cannot pass if the crash of its closing restart fails", async () => {
+    const crash = () => ({ outcome: "failed", error: "no such process" } as const);
+    const { doubt } = await runOf({ ...diskStore(), crash }, "commit 5");
+    assertEquals(
+      doubt,
+      'the closing restart did not happen: the adapter answered "failed": no such process',
+    );
+  });
 });
 
 describe("the fault injector reports a stall only under faults that the database claims to tolerate", () => {
