@@ -48,7 +48,7 @@ export function followerStore(
     const read = { operations: [["read", key]], replica: true, node: FOLLOWER } as const;
     for (const volume of volumes) {
       const { reads } = store.transact({ volume, ...read }) as Reply;
-      if (reads?.[0]!.includes(value!)) onSkip?.();
+      if (reads?.[0]?.includes(value!)) onSkip?.();
     }
   };
   const isDue = (commit: number) =>
