@@ -11,8 +11,8 @@ export type {
   ClusterActionLabel,
   ReplicaActionLabel,
   StorageMove,
-} from "./system/labels.ts";
-export { type Bounds, type ClusterBounds, describeBounds } from "./system/bounds.ts";
+} from "./search/labels.ts";
+export { type Bounds, type ClusterBounds, describeBounds } from "./search/bounds.ts";
 export {
   candidates,
   type ClusterContext,
@@ -20,9 +20,9 @@ export {
   customEndpointTargets,
   instanceEndpointsOf,
   mayServe,
-} from "./cluster/failover_candidates.ts";
-export { faultsIn } from "./system/fault_moves.ts";
-export { completeUpto, pgclByRecord, vclOf, vdlOf } from "./log_points.ts";
+} from "./protocol/failover_candidates.ts";
+export { faultsIn } from "./search/fault_moves.ts";
+export { completeUpto, pgclByRecord, vclOf, vdlOf } from "./protocol/log_points.ts";
 export {
   groupFor,
   groupOfMembership,
@@ -31,16 +31,16 @@ export {
   type KnownMembers,
   type Placement,
   type QuorumConfig,
-} from "./membership/configuration.ts";
+} from "./protocol/configuration.ts";
+export { hasRequiredRecords, isCaughtUp, isMadeUp, type Requirement } from "./protocol/handover.ts";
+export type { RecoveryKnowledge, SegmentReport } from "./protocol/segment_messages.ts";
+export type { MembershipContext } from "./protocol/membership.ts";
 export {
-  hasRequiredRecords,
-  isCaughtUp,
-  isMadeUp,
-  type Requirement,
-} from "./membership/handover.ts";
-export type { RecoveryKnowledge, SegmentReport } from "./segment/messages.ts";
-export type { MembershipContext } from "./membership/membership.ts";
-export { blockingRule, disjointQuorums, type Electorate, TOO_COMPLEX } from "./quorum/overlap.ts";
+  blockingRule,
+  disjointQuorums,
+  type Electorate,
+  TOO_COMPLEX,
+} from "./search/quorum_overlap.ts";
 export {
   azPlusOne,
   type CountedCopies,
@@ -52,7 +52,7 @@ export {
   survivorsOf,
   threeOfFour,
   twoOfThree,
-} from "./quorum/quorum.ts";
+} from "./protocol/quorum.ts";
 export {
   annulmentsAfter,
   type FinishedRecovery,
@@ -65,9 +65,14 @@ export {
   type RecoveryEvent,
   rewound,
   unionOfRecords,
-} from "./recovery/recovery_state.ts";
-export { storageScopes } from "./scopes/scopes.ts";
-export { blockReply, logReply, type RecoveryAnswer, withLatestAcks } from "./segment/messages.ts";
+} from "./protocol/recovery_state.ts";
+export { storageScopes } from "./search/scopes/scopes.ts";
+export {
+  blockReply,
+  logReply,
+  type RecoveryAnswer,
+  withLatestAcks,
+} from "./protocol/segment_messages.ts";
 export {
   type Block,
   blockAt,
@@ -86,7 +91,7 @@ export {
   withGossiped,
   withoutAnnulled,
   withoutCollected,
-} from "./segment/segment_state.ts";
+} from "./protocol/segment_state.ts";
 export {
   type Annulment,
   type AzId,
@@ -112,8 +117,8 @@ export {
   type TxnId,
   type VolumeId,
   withoutNames,
-} from "./terms.ts";
-export { ONLY_SIMULATED, unexercised } from "./scopes/unexercised.ts";
+} from "./protocol/terms.ts";
+export { ONLY_SIMULATED, unexercised } from "./search/scopes/unexercised.ts";
 export {
   acknowledgeCommitsWhere,
   changesToUndo,
@@ -130,4 +135,4 @@ export {
   type WriterConfig,
   type WriterContext,
   type WriterStart,
-} from "./writer/writer_state.ts";
+} from "./protocol/writer_state.ts";

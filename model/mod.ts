@@ -17,13 +17,18 @@ export {
   type RestoreTarget,
   type TimedRecord,
   withBaseAt,
-} from "./backup/archive.ts";
-export type { Scopes } from "./bounded_system.ts";
-export { clock } from "./clock.ts";
-export { currentPages, database, type DatabaseContext, databaseVdl } from "./backup/database.ts";
-export { node } from "./backup/node.ts";
-export * from "./backup/system.ts";
-export { branch, type BranchContext, forked } from "./clones/branch.ts";
+} from "./service/backup/archive.ts";
+export type { Scopes } from "./search/bounded_system.ts";
+export { clock } from "./service/clock.ts";
+export {
+  currentPages,
+  database,
+  type DatabaseContext,
+  databaseVdl,
+} from "./service/backup/database.ts";
+export { node } from "./service/backup/node.ts";
+export * from "./service/backup/system.ts";
+export { branch, type BranchContext, forked } from "./service/clones/branch.ts";
 export {
   pages,
   type PagesContext,
@@ -33,28 +38,28 @@ export {
   rewoundPages,
   rootOf,
   volumesPointingAt,
-} from "./clones/pages.ts";
-export * from "./clones/system.ts";
-export { cluster } from "./cluster/cluster.ts";
-export { clusterIn } from "./system/cluster_moves.ts";
-export { destroyedIn } from "./system/fault_moves.ts";
-export { faults } from "./faults/faults.ts";
-export { engine, groupName, lastLsnOfPage } from "./growth/engine.ts";
-export { geometry } from "./growth/geometry.ts";
-export * from "./growth/system.ts";
-export { instance } from "./lifecycle/instance.ts";
-export { CLUSTER_TASKS, lifecycle, type LifecycleContext } from "./lifecycle/lifecycle.ts";
-export { store, type StoreContext } from "./lifecycle/store.ts";
-export * from "./lifecycle/system.ts";
-export { membership } from "./membership/membership.ts";
+} from "./service/clones/pages.ts";
+export * from "./service/clones/system.ts";
+export { cluster } from "./protocol/failover.ts";
+export { clusterIn } from "./search/cluster_moves.ts";
+export { destroyedIn } from "./search/fault_moves.ts";
+export { faults } from "./search/faults.ts";
+export { engine, groupName, lastLsnOfPage } from "./service/growth/engine.ts";
+export { geometry } from "./service/growth/geometry.ts";
+export * from "./service/growth/system.ts";
+export { instance } from "./service/lifecycle/instance.ts";
+export { CLUSTER_TASKS, lifecycle, type LifecycleContext } from "./service/lifecycle/lifecycle.ts";
+export { store, type StoreContext } from "./service/lifecycle/store.ts";
+export * from "./service/lifecycle/system.ts";
+export { membership } from "./protocol/membership.ts";
 export {
   membershipEpochOf,
   membershipEpochOfNewWriter,
   membershipIn,
   placementOf,
-} from "./system/membership_moves.ts";
+} from "./search/membership_moves.ts";
 export * from "./neighbours/mod.ts";
-export { segmentIn, type WriterRole } from "./system/network.ts";
+export { segmentIn, type WriterRole } from "./search/network.ts";
 export {
   type GroupLayout,
   groupOf,
@@ -62,7 +67,7 @@ export {
   mapGroups,
   volume,
   type VolumeContext,
-} from "./quorum/volume.ts";
+} from "./protocol/volume.ts";
 export {
   blockAsOf,
   cachedLsn,
@@ -70,10 +75,10 @@ export {
   type ReaderContext,
   type ReadView,
   withSeen,
-} from "./reads/reader.ts";
-export { lowestReadPoint, readerIn, readingWriter } from "./system/reader_moves.ts";
-export { recovery } from "./recovery/recovery.ts";
-export { recoveryIn } from "./system/recovery_moves.ts";
+} from "./protocol/reader.ts";
+export { lowestReadPoint, readerIn, readingWriter } from "./search/reader_moves.ts";
+export { recovery } from "./protocol/recovery.ts";
+export { recoveryIn } from "./search/recovery_moves.ts";
 export {
   applicableRecords,
   NEW_REPLICA,
@@ -82,10 +87,10 @@ export {
   type ReplicaContext,
   type ReplicaEvent,
   withRecordsInCache,
-} from "./replica/replica.ts";
-export { followedWriter, isAttached, replicaIn, replicasOf } from "./system/replica_moves.ts";
-export { segment } from "./segment/segment.ts";
-export { segmentLocations } from "./system/segment_locations.ts";
+} from "./protocol/replica.ts";
+export { followedWriter, isAttached, replicaIn, replicasOf } from "./search/replica_moves.ts";
+export { segment } from "./protocol/segment.ts";
+export { segmentLocations } from "./search/segment_locations.ts";
 export {
   membershipConfig,
   newWriterConfig,
@@ -94,5 +99,5 @@ export {
   type StorageSystem,
   storageSystem,
   writerConfig,
-} from "./system/system.ts";
-export { writer, type WriterEvent } from "./writer/writer.ts";
+} from "./search/system.ts";
+export { writer, type WriterEvent } from "./protocol/writer.ts";

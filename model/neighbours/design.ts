@@ -6,7 +6,7 @@
  */
 import { type AnyEventObject, emit, type EventObject, type MachineContext } from "xstate";
 import type { Delivery, Event, GlobalState, Machine, Move } from "../../checker/mod.ts";
-import type { Lsn, PageId, TxnId } from "../terms.ts";
+import type { Lsn, PageId, TxnId } from "../protocol/terms.ts";
 
 /** A workload transaction, which changes one row of one page. */
 export interface Update {

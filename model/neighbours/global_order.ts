@@ -6,8 +6,8 @@
  * @module
  */
 import { assign, emit, setup } from "xstate";
-import { guardsSay } from "../bounded_system.ts";
-import type { TxnId } from "../terms.ts";
+import { guardsSay } from "../protocol/chart.ts";
+import type { TxnId } from "../protocol/terms.ts";
 import { actorsOf, type Design, show, step, typed, type Workload } from "./design.ts";
 import { type Copies, journalGroup } from "./journal/acceptor.ts";
 import type { Entries } from "./journal/journal.ts";

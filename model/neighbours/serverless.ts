@@ -5,8 +5,8 @@
  * @module
  */
 import { and, assign, setup } from "xstate";
-import { guardsSay, ignoring } from "../bounded_system.ts";
-import { type InstanceId, type NameSet, omit, withNames } from "../terms.ts";
+import { guardsSay, ignoring } from "../protocol/chart.ts";
+import { type InstanceId, type NameSet, omit, withNames } from "../protocol/terms.ts";
 import { actorsOf, type Design, show, step, typed } from "./design.ts";
 
 /**

@@ -7,16 +7,16 @@
  * @module
  */
 import { ActorNetwork, type ActorStep, type Event, type Machine } from "../../checker/mod.ts";
-import { to } from "../bounded_system.ts";
-import { oldGroup } from "../membership/configuration.ts";
-import type { Group } from "../quorum/quorum.ts";
+import { to } from "../search/bounded_system.ts";
+import { oldGroup } from "../protocol/configuration.ts";
+import type { Group } from "../protocol/quorum.ts";
 import {
   groupOf,
   volume as volumeMachine,
   type VolumeContext,
   type VolumeLayout,
-} from "../quorum/volume.ts";
-import type { ReplicaContext } from "../replica/replica.ts";
+} from "../protocol/volume.ts";
+import type { ReplicaContext } from "../protocol/replica.ts";
 import {
   type AzId,
   FIRST_EPOCH,
@@ -28,8 +28,8 @@ import {
   type RedoRecord,
   type SegmentId,
   type VolumeId,
-} from "../terms.ts";
-import type { WorkloadRecord, WriterContext } from "../writer/writer_state.ts";
+} from "../protocol/terms.ts";
+import type { WorkloadRecord, WriterContext } from "../protocol/writer_state.ts";
 import { pursueRecovery, sendRecords } from "./retries.ts";
 import { type Envelope, instanceOf, NODES_PER_AZ, placement, SimulatedVolume } from "./volume.ts";
 

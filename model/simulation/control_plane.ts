@@ -6,17 +6,17 @@
  *
  * @module
  */
-import { to } from "../bounded_system.ts";
+import { to } from "../search/bounded_system.ts";
 import {
   groupOfMembership,
   segmentSet,
   withoutAz,
   withRepair,
   withReplacement,
-} from "../membership/configuration.ts";
-import type { MembershipContext } from "../membership/membership.ts";
-import { meets } from "../quorum/quorum.ts";
-import type { AzId, PgId, SegmentId, SegmentSet } from "../terms.ts";
+} from "../protocol/configuration.ts";
+import type { MembershipContext } from "../protocol/membership.ts";
+import { meets } from "../protocol/quorum.ts";
+import type { AzId, PgId, SegmentId, SegmentSet } from "../protocol/terms.ts";
 import type { SimulatedCluster } from "./cluster.ts";
 import { AZS, type SimulatedVolume } from "./volume.ts";
 

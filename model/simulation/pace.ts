@@ -6,7 +6,7 @@
  * @module
  */
 import { memoizeByName, type Random } from "../../checker/mod.ts";
-import type { AzId } from "../terms.ts";
+import type { AzId } from "../protocol/terms.ts";
 import { AZS, type Envelope, instanceOf, placement } from "./volume.ts";
 
 /** How uneven the speeds of a run are. */

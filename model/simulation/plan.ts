@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { plural } from "../bounded_system.ts";
+import { plural } from "../search/bounded_system.ts";
 import type { ClusterOptions } from "./cluster.ts";
 import type { Unevenness } from "./pace.ts";
 

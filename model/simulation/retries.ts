@@ -9,19 +9,19 @@
  * @module
  */
 import type { Delivery } from "../../checker/mod.ts";
-import { to } from "../bounded_system.ts";
+import { to } from "../search/bounded_system.ts";
 import {
   allMembers,
   knownEpoch,
   knownGroup,
   type KnownMembers,
-} from "../membership/configuration.ts";
-import type { MembershipContext } from "../membership/membership.ts";
-import type { RecoveryContext } from "../recovery/recovery_state.ts";
-import type { ReplicaContext } from "../replica/replica.ts";
-import { holds, keptRecords, nextToApply, type SegmentContext } from "../segment/segment_state.ts";
-import { isHidden, type Lsn, minLsn, type PgId, type SegmentId } from "../terms.ts";
-import { holders, pgmrplOf } from "../writer/writer_state.ts";
+} from "../protocol/configuration.ts";
+import type { MembershipContext } from "../protocol/membership.ts";
+import type { RecoveryContext } from "../protocol/recovery_state.ts";
+import type { ReplicaContext } from "../protocol/replica.ts";
+import { holds, keptRecords, nextToApply, type SegmentContext } from "../protocol/segment_state.ts";
+import { isHidden, type Lsn, minLsn, type PgId, type SegmentId } from "../protocol/terms.ts";
+import { holders, pgmrplOf } from "../protocol/writer_state.ts";
 import { type Envelope, instanceOf, type SimulatedVolume } from "./volume.ts";
 
 /** The members of a group, as far as a writer or a recovery has learned them. */

@@ -4,10 +4,10 @@
  * @module
  */
 import { Random } from "../../checker/mod.ts";
-import type { VolumeContext } from "../quorum/volume.ts";
-import type { ReplicaContext } from "../replica/replica.ts";
-import type { SegmentContext } from "../segment/segment_state.ts";
-import type { PgId, SegmentId } from "../terms.ts";
+import type { VolumeContext } from "../protocol/volume.ts";
+import type { ReplicaContext } from "../protocol/replica.ts";
+import type { SegmentContext } from "../protocol/segment_state.ts";
+import type { PgId, SegmentId } from "../protocol/terms.ts";
 import type { SimulatedCluster } from "./cluster.ts";
 import {
   type GroupAt,

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { to } from "../bounded_system.ts";
+import { to } from "../search/bounded_system.ts";
 import { groupOfPage, type SimulatedCluster } from "./cluster.ts";
 import { complete, giveUpAz, replace, reseal, reverse, takeAzBack } from "./control_plane.ts";
 import {

@@ -14,14 +14,14 @@ import {
   type Event,
   type Machine,
 } from "../../checker/mod.ts";
-import { membership, type MembershipContext } from "../membership/membership.ts";
-import { allMembers, type Placement, type QuorumConfig } from "../membership/configuration.ts";
-import { ackEvent } from "../system/network.ts";
-import type { Group } from "../quorum/quorum.ts";
-import { recovery } from "../recovery/recovery.ts";
-import { replica } from "../replica/replica.ts";
-import { segment } from "../segment/segment.ts";
-import type { SegmentContext } from "../segment/segment_state.ts";
+import { membership, type MembershipContext } from "../protocol/membership.ts";
+import { allMembers, type Placement, type QuorumConfig } from "../protocol/configuration.ts";
+import { ackEvent } from "../search/network.ts";
+import type { Group } from "../protocol/quorum.ts";
+import { recovery } from "../protocol/recovery.ts";
+import { replica } from "../protocol/replica.ts";
+import { segment } from "../protocol/segment.ts";
+import type { SegmentContext } from "../protocol/segment_state.ts";
 import type {
   AzId,
   Epoch,
@@ -31,10 +31,10 @@ import type {
   SegmentId,
   SegmentKind,
   VolumeId,
-} from "../terms.ts";
-import { volume, type VolumeContext } from "../quorum/volume.ts";
-import { writer } from "../writer/writer.ts";
-import type { WriterContext } from "../writer/writer_state.ts";
+} from "../protocol/terms.ts";
+import { volume, type VolumeContext } from "../protocol/volume.ts";
+import { writer } from "../protocol/writer.ts";
+import type { WriterContext } from "../protocol/writer_state.ts";
 
 /** How many nodes each AZ has. A node that is lost or replaced is not used again. */
 export const NODES_PER_AZ = 2000;

@@ -3,7 +3,7 @@ import { describe, it } from "@std/testing/bdd";
 import { assign, emit, enqueueActions, transition } from "xstate";
 import { actorStepsOf, replay } from "../../checker/mod.ts";
 import { omit, segment, storageScopes, writerConfig } from "../../model/mod.ts";
-import { NEW_VOLUME } from "../../model/writer/writer_state.ts";
+import { NEW_VOLUME } from "../../model/protocol/writer_state.ts";
 import { FULL } from "../../model/simulation/mod.ts";
 import type { Mutant } from "../mutants/mutant.ts";
 import { mutantNamed } from "../mutants/catalogue.ts";

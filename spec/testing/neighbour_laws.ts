@@ -6,7 +6,7 @@
 import fc from "fast-check";
 import type { AnyStateMachine } from "xstate";
 import { randomWalk, replay, type System } from "../../checker/mod.ts";
-import { machineLaws } from "../../model/testing/machines.ts";
+import { machineLaws } from "../../model/search/testing/machines.ts";
 import type { Scope } from "../refinement/observable_system.ts";
 
 /** The events that actors receive on a random walk, each with the id of the actor's machine. */

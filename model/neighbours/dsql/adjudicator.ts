@@ -4,7 +4,7 @@
  * @module
  */
 import { assign, emit, setup } from "xstate";
-import { guardsSay } from "../../bounded_system.ts";
+import { guardsSay } from "../../protocol/chart.ts";
 import { endOf, typed, type Update } from "../design.ts";
 import type { AsOf } from "./processor.ts";
 

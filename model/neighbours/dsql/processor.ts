@@ -4,8 +4,8 @@
  * @module
  */
 import { assign, emit, setup } from "xstate";
-import { guardsSay, ignoring } from "../../bounded_system.ts";
-import { type Lsn, NO_LSN } from "../../terms.ts";
+import { guardsSay, ignoring } from "../../protocol/chart.ts";
+import { type Lsn, NO_LSN } from "../../protocol/terms.ts";
 import { show, typed, type Update } from "../design.ts";
 import { type Entries, isDurable } from "../journal/journal.ts";
 

@@ -4,8 +4,8 @@
  * @module
  */
 import { assign, emit, setup } from "xstate";
-import { guardsSay } from "../../bounded_system.ts";
-import { NO_LSN } from "../../terms.ts";
+import { guardsSay } from "../../protocol/chart.ts";
+import { NO_LSN } from "../../protocol/terms.ts";
 import { endOf, show, typed } from "../design.ts";
 import type { Entries } from "../journal/journal.ts";
 import type { AsOf } from "./processor.ts";

@@ -5,8 +5,8 @@
  * @module
  */
 import { and, assign, emit, setup } from "xstate";
-import { guardsSay, ignoring } from "../../bounded_system.ts";
-import type { TxnId } from "../../terms.ts";
+import { guardsSay, ignoring } from "../../protocol/chart.ts";
+import type { TxnId } from "../../protocol/terms.ts";
 import { endOf, show, typed } from "../design.ts";
 
 export const region = (secondaries: readonly string[], lag: Lag) =>

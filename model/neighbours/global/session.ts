@@ -4,8 +4,8 @@
  * @module
  */
 import { assign, emit, setup } from "xstate";
-import { guardsSay, ignoring } from "../../bounded_system.ts";
-import { type Lsn, NO_LSN } from "../../terms.ts";
+import { guardsSay, ignoring } from "../../protocol/chart.ts";
+import { type Lsn, NO_LSN } from "../../protocol/terms.ts";
 import { show, typed } from "../design.ts";
 
 /** A client of a secondary Region that forwards its writes to the primary. */

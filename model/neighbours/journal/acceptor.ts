@@ -4,8 +4,9 @@
  * @module
  */
 import { assign, emit, setup } from "xstate";
-import { guardsSay, plural } from "../../bounded_system.ts";
-import { type Lsn, NO_LSN } from "../../terms.ts";
+import { plural } from "../../search/bounded_system.ts";
+import { guardsSay } from "../../protocol/chart.ts";
+import { type Lsn, NO_LSN } from "../../protocol/terms.ts";
 import { actorsOf, endOf, show, step, typed } from "../design.ts";
 import { type Entries, journal } from "./journal.ts";
 

@@ -6,7 +6,7 @@
  * @module
  */
 import { assign, emit, setup } from "xstate";
-import type { Lsn, TxnId } from "../../terms.ts";
+import type { Lsn, TxnId } from "../../protocol/terms.ts";
 import { endOf, type Logged, show, typed } from "../design.ts";
 
 /** The leader of a consensus group. An entry is appended by either a `commit` or a `note` event. */

@@ -4,7 +4,7 @@
  * @module
  */
 import { emit, setup } from "xstate";
-import { ignoring } from "../../bounded_system.ts";
+import { ignoring } from "../../protocol/chart.ts";
 import { show, typed } from "../design.ts";
 
 /** An encryption key, which unwraps the data key only while enabled. */

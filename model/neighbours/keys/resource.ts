@@ -4,7 +4,7 @@
  * @module
  */
 import { and, assign, emit, setup } from "xstate";
-import { guardsSay, ignoring } from "../../bounded_system.ts";
+import { guardsSay, ignoring } from "../../protocol/chart.ts";
 import { show, typed } from "../design.ts";
 import type { Request } from "./key.ts";
 

@@ -4,7 +4,7 @@
  * @module
  */
 import { assign, emit, setup } from "xstate";
-import { guardsSay, ignoring } from "../../bounded_system.ts";
+import { guardsSay, ignoring } from "../../protocol/chart.ts";
 import { show, typed, type Update } from "../design.ts";
 import { type Entries, isDurable } from "../journal/journal.ts";
 

@@ -4,8 +4,8 @@
  * @module
  */
 import { assign, emit, setup } from "xstate";
-import { guardsSay } from "../../bounded_system.ts";
-import { type Lsn, maxLsn, minLsn, NO_LSN, type TxnId } from "../../terms.ts";
+import { guardsSay } from "../../protocol/chart.ts";
+import { type Lsn, maxLsn, minLsn, NO_LSN, type TxnId } from "../../protocol/terms.ts";
 import { endOf, show, typed } from "../design.ts";
 
 /**

@@ -5,8 +5,8 @@
  * @module
  */
 import { assign, emit, setup } from "xstate";
-import { guardsSay } from "../../bounded_system.ts";
-import { type Lsn, NO_LSN } from "../../terms.ts";
+import { guardsSay } from "../../protocol/chart.ts";
+import { type Lsn, NO_LSN } from "../../protocol/terms.ts";
 import { show, typed } from "../design.ts";
 
 export const subscriber = rules().createMachine({

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { lossy, to } from "../../bounded_system.ts";
+import { lossy, to } from "../../search/bounded_system.ts";
 import { type Design, step, type Workload } from "../design.ts";
 import { publisher } from "./publisher.ts";
 import { subscriber } from "./subscriber.ts";

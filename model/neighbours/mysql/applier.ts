@@ -4,8 +4,8 @@
  * @module
  */
 import { assign, setup } from "xstate";
-import { guardsSay, ignoring } from "../../bounded_system.ts";
-import { type Lsn, omit, type PageId } from "../../terms.ts";
+import { guardsSay, ignoring } from "../../protocol/chart.ts";
+import { type Lsn, omit, type PageId } from "../../protocol/terms.ts";
 import { type Logged, show, typed } from "../design.ts";
 
 /**

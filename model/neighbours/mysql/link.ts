@@ -5,7 +5,7 @@
  * @module
  */
 import { assign, emit, setup } from "xstate";
-import { guardsSay, ignoring } from "../../bounded_system.ts";
+import { guardsSay, ignoring } from "../../protocol/chart.ts";
 import { show, typed } from "../design.ts";
 
 /**

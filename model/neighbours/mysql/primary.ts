@@ -4,8 +4,8 @@
  * @module
  */
 import { assign, emit, setup } from "xstate";
-import { guardsSay, ignoring } from "../../bounded_system.ts";
-import { type Lsn, minLsn, NO_LSN, omit, type PageId } from "../../terms.ts";
+import { guardsSay, ignoring } from "../../protocol/chart.ts";
+import { type Lsn, minLsn, NO_LSN, omit, type PageId } from "../../protocol/terms.ts";
 import { type Logged, show, typed } from "../design.ts";
 
 /** The MySQL primary, which waits for each write to finish before starting the next write. */

@@ -5,8 +5,8 @@
  * @module
  */
 import { assign, emit, setup } from "xstate";
-import { ignoring } from "../../bounded_system.ts";
-import { type Lsn, NO_LSN, type PageId } from "../../terms.ts";
+import { ignoring } from "../../protocol/chart.ts";
+import { type Lsn, NO_LSN, type PageId } from "../../protocol/terms.ts";
 import { endOf, show, typed, type Update } from "../design.ts";
 
 /** A disk. A page spans two sectors, so a crash can tear a page. */

@@ -5,8 +5,15 @@
  * @module
  */
 import { and, assign, emit, setup } from "xstate";
-import { guardsSay, ignoring } from "../../bounded_system.ts";
-import { type Lsn, type NameSet, NO_LSN, omit, type PageId, withNames } from "../../terms.ts";
+import { guardsSay, ignoring } from "../../protocol/chart.ts";
+import {
+  type Lsn,
+  type NameSet,
+  NO_LSN,
+  omit,
+  type PageId,
+  withNames,
+} from "../../protocol/terms.ts";
 import { endOf, show, typed, type Update } from "../design.ts";
 import type { Contents, StoredPage, WalRecord } from "./disk.ts";
 

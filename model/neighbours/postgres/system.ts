@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { to } from "../../bounded_system.ts";
+import { to } from "../../search/bounded_system.ts";
 import { type Design, step, type Workload } from "../design.ts";
 import { disk } from "./disk.ts";
 import { server } from "./server.ts";

@@ -5,8 +5,8 @@
  * @module
  */
 import { assign, setup } from "xstate";
-import { guardsSay } from "../../bounded_system.ts";
-import { type Lsn, NO_LSN, omit } from "../../terms.ts";
+import { guardsSay } from "../../protocol/chart.ts";
+import { type Lsn, NO_LSN, omit } from "../../protocol/terms.ts";
 import { type Design, show, step, typed, type Workload } from "../design.ts";
 
 /**

@@ -4,8 +4,8 @@
  * @module
  */
 import { assign, emit, setup } from "xstate";
-import { guardsSay, ignoring } from "../../bounded_system.ts";
-import type { TxnId } from "../../terms.ts";
+import { guardsSay, ignoring } from "../../protocol/chart.ts";
+import type { TxnId } from "../../protocol/terms.ts";
 import { show, typed } from "../design.ts";
 import { type Entries, isDurable } from "../journal/journal.ts";
 

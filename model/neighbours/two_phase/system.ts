@@ -5,8 +5,8 @@
  *
  * @module
  */
-import { plural } from "../../bounded_system.ts";
-import type { TxnId } from "../../terms.ts";
+import { plural } from "../../search/bounded_system.ts";
+import type { TxnId } from "../../protocol/terms.ts";
 import { actorsOf, type Design, step, type Workload } from "../design.ts";
 import { type Copies, journalGroup } from "../journal/acceptor.ts";
 import { coordinator } from "./coordinator.ts";

@@ -1,0 +1,25 @@
+/**
+ * The conventions that all charts share.
+ *
+ * @module
+ */
+
+/** The union type of the space-separated words in a string. */
+export type Words<Text extends string> = Text extends `${infer Word} ${infer Rest}`
+  ? Word | Words<Rest>
+  : Text;
+
+/**
+ * Creates transitions that ignore the events in a string such as `"stop start"`. At the root of a
+ * machine, these transitions apply whenever no state handles the event. An event that a machine
+ * neither handles nor ignores is a model error.
+ */
+export function ignoring<const Events extends string>(
+  ...events: readonly Events[]
+): Readonly<Record<Words<Events>, object>> {
+  const names = events.flatMap((text) => text.split(" "));
+  return Object.fromEntries(names.map((name) => [name, {}])) as Record<Words<Events>, object>;
+}
+
+/** The `meta` of a machine: the rule behind each guard, with its source. */
+export const guardsSay = (guards: Readonly<Record<string, string>>) => ({ guards });

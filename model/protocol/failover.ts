@@ -1,0 +1,204 @@
+/**
+ * The cluster machine: the instances that share a volume, which instance writes, which instance
+ * takes over when the writer fails, and where the endpoints point. Source: User Guide (High
+ * availability; Connection management).
+ *
+ * @module
+ */
+import { and, assign, setup } from "xstate";
+import { guardsSay, ignoring } from "./chart.ts";
+import { type Epoch, FIRST_EPOCH, type InstanceId, withNames, withoutNames } from "./terms.ts";
+import {
+  candidates,
+  type ClusterConfig,
+  type ClusterContext,
+  customEndpointTargets,
+  instanceEndpointsOf,
+  isFirstBySize,
+  isFirstByTier,
+  readerEndpointTargets,
+} from "./failover_candidates.ts";
+
+/** The failover machine of a cluster. State names are Aurora's cluster statuses. */
+export const cluster = (config: ClusterConfig) =>
+  rules(config).createMachine({
+    id: "cluster",
+    initial: "creating",
+    context: {
+      tiers: Object.fromEntries(
+        Object.entries(config.instances).map(([name, { tier }]) => [name, tier]),
+      ),
+      writer: "",
+      epoch: FIRST_EPOCH,
+      readers: {},
+      missing: {},
+      targets: [],
+      writerEndpoint: [],
+      readerEndpoint: [],
+      customEndpoints: {},
+      instanceEndpoints: {},
+    },
+    on: ignoring(
+      "create lose attach retier choose recreate promote abandon",
+      "pointWriter pointReader pointCustom",
+    ),
+    states: {
+      creating: {
+        on: {
+          create: { target: "available", actions: ["openFirst", "pointInstanceEndpoints"] },
+        },
+      },
+      available: {
+        on: {
+          lose: [
+            { guard: "isWriter", target: "failing-over", actions: "noteMissing" },
+            { guard: "isReader", actions: "noteMissing" },
+          ],
+          attach: { guard: "isMissing", actions: "noteAttached" },
+          // A change of tier does not cause a failover.
+          retier: { guard: "isOtherTier", actions: "setTier" },
+          pointWriter: { guard: "isWriterElsewhere", actions: "pointWriterEndpoint" },
+          pointReader: { guard: "isReaderElsewhere", actions: "pointReaderEndpoint" },
+          pointCustom: { guard: "isCustomElsewhere", actions: "pointCustomEndpoint" },
+        },
+      },
+      "failing-over": {
+        on: {
+          choose: {
+            guard: and(["isUnchosen", "isReader", "isLowestTier", "isLargest"]),
+            actions: "noteTarget",
+          },
+          // Without a reader to promote, the writer is recreated in its AZ.
+          recreate: {
+            guard: and(["isUnchosen", "isWriter", "hasNoReader"]),
+            actions: ["noteTarget", "noteBack"],
+          },
+          promote: {
+            guard: "isFenced",
+            target: "available",
+            actions: ["takeOver", "pointInstanceEndpoints"],
+          },
+          abandon: { actions: "loseTargets" },
+        },
+      },
+    },
+    meta: guardsSay({
+      isWriter: "The instance must be the writer (a choice of the model).",
+      isReader: "The instance must be a reader (a choice of the model).",
+      isMissing: "Only an instance that was lost comes back (a choice of the model).",
+      isOtherTier: "The new tier must differ from the old one (a choice of the model).",
+      isUnchosen: "One instance takes over at a time (a choice of the model).",
+      isLowestTier:
+        "A reader with the lowest tier number takes over (User Guide: High availability).",
+      isLargest:
+        "Within a tier, any of the largest instances takes over (User Guide: High availability).",
+      hasNoReader:
+        "The writer is recreated only if no reader can take over (User Guide: High availability).",
+      isFenced: "A new writer needs a new epoch, which fences the previous writer (S18 §2.4).",
+      isWriterElsewhere:
+        "The endpoint moves only if it does not lead to the writer (a choice of the model).",
+      isReaderElsewhere:
+        "The endpoint moves only if the readers have changed (a choice of the model).",
+      isCustomElsewhere:
+        "The endpoint moves only if its instances have changed (a choice of the model).",
+    }),
+  });
+
+export type ClusterEvent =
+  | { readonly type: "create" | "pointWriter" | "pointReader" | "abandon" }
+  | {
+    readonly type: "lose" | "attach" | "choose" | "recreate";
+    readonly instance: InstanceId;
+  }
+  | { readonly type: "pointCustom"; readonly endpoint: string }
+  | { readonly type: "retier"; readonly instance: InstanceId; readonly tier: number }
+  /** `epoch`: the volume epoch with which the chosen instance opens the volume. */
+  | { readonly type: "promote"; readonly epoch: Epoch };
+
+function rules(config: ClusterConfig) {
+  return setup({
+    types: { context: {} as ClusterContext, events: {} as ClusterEvent },
+    guards: {
+      isWriter: ({ context, event }) => context.writer === instanceOf(event),
+      isReader: ({ context, event }) => instanceOf(event) in context.readers,
+      isMissing: ({ context, event }) => instanceOf(event) in context.missing,
+      isOtherTier: ({ context, event }) =>
+        event.type === "retier" && context.tiers[event.instance] !== event.tier,
+      isUnchosen: ({ context }) => context.targets.length === 0,
+      isLowestTier: ({ context, event }) => isFirstByTier(context, instanceOf(event)),
+      isLargest: ({ context, event }) => isFirstBySize(context, config, instanceOf(event)),
+      hasNoReader: ({ context }) => candidates(context).length === 0,
+      isFenced: ({ context, event }) => event.type === "promote" && event.epoch > context.epoch,
+      isWriterElsewhere: ({ context: { writer, writerEndpoint } }) =>
+        writerEndpoint.join() !== writer,
+      isReaderElsewhere: ({ context }) =>
+        context.readerEndpoint.join() !== readerEndpointTargets(context).join(),
+      isCustomElsewhere: ({ context, event }) => {
+        if (event.type !== "pointCustom") return false;
+        const to = customEndpointTargets(context, config.custom![event.endpoint]!);
+        return context.customEndpoints[event.endpoint]!.join() !== to.join();
+      },
+    },
+    actions: {
+      openFirst: assign(({ context }) => {
+        const { writer, instances } = config;
+        const readers = withoutNames(withNames({}, ...Object.keys(instances)), writer);
+        const opened = { ...context, writer, readers };
+        return {
+          writer,
+          readers,
+          writerEndpoint: [writer],
+          readerEndpoint: readerEndpointTargets(opened),
+          customEndpoints: Object.fromEntries(
+            Object.entries(config.custom ?? {}).map(([name, endpoint]) =>
+              [name, customEndpointTargets(opened, endpoint)] as const
+            ),
+          ),
+        };
+      }),
+      // An instance endpoint always points at its instance, whether the instance writes or reads.
+      pointInstanceEndpoints: assign(() => ({ instanceEndpoints: instanceEndpointsOf(config) })),
+      noteMissing: assign(({ context, event }) => ({
+        missing: withNames(context.missing, instanceOf(event)),
+        readers: withoutNames(context.readers, instanceOf(event)),
+      })),
+      noteAttached: assign(({ context, event }) => ({
+        missing: withoutNames(context.missing, instanceOf(event)),
+        readers: withNames(context.readers, instanceOf(event)),
+      })),
+      setTier: assign(({ context, event }) =>
+        event.type === "retier" ? { tiers: { ...context.tiers, [event.instance]: event.tier } } : {}
+      ),
+      noteTarget: assign(({ context, event }) => ({
+        targets: [...context.targets, instanceOf(event)],
+      })),
+      noteBack: assign(({ context, event }) => ({
+        missing: withoutNames(context.missing, instanceOf(event)),
+      })),
+      loseTargets: assign(({ context }) => ({
+        targets: [],
+        missing: withNames(context.missing, ...context.targets),
+        readers: withoutNames(context.readers, ...context.targets),
+      })),
+      takeOver: assign(({ context, event }) => ({
+        targets: [],
+        writer: context.targets[0]!,
+        epoch: event.type === "promote" ? event.epoch : context.epoch,
+        readers: withoutNames(context.readers, ...context.targets),
+      })),
+      pointWriterEndpoint: assign(({ context }) => ({ writerEndpoint: [context.writer] })),
+      pointReaderEndpoint: assign(({ context }) => ({
+        readerEndpoint: readerEndpointTargets(context),
+      })),
+      pointCustomEndpoint: assign(({ context, event }) => {
+        if (event.type !== "pointCustom") return {};
+        const to = customEndpointTargets(context, config.custom![event.endpoint]!);
+        return { customEndpoints: { ...context.customEndpoints, [event.endpoint]: to } };
+      }),
+    },
+  });
+}
+
+function instanceOf(event: ClusterEvent): InstanceId {
+  return "instance" in event ? event.instance : "";
+}

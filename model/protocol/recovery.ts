@@ -1,0 +1,313 @@
+/**
+ * Crash recovery, which an instance must complete before writing to a volume. A backtrack is a
+ * recovery to a chosen LSN. Source: S17 §4.3, S18 §2.4. The order of the steps is derived from the
+ * failures that other orders allow.
+ *
+ * @module
+ */
+import { and, assign, emit, setup } from "xstate";
+import { guardsSay, ignoring } from "./chart.ts";
+import { knownEpoch, knownGroup, oldGroup } from "./configuration.ts";
+import { meets } from "./quorum.ts";
+import { sortedByLsn } from "./segment_state.ts";
+import { FIRST_EPOCH, membershipStamp, type PgId, withNames } from "./terms.ts";
+import { inFlightTransactions, withoutChange, type WriterConfig } from "./writer_state.ts";
+import {
+  AFTER_CRASH,
+  annulmentsAfter,
+  hasSentTruncation,
+  newWriterStart,
+  recordsHeldBySegment,
+  recoveredBefore,
+  recoverFrom,
+  type RecoveryContext,
+  type RecoveryEvent,
+  restarted,
+  rewound,
+  withLsn,
+  withOldRangesErased,
+} from "./recovery_state.ts";
+
+/** After a membership change, the recovery restarts its requests to include the new members. */
+const RESTART_ON_NEW_MEMBERS = {
+  learn: { guard: "isNewMembership", target: "fencing", actions: "learnMembers" },
+} as const;
+
+/** The recovery machine of a volume. */
+export const recovery = (config: RecoveryConfig) =>
+  rules(config).createMachine({
+    id: "recovery",
+    initial: "closed",
+    context: {
+      ...AFTER_CRASH,
+      members: {},
+      lastEpochAsked: FIRST_EPOCH,
+      sentTruncations: [],
+      finished: [],
+    },
+    on: {
+      ...ignoring("start learn fenced answer compute writtenBack truncated undone open crash"),
+      ...ignoring("askForLog tellRecord"),
+      // These requests may arrive long after the recovery that sent them has ended or crashed.
+      tellFence: { guard: and(["hasBegun", "isNotUnderRepair"]), actions: "sendFence" },
+      tellTruncation: { guard: "isDecided", actions: "sendTruncation" },
+    },
+    states: {
+      closed: { on: { start: { target: "fencing", actions: "enterEpoch" } } },
+      fencing: {
+        on: {
+          ...RESTART_ON_NEW_MEMBERS,
+          fenced: { guard: and(["isOfThisEpoch", "isOfThisMembership"]), actions: "noteFenced" },
+          crash: { target: "closed", actions: "forget" },
+        },
+        always: { guard: "isFenced", target: "collecting" },
+      },
+      collecting: {
+        on: {
+          ...RESTART_ON_NEW_MEMBERS,
+          askForLog: { actions: "requestLog" },
+          answer: {
+            guard: and(["isOfThisEpoch", "isOfThisMembership", "isUnanswered"]),
+            actions: "noteAnswer",
+          },
+          compute: {
+            guard: "hasReadQuorum",
+            target: "repairing",
+            actions: [
+              "computePoints",
+              "cutAtTarget",
+              "eraseOldRanges",
+              "listInFlight",
+              "noteHolders",
+            ],
+          },
+          crash: { target: "closed", actions: "forget" },
+        },
+      },
+      repairing: {
+        on: {
+          ...RESTART_ON_NEW_MEMBERS,
+          tellRecord: { guard: "isLacking", actions: "sendRecord" },
+          writtenBack: {
+            guard: and(["isOfThisEpoch", "isOfThisMembership"]),
+            actions: "noteWrittenBack",
+          },
+          crash: { target: "closed", actions: "forget" },
+        },
+        always: { guard: "isWrittenBack", target: "truncating", actions: "decideTruncation" },
+      },
+      truncating: {
+        on: {
+          ...RESTART_ON_NEW_MEMBERS,
+          truncated: {
+            guard: and(["isOfThisEpoch", "isOfThisMembership"]),
+            actions: "noteTruncated",
+          },
+          open: {
+            guard: "isTruncated",
+            target: "open",
+            actions: ["noteFinished", "openWriter", "promote"],
+          },
+          crash: { target: "closed", actions: "forget" },
+        },
+      },
+      open: {
+        on: {
+          crash: { target: "closed", actions: "forget" },
+        },
+        initial: "undoing",
+        states: {
+          // Clients are served while transactions are undone.
+          undoing: {
+            on: { undone: { actions: "noteUndone" } },
+            always: { guard: "isClean", target: "clean" },
+          },
+          clean: {},
+        },
+      },
+    },
+    meta: guardsSay({
+      isFenced:
+        "First a write quorum is fenced, so that no older writer can complete a write (derived from S18 §2.4).",
+      isOfThisEpoch: "An answer to a recovery that crashed does not count (a choice of the model).",
+      isUnanswered: "Each segment answers once (a choice of the model).",
+      hasReadQuorum:
+        "A read quorum of every group must have answered (S18 §2.4): during a change, of its old members (derived from S18 §4.1).",
+      isNewMembership: "Only a newer membership replaces the known one (a choice of the model).",
+      isOfThisMembership:
+        "A newcomer may have replied to an earlier request before it had caught up (derived from S18 §4.1).",
+      isNotUnderRepair:
+        "A group without a write quorum is repaired before it is recovered (S18 §2.4).",
+      isWrittenBack:
+        "Each recovered record must be on a write quorum, or the next recovery could miss the record (derived from S18 §2.4).",
+      hasBegun:
+        "A segment learns an epoch only after the epoch's recovery has begun (a choice of the model).",
+      isLacking:
+        "Only a recovered record is written back, to a segment that may lack it (a choice of the model).",
+      isDecided:
+        "A segment learns a truncation only after the recovery has computed it (a choice of the model).",
+      isClean: "Unfinished transactions are undone after the volume opens (S17 §4.3).",
+      isTruncated:
+        "The volume opens once a write quorum knows the truncation (derived from S17 §4.3).",
+    }),
+  });
+
+/** The volume configuration that a recovery needs. */
+export type RecoveryConfig = Pick<WriterConfig, "groups" | "lal" | "placement">;
+
+type GroupRequest = Extract<RecoveryEvent, { readonly pg: PgId; readonly epoch: number }>;
+
+function rules(config: RecoveryConfig) {
+  const pgs = Object.keys(config.groups);
+  const areWriteQuorums = (segments: object, { members: known }: RecoveryContext) =>
+    pgs.every((pg) => {
+      const { write, members } = knownGroup(config, known, pg);
+      return meets(write, Object.keys(segments), members);
+    });
+  return setup({
+    types: { context: {} as RecoveryContext, events: {} as RecoveryEvent },
+    guards: {
+      isFenced: ({ context }) => areWriteQuorums(context.fenced, context),
+      isOfThisEpoch: ({ context, event }) => "epoch" in event && event.epoch === context.epoch,
+      isUnanswered: ({ context, event }) =>
+        event.type === "answer" && context.answers[event.from] === undefined,
+      hasReadQuorum: ({ context }) =>
+        pgs.every((pg) => {
+          const { read, members } = oldGroup(config, context.members, pg);
+          return meets(read, Object.keys(context.answers), members);
+        }),
+      isNewMembership: ({ context, event }) =>
+        event.type === "learn" && event.membership > knownEpoch(context.members, event.pg),
+      isOfThisMembership: ({ context, event }) =>
+        "from" in event &&
+        pgs.some((pg) =>
+          (event.membership ?? FIRST_EPOCH) === knownEpoch(context.members, pg) &&
+          knownGroup(config, context.members, pg).members.some((one) => one.segment === event.from)
+        ),
+      isNotUnderRepair: ({ context, event }) =>
+        "pg" in event && !context.members[event.pg]?.configuration.isUnderRepair,
+      isWrittenBack: ({ context: { recovered, recordsBySegment, members: known } }) =>
+        recovered.records.every(({ lsn, pg }) => {
+          const { write, members } = knownGroup(config, known, pg);
+          return meets(
+            write,
+            Object.keys(recordsBySegment).filter((id) => recordsBySegment[id]!.includes(lsn)),
+            members,
+          );
+        }),
+      hasBegun: ({ context, event }) => "epoch" in event && event.epoch <= context.lastEpochAsked,
+      isLacking: ({ context, event }) => lackingRecord(context, event) !== undefined,
+      isDecided: ({ context, event }) => truncationOf(context, event) !== undefined,
+      isClean: ({ context }) => context.inFlight.length === 0,
+      isTruncated: ({ context }) => areWriteQuorums(context.truncatedSegments, context),
+    },
+    actions: {
+      enterEpoch: assign(({ event }) => {
+        if (event.type !== "start") return {};
+        const { epoch, rewind, keepFrom } = event;
+        const order = { ...rewind && { rewind }, ...keepFrom !== undefined && { keepFrom } };
+        return { epoch, lastEpochAsked: epoch, order };
+      }),
+      learnMembers: assign(({ context, event }) => {
+        if (event.type !== "learn") return {};
+        const { pg, membership, configuration } = event;
+        const members = { ...context.members, [pg]: { membership, configuration } };
+        return { ...restarted(context), members };
+      }),
+      noteFenced: assign(({ context, event }) =>
+        event.type === "fenced" ? { fenced: withNames(context.fenced, event.from) } : {}
+      ),
+      noteAnswer: assign(({ context, event }) =>
+        event.type === "answer"
+          ? { answers: { ...context.answers, [event.from]: event.answer } }
+          : {}
+      ),
+      computePoints: assign(({ context }) => ({
+        recovered: hasSentTruncation(context)
+          ? recoveredBefore(context)
+          : recoverFrom(context.answers),
+      })),
+      cutAtTarget: assign(({ context }) => ({ recovered: rewound(context) })),
+      eraseOldRanges: assign(({ context }) => ({ recovered: withOldRangesErased(context) })),
+      listInFlight: assign(({ context: { recovered } }) => ({
+        inFlight: inFlightTransactions(sortedByLsn([...recovered.inBlocks, ...recovered.records])),
+      })),
+      noteUndone: assign(({ context: { inFlight }, event }) =>
+        event.type === "undone" ? { inFlight: withoutChange(inFlight, event.lsn) } : {}
+      ),
+      noteHolders: assign(({ context: { answers, recovered } }) => ({
+        recordsBySegment: recordsHeldBySegment(answers, recovered.records),
+        answers: {},
+      })),
+      noteWrittenBack: assign(({ context: { recordsBySegment }, event }) =>
+        event.type === "writtenBack"
+          ? {
+            recordsBySegment: {
+              ...recordsBySegment,
+              [event.from]: withLsn(recordsBySegment[event.from] ?? [], event.lsn),
+            },
+          }
+          : {}
+      ),
+      decideTruncation: assign(({ context }) => {
+        const { sentTruncations, epoch, recovered } = context;
+        if (hasSentTruncation(context)) return {};
+        return {
+          sentTruncations: [...sentTruncations, {
+            epoch,
+            ranges: annulmentsAfter(recovered, config.lal),
+          }],
+        };
+      }),
+      noteTruncated: assign(({ context, event }) =>
+        event.type === "truncated"
+          ? { truncatedSegments: withNames(context.truncatedSegments, event.from) }
+          : {}
+      ),
+      noteFinished: assign(({ context: { finished, sentTruncations, recovered: { vdl } } }) => ({
+        finished: [...finished, { ...sentTruncations.at(-1)!, vdl }],
+      })),
+      sendFence: emit(({ context, event }) => ({
+        type: "fence",
+        epoch: (event as GroupRequest).epoch,
+        ...stampFor(context, event as GroupRequest),
+      })),
+      requestLog: emit(({ context, event }) => ({
+        ...event,
+        type: "report",
+        epoch: context.epoch,
+        ...stampFor(context, event as GroupRequest),
+      })),
+      sendRecord: emit(({ context, event }) => {
+        const record = lackingRecord(context, event)!;
+        return { type: "writeBack", record, epoch: context.epoch, ...stampFor(context, record) };
+      }),
+      sendTruncation: emit(({ context, event }) => ({
+        type: "truncate",
+        ...truncationOf(context, event),
+        ...stampFor(context, event as GroupRequest),
+      })),
+      openWriter: emit(({ context }) => ({ type: "open", start: newWriterStart(context) })),
+      promote: emit(({ context: { epoch, recovered: { records } } }) => ({
+        type: "promote",
+        epoch,
+        records,
+      })),
+      forget: assign(() => AFTER_CRASH),
+    },
+  });
+}
+
+/** The recovered record that an event names, unless the segment is known to hold that record. */
+function lackingRecord({ recovered, recordsBySegment }: RecoveryContext, event: RecoveryEvent) {
+  return event.type === "tellRecord" && !recordsBySegment[event.segment]?.includes(event.lsn)
+    ? recovered.records.find(({ lsn }) => lsn === event.lsn)
+    : undefined;
+}
+
+const truncationOf = ({ sentTruncations }: RecoveryContext, event: RecoveryEvent) =>
+  sentTruncations.find(({ epoch }) => "epoch" in event && epoch === event.epoch);
+
+/** The membership epoch that a request to a group carries. Source: S18 §4.1. */
+const stampFor = ({ members }: RecoveryContext, { pg }: { readonly pg: PgId }) =>
+  membershipStamp(knownEpoch(members, pg));

@@ -1,0 +1,323 @@
+/**
+ * The state of a recovery, and the computation of VCL, VDL and the annulled range from segment
+ * replies.
+ *
+ * @module
+ */
+import { completeUpto, vclOf, vdlOf } from "./log_points.ts";
+import { type KnownMembers, type MembersReply, segmentSet } from "./configuration.ts";
+import type { Rewind } from "./volume.ts";
+import type { RecoveryAnswer, RecoveryReply } from "./segment_messages.ts";
+import { uniqueRecords } from "./segment_state.ts";
+import {
+  type Annulment,
+  type Epoch,
+  FIRST_EPOCH,
+  isAnnulled,
+  type Lsn,
+  maxLsn,
+  NO_LSN,
+  type PgId,
+  type RedoRecord,
+  type SegmentId,
+  type SegmentSet,
+  type Truncation,
+} from "./terms.ts";
+import type { InFlightTransaction, WriterStart } from "./writer_state.ts";
+
+/** The state of a recovery. A crash loses everything except the messages in flight. */
+export interface RecoveryContext {
+  /** The volume epoch that the recovery starts. */
+  readonly epoch: Epoch;
+  /** The backtrack settings received from the metadata service. */
+  readonly order: RecoveryOrder;
+  /** The segments that have entered the recovery's epoch. */
+  readonly fenced: SegmentSet;
+  /** The answers, by segment. */
+  readonly answers: Readonly<Record<SegmentId, RecoveryAnswer>>;
+  /** The volume state computed from the segments' answers. */
+  readonly recovered: RecoveredVolume;
+  /** The transactions that are to be undone once the volume is open. */
+  readonly inFlight: readonly InFlightTransaction[];
+  /** The recovered records that each segment is known to hold. */
+  readonly recordsBySegment: Readonly<Record<SegmentId, readonly Lsn[]>>;
+  /** The segments that know what is annulled. */
+  readonly truncatedSegments: SegmentSet;
+  /** The group members that the recovery has learned. */
+  readonly members: KnownMembers;
+  /** The last epoch that segments were asked to enter. The request may arrive late. */
+  readonly lastEpochAsked: Epoch;
+  /** Every truncation sent so far. Any of these truncations may arrive late. */
+  readonly sentTruncations: readonly Truncation[];
+  /** The completed recoveries. A write quorum knows the truncation of each completed recovery. */
+  readonly finished: readonly FinishedRecovery[];
+}
+
+/** The last backtrack of a volume, and the start of its backtrack window. */
+export interface RecoveryOrder {
+  readonly rewind?: Rewind;
+  readonly keepFrom?: Lsn;
+}
+
+/** A completed recovery. */
+export interface FinishedRecovery extends Truncation {
+  /** The VDL from which the log continued. */
+  readonly vdl: Lsn;
+}
+
+export type RecoveryEvent =
+  | { readonly type: "start"; readonly epoch: Epoch } & RecoveryOrder
+  | { readonly type: "tellFence" | "tellTruncation"; readonly epoch: Epoch; readonly pg: PgId }
+  | { readonly type: "askForLog"; readonly pg: PgId }
+  | { readonly type: "tellRecord"; readonly lsn: Lsn; readonly segment: SegmentId }
+  | MembersReply
+  | (RecoveryReply & { readonly from: SegmentId })
+  | { readonly type: "undone"; readonly lsn: Lsn }
+  | { readonly type: "compute" | "open" | "crash" };
+
+const NOTHING_RECOVERED: RecoveredVolume = {
+  responders: {},
+  vcl: NO_LSN,
+  vdl: NO_LSN,
+  records: [],
+  collected: {},
+  inBlocks: [],
+  annulled: [],
+};
+
+/** The state after a crash. */
+export const AFTER_CRASH: Omit<
+  RecoveryContext,
+  "members" | "lastEpochAsked" | "sentTruncations" | "finished"
+> = {
+  epoch: FIRST_EPOCH,
+  order: {},
+  fenced: {},
+  answers: {},
+  recovered: NOTHING_RECOVERED,
+  inFlight: [],
+  recordsBySegment: {},
+  truncatedSegments: {},
+};
+
+/** Maps each responding segment to the given records that the segment reported. */
+export function recordsHeldBySegment(
+  answers: RecoveryContext["answers"],
+  records: readonly RedoRecord[],
+): RecoveryContext["recordsBySegment"] {
+  return Object.fromEntries(
+    Object.entries(answers).map(([segment, { pg, records: own }]) => [
+      segment,
+      records.filter(({ lsn, pg: of }) => of === pg && own.some((record) => record.lsn === lsn))
+        .map(({ lsn }) => lsn),
+    ]),
+  );
+}
+
+/** Checks whether this recovery has sent its truncation to any segment, which cannot be undone. */
+export function hasSentTruncation({ sentTruncations, epoch }: RecoveryContext): boolean {
+  return sentTruncations.at(-1)?.epoch === epoch;
+}
+
+/** Restarts the recovery's requests, without changing the epoch. */
+export function restarted(context: RecoveryContext): Partial<RecoveryContext> {
+  const { epoch, order, recovered } = context;
+  return { ...AFTER_CRASH, epoch, order, ...hasSentTruncation(context) && { recovered } };
+}
+
+/**
+ * The result from before the recovery restarted. The result is final because its truncation was
+ * sent.
+ */
+export function recoveredBefore({ recovered, answers }: RecoveryContext): RecoveredVolume {
+  return { ...recovered, responders: segmentSet(Object.keys(answers)) };
+}
+
+/** Inserts an LSN into a sorted list. */
+export function withLsn(lsns: readonly Lsn[], lsn: Lsn): Lsn[] {
+  return [...new Set([...lsns, lsn])].sort((a, b) => Number(a - b));
+}
+
+/** The volume state that a recovery computed. */
+export interface RecoveredVolume {
+  /** The segments that answered. */
+  readonly responders: Readonly<Record<SegmentId, true>>;
+  /** Volume Complete LSN. */
+  readonly vcl: Lsn;
+  /** Volume Durable LSN. Records above this LSN are annulled. */
+  readonly vdl: Lsn;
+  /** The records above the GC point and up to VDL, in order. */
+  readonly records: readonly RedoRecord[];
+  /**
+   * The highest GC point of each group. All records up to a GC point are durable and applied to
+   * blocks.
+   */
+  readonly collected: Readonly<Record<PgId, Lsn>>;
+  /** Changes and commits that were garbage-collected from the log, and remain in blocks. */
+  readonly inBlocks: readonly RedoRecord[];
+  /** What earlier recoveries annulled. */
+  readonly annulled: readonly Annulment[];
+  /** After a backtrack: the VDL that the volume had before, or a higher LSN that it had annulled. */
+  readonly rewoundFrom?: Lsn;
+}
+
+/** The ranges that earlier recoveries annulled, taken from the latest truncation in any answer. */
+function latestAnnulments(answers: readonly RecoveryAnswer[]): readonly Annulment[] {
+  const latest = Math.max(...answers.map(({ truncationEpoch }) => truncationEpoch));
+  return answers.find(({ truncationEpoch }) => truncationEpoch === latest)!.annulled;
+}
+
+/**
+ * The records that any of the segments has, without annulled ones, in order. Hidden records count,
+ * because a segment may have missed the truncation that brought them back.
+ */
+export function unionOfRecords(
+  answers: readonly RecoveryAnswer[],
+  ranges: readonly Annulment[] = latestAnnulments(answers),
+): RedoRecord[] {
+  return uniqueRecords(answers.flatMap(({ records, hidden }) => [...records, ...hidden]))
+    .filter(({ lsn }) => !isAnnulled(ranges, lsn));
+}
+
+/**
+ * The highest GC point of each group. PGMRPL had reached that point, so every record of the group
+ * up to that point was on a write quorum.
+ */
+function highestGcPoints(answers: readonly RecoveryAnswer[]): Record<PgId, Lsn> {
+  const points: Record<PgId, Lsn> = {};
+  for (const { pg, collected } of answers) {
+    points[pg] = maxLsn(points[pg] ?? NO_LSN, collected);
+  }
+  return points;
+}
+
+/** PGCL of each group: the end of the unbroken chain in the records of all segments together. */
+export function recoveredPgcls(answers: readonly RecoveryAnswer[]): Record<PgId, Lsn> {
+  const records = unionOfRecords(answers);
+  return Object.fromEntries(
+    Object.entries(highestGcPoints(answers)).map(([pg, collected]) => [
+      pg,
+      completeUpto(collected, records.filter((record) => record.pg === pg)),
+    ]),
+  );
+}
+
+/**
+ * The records before the first missing LSN. The LSNs of a volume are consecutive, except for
+ * annulled ones.
+ */
+export function recordsBeforeGap(
+  records: readonly RedoRecord[],
+  ranges: readonly Annulment[],
+  from: Lsn,
+): RedoRecord[] {
+  const next = (lsn: Lsn): Lsn => {
+    const range = ranges.find(({ from, to }) => lsn >= from && lsn < to);
+    return range === undefined ? lsn + 1n : next(range.to);
+  };
+  let end = from;
+  for (const { lsn } of records) if (lsn === next(end)) end = lsn;
+  return records.filter(({ lsn }) => lsn <= end);
+}
+
+/** Recovers a volume from the answers of segments. */
+export function recoverFrom(
+  all: Readonly<Record<SegmentId, RecoveryAnswer>>,
+  pgcls: Readonly<Record<PgId, Lsn>> = recoveredPgcls(Object.values(all)),
+): RecoveredVolume {
+  const answers = Object.values(all);
+  const annulled = latestAnnulments(answers);
+  const collected = highestGcPoints(answers);
+  const from = maxLsn(NO_LSN, ...Object.values(collected));
+  const records = unionOfRecords(answers);
+  const vcl = vclOf(recordsBeforeGap(records, annulled, from), (pg) => pgcls[pg] ?? NO_LSN, from);
+  const vdl = vdlOf(records, vcl, from);
+  return {
+    responders: Object.fromEntries(Object.keys(all).map((segment) => [segment, true as const])),
+    vcl,
+    vdl,
+    records: records.filter(({ lsn, pg }) => lsn <= vdl && lsn > collected[pg]!),
+    collected,
+    inBlocks: uniqueRecords(answers.flatMap(({ inBlocks }) => inBlocks)),
+    annulled,
+  };
+}
+
+/**
+ * Rewinds the recovered volume to the backtrack target, unless an earlier recovery already did so.
+ * Every truncation since the backtrack's epoch annuls the records above the target.
+ */
+export function rewound(
+  { recovered, answers, order: { rewind } }: RecoveryContext,
+): RecoveredVolume {
+  const isDone = ({ truncationEpoch }: RecoveryAnswer) => truncationEpoch >= rewind!.epoch;
+  if (rewind === undefined || Object.values(answers).some(isDone)) return recovered;
+  const { target } = rewind;
+  const reopened = withRangesLifted(recovered, Object.values(answers), target);
+  const { vdl, rewoundFrom = vdl } = reopened;
+  const records = reopened.records.filter(({ lsn }) => lsn <= target);
+  return { ...reopened, vcl: target, vdl: target, records, rewoundFrom };
+}
+
+/**
+ * Lifts the ranges that annul the target of a forward backtrack, and adds the records that they hid.
+ * The other ranges stay, and so annul all that is not an ancestor of the target, up to the target.
+ */
+function withRangesLifted(
+  recovered: RecoveredVolume,
+  answers: readonly RecoveryAnswer[],
+  target: Lsn,
+): RecoveredVolume {
+  const lifted = recovered.annulled.filter((range) => isAnnulled([range], target));
+  if (lifted.length === 0) return recovered;
+  const annulled = recovered.annulled.filter((range) => !lifted.includes(range));
+  const returning = unionOfRecords(answers, annulled).filter(({ lsn }) => isAnnulled(lifted, lsn));
+  const records = uniqueRecords([...recovered.records, ...returning]);
+  const rewoundFrom = maxLsn(recovered.vdl, lifted.at(-1)!.to);
+  return { ...recovered, annulled, records, rewoundFrom };
+}
+
+/** Annuls for good the hidden ranges below the backtrack window, which no backtrack can reach. */
+export function withOldRangesErased(
+  { recovered, order: { keepFrom = NO_LSN } }: RecoveryContext,
+): RecoveredVolume {
+  const annulled = recovered.annulled.map((range) =>
+    range.to < keepFrom ? { from: range.from, to: range.to } : range
+  );
+  return { ...recovered, annulled };
+}
+
+/**
+ * The annulled ranges after a recovery. The last range extends to the highest LSN that the dead
+ * writer could have allocated, which is LAL above the VDL (before any backtrack) or above the end
+ * of the previous range, whichever is higher. The range of a backtrack is hidden, and so is a range
+ * that overlaps a hidden range.
+ */
+export function annulmentsAfter(
+  { vdl, annulled, rewoundFrom }: RecoveredVolume,
+  lal: Lsn,
+): Annulment[] {
+  const used = annulled.at(-1)?.to ?? NO_LSN;
+  const range = { from: vdl, to: maxLsn(used, rewoundFrom ?? vdl) + lal };
+  const hides = rewoundFrom !== undefined || annulled.some(({ to, hidden }) => hidden && to > vdl);
+  return [...annulled, hides ? { ...range, hidden: true } : range];
+}
+
+/** The initial state of the writer that opens after a recovery. */
+export function newWriterStart(context: RecoveryContext): WriterStart {
+  const { epoch, recovered, sentTruncations, inFlight, order: { keepFrom } } = context;
+  const { vdl, records, collected, inBlocks } = recovered;
+  const annulled = sentTruncations.at(-1)!.ranges;
+  return {
+    epoch,
+    vdl,
+    annulledUpto: annulled.at(-1)!.to,
+    records,
+    collected,
+    inBlocks,
+    inFlight,
+    annulled,
+    members: context.members,
+    ...keepFrom !== undefined && { keepFrom },
+  };
+}

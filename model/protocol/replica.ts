@@ -1,0 +1,434 @@
+/**
+ * A replica: an instance that reads from shared storage and applies the writer's log to its cache.
+ * A replica stores nothing, and no commit waits for a replica. Source: S17 §4.2.4, S18 §3.2-3.4.
+ *
+ * @module
+ */
+import { and, assign, emit, setup } from "xstate";
+import { guardsSay, ignoring } from "./chart.ts";
+import { knownEpoch, type KnownMembers, type MembersReply } from "./configuration.ts";
+import { blockAsOf } from "./reader.ts";
+import type { BlockReply } from "./segment_messages.ts";
+import { type Block, pageLsn, pageOfRecord } from "./segment_state.ts";
+import {
+  type Epoch,
+  FIRST_EPOCH,
+  type Lsn,
+  maxLsn,
+  membershipStamp,
+  NO_LSN,
+  omit,
+  type PageAnswer,
+  type PageId,
+  type PgId,
+  type RedoRecord,
+} from "./terms.ts";
+
+/** The context of a replica that has not opened the volume yet, or has crashed. */
+export const NEW_REPLICA: ReplicaContext = {
+  epoch: FIRST_EPOCH,
+  members: {},
+  vdl: NO_LSN,
+  received: NO_LSN,
+  groupEnds: {},
+  pending: [],
+  applied: NO_LSN,
+  noted: NO_LSN,
+  pages: {},
+  fetching: {},
+  views: {},
+  closed: [],
+};
+
+/** Durable records are applied in one step, so that no read sees half of a mini-transaction. */
+const APPLY_RECORDS = ["holdForFetch", "applyToCache", "advanceGroupEnds", "dropCovered"] as const;
+
+const DETACHED = {
+  on: { open: { actions: "sendJoin" }, attach: { target: "attached", actions: "startAtVdl" } },
+} as const;
+
+/** The replica machine. */
+export const replica = rules().createMachine({
+  id: "replica",
+  initial: "detached",
+  context: NEW_REPLICA,
+  on: ignoring(
+    "open attach stream learn note promote crash",
+    "fetch tellRequest answer evict openView closeView read report",
+  ),
+  states: {
+    detached: DETACHED,
+    crashed: DETACHED,
+    attached: {
+      initial: "serving",
+      on: {
+        // After a failover the replica asks the new writer for admission, and keeps its cache.
+        open: { actions: "sendJoin" },
+        attach: {
+          guard: "isOfANewerWriter",
+          target: ".serving",
+          actions: ["catchUpCache", "endReads", "startAtVdl"],
+        },
+        stream: {
+          guard: and(["isOfItsWriter", "isNext"]),
+          actions: ["takeChunk", ...APPLY_RECORDS],
+        },
+        learn: [
+          { guard: "isNewMembership", actions: "learnMembership" },
+          {
+            guard: and(["isOfItsWriter", "isHigher", "isReceived"]),
+            actions: ["adoptVdl", ...APPLY_RECORDS],
+          },
+        ],
+        note: { guard: and(["isOfItsWriter", "isVisible"]), actions: "noteCommit" },
+        openView: { guard: "isNew", actions: "anchorView" },
+        closeView: { guard: "isOpen", actions: "dropView" },
+        read: { guard: "isReadable", actions: "answerRead" },
+        report: { actions: "sendReadPoint" },
+        promote: { target: "promoted", actions: ["applyRecovered", "keepWholePages"] },
+        crash: { target: "crashed", actions: "loseMemory" },
+      },
+      states: {
+        serving: {
+          on: {
+            fetch: { guard: "isAbsent", target: "fetching", actions: "askForPage" },
+            evict: { guard: "isCached", actions: "dropPage" },
+          },
+        },
+        // A replica waits for one page at a time.
+        fetching: {
+          on: {
+            tellRequest: { actions: "sendRequest" },
+            answer: {
+              guard: "isAwaited",
+              target: "serving",
+              actions: ["keepPage", "applyHeld", "endFetch"],
+            },
+          },
+        },
+      },
+    },
+    // The replica is now the writer, and keeps its cache.
+    promoted: {},
+  },
+  meta: guardsSay({
+    isOfANewerWriter: "A replica never goes back to an older writer (derived from S18 §2.4).",
+    isOfItsWriter:
+      "The stream of a replaced writer is rejected: it may have annulled records (derived from S18 §2.4).",
+    isNext: "The stream is taken in the order of the log, without a gap (S18 §3.3).",
+    isNewMembership: "Only a newer membership replaces the known one (a choice of the model).",
+    isHigher: "The VDL of a replica only rises (derived from S18 §3.4).",
+    isReceived: "A VDL is taken only after the records that it covers (derived from S18 §3.4).",
+    isVisible: "A commit is visible only together with its records (derived from S18 §3.4).",
+    isAbsent: "Storage is asked only for a page that is not cached (S17 §4.2.3).",
+    isAwaited: "Only the answer to the open request is taken (a choice of the model).",
+    isCached: "The page must be in the cache (a choice of the model).",
+    isNew: "Each read view is opened once (a bound of the model).",
+    isOpen: "Only an open read view is closed (a choice of the model).",
+    isReadable: "A read needs an open read view and a cached page (a choice of the model).",
+  }),
+});
+
+/** The last record of each non-empty group. */
+type GroupEnds = Readonly<Record<PgId, Lsn>>;
+
+/** Consecutive records of a writer's log. */
+export interface LogChunk {
+  /** The volume epoch of the writer. */
+  readonly epoch: Epoch;
+  /** The LSN that the records follow in the writer's log. */
+  readonly prev: Lsn;
+  readonly records: readonly RedoRecord[];
+}
+
+/** A request for a page to storage. */
+export interface PageFetch {
+  readonly pg: PgId;
+  /** The read point: the VDL at the time of the request. */
+  readonly at: Lsn;
+  /**
+   * The group's last record at or below the read point. The serving segment must have this record.
+   */
+  readonly needs: Lsn;
+  /**
+   * The page's records that became durable after the request, to be applied when the page arrives.
+   */
+  readonly held: readonly Lsn[];
+}
+
+/** The state of a replica, held entirely in memory. */
+export interface ReplicaContext {
+  /** The volume epoch of the writer that the replica follows. */
+  readonly epoch: Epoch;
+  /** The members of the groups that have changed, as far as the replica knows. */
+  readonly members: KnownMembers;
+  /** The latest VDL received from the writer. */
+  readonly vdl: Lsn;
+  /** The last record received. Records arrive as whole mini-transactions, in log order. */
+  readonly received: Lsn;
+  /** The last record of each group up to VDL. Source: S18 §3.4. */
+  readonly groupEnds: GroupEnds;
+  /** The received records above VDL. */
+  readonly pending: readonly RedoRecord[];
+  /** The last record that the replica applied to a page. */
+  readonly applied: Lsn;
+  /** The highest SCN among the commits that are visible on the replica. */
+  readonly noted: Lsn;
+  /** The cached pages. */
+  readonly pages: Readonly<Record<PageId, Block>>;
+  /** The pending page requests. */
+  readonly fetching: Readonly<Record<PageId, PageFetch>>;
+  /** The read point of each open read view. */
+  readonly views: Readonly<Record<string, Lsn>>;
+  /** The read views that were closed. */
+  readonly closed: readonly string[];
+}
+
+/** A replica tells the writer its lowest read point. Source: S17 §4.2.3. */
+export interface ReadPointReport {
+  readonly type: "hear";
+  /** The replica will not read below this LSN. */
+  readonly readPoint: Lsn;
+}
+
+/** A replica asks a writer for admission. */
+export interface JoinRequest {
+  readonly type: "join";
+  /** The LSN up to which the replica's cache is current. Absent if the cache is empty. */
+  readonly after?: Lsn;
+}
+
+export type ReplicaEvent =
+  /** A writer admits the replica, and sends its VDL and the durable records that the cache lacks. */
+  | LogChunk & {
+    readonly type: "attach";
+    readonly vdl: Lsn;
+    readonly groupEnds: GroupEnds;
+    readonly members: KnownMembers;
+  }
+  /** The records of one mini-transaction arrive. */
+  | LogChunk & { readonly type: "stream" }
+  /** A control record announces a new VDL. */
+  | { readonly type: "learn"; readonly vdl: Lsn; readonly epoch: Epoch }
+  | MembersReply
+  /** The writer says that a commit was acknowledged. */
+  | { readonly type: "note"; readonly scn: Lsn; readonly epoch: Epoch }
+  /** The replica requests a page, receives a page, or evicts a page. */
+  | { readonly type: "fetch"; readonly page: PageId; readonly pg: PgId }
+  | { readonly type: "tellRequest" | "evict"; readonly page: PageId }
+  | BlockReply
+  /** The replica asks the writer for admission, or reports its lowest read point. */
+  | { readonly type: "open" | "report" }
+  | { readonly type: "openView" | "closeView"; readonly view: string }
+  | { readonly type: "read"; readonly view: string; readonly page: PageId }
+  /**
+   * The replica has recovered the volume and becomes the writer. `records` is the log up to VDL.
+   */
+  | { readonly type: "promote"; readonly records: readonly RedoRecord[] }
+  | { readonly type: "crash" };
+
+function rules() {
+  return setup({
+    types: {
+      context: {} as ReplicaContext,
+      events: {} as ReplicaEvent,
+      emitted: {} as PageAnswer | ReadPointReport | JoinRequest | { readonly type: "serve" },
+    },
+    guards: {
+      isOfANewerWriter: ({ context, event }) => "epoch" in event && event.epoch > context.epoch,
+      isOfItsWriter: ({ context, event }) => "epoch" in event && event.epoch === context.epoch,
+      isNext: ({ context, event }) => event.type === "stream" && event.prev === context.received,
+      isNewMembership: ({ context, event }) =>
+        "membership" in event && event.membership > knownEpoch(context.members, event.pg),
+      isHigher: ({ context, event }) => "vdl" in event && event.vdl > context.vdl,
+      isReceived: ({ context, event }) => "vdl" in event && event.vdl <= context.received,
+      isVisible: ({ context, event }) => event.type === "note" && event.scn <= context.vdl,
+      isAbsent: ({ context, event }) => event.type === "fetch" && !(event.page in context.pages),
+      isAwaited: ({ context, event }) =>
+        event.type === "answer" && context.fetching[event.page]?.at === event.at,
+      isCached: ({ context, event }) => "page" in event && event.page in context.pages,
+      isNew: ({ context, event }) =>
+        event.type === "openView" && context.views[event.view] === undefined &&
+        !context.closed.includes(event.view),
+      isOpen: ({ context, event }) =>
+        event.type === "closeView" && context.views[event.view] !== undefined,
+      isReadable: ({ context, event }) =>
+        event.type === "read" && event.page in context.pages &&
+        context.views[event.view] !== undefined,
+    },
+    actions: {
+      // The pending records of an earlier writer are dropped, because they may be annulled.
+      startAtVdl: assign(({ event }) => {
+        if (event.type !== "attach") return {};
+        const { vdl, groupEnds, epoch, members } = event;
+        return { vdl, received: vdl, noted: vdl, pending: [], groupEnds, epoch, members };
+      }),
+      // If the new writer's records do not continue from the replica's VDL, any page may be stale.
+      catchUpCache: assign(({ context, event }) =>
+        event.type === "attach" && event.prev === context.vdl
+          ? { pages: withRecordsInCache(context, event.records).pages }
+          : { pages: {} }
+      ),
+      // The new writer has not held back garbage collection for reads that began before.
+      endReads: assign(({ context: { views, closed } }) => ({
+        views: {},
+        closed: [...closed, ...Object.keys(views)].sort(),
+        fetching: {},
+        applied: NO_LSN,
+      })),
+      learnMembership: assign(({ context: { members }, event }) => {
+        const { pg, membership, configuration } = event as MembersReply;
+        return { members: { ...members, [pg]: { membership, configuration } } };
+      }),
+      takeChunk: assign(({ context, event }) =>
+        event.type === "stream"
+          ? {
+            pending: [...context.pending, ...event.records],
+            received: event.records.at(-1)!.lsn,
+          }
+          : {}
+      ),
+      // A replica receives no acknowledgements from segments, and so cannot compute VDL itself.
+      adoptVdl: assign(({ event }) => "vdl" in event ? { vdl: event.vdl } : {}),
+      holdForFetch: assign(({ context }) => ({
+        fetching: withRecordsForFetches(context, applicableRecords(context)),
+      })),
+      applyToCache: assign(({ context }) =>
+        withRecordsInCache(context, applicableRecords(context))
+      ),
+      advanceGroupEnds: assign(({ context }) => ({
+        groupEnds: { ...context.groupEnds, ...groupEndsOf(applicableRecords(context)) },
+      })),
+      dropCovered: assign(({ context }) => ({
+        pending: context.pending.slice(applicableRecords(context).length),
+      })),
+      noteCommit: assign(({ event }) => event.type === "note" ? { noted: event.scn } : {}),
+      askForPage: assign(({ context: { fetching, vdl, groupEnds }, event }) => {
+        if (event.type !== "fetch") return {};
+        const { page, pg } = event;
+        const needs = groupEnds[pg] ?? NO_LSN;
+        return { fetching: { ...fetching, [page]: { pg, at: vdl, needs, held: [] } } };
+      }),
+      sendJoin: emit(({ context: { pages, vdl } }) =>
+        ({ type: "join", ...Object.keys(pages).length > 0 && { after: vdl } }) as const
+      ),
+      sendRequest: emit(({ context: { fetching, epoch, members }, event }) => {
+        const { pg, at, needs } = Object.values(fetching)[0]!;
+        const stamp = membershipStamp(knownEpoch(members, pg));
+        return { ...event, type: "serve", at, needs, epoch, ...stamp } as const;
+      }),
+      keepPage: assign(({ context: { pages }, event }) =>
+        event.type === "answer" ? { pages: { ...pages, [event.page]: event.block } } : {}
+      ),
+      applyHeld: assign(({ context: { pages, applied, fetching }, event }) => {
+        if (event.type !== "answer") return {};
+        const { held } = fetching[event.page]!;
+        return {
+          pages: { ...pages, [event.page]: [...pages[event.page]!, ...held] },
+          applied: maxLsn(applied, ...held),
+        };
+      }),
+      endFetch: assign(({ context, event }) =>
+        event.type === "answer" ? { fetching: omit(context.fetching, event.page) } : {}
+      ),
+      dropPage: assign(({ context, event }) =>
+        event.type === "evict" ? { pages: omit(context.pages, event.page) } : {}
+      ),
+      anchorView: assign(({ context: { views, vdl }, event }) =>
+        event.type === "openView" ? { views: { ...views, [event.view]: vdl } } : {}
+      ),
+      dropView: assign(({ context: { views, closed }, event }) =>
+        event.type === "closeView"
+          ? { views: omit(views, event.view), closed: [...closed, event.view].sort() }
+          : {}
+      ),
+      // The changes above the view's read point are undone in the answer. Source: S18 §3.4.
+      answerRead: emit(({ context: { pages, views }, event }): PageAnswer => {
+        const { page, view } = event as Extract<ReplicaEvent, { readonly type: "read" }>;
+        return { type: "page", page, lsn: pageLsn(blockAsOf(pages[page]!, views[view]!)) };
+      }),
+      sendReadPoint: emit(({ context }) =>
+        ({ type: "hear", readPoint: readPointOf(context) }) as const
+      ),
+      // The old writer never announced these records as durable, but the recovery found them to be
+      // durable.
+      applyRecovered: assign(({ context, event }) =>
+        event.type === "promote"
+          ? withRecordsInCache(context, pendingAndRecovered(context, event.records))
+          : {}
+      ),
+      // Evicts pages that lack a record, because such pages would be mistaken for the latest version.
+      keepWholePages: assign(({ context, event }) =>
+        event.type === "promote"
+          ? { ...NEW_REPLICA, pages: completePages(context, event.records) }
+          : {}
+      ),
+      loseMemory: assign(() => NEW_REPLICA),
+    },
+  });
+}
+
+/** Finds the last record of each group. The records must be in log order. */
+function groupEndsOf(records: readonly RedoRecord[]): GroupEnds {
+  return Object.fromEntries(records.map(({ pg, lsn }) => [pg, lsn]));
+}
+
+/**
+ * The records that may be applied: whole mini-transactions up to VDL. Source: S17 §4.2.4, rules (a)
+ * and (b).
+ */
+export function applicableRecords({ pending, vdl }: ReplicaContext): readonly RedoRecord[] {
+  const end = pending.findLast(({ lsn, cpl }) => cpl && lsn <= vdl)?.lsn ?? NO_LSN;
+  return pending.filter(({ lsn }) => lsn <= end);
+}
+
+/** The cache with some records applied. Records of pages that are not cached are dropped. */
+export function withRecordsInCache(
+  { pages, applied }: ReplicaContext,
+  records: readonly RedoRecord[],
+): Pick<ReplicaContext, "pages" | "applied"> {
+  const own = records.filter((record) => pageOfRecord(record) in pages);
+  const changed = { ...pages };
+  for (const record of own) {
+    const page = pageOfRecord(record);
+    changed[page] = [...changed[page]!, record.lsn];
+  }
+  return { pages: changed, applied: own.at(-1)?.lsn ?? applied };
+}
+
+/** Adds newly durable records to the pending request for each record's page. */
+function withRecordsForFetches(
+  { fetching }: ReplicaContext,
+  records: readonly RedoRecord[],
+): ReplicaContext["fetching"] {
+  return Object.fromEntries(
+    Object.entries(fetching).map(([page, request]) => {
+      const own = records.filter((record) => pageOfRecord(record) === page).map(({ lsn }) => lsn);
+      return [page, { ...request, held: [...request.held, ...own] }];
+    }),
+  );
+}
+
+/** The pending records that a recovery has found durable. */
+function pendingAndRecovered(
+  { pending }: ReplicaContext,
+  records: readonly RedoRecord[],
+): readonly RedoRecord[] {
+  return pending.filter(({ lsn }) => records.some((record) => record.lsn === lsn));
+}
+
+/** The cached pages to which all of their records in `records` have been applied. */
+function completePages(
+  { pages }: ReplicaContext,
+  records: readonly RedoRecord[],
+): ReplicaContext["pages"] {
+  const isWhole = ([page, block]: [PageId, Block]) =>
+    records.every((record) => pageOfRecord(record) !== page || record.lsn <= pageLsn(block));
+  return Object.fromEntries(Object.entries(pages).filter(isWhole));
+}
+
+/** The lowest read point that a replica may still use. Source: S17 §4.2.3, S18 §3.4. */
+export function readPointOf({ vdl, views, fetching }: ReplicaContext): Lsn {
+  const points = [...Object.values(views), ...Object.values(fetching).map(({ at }) => at)];
+  return points.reduce((least, point) => point < least ? point : least, vdl);
+}

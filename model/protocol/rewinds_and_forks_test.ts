@@ -1,0 +1,196 @@
+import { assertEquals } from "@std/assert";
+import { describe, it } from "@std/testing/bdd";
+import { groupOf, layoutOf, volume } from "./volume.ts";
+import type { RecoveryAnswer } from "./segment_messages.ts";
+import { segment } from "./segment.ts";
+import type { SegmentContext, SegmentEvent } from "./segment_state.ts";
+import type { Annulment, Lsn, RedoRecord } from "./terms.ts";
+import { answers, play } from "../search/testing/machines.ts";
+import { acks, commit, configOf } from "../search/testing/small_volumes.ts";
+import { writer } from "./writer.ts";
+import { NEW_VOLUME, type WriterContext } from "./writer_state.ts";
+import { recovery } from "./recovery.ts";
+import type { RecoveryContext, RecoveryOrder } from "./recovery_state.ts";
+
+const record = (lsn: Lsn, prev = lsn - 1n): RedoRecord => ({
+  lsn,
+  prev,
+  pg: "1",
+  cpl: true,
+  page: "x",
+});
+
+describe("the metadata service allows a rewind only within the retention window, and remembers it for recovery", () => {
+  const create = { type: "create", plan: { groups: { "1": "threeCopies" } }, keepFrom: 1n };
+  const backtrack = (target: Lsn) => ({ type: "backtrack", target });
+
+  it("the metadata service starts a rewind (backtrack) only to an LSN within the retention window", () => {
+    assertEquals(answers(volume, [create], backtrack(0n)), []);
+    assertEquals(answers(volume, [create], backtrack(1n)).length, 1);
+  });
+
+  it("the metadata service tells a later crash recovery about the last rewind (backtrack)", () => {
+    assertEquals(answers(volume, [create, backtrack(1n)], { type: "raiseEpoch" }), [
+      { type: "start", epoch: 3, keepFrom: 1n, rewind: { epoch: 2, target: 1n } },
+    ]);
+  });
+
+  it("only the current writer can move the oldest LSN to which the database can be rewound", () => {
+    const windowAfter = (epoch: number) =>
+      play(volume, create, backtrack(1n), { type: "narrowWindow", point: 2n, epoch }).context
+        .keepFrom;
+    assertEquals([windowAfter(1), windowAfter(2)], [1n, 2n]);
+  });
+});
+
+describe("crash recovery completes an interrupted rewind, and keeps what was written after a finished one", () => {
+  const machine = recovery({ groups: { "1": groupOf(layoutOf("threeCopies", 0)) }, lal: 2n });
+  const recover = (log: Pick<RecoveryAnswer, "records" | "truncationEpoch" | "annulled">) => {
+    const answer = { pg: "1", scl: 0n, collected: 0n, hidden: [], inBlocks: [], ...log };
+    const { recovered, sentTruncations }: RecoveryContext = play(
+      machine,
+      { type: "start", epoch: 3, rewind: { epoch: 2, target: 1n } },
+      ...["fenced", "answer"].flatMap((type) =>
+        ["a1", "b1"].map((from) => ({ type, from, epoch: 3, answer }))
+      ),
+      { type: "compute" },
+    ).context;
+    return [recovered.vdl, sentTruncations[0]!.ranges.at(-1)];
+  };
+
+  it("crash recovery finishes an interrupted rewind, and discards all later LSNs the old writer could have used", () => {
+    const found = recover({ records: [record(1n), record(2n)], truncationEpoch: 1, annulled: [] });
+    assertEquals(found, [1n, { from: 1n, to: 4n, hidden: true }]);
+  });
+
+  it("crash recovery keeps records that were written after a completed rewind (backtrack)", () => {
+    const annulled = [{ from: 1n, to: 4n }];
+    const found = recover({ records: [record(1n), record(5n, 1n)], truncationEpoch: 2, annulled });
+    assertEquals(found, [5n, { from: 5n, to: 7n }]);
+  });
+});
+
+const UNDONE: Annulment = { from: 1n, to: 4n, hidden: true };
+
+describe("a recovery brings hidden records back for a forward backtrack, until they leave the window", () => {
+  const machine = recovery({ groups: { "1": groupOf(layoutOf("threeCopies", 0)) }, lal: 2n });
+  /** Recovers a volume that went back from LSN 2 to LSN 1, and may have written records since. */
+  const recover = (order: RecoveryOrder, ...since: RedoRecord[]) => {
+    const log = { records: [record(1n), ...since], hidden: [record(2n)], annulled: [UNDONE] };
+    const answer = { pg: "1", scl: 0n, collected: 0n, inBlocks: [], truncationEpoch: 2, ...log };
+    const { recovered, sentTruncations }: RecoveryContext = play(
+      machine,
+      { type: "start", epoch: 3, ...order },
+      ...["fenced", "answer"].flatMap((type) =>
+        ["a1", "b1"].map((from) => ({ type, from, epoch: 3, answer }))
+      ),
+      { type: "compute" },
+      ...["a1", "b1"].map((from) => ({ type: "writtenBack", from, epoch: 3, lsn: 2n })),
+    ).context;
+    return [recovered.records.map(({ lsn }) => lsn), sentTruncations[0]!.ranges];
+  };
+
+  it("a forward backtrack keeps the hidden records up to its target, and annuls the records written since", () => {
+    assertEquals(recover({ rewind: { epoch: 3, target: 2n } }, record(5n, 1n)), [
+      [1n, 2n],
+      [{ from: 2n, to: 7n, hidden: true }],
+    ]);
+  });
+
+  it("a crash recovery directly after a backtrack leaves the undone records hidden", () => {
+    assertEquals(recover({}), [[1n], [UNDONE, { from: 1n, to: 6n, hidden: true }]]);
+  });
+
+  it("a recovery annuls hidden records for good once the backtrack window has passed them", () => {
+    const ranges = [{ from: 1n, to: 4n }, { from: 5n, to: 7n }];
+    assertEquals(recover({ keepFrom: 5n }, record(5n, 1n)), [[1n, 5n], ranges]);
+  });
+});
+
+describe("a storage segment hides the records that a backtrack undoes", () => {
+  const stores = [1n, 2n].map((lsn) => ({ type: "store", record: record(lsn), epoch: 1 }));
+  const truncate = (epoch: number, range: Annulment) => ({
+    type: "truncate",
+    epoch,
+    ranges: [range],
+  });
+  const after = (...events: { type: string }[]) => {
+    const { scl, hidden }: SegmentContext = play(segment, ...events).context;
+    return [scl, hidden];
+  };
+
+  it("a storage segment returns a hidden record to its log when a truncation no longer annuls it", () => {
+    const back = [...stores, truncate(2, UNDONE)];
+    assertEquals(after(...back), [1n, [record(2n)]]);
+    assertEquals(after(...back, truncate(3, { ...UNDONE, from: 2n })), [2n, []]);
+  });
+
+  it("after a forward backtrack, a storage segment does not count the returning records as backed up", () => {
+    const { scl, staged }: SegmentContext = play(
+      segment,
+      stores[0]!,
+      truncate(2, UNDONE),
+      { type: "store", record: record(5n, 1n), epoch: 2 },
+      { type: "stage" },
+      { type: "fence", epoch: 3 },
+      { type: "writeBack", record: record(2n), epoch: 3 },
+      truncate(3, { from: 2n, to: 7n, hidden: true }),
+    ).context;
+    assertEquals([scl, staged], [2n, 1n]);
+  });
+
+  it("a storage segment drops a hidden record when a truncation annuls it for good", () => {
+    const erases = truncate(3, { from: 1n, to: 4n });
+    assertEquals(after(...stores, truncate(2, UNDONE), erases), [1n, []]);
+  });
+
+  it("a storage segment fetches a hidden record from a peer, and keeps it out of its log", () => {
+    const ask = { type: "tellUndone", lsn: 2n };
+    const [hide] = answers(segment, [...stores, truncate(2, UNDONE)], ask) as SegmentEvent[];
+    assertEquals(after(stores[0]!, truncate(2, UNDONE), hide!), [1n, [record(2n)]]);
+  });
+});
+
+describe("a storage segment can be cloned only at an LSN that it still holds, and passes on its data up to there", () => {
+  const written = [1n, 2n].flatMap((lsn): SegmentEvent[] => [
+    { type: "store", record: record(lsn), epoch: 1 },
+    { type: "coalesce" },
+  ]);
+  const fork = { type: "fork", at: 1n, epoch: 1, ranges: [] };
+
+  it("a cloned storage segment inherits its source's data up to the clone's LSN, but no acknowledgements", () => {
+    const [inherit] = answers(segment, written, fork) as SegmentEvent[];
+    const { hotLog, scl, blocks, sentAcks }: SegmentContext = play(segment, inherit!).context;
+    assertEquals([hotLog, scl, blocks, sentAcks], [[record(1n)], 1n, { x: [1n] }, []]);
+  });
+
+  it("a storage segment refuses to be cloned at an LSN that was garbage-collected or discarded by a rewind", () => {
+    const collects = [{ type: "stage" }, { type: "collect", pgmrpl: 2n }];
+    const rewinds = { type: "truncate", epoch: 2, ranges: [{ from: 0n, to: 4n }] };
+    assertEquals(answers(segment, [...written, ...collects], fork), []);
+    assertEquals(answers(segment, [...written, rewinds], fork), []);
+  });
+});
+
+describe("the writer trims only log records that are durable and too old to rewind to", () => {
+  const trimmedWith = (window: { readonly keepFrom?: Lsn }): WriterContext =>
+    play(
+      writer(configOf([])),
+      { type: "open", start: { ...NEW_VOLUME, ...window } },
+      ...["T1", "T2"].flatMap((
+        txn,
+      ) => [{ type: "submit", mtr: commit("1", txn) }, { type: "allocate" }]),
+      ...acks("1", 2n, 2n, "a1 a2 b1 b2"),
+      { type: "trim" },
+      { type: "submit", mtr: commit("1", "T3") },
+    ).context;
+
+  it("trimming the writer's log drops the records below the durable LSN, and keeps the next record linked", () => {
+    const { log, batch } = trimmedWith({});
+    assertEquals([...log, ...batch].map(({ lsn, prev }) => [lsn, prev]), [[2n, 1n], [3n, 2n]]);
+  });
+
+  it("trimming the writer's log keeps the records that a rewind (backtrack) may still need", () => {
+    assertEquals(trimmedWith({ keepFrom: 1n }).log.map(({ lsn }) => lsn), [1n, 2n]);
+  });
+});

@@ -1,0 +1,255 @@
+/**
+ * The messages of a segment: acknowledgements to writers, records to peers, and replies.
+ * Unsolicited messages may be delayed, duplicated or lost, so they are stored in the segment's
+ * state. Machines that receive a reply import its type from this module.
+ *
+ * @module
+ */
+import {
+  type Annulment,
+  type Epoch,
+  FIRST_EPOCH,
+  type Lsn,
+  type MembershipStamp,
+  membershipStamp,
+  NO_LSN,
+  type PageId,
+  type PgId,
+  type RedoRecord,
+} from "./terms.ts";
+import {
+  type Block,
+  blockAt,
+  durableRecords,
+  type HydrateEvent,
+  lastApplied,
+  type SegmentContext,
+  type SegmentEvent,
+  type SentAck,
+  type SentRecord,
+  transactionRecords,
+} from "./segment_state.ts";
+
+/**
+ * Acknowledges each record in the segment's log, and the last garbage-collected record, with the
+ * current SCL. The acknowledgements go to the writer that sent the last write. Records from a peer
+ * are acknowledged as if the writer of the segment's own epoch had resent them.
+ */
+function acksOf(copy: SegmentContext): SentAck[] {
+  const { sender, scl, collected, membership } = copy;
+  const held = durableRecords(copy).map(({ lsn }) => lsn);
+  const stamps = { epoch: sender ?? copy.epoch, ...membershipStamp(membership) };
+  return (collected > NO_LSN ? [collected, ...held] : held).map((lsn) => ({ lsn, scl, ...stamps }));
+}
+
+/**
+ * The in-flight acknowledgements after the segment acknowledges all its records. A new
+ * acknowledgement replaces an older one for the same record and epochs. This loses no behaviour,
+ * because the older acknowledgement could have had the same effect when first sent.
+ */
+export function withLatestAcks(copy: SegmentContext): Pick<SegmentContext, "sentAcks" | "sender"> {
+  const sentAcks = [...copy.sentAcks.filter((ack) => !isCurrentAck(copy, ack)), ...acksOf(copy)];
+  return { sentAcks, sender: copy.incoming.length > 0 ? copy.sender : null };
+}
+
+function isCurrentAck(copy: SegmentContext, { epoch, membership = FIRST_EPOCH }: SentAck): boolean {
+  return epoch === (copy.sender ?? copy.epoch) && membership === copy.membership;
+}
+
+/** Drops in-flight messages that concern older epochs or garbage-collected records. */
+export function withoutOldMessages(copy: SegmentContext): Partial<SegmentContext> {
+  return {
+    sentAcks: copy.sentAcks.filter((ack) => isCurrentAck(copy, ack)),
+    sentRecords: copy.sentRecords.filter(({ record }) => record.lsn > copy.collected),
+  };
+}
+
+/**
+ * The in-flight gossip after the segment offers its hot log to peers. A new offer replaces an older
+ * offer of the same record. An offer may still arrive after its record is garbage-collected.
+ */
+export function withLatestOffers(copy: SegmentContext): Pick<SegmentContext, "sentRecords"> {
+  const { hotLog, truncationEpoch, membership } = copy;
+  const isCollected = ({ record }: SentRecord) => !hotLog.some(({ lsn }) => lsn === record.lsn);
+  const offers = hotLog.map((record) => ({
+    record,
+    // A record that a recovery has written back may be newer than the segment's own truncation.
+    truncationEpoch: Math.max(truncationEpoch, record.linkEpoch ?? FIRST_EPOCH),
+    ...membershipStamp(membership),
+  }));
+  return { sentRecords: [...copy.sentRecords.filter(isCollected), ...offers] };
+}
+
+// Replies, which the requesting actor receives in the same step as the request.
+
+/** Any answer of a segment. */
+export type SegmentReply =
+  | RecoveryReply
+  | SegmentReportReply
+  | BlockReply
+  | BaselineReply
+  | RepairReply;
+
+/** A reply to a read: a page as of a read point. */
+export interface BlockReply {
+  readonly type: "answer";
+  readonly page: PageId;
+  /** The read point. */
+  readonly at: Lsn;
+  /** The block as of the read point. */
+  readonly block: Block;
+}
+
+/** Replies to a read with the block as of the read point. */
+export function blockReply(copy: SegmentContext, event: SegmentEvent): BlockReply {
+  const { page, at } = event as Extract<SegmentEvent, { readonly type: "serve" }>;
+  return { type: "answer", page, at, block: blockAt(copy, page, at) };
+}
+
+/** A reply with a block, for a peer whose own block is damaged. */
+export type RepairReply = Extract<SegmentEvent, { readonly type: "repair" }>;
+
+/** Replies to a repair request with the block as of an LSN, and whether its checksum is valid. */
+export function repairReply(copy: SegmentContext, event: SegmentEvent): RepairReply {
+  const { page, at } = event as Extract<SegmentEvent, { readonly type: "fetchBlock" }>;
+  const isGood = !copy.damaged.includes(page);
+  return { type: "repair", page, block: blockAt(copy, page, at), isGood };
+}
+
+/** A reply of a segment to a recovery, with the membership epoch of the request. */
+export type RecoveryReply =
+  & { readonly epoch: Epoch }
+  & MembershipStamp
+  & (
+    | { readonly type: "fenced" | "truncated" }
+    | { readonly type: "answer"; readonly answer: RecoveryAnswer }
+    | { readonly type: "writtenBack"; readonly lsn: Lsn }
+  );
+
+/** The membership epoch of a request, which the reply repeats. */
+export function stampOf(request: SegmentEvent): MembershipStamp {
+  return membershipStamp("membership" in request ? request.membership : FIRST_EPOCH);
+}
+
+// Computing the records, log points and annulled range from segment replies. Source: S17 §4.3, S18
+// §2.4.
+
+/** A segment's report of its contents to a recovery. */
+export interface RecoveryAnswer {
+  /** The segment's protection group. */
+  readonly pg: PgId;
+  /** The segment's durable records, in order. */
+  readonly records: readonly RedoRecord[];
+  /** The segment's hidden records, in order. */
+  readonly hidden: readonly RedoRecord[];
+  readonly scl: Lsn;
+  /** The segment's GC point. All records up to this LSN were durable. */
+  readonly collected: Lsn;
+  /** The volume epoch of the latest truncation that the segment knows. */
+  readonly truncationEpoch: Epoch;
+  /** The LSN ranges that the segment's latest truncation annuls. */
+  readonly annulled: readonly Annulment[];
+  /** Changes and commits that were garbage-collected from its log, and remain in its blocks. */
+  readonly inBlocks: readonly RedoRecord[];
+}
+
+/** Replies to a recovery with the segment's contents. */
+export function logReply(copy: SegmentContext, event: SegmentEvent): RecoveryReply {
+  const { scl, collected, truncationEpoch, annulled, inBlocks, hidden } = copy;
+  const { pg, epoch } = event as Extract<SegmentEvent, { type: "report" }>;
+  const records = durableRecords(copy);
+  const answer = { pg, records, hidden, scl, collected, truncationEpoch, annulled, inBlocks };
+  return { type: "answer", epoch, answer, ...stampOf(event) };
+}
+
+/** The report that a segment sends on entering a membership epoch, or on request. */
+export type SegmentReportReply =
+  | { readonly type: "entered"; readonly membership: Epoch; readonly report: SegmentReport }
+  | { readonly type: "reported"; readonly report: SegmentReport };
+
+/** A segment's report of its contents and of the recoveries that the segment knows. */
+export interface SegmentReport extends RecoveryKnowledge {
+  /**
+   * The segment's SCL. The segment has every record up to this LSN, in its log or in a baseline.
+   */
+  readonly scl: Lsn;
+  /** The records in the segment's log. */
+  readonly lsns: readonly Lsn[];
+  /** The segment's hidden records. */
+  readonly hidden: readonly Lsn[];
+  /** The segment's log is garbage-collected up to this LSN. */
+  readonly collected: Lsn;
+  /** The LSN ranges that the segment knows to be annulled. */
+  readonly annulled: readonly Annulment[];
+}
+
+/** The volume epochs that a segment knows. */
+export interface RecoveryKnowledge {
+  /** The volume epoch that the segment has entered. */
+  readonly epoch: Epoch;
+  /** The volume epoch of the latest truncation that the segment knows. */
+  readonly truncationEpoch: Epoch;
+}
+
+/** Reports the segment's contents to the group's membership machine. */
+export function reportOf(copy: SegmentContext): SegmentReport {
+  const { scl, collected, epoch, truncationEpoch, annulled } = copy;
+  const lsns = durableRecords(copy).map(({ lsn }) => lsn);
+  const hidden = copy.hidden.map(({ lsn }) => lsn);
+  return { scl, lsns, hidden, collected, epoch, truncationEpoch, annulled };
+}
+
+/**
+ * Reports to the membership machine that the segment has entered an epoch, with the segment's
+ * contents.
+ */
+export function enteredReply(copy: SegmentContext, event: SegmentEvent): SegmentReportReply {
+  const { membership } = event as Extract<SegmentEvent, { readonly type: "enter" }>;
+  return { type: "entered", membership, report: reportOf(copy) };
+}
+
+/** Confirms to a recovery that a written-back record is durable. */
+export function writtenBackReply({ epoch }: SegmentContext, event: SegmentEvent): RecoveryReply {
+  const { record } = event as SegmentEvent & { readonly record: RedoRecord };
+  return { type: "writtenBack", epoch, lsn: record.lsn, ...stampOf(event) };
+}
+
+/** A baseline: blocks as of an LSN, which replace the log up to that LSN. */
+export type BaselineReply = Omit<HydrateEvent, "from">;
+
+/** Replies with a baseline to a peer that lacks garbage-collected records. */
+export function baselineReply(copy: SegmentContext, event: SegmentEvent): BaselineReply {
+  const { scl, collected, truncationEpoch, membership, hotLog, inBlocks } = copy;
+  // PGMRPL has reached the GC point, so a baseline as of the GC point needs no PGMRPL from a
+  // writer.
+  const { upto, pgmrpl } = event.type === "fetchBaseline"
+    ? event
+    : { upto: collected, pgmrpl: collected };
+  return {
+    type: "hydrate",
+    upto,
+    pgmrpl,
+    applied: recordsUpTo(copy, upto),
+    blocks: blocksUpTo(copy, upto),
+    inBlocks: [...inBlocks, ...transactionRecords(hotLog.filter(({ lsn }) => lsn <= upto))],
+    peer: { scl, collected },
+    truncationEpoch,
+    ...membershipStamp(membership),
+  };
+}
+
+/** The records in the blocks as of an LSN, including records that are applied on demand. */
+function recordsUpTo({ applied, hotLog, scl }: SegmentContext, upto: Lsn): Lsn[] {
+  const last = lastApplied({ applied });
+  const onDemand = hotLog.map(({ lsn }) => lsn).filter((lsn) => lsn > last && lsn <= scl);
+  return [...applied, ...onDemand].filter((lsn) => lsn <= upto);
+}
+
+function blocksUpTo(peer: SegmentContext, upto: Lsn): HydrateEvent["blocks"] {
+  const pages = new Set([
+    ...Object.keys(peer.blocks),
+    ...peer.hotLog.flatMap(({ page }) => page === undefined ? [] : [page]),
+  ]);
+  const made = [...pages].map((page) => [page, blockAt(peer, page, upto)] as const);
+  return Object.fromEntries(made.filter(([, block]) => block.length > 0));
+}

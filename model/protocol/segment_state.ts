@@ -1,0 +1,528 @@
+/**
+ * The state and events of a segment, and the functions that update the state.
+ *
+ * @module
+ */
+import { ignoring } from "./chart.ts";
+import { completeUpto } from "./log_points.ts";
+import {
+  type Annulment,
+  type Epoch,
+  FIRST_EPOCH,
+  isAnnulled,
+  isHidden,
+  type Lsn,
+  maxLsn,
+  type MembershipStamp,
+  minLsn,
+  NO_LSN,
+  type PageId,
+  type PgId,
+  type RedoRecord,
+  type SegmentId,
+  type Truncation,
+} from "./terms.ts";
+
+/**
+ * A baseline from a peer: blocks as of a point, in place of records that were garbage-collected.
+ */
+export interface HydrateEvent extends MembershipStamp {
+  readonly type: "hydrate";
+  /** The peer that sent the baseline. */
+  readonly from: SegmentId;
+  /** The blocks are as of this point. */
+  readonly upto: Lsn;
+  /** The records applied to the baseline's blocks. */
+  readonly applied: readonly Lsn[];
+  /** The blocks by page, in workloads whose records name pages. */
+  readonly blocks: Readonly<Record<PageId, Block>>;
+  /** Changes and commits that remain only in these blocks. */
+  readonly inBlocks: readonly RedoRecord[];
+  /** PGMRPL, the lowest read point of the group: no read is as of an earlier point. */
+  readonly pgmrpl: Lsn;
+  /** The SCL and the GC point of the peer. */
+  readonly peer: { readonly scl: Lsn; readonly collected: Lsn };
+  /** The epoch of the latest truncation that the peer knows. */
+  readonly truncationEpoch: Epoch;
+}
+
+/** The events of a segment. */
+export type SegmentEvent =
+  | ({
+    readonly type: "receive" | "store" | "writeBack";
+    readonly record: RedoRecord;
+    readonly epoch: Epoch;
+  } & MembershipStamp)
+  | ({
+    readonly type: "gossip";
+    readonly from: SegmentId;
+    readonly record: RedoRecord;
+    /** The epoch of the latest truncation that the peer knows. */
+    readonly truncationEpoch: Epoch;
+  } & MembershipStamp)
+  /**
+   * The segment needs a baseline, and asks first the writer for PGMRPL, then a peer for the blocks.
+   */
+  | { readonly type: "askForBaseline"; readonly upto: Lsn; readonly pg: PgId }
+  | { readonly type: "pgmrpl"; readonly upto: Lsn; readonly pgmrpl: Lsn }
+  /** A peer requests a baseline, or a replacement for a damaged block. */
+  | { readonly type: "fetchBaseline"; readonly upto: Lsn; readonly pgmrpl: Lsn }
+  | { readonly type: "fetchBlock"; readonly page: PageId; readonly at: Lsn }
+  | HydrateEvent
+  | { readonly type: "enter"; readonly membership: Epoch }
+  /** The group's membership machine requests a report of the segment's contents. */
+  | { readonly type: "describe" }
+  | ({ readonly type: "report"; readonly epoch: Epoch; readonly pg: PgId } & MembershipStamp)
+  | ({ readonly type: "fence"; readonly epoch: Epoch } & MembershipStamp)
+  | ({ readonly type: "truncate" } & Truncation & MembershipStamp)
+  /** The segment sends a peer its truncation, or its blocks as of its GC point. */
+  | { readonly type: "tellTruncation" | "tellBaseline" }
+  /** The segment sends a peer a record that a backtrack has undone, and the peer keeps it hidden. */
+  | { readonly type: "tellUndone"; readonly lsn: Lsn }
+  | { readonly type: "hide"; readonly record: RedoRecord }
+  /** A writer clones the volume at a durable LSN, and sends the annulled ranges below that LSN. */
+  | ({ readonly type: "fork"; readonly at: Lsn } & Truncation)
+  /** The first event of a segment of a clone. */
+  | { readonly type: "inherit"; readonly contents: Partial<SegmentContext> }
+  /** The network loses the messages that are about garbage-collected records or older epochs. */
+  | { readonly type: "expire" }
+  | {
+    readonly type: "collect";
+    readonly pgmrpl: Lsn;
+    /** The volume epoch of the writer. Default: the first epoch. */
+    readonly epoch?: Epoch;
+  }
+  | {
+    readonly type: "serve";
+    readonly page: PageId;
+    /** The read point. */
+    readonly at: Lsn;
+    /** The group's last record at or below the read point. */
+    readonly needs: Lsn;
+    readonly epoch: Epoch;
+  } & MembershipStamp
+  | { readonly type: "damage" | "scrub" | "askForBlock"; readonly page: PageId }
+  | {
+    readonly type: "repair";
+    readonly page: PageId;
+    /** The block of a peer. */
+    readonly block: Block;
+    /** Whether the block's checksum is valid. */
+    readonly isGood: boolean;
+  }
+  | { readonly type: "persist" | "sort" | "coalesce" | "stage" }
+  | { readonly type: "crash" | "restart" | "discard" | "destroy" };
+
+/** Events that a crashed, destroyed or retired segment ignores. */
+export const IGNORED_EVENTS = ignoring(
+  "receive persist sort store gossip askForBaseline fetchBaseline askForBlock fetchBlock hydrate",
+  "pgmrpl coalesce stage collect serve damage scrub repair",
+  "writeBack report fence truncate enter describe discard crash destroy",
+  "tellTruncation tellBaseline tellUndone hide fork inherit expire",
+);
+
+/** Checks whether the peer could build its blocks as of the baseline's LSN. */
+export function canServeBaseline({ upto, peer }: HydrateEvent): boolean {
+  return upto <= peer.scl && upto >= peer.collected;
+}
+
+// A block is modelled as the ordered list of LSNs applied to the block. Source: S17 §3.2, §3.3
+// (steps 5 and 8); S18 §3.4.
+
+/** The LSNs of the records applied to a block, in that order. */
+export type Block = readonly Lsn[];
+
+/** The blocks of a segment. */
+export interface Blocks {
+  /** The last coalesced version of each block, in workloads whose records name pages. */
+  readonly blocks: Readonly<Record<PageId, Block>>;
+  /** The damaged blocks: their content is not what was written. */
+  readonly damaged: readonly PageId[];
+  /** The damaged blocks that a scrub has found. */
+  readonly suspected: readonly PageId[];
+}
+
+/** The part of a segment from which blocks are made. */
+export interface BlockSource extends Pick<Blocks, "blocks"> {
+  /** The segment's sorted, durable log. */
+  readonly hotLog: readonly RedoRecord[];
+  /** The end of the unbroken chain in the hot log. */
+  readonly scl: Lsn;
+  /** The GC point. The log and older block versions are garbage-collected up to this LSN. */
+  readonly collected: Lsn;
+}
+
+/** The block state of a segment that has no blocks yet. */
+const NO_BLOCKS: Blocks = { blocks: {}, damaged: [], suspected: [] };
+
+/** The block that a record changes. A block's records are applied in chain order. */
+export function pageOfRecord({ pg, page }: Pick<RedoRecord, "pg" | "page">): PageId {
+  return page ?? `${pg}-block`;
+}
+
+/** Page LSN: the last record applied to a block. */
+export function pageLsn(block: Block): Lsn {
+  return block.at(-1) ?? NO_LSN;
+}
+
+/**
+ * Builds a block as of an LSN from the newest version at or below that LSN, plus log records
+ * applied on demand. Below the GC point, only one version and no log remain.
+ */
+export function blockAt({ blocks, hotLog, scl, collected }: BlockSource, page: PageId, at: Lsn) {
+  const made = blocks[page] ?? [];
+  const newest = at > collected ? at : collected;
+  const onDemand = hotLog.filter((record) =>
+    record.page === page && record.lsn <= at && record.lsn <= scl && !made.includes(record.lsn)
+  );
+  return [...made.filter((lsn) => lsn <= newest), ...onDemand.map(({ lsn }) => lsn)];
+}
+
+/**
+ * Applies the latest coalesced record to its block. Compares the page LSN first, because a block
+ * that was repaired from a peer may already contain the record.
+ */
+export function withRecordInBlock(
+  { applied, blocks, hotLog }: BlockSource & { readonly applied: readonly Lsn[] },
+): Partial<Blocks> {
+  const record = hotLog.find(({ lsn }) => lsn === applied.at(-1));
+  if (record?.page === undefined) return {};
+  const { page, lsn } = record;
+  const made = blocks[page] ?? [];
+  return lsn > pageLsn(made) ? { blocks: { ...blocks, [page]: [...made, lsn] } } : {};
+}
+
+/** The blocks without the records that fail a test. */
+function filterBlocks(
+  blocks: Blocks["blocks"],
+  survives: (lsn: Lsn) => boolean,
+): Blocks["blocks"] {
+  return Object.fromEntries(
+    Object.entries(blocks).map(([page, block]) => [page, block.filter(survives)]),
+  );
+}
+
+// The complete state of a segment.
+
+/** An acknowledgement in flight to the writer of a volume epoch. */
+export interface SentAck extends MembershipStamp {
+  /** The volume epoch of the writer. */
+  readonly epoch: Epoch;
+  /** A record that is durable. */
+  readonly lsn: Lsn;
+  /** The segment's SCL when the acknowledgement was sent. */
+  readonly scl: Lsn;
+}
+
+/** A record in flight to the peers of a segment. */
+export interface SentRecord extends MembershipStamp {
+  readonly record: RedoRecord;
+  /** The epoch of the truncation that a receiver must know: the sender's, or else the record's. */
+  readonly truncationEpoch: Epoch;
+}
+
+/**
+ * The state of a segment. A crash loses only `incoming` and `sender`. Step numbers refer to Figure
+ * 4 of S17.
+ */
+export interface SegmentContext extends Blocks {
+  /** Step 1: records that are received but not yet durable. */
+  readonly incoming: readonly RedoRecord[];
+  /**
+   * The volume epoch of the writer that sent the incoming records, until the records are
+   * acknowledged.
+   */
+  readonly sender: Epoch | null;
+  /** Step 2: records that are durable but not yet sorted. */
+  readonly updateQueue: readonly RedoRecord[];
+  /** Step 3: durable records, sorted by LSN and available for gossip. */
+  readonly hotLog: readonly RedoRecord[];
+  /** Segment Complete LSN: the end of the unbroken chain in the hot log, inclusive. */
+  readonly scl: Lsn;
+  /** Step 5: the records applied to blocks, in the order in which they were applied. */
+  readonly applied: readonly Lsn[];
+  /** Step 6: the log is staged to the backup store up to here. */
+  readonly staged: Lsn;
+  /** Step 7: the GC point: the log is garbage-collected up to here. */
+  readonly collected: Lsn;
+  /** Changes and commits that were garbage-collected from the log, and remain in blocks. */
+  readonly inBlocks: readonly RedoRecord[];
+  /**
+   * The latest volume epoch that the segment knows. Reads and writes from other epochs are
+   * rejected.
+   */
+  readonly epoch: Epoch;
+  /** The volume epoch of the latest truncation that the segment knows. */
+  readonly truncationEpoch: Epoch;
+  /** The LSN ranges that the latest known truncation annulled. */
+  readonly annulled: readonly Annulment[];
+  /** Annulled records that a forward backtrack may bring back. They are durable, and in order. */
+  readonly hidden: readonly RedoRecord[];
+  /** Records that the segment may have acknowledged, and has since annulled or discarded. */
+  readonly annulledRecords: readonly Lsn[];
+  /** Acknowledgements in flight. */
+  readonly sentAcks: readonly SentAck[];
+  /** Records in flight to the segment's peers. */
+  readonly sentRecords: readonly SentRecord[];
+  /**
+   * The latest membership epoch that the segment knows. Requests from older epochs are rejected.
+   */
+  readonly membership: Epoch;
+  /**
+   * For each past membership epoch, what the segment held, and may have acknowledged, at the end.
+   */
+  readonly lastStateByEpoch: Readonly<Record<Epoch, LastStateInEpoch>>;
+}
+
+/** A new segment. */
+export const NEW_SEGMENT: SegmentContext = {
+  incoming: [],
+  sender: null,
+  updateQueue: [],
+  hotLog: [],
+  scl: NO_LSN,
+  applied: [],
+  staged: NO_LSN,
+  collected: NO_LSN,
+  inBlocks: [],
+  epoch: FIRST_EPOCH,
+  truncationEpoch: FIRST_EPOCH,
+  annulled: [],
+  hidden: [],
+  annulledRecords: [],
+  sentAcks: [],
+  sentRecords: [],
+  ...NO_BLOCKS,
+  membership: FIRST_EPOCH,
+  lastStateByEpoch: {},
+};
+
+/** What a segment held when it left a membership epoch. */
+export interface LastStateInEpoch {
+  /** The records that were durable. */
+  readonly held: readonly Lsn[];
+  /** The segment's SCL at the end of the epoch. */
+  readonly scl: Lsn;
+}
+/** The part of a segment's log that survives a crash. */
+export type DurableLog = Pick<SegmentContext, "updateQueue" | "hotLog" | "collected" | "annulled">;
+
+/** The records that survive a crash. */
+export function durableRecords(
+  { updateQueue, hotLog }: Pick<DurableLog, "updateQueue" | "hotLog">,
+): RedoRecord[] {
+  return sortedByLsn([...updateQueue, ...hotLog]);
+}
+
+/** The durable records and the hidden records. A record that was written back may be both. */
+export function keptRecords(copy: SegmentContext): RedoRecord[] {
+  return uniqueRecords([...durableRecords(copy), ...copy.hidden]);
+}
+
+/** Does the segment hold a record durably, in its log or in its blocks? */
+export function holds(durable: DurableLog, lsn: Lsn): boolean {
+  return hasCollected(durable, lsn) || durableRecords(durable).some((record) => record.lsn === lsn);
+}
+
+/** Was a record garbage-collected? An annulled LSN does not count, even below the GC point. */
+function hasCollected({ collected, annulled }: DurableLog, lsn: Lsn): boolean {
+  return lsn <= collected && !isAnnulled(annulled, lsn);
+}
+
+/** The next record to apply to blocks, if the segment has that record. */
+export function nextToApply({ hotLog, applied, scl }: SegmentContext): Lsn | undefined {
+  return hotLog.find(({ lsn }) => lsn <= scl && lsn > (applied.at(-1) ?? NO_LSN))?.lsn;
+}
+
+/** The last record that was applied to blocks. */
+export function lastApplied({ applied }: Pick<SegmentContext, "applied">): Lsn {
+  return applied.at(-1) ?? NO_LSN;
+}
+
+/** Adds a record from a peer directly to the hot log. */
+export function withGossiped(
+  { incoming, hotLog }: SegmentContext,
+  record: RedoRecord,
+): Pick<SegmentContext, "incoming" | "hotLog"> {
+  return {
+    incoming: incoming.filter(({ lsn }) => lsn !== record.lsn),
+    hotLog: sortedByLsn([...hotLog, record]),
+  };
+}
+
+/** Resets a segment to a baseline, and keeps the log records above the baseline. */
+export function withBaseline(
+  { incoming, updateQueue, hotLog }: SegmentContext,
+  { upto, applied, blocks, inBlocks }: Pick<
+    HydrateEvent,
+    "upto" | "applied" | "blocks" | "inBlocks"
+  >,
+): Partial<SegmentContext> {
+  const above = ({ lsn }: RedoRecord) => lsn > upto;
+  return {
+    incoming: incoming.filter(above),
+    updateQueue: updateQueue.filter(above),
+    hotLog: hotLog.filter(above),
+    applied,
+    blocks,
+    inBlocks,
+    collected: upto,
+  };
+}
+
+/** Advances the GC point, which never decreases. */
+export function withGcPoint({ collected }: SegmentContext, upto: Lsn): Partial<SegmentContext> {
+  return upto > collected ? { collected: upto } : {};
+}
+
+/** Drops the log up to the GC point. Its changes and commits remain in blocks. */
+export function withoutCollected(
+  { hotLog, collected, inBlocks }: SegmentContext,
+): Pick<SegmentContext, "hotLog" | "inBlocks"> {
+  return {
+    hotLog: hotLog.filter(({ lsn }) => lsn > collected),
+    inBlocks: [...inBlocks, ...transactionRecords(hotLog.filter(({ lsn }) => lsn <= collected))],
+  };
+}
+
+/** Selects the changes and commits, which undo still needs after the log is garbage-collected. */
+export function transactionRecords(records: readonly RedoRecord[]): RedoRecord[] {
+  return records.filter(({ commits, txn }) => commits !== undefined || txn !== undefined);
+}
+
+/** Drops the records in annulled ranges, wherever the segment has them. */
+export function withoutAnnulled(
+  copy: SegmentContext,
+  { ranges }: Pick<Truncation, "ranges">,
+): Partial<SegmentContext> {
+  const { incoming, updateQueue, hotLog, applied, staged, collected } = copy;
+  const survives = ({ lsn }: Pick<RedoRecord, "lsn">) => !isAnnulled(ranges, lsn);
+  const dead = durableRecords(copy).filter((record) => !survives(record));
+  const left = hotLog.filter(survives);
+  const scl = completeUpto(collected, left);
+  return {
+    incoming: incoming.filter(survives),
+    updateQueue: updateQueue.filter(survives),
+    hotLog: left,
+    scl,
+    applied: applied.filter((lsn) => survives({ lsn })),
+    blocks: filterBlocks(copy.blocks, (lsn) => survives({ lsn })),
+    staged: minLsn(lastSurvivingAncestor(copy, staged, ranges), scl),
+    sentRecords: copy.sentRecords.filter(({ record }) => survives(record)),
+    annulledRecords: [...new Set([...copy.annulledRecords, ...dead.map(({ lsn }) => lsn)])].sort(
+      compareLsns,
+    ),
+  };
+}
+
+/**
+ * Follows the back-links from an LSN to the first record that is not annulled. A lower LSN alone
+ * proves nothing: a forward backtrack returns to records of another branch.
+ */
+function lastSurvivingAncestor(copy: SegmentContext, lsn: Lsn, ranges: readonly Annulment[]): Lsn {
+  if (!isAnnulled(ranges, lsn)) return lsn;
+  const record = copy.hotLog.find((one) => one.lsn === lsn);
+  return record ? lastSurvivingAncestor(copy, record.prev, ranges) : copy.collected;
+}
+
+/** Adds the records that a truncation hides to the hidden records, before the log drops them. */
+export function withUndoneHidden(copy: SegmentContext): Pick<SegmentContext, "hidden"> {
+  const undone = durableRecords(copy).filter(({ lsn }) => isHidden(copy.annulled, lsn));
+  return { hidden: uniqueRecords([...copy.hidden, ...undone]) };
+}
+
+/** Moves the hidden records that are no longer annulled to the log, and drops the erased records. */
+export function withHiddenReleased(copy: SegmentContext): Partial<SegmentContext> {
+  const { annulled, hidden, hotLog } = copy;
+  const revealed = hidden.filter(({ lsn }) => !isAnnulled(annulled, lsn) && !holds(copy, lsn));
+  const left = { hidden: hidden.filter(({ lsn }) => isHidden(annulled, lsn)) };
+  if (revealed.length === 0) return left;
+  const log = sortedByLsn([...hotLog, ...revealed]);
+  return { ...left, hotLog: log, scl: completeUpto(copy.scl, log) };
+}
+
+/**
+ * The records and blocks up to the fork, which a clone's segment shares with the source's segment
+ * on the same node. Neither segment changes shared data in place. Source: User Guide (Cloning a
+ * volume).
+ */
+export function sharedUpTo(
+  copy: SegmentContext,
+  { at, epoch, ranges }: Extract<SegmentEvent, { readonly type: "fork" }>,
+): Partial<SegmentContext> {
+  const last = maxLsn(at, ...durableRecords(copy).map(({ lsn }) => lsn));
+  const { updateQueue, hotLog, scl, applied, blocks, staged, collected, inBlocks } = {
+    ...copy,
+    ...withoutAnnulled(copy, { ranges: [...ranges, { from: at, to: last }] }),
+  };
+  return {
+    updateQueue,
+    hotLog,
+    scl,
+    applied,
+    blocks,
+    staged,
+    collected,
+    inBlocks,
+    epoch,
+    truncationEpoch: epoch,
+    annulled: ranges,
+  };
+}
+
+/** What a segment holds in the membership epoch that it is about to leave. */
+function lastStateOf(copy: SegmentContext): LastStateInEpoch {
+  return { held: durableRecords(copy).map(({ lsn }) => lsn), scl: copy.scl };
+}
+
+/** Enters the event's membership epoch, if that epoch is newer. */
+export function withMembership(
+  copy: SegmentContext,
+  event: SegmentEvent,
+): Partial<SegmentContext> {
+  const { membership = FIRST_EPOCH } = "membership" in event ? event : {};
+  if (membership <= copy.membership) return {};
+  return {
+    membership,
+    lastStateByEpoch: { ...copy.lastStateByEpoch, [copy.membership]: lastStateOf(copy) },
+  };
+}
+
+/**
+ * Drops the contents of a discarded segment, except the record of what the segment may have
+ * acknowledged.
+ */
+export function withoutContents(copy: SegmentContext): Partial<SegmentContext> {
+  return {
+    incoming: [],
+    sender: null,
+    updateQueue: [],
+    hotLog: [],
+    hidden: [],
+    applied: [],
+    scl: NO_LSN,
+    collected: NO_LSN,
+    inBlocks: [],
+    ...NO_BLOCKS,
+    sentRecords: [],
+    annulledRecords: [
+      ...copy.applied.filter((lsn) => lsn <= copy.collected),
+      ...lastStateOf(copy).held,
+    ],
+    lastStateByEpoch: { ...copy.lastStateByEpoch, [copy.membership]: lastStateOf(copy) },
+  };
+}
+
+/** Records in the order of their LSNs. */
+export function sortedByLsn(records: readonly RedoRecord[]): RedoRecord[] {
+  return [...records].sort((a, b) => compareLsns(a.lsn, b.lsn));
+}
+
+/** Records in the order of their LSNs, each once. */
+export function uniqueRecords(records: readonly RedoRecord[]): RedoRecord[] {
+  return sortedByLsn([...new Map(records.map((record) => [record.lsn, record])).values()]);
+}
+
+function compareLsns(one: Lsn, other: Lsn): number {
+  return Number(one - other);
+}

@@ -1,0 +1,84 @@
+/**
+ * Segments that crash and restart on their own, and AZs that go down and come back with all their
+ * segments.
+ *
+ * @module
+ */
+import type { GlobalState, LocalState } from "../../checker/mod.ts";
+import { fault, move, to } from "./bounded_system.ts";
+import type { FaultsContext } from "./faults.ts";
+import type { SegmentId } from "../protocol/terms.ts";
+import type { Bounds } from "./bounds.ts";
+import type { StorageMove } from "./labels.ts";
+import type { SegmentLocation } from "./segment_locations.ts";
+
+/** The segments and AZs that are down in a system state. */
+export function faultsIn(state: GlobalState): FaultsContext {
+  return state.local("faults").context;
+}
+
+/** The moves that start and end every fault within the budget. */
+export function faultMoves(
+  locations: readonly SegmentLocation[],
+  { faults }: Bounds,
+): StorageMove[] {
+  const segments = faults.copies > 0 ? locations : [];
+  const azs = faults.azs > 0 ? [...new Set(locations.map(({ az }) => az))] : [];
+  return [
+    ...segments.flatMap(({ segment, az }) => [
+      fault(`${segment}.crashes`, { action: "crash", segment }, () => [
+        to("faults", "crash", { segment, az }),
+        to(segment, "crash"),
+      ]),
+      move(`${segment}.restarts`, { action: "restart", segment }, () => [
+        to("faults", "restart", { segment, az }),
+        to(segment, "restart"),
+      ]),
+    ]),
+    ...azs.flatMap((az) => {
+      // A segment that crashed independently is already down, and stays down when its AZ comes
+      // back.
+      const toSegments = (state: GlobalState, type: "crash" | "restart") =>
+        locations.filter((location) =>
+          location.az === az && !faultsIn(state).copies[location.segment]
+        )
+          .map(({ segment }) => to(segment, type));
+      return [
+        fault(`${az}.goes.down`, { action: "loseAz", az }, (state) => [
+          to("faults", "loseAz", { az }),
+          ...toSegments(state, "crash"),
+        ]),
+        move(`${az}.comes.back`, { action: "regainAz", az }, (state) => [
+          to("faults", "regainAz", { az }),
+          ...toSegments(state, "restart"),
+        ]),
+      ];
+    }),
+  ];
+}
+
+const isDestroyed = (segment: LocalState): boolean => segment.matches("destroyed");
+const isAvailable = (volume: LocalState): boolean => volume.matches("available");
+
+/** The segments whose disks are destroyed. */
+export function destroyedIn(state: GlobalState, { destroyed = [] }: Bounds): SegmentId[] {
+  return destroyed.flat().filter((segment) => state.part(segment, isDestroyed));
+}
+
+/** Has the first loss of disks in the bounds happened? True if the bounds name no disks. */
+export function hasLostDisks(
+  state: GlobalState,
+  { destroyed: [first = []] = [] }: Bounds,
+): boolean {
+  return first.every((segment) => state.part(segment, isDestroyed));
+}
+
+/** Permanently destroys the disks of some segments. */
+export function destroyDisks(segments: readonly SegmentId[]): StorageMove {
+  return fault(
+    `disks.${segments.join(".")}.are.destroyed`,
+    { action: "destroy", segments },
+    (state) =>
+      state.part("volume", isAvailable) ? segments.map((one) => to(one, "destroy")) : undefined,
+  );
+}

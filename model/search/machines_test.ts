@@ -1,0 +1,332 @@
+import { assertEquals, assertThrows } from "@std/assert";
+import { describe, it } from "@std/testing/bdd";
+import { assign, setup } from "xstate";
+import { archive } from "../service/backup/archive.ts";
+import { database } from "../service/backup/database.ts";
+import { node } from "../service/backup/node.ts";
+import { clock } from "../service/clock.ts";
+import { branch } from "../service/clones/branch.ts";
+import { pages } from "../service/clones/pages.ts";
+import { cluster } from "../protocol/failover.ts";
+import { faults } from "./faults.ts";
+import { engine } from "../service/growth/engine.ts";
+import { geometry } from "../service/growth/geometry.ts";
+import { instance } from "../service/lifecycle/instance.ts";
+import { CLUSTER_TASKS, lifecycle } from "../service/lifecycle/lifecycle.ts";
+import { store } from "../service/lifecycle/store.ts";
+import { membership } from "../protocol/membership.ts";
+import { volume } from "../protocol/volume.ts";
+import { reader } from "../protocol/reader.ts";
+import { recovery } from "../protocol/recovery.ts";
+import { replica } from "../protocol/replica.ts";
+import { segment } from "../protocol/segment.ts";
+import { deadParts, eventsOf, machineLaws, play } from "./testing/machines.ts";
+import { configOf, EIGHT_SEGMENTS } from "./testing/small_volumes.ts";
+import { writer } from "../protocol/writer.ts";
+
+const records = [
+  { lsn: 1n, prev: 0n, pg: "1", cpl: true, page: "x" },
+  { lsn: 2n, prev: 1n, pg: "1", cpl: true },
+];
+const lists = records.map((record) => [record]);
+const lsns = [1n, 2n];
+const workload = [[{ pg: "1", commits: "T1" }], [{ pg: "1" }, { pg: "2", commits: "T2" }]];
+
+describe("the state machines that model a storage volume are deterministic and handle all of their events", () => {
+  const members = {
+    pg: ["1"],
+    membership: [2],
+    configuration: [{ memberships: [{ a1: true, b1: true }], writes: "every" }],
+  };
+
+  machineLaws(
+    "writer",
+    writer({ ...configOf(workload), placement: EIGHT_SEGMENTS }),
+    eventsOf("open allocate undo depose trim"),
+    eventsOf("submit keep", { mtr: workload, point: lsns }),
+    eventsOf("tellRead tellWindow tellFork", { page: ["x"], pg: ["1"], vdl: [0n, 1n] }),
+    eventsOf("learn", members),
+    eventsOf("join miss hear", { replica: ["r1"], from: ["r1"], readPoint: [1n] }),
+    eventsOf("tellRecord tellPgmrpl fetchPgmrpl", {
+      lsn: lsns,
+      pg: ["1", "2"],
+      as: ["store", "receive"],
+    }),
+    eventsOf("tellMtr tellVdl tellCommit", { after: [0n, 1n], vdl: lsns }),
+    eventsOf("ack", { segment: ["a1", "a2", "b1", "b2"], pg: ["1"], lsn: [2n], scl: [2n] }),
+    eventsOf("ack", { segment: ["a3", "a4", "b3", "b4"], pg: ["2"], lsn: [3n], scl: [3n] }),
+  );
+
+  const answer = { pg: "1", records: [], scl: 0n, collected: 0n, truncationEpoch: 1 };
+  machineLaws(
+    "recovery",
+    recovery({ ...configOf(workload), placement: EIGHT_SEGMENTS }),
+    eventsOf("compute open crash"),
+    eventsOf("start tellFence tellTruncation", { epoch: [2], pg: ["1"] }),
+    eventsOf("learn", members),
+    eventsOf("fenced truncated", { from: ["a1", "b1"], epoch: [2] }),
+    eventsOf("answer", {
+      from: ["a1", "b1"],
+      epoch: [2],
+      answer: [{ ...answer, hidden: [], annulled: [], inBlocks: [] }],
+    }),
+    eventsOf("writtenBack", { from: ["a1"], epoch: [2], lsn: [1n] }),
+    eventsOf("undone askForLog tellRecord", { lsn: [1n], pg: ["1"], segment: ["a1"] }),
+  );
+
+  machineLaws(
+    "volume",
+    volume,
+    eventsOf("create", {
+      plan: [{ groups: { "1": "sixCopies" } }, { groups: {} }],
+      keepFrom: [0n],
+    }),
+    eventsOf("raiseEpoch backtrack narrowWindow", { target: lsns, point: lsns, epoch: [1, 2] }),
+  );
+
+  const baseline = { applied: [[1n]], blocks: [{ x: [1n] }], inBlocks: [[]], pgmrpl: [1n] };
+  machineLaws(
+    "segment",
+    segment,
+    eventsOf("receive store gossip writeBack", {
+      record: records,
+      from: ["b1"],
+      epoch: [1],
+      truncationEpoch: [1],
+    }),
+    eventsOf("hydrate", {
+      ...baseline,
+      peer: [{ scl: 1n, collected: 1n }],
+      truncationEpoch: [1],
+      from: ["b1", "c1"],
+      upto: lsns,
+    }),
+    eventsOf("fence report enter discard", { epoch: [1, 2], pg: ["1"], membership: [2] }),
+    eventsOf("truncate fork", {
+      at: lsns,
+      epoch: [2],
+      ranges: [[{ from: 1n, to: 3n, hidden: true }]],
+    }),
+    eventsOf("tellUndone hide", { lsn: [2n], record: records.slice(1) }),
+    eventsOf("persist sort coalesce stage crash restart describe"),
+    eventsOf("destroy expire tellTruncation tellBaseline inherit", { contents: [{ epoch: 2 }] }),
+    eventsOf("collect pgmrpl fetchBaseline askForBaseline", { pgmrpl: [1n], upto: lsns }),
+    eventsOf("serve fetchBlock", { page: ["x"], at: [1n], needs: [1n], epoch: [1] }),
+    eventsOf("damage scrub repair askForBlock", { page: ["x"], block: [[1n]], isGood: [true] }),
+  );
+
+  machineLaws(
+    "membership",
+    membership({ pg: "1", members: ["a1", "b1", "c1"], placement: EIGHT_SEGMENTS }),
+    eventsOf("propose", {
+      seenEpoch: [1, 2, 3],
+      to: [
+        [{ a1: true, b1: true, c1: true }],
+        [{ a1: true, b1: true, c2: true }],
+        [{ a1: true, b1: true, c1: true }, { a1: true, b1: true, c2: true }],
+        [{ a1: true, b1: true, c1: true }, { a1: true, b1: true }],
+      ],
+      isRepair: [false, true],
+    }),
+    eventsOf("entered reported", {
+      from: ["a1", "b1", "c1", "c2"],
+      membership: [2, 3],
+      report: [{
+        scl: 1n,
+        lsns: [1n],
+        hidden: [],
+        collected: 0n,
+        annulled: [],
+        epoch: 1,
+        truncationEpoch: 1,
+      }],
+    }),
+    eventsOf("discard tellEpoch", { segment: ["c1", "c2"], membership: [2] }),
+    eventsOf("adopt tellMembers askForReport"),
+  );
+
+  machineLaws(
+    "faults",
+    faults({ azs: 1, copies: 1 }),
+    eventsOf("crash restart", { segment: ["a1"], az: ["A"] }),
+    eventsOf("crash restart", { segment: ["b1"], az: ["B"] }),
+    eventsOf("loseAz regainAz", { az: ["A", "B"] }),
+  );
+
+  it("the test harness throws when a state machine's action mutates the previous state in place", () => {
+    const careless = segment.provide({
+      actions: {
+        applyNext: assign(({ context }) => {
+          (context.applied as bigint[]).push(1n);
+          return {};
+        }),
+      },
+    });
+    const store = { type: "store", record: records[0]!, epoch: 1 } as const;
+    assertThrows(() => play(careless, store, { type: "coalesce" }), TypeError);
+  });
+});
+
+describe("the state machines of instances and clusters are deterministic and cover all of their events", () => {
+  machineLaws(
+    "reader",
+    reader,
+    eventsOf("open", { cache: [{ x: [] }] }),
+    eventsOf("reopen announce", { vdl: lsns }),
+    eventsOf("openView", { vdl: lsns, pages: [["x"]] }),
+    eventsOf("ask tellRequest look evict", { page: ["x"], vdl: lsns, needs: [1n] }),
+    eventsOf("answer", { page: ["x"], at: lsns, block: [[1n]] }),
+    eventsOf("apply", { records: lists }),
+    eventsOf("closeView close"),
+  );
+
+  const chunks = { epoch: [1, 2], prev: [0n, 1n], records: [[]] };
+  machineLaws(
+    "replica",
+    replica,
+    eventsOf("attach", { vdl: [0n, 1n], groupEnds: [{}], members: [{}], ...chunks }),
+    eventsOf("stream promote", { ...chunks, records: lists }),
+    eventsOf("learn", { vdl: lsns, epoch: [1, 2] }),
+    eventsOf("note", { scn: lsns, epoch: [1, 2] }),
+    eventsOf("fetch tellRequest evict answer", {
+      page: ["1-block"],
+      at: [0n, 1n, 2n],
+      block: [[]],
+    }),
+    eventsOf("openView closeView read", { view: ["q1"], page: ["1-block"] }),
+    eventsOf("open report crash"),
+  );
+
+  machineLaws(
+    "cluster",
+    cluster({
+      instances: {
+        w: { az: "A", tier: 1, size: 2 },
+        r1: { az: "B", tier: 0, size: 1 },
+        r2: { az: "C", tier: 1, size: 2 },
+      },
+      writer: "w",
+      custom: { one: { type: "reader", members: ["r1"] }, rest: { type: "any", excluded: ["r1"] } },
+    }),
+    eventsOf("lose attach choose recreate", { instance: ["w", "r1", "r2"] }),
+    eventsOf("retier", { instance: ["w", "r1", "r2"], tier: [0, 1] }),
+    eventsOf("promote", { epoch: [1, 2] }),
+    eventsOf("create abandon pointWriter pointReader"),
+    eventsOf("pointCustom", { endpoint: ["one", "rest"] }),
+  );
+
+  machineLaws(
+    "lifecycle",
+    lifecycle({ relations: ["replication"], protection: true }),
+    eventsOf("settle"),
+    eventsOf("stop start sevenDays promote"),
+    eventsOf(["fail snapshot loseKey delete", ...CLUSTER_TASKS].join(" ")),
+    eventsOf("make", { origin: ["create", "restore", "clone"] }),
+    eventsOf("protect", { on: [true, false] }),
+    eventsOf("add join remove attend write takeOver", { instance: ["i1", "i2"] }),
+    eventsOf("halt halted run running", { instance: ["i1", "i2"] }),
+  );
+
+  machineLaws(
+    "instance",
+    instance,
+    eventsOf("add settle"),
+    eventsOf("modify reboot stop start delete"),
+  );
+
+  machineLaws(
+    "store",
+    store,
+    eventsOf("make write"),
+    eventsOf("join leave", { from: ["i1", "i2"] }),
+    eventsOf("snapshot", { name: ["s1", "s2"] }),
+    eventsOf("delete", { final: ["s1"] }),
+    eventsOf("delete"),
+  );
+});
+
+describe("the state machines of backups are deterministic and cover all of their events", () => {
+  const log = [{ ...records[0]!, time: 0 }];
+  const image = { at: 0n, blocks: {} };
+  const contents = [{ base: image, log, snapshots: { s1: image } }];
+  const mark = { at: 1n, last: { "1": 1n } };
+
+  machineLaws(
+    "archive",
+    archive({ retention: 1 }),
+    eventsOf("staged", { pg: ["1"], upto: [1n], records: [log] }),
+    eventsOf("refresh", { now: [1, 2], over: [[mark]] }),
+    eventsOf("expire", { now: [3] }),
+    eventsOf("takeSnapshot", { name: ["s1"], mark: [mark] }),
+    eventsOf("restoreTo restoreSnapshot", { time: [0], snapshot: ["s1"], since: [1n] }),
+  );
+
+  machineLaws(
+    "database",
+    database,
+    eventsOf("create stop start tellRecords tellMarks snapshot", { now: [1], name: ["s1"] }),
+    eventsOf("write", { batch: [[{ pg: "1" }]], now: [0] }),
+    eventsOf("restore", { wanted: [{ time: 0 }, { snapshot: "s1" }], contents, since: [1n] }),
+  );
+
+  machineLaws("node", node, eventsOf("store stage collect", { records: lists }));
+
+  machineLaws("clock", clock(2), eventsOf("tick mark"));
+});
+
+describe("the state machines of cloning and growth are deterministic and cover all of their events", () => {
+  const source = { log: [{ lsn: 1n, prev: 0n, page: "x", cpl: true }], vcl: 1n, vdl: 1n };
+
+  machineLaws(
+    "branch",
+    branch,
+    eventsOf("create complete apply read clone delete"),
+    eventsOf("allocate", { pages: [["x"], ["x", "y"]] }),
+    eventsOf("fork", { from: ["v1"], source: [source] }),
+    eventsOf("rewind", { to: [0n, 1n] }),
+  );
+
+  machineLaws(
+    "pages",
+    pages(1),
+    eventsOf("create delete", { from: ["v1", "v2", "v3"] }),
+    eventsOf("clone", { of: ["v1"], from: ["v2", "v3"] }),
+    eventsOf("apply read", { from: ["v1", "v2"], page: ["x"], lsn: lsns }),
+    eventsOf("rewind", { from: ["v1", "v2"], to: [1n] }),
+    eventsOf("free", { physical: ["v1.x.1", "v2.x.2"] }),
+  );
+
+  machineLaws(
+    "geometry",
+    geometry({ groups: 1, limit: 2 }),
+    eventsOf("create"),
+    eventsOf("tellGeometry", { as: ["open", "learn"] }),
+    eventsOf("grow", { seenEpoch: [1, 2] }),
+  );
+
+  machineLaws(
+    "engine",
+    engine(1),
+    eventsOf("open learn", { epoch: [1, 2], groups: [1, 2] }),
+    eventsOf("write read", { page: ["x"], nth: [0, 1] }),
+    eventsOf("askForGroup refuse crash", { seenEpoch: [1] }),
+  );
+});
+
+it("the test harness detects state machine actions that have no effect, and events that no state handles", () => {
+  const mute = setup({
+    types: { events: {} as { readonly type: "store" | "acknowledge" } },
+    actions: {
+      keep: assign({ scl: 1n }),
+      reportScl: () => {},
+      sort: assign({}),
+      stage: assign(() => ({})),
+    },
+  }).createMachine({
+    on: { store: { actions: ["keep", "reportScl", "sort", "stage"] }, acknowledge: {} },
+  });
+  assertEquals(deadParts(mute), {
+    events: ["acknowledge"],
+    actions: ["reportScl", "sort", "stage"],
+  });
+});
