@@ -22,6 +22,7 @@ export {
   mayServe,
 } from "./protocol/failover_candidates.ts";
 export { faultsIn } from "./search/fault_moves.ts";
+export { CLIENT, writerAddress } from "./protocol/messages.ts";
 export { completeUpto, pgclByRecord, vclOf, vdlOf } from "./protocol/log_points.ts";
 export {
   groupFor,
@@ -33,7 +34,7 @@ export {
   type QuorumConfig,
 } from "./protocol/configuration.ts";
 export { hasRequiredRecords, isCaughtUp, isMadeUp, type Requirement } from "./protocol/handover.ts";
-export type { RecoveryKnowledge, SegmentReport } from "./protocol/segment_messages.ts";
+export type { RecoveryKnowledge, SegmentReport } from "./protocol/segment_state.ts";
 export type { MembershipContext } from "./protocol/membership.ts";
 export {
   blockingRule,
@@ -71,6 +72,7 @@ export {
   blockReply,
   logReply,
   type RecoveryAnswer,
+  replyTo,
   withLatestAcks,
 } from "./protocol/segment_messages.ts";
 export {
@@ -120,8 +122,8 @@ export {
 } from "./protocol/terms.ts";
 export { ONLY_SIMULATED, unexercised } from "./search/scopes/unexercised.ts";
 export {
-  acknowledgeCommitsWhere,
   changesToUndo,
+  fullMembers,
   hasQuorum,
   holders,
   inFlightTransactions,

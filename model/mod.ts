@@ -40,7 +40,10 @@ export {
   volumesPointingAt,
 } from "./service/clones/pages.ts";
 export * from "./service/clones/system.ts";
-export { cluster } from "./protocol/failover.ts";
+export { clone, type CloneContext, type ForkPoint } from "./protocol/clone.ts";
+export { controlPlane } from "./protocol/control_plane.ts";
+export { type Mechanism } from "./protocol/chart.ts";
+export { failover } from "./protocol/failover.ts";
 export { clusterIn } from "./search/cluster_moves.ts";
 export { destroyedIn } from "./search/fault_moves.ts";
 export { faults } from "./search/faults.ts";
@@ -60,14 +63,9 @@ export {
 } from "./search/membership_moves.ts";
 export * from "./neighbours/mod.ts";
 export { segmentIn, type WriterRole } from "./search/network.ts";
-export {
-  type GroupLayout,
-  groupOf,
-  layoutOf,
-  mapGroups,
-  volume,
-  type VolumeContext,
-} from "./protocol/volume.ts";
+export { type GroupLayout, groupOf, layoutOf, mapGroups } from "./protocol/layout.ts";
+export { volume } from "./protocol/volume.ts";
+export { type VolumeContext } from "./protocol/volume_state.ts";
 export {
   blockAsOf,
   cachedLsn,
@@ -100,4 +98,5 @@ export {
   storageSystem,
   writerConfig,
 } from "./search/system.ts";
-export { writer, type WriterEvent } from "./protocol/writer.ts";
+export { writer } from "./protocol/writer.ts";
+export { type WriterEvent } from "./protocol/writer_events.ts";

@@ -67,7 +67,7 @@ export interface Delivery {
    * The receivers of the events that `to` emits (XState's `emit`), by event type. The other routes
    * also apply to what those receivers emit: `{ ask: "server", answer: "client" }`. A routed event
    * arrives in the same step, with the name of its sender as `from`. An event without a route is
-   * not delivered.
+   * not delivered. The routes take the place of any `address` that an event has for a real network.
    */
   readonly routes?: Readonly<Record<string, string | readonly string[]>>;
   /** If true, a rejected routed event is dropped. Otherwise the rejection disables the move. */
@@ -81,7 +81,8 @@ export function routed(
 ): Delivery[] {
   const { [sent.type]: receivers = [], ...rest } = routes;
   const onward = Object.keys(rest).length > 0 && { routes: rest };
-  return [receivers].flat().map((to) => ({ to, event: { ...sent, from }, lossy, ...onward }));
+  const { address: _, ...event } = sent;
+  return [receivers].flat().map((to) => ({ to, event: { ...event, from }, lossy, ...onward }));
 }
 
 /** An atomic step in which one or more actors each process an event: either all do, or none. */

@@ -23,3 +23,21 @@ export function ignoring<const Events extends string>(
 
 /** The `meta` of a machine: the rule behind each guard, with its source. */
 export const guardsSay = (guards: Readonly<Record<string, string>>) => ({ guards });
+
+/** The five mechanisms. Each has a chart, which shows the transitions that are tagged with it. */
+export type Mechanism = "quorum-write" | "ordered-commit" | "failover" | "backtrack" | "clone";
+
+/** The `meta` of a transition of the quorum write. */
+export const QUORUM_WRITE = { mechanism: "quorum-write" } as const;
+
+/** The `meta` of a transition of the ordered commit. */
+export const ORDERED_COMMIT = { mechanism: "ordered-commit" } as const;
+
+/** The `meta` of a transition of a failover. */
+export const FAILOVER = { mechanism: "failover" } as const;
+
+/** The `meta` of a transition of a backtrack. */
+export const BACKTRACK = { mechanism: "backtrack" } as const;
+
+/** The `meta` of a transition of a clone. */
+export const CLONE = { mechanism: "clone" } as const;

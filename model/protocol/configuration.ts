@@ -4,6 +4,7 @@
  *
  * @module
  */
+import type { Message } from "./messages.ts";
 import {
   fourOfSix,
   fullAndTail,
@@ -158,6 +159,11 @@ export interface EpochQuorumConfig {
 export interface MembersReply extends EpochQuorumConfig {
   readonly type: "learn";
   readonly pg: PgId;
+}
+
+/** The requests that ask each group of a volume for its members. */
+export function membersRequests(groups: Readonly<Record<PgId, unknown>>): Message[] {
+  return [{ type: "tellMembers", address: Object.keys(groups) }];
 }
 
 /** What an instance has learned about each group whose members have changed. */

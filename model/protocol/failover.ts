@@ -1,12 +1,14 @@
 /**
- * The cluster machine: the instances that share a volume, which instance writes, which instance
- * takes over when the writer fails, and where the endpoints point. Source: User Guide (High
- * availability; Connection management).
+ * The failover machine: the instances that share a volume, which instance writes, which instance
+ * takes over when the writer falls silent, and where the endpoints point. The instance that takes
+ * over runs `recovery.ts`. The old writer may still be alive. Source: User Guide (High availability;
+ * Connection management).
  *
  * @module
  */
-import { and, assign, setup } from "xstate";
-import { guardsSay, ignoring } from "./chart.ts";
+import { and, assign, emit, setup } from "xstate";
+import { FAILOVER as meta, guardsSay, ignoring } from "./chart.ts";
+import { emitAll, type Message, type TimerEvent, toSelf, VOLUME } from "./messages.ts";
 import { type Epoch, FIRST_EPOCH, type InstanceId, withNames, withoutNames } from "./terms.ts";
 import {
   candidates,
@@ -19,10 +21,33 @@ import {
   readerEndpointTargets,
 } from "./failover_candidates.ts";
 
-/** The failover machine of a cluster. State names are Aurora's cluster statuses. */
-export const cluster = (config: ClusterConfig) =>
+const GIVE_UP_WRITER = {
+  target: "promoting",
+  actions: ["noteWriterMissing", "startChoice", "noteHeard"],
+} as const;
+
+/** What the machine does while the writer is believed to work. */
+const SERVING = {
+  lose: [
+    { guard: "isWriter", target: "promoting", actions: "noteMissing" },
+    { guard: "isReader", actions: "noteMissing" },
+  ],
+  raised: { actions: "noteEpoch" },
+  attach: { guard: "isMissing", actions: "noteAttached" },
+  // A change of tier does not cause a failover.
+  retier: { guard: "isOtherTier", actions: "setTier" },
+  pointWriter: { guard: "isWriterElsewhere", actions: "pointWriterEndpoint" },
+  pointReader: { guard: "isReaderElsewhere", actions: "pointReaderEndpoint" },
+  pointCustom: { guard: "isCustomElsewhere", actions: "pointCustomEndpoint" },
+} as const;
+
+const HEARD = ["noteEpoch", "noteOpenWriter", "noteHeard"] as const;
+const CHOOSE_AGAIN = ["loseTargets", "startChoice", "noteHeard"] as const;
+
+/** The failover machine of a cluster. */
+export const failover = (config: ClusterConfig) =>
   rules(config).createMachine({
-    id: "cluster",
+    id: "failover",
     initial: "creating",
     context: {
       tiers: Object.fromEntries(
@@ -30,6 +55,8 @@ export const cluster = (config: ClusterConfig) =>
       ),
       writer: "",
       epoch: FIRST_EPOCH,
+      latestEpoch: FIRST_EPOCH,
+      isHeard: true,
       readers: {},
       missing: {},
       targets: [],
@@ -40,44 +67,63 @@ export const cluster = (config: ClusterConfig) =>
     },
     on: ignoring(
       "create lose attach retier choose recreate promote abandon",
-      "pointWriter pointReader pointCustom",
+      "pointWriter pointReader pointCustom failOver raised heartbeat timeout",
     ),
     states: {
       creating: {
         on: {
           create: { target: "available", actions: ["openFirst", "pointInstanceEndpoints"] },
+          raised: { actions: ["noteEpoch", "startCreation"] },
         },
       },
       available: {
+        tags: "timeout",
         on: {
-          lose: [
-            { guard: "isWriter", target: "failing-over", actions: "noteMissing" },
-            { guard: "isReader", actions: "noteMissing" },
-          ],
-          attach: { guard: "isMissing", actions: "noteAttached" },
-          // A change of tier does not cause a failover.
-          retier: { guard: "isOtherTier", actions: "setTier" },
-          pointWriter: { guard: "isWriterElsewhere", actions: "pointWriterEndpoint" },
-          pointReader: { guard: "isReaderElsewhere", actions: "pointReaderEndpoint" },
-          pointCustom: { guard: "isCustomElsewhere", actions: "pointCustomEndpoint" },
+          ...SERVING,
+          failOver: { ...GIVE_UP_WRITER, meta },
+          heartbeat: { guard: "isOfLatestEpoch", actions: HEARD },
+          timeout: [{ guard: "isSilent", target: "suspecting", meta }, {
+            actions: "expectHeartbeat",
+          }],
         },
       },
-      "failing-over": {
+      suspecting: {
+        tags: "timeout",
+        on: {
+          ...SERVING,
+          failOver: GIVE_UP_WRITER,
+          heartbeat: { guard: "isOfLatestEpoch", target: "available", actions: HEARD, meta },
+          timeout: { ...GIVE_UP_WRITER, meta },
+        },
+      },
+      promoting: {
+        tags: "timeout",
         on: {
           choose: {
             guard: and(["isUnchosen", "isReader", "isLowestTier", "isLargest"]),
-            actions: "noteTarget",
+            actions: ["noteTarget", "requestEpoch"],
+            meta,
           },
           // Without a reader to promote, the writer is recreated in its AZ.
           recreate: {
             guard: and(["isUnchosen", "isWriter", "hasNoReader"]),
-            actions: ["noteTarget", "noteBack"],
+            actions: ["noteTarget", "noteBack", "requestEpoch"],
+          },
+          raised: { actions: "noteEpoch" },
+          heartbeat: {
+            guard: and(["isOfLatestEpoch", "isFenced"]),
+            actions: ["noteEpoch", "noteHeard", "startPromotion"],
           },
           promote: {
             guard: "isFenced",
             target: "available",
-            actions: ["takeOver", "pointInstanceEndpoints"],
+            actions: ["takeOver", "pointInstanceEndpoints", "startPointing"],
+            meta,
           },
+          timeout: [{ guard: "isSilent", actions: CHOOSE_AGAIN, meta }, {
+            actions: "expectHeartbeat",
+          }],
+          failOver: { actions: CHOOSE_AGAIN },
           abandon: { actions: "loseTargets" },
         },
       },
@@ -87,6 +133,10 @@ export const cluster = (config: ClusterConfig) =>
       isReader: "The instance must be a reader (a choice of the model).",
       isMissing: "Only an instance that was lost comes back (a choice of the model).",
       isOtherTier: "The new tier must differ from the old one (a choice of the model).",
+      isOfLatestEpoch:
+        "The heartbeat of a replaced instance does not count (a choice of the model).",
+      isSilent:
+        "An instance without a heartbeat for a whole timeout may be dead, or only slow (derived from S18 §2.4).",
       isUnchosen: "One instance takes over at a time (a choice of the model).",
       isLowestTier:
         "A reader with the lowest tier number takes over (User Guide: High availability).",
@@ -104,8 +154,15 @@ export const cluster = (config: ClusterConfig) =>
     }),
   });
 
-export type ClusterEvent =
-  | { readonly type: "create" | "pointWriter" | "pointReader" | "abandon" }
+/** The events of the failover machine. */
+export type FailoverEvent =
+  /** `failOver`: the operator asks for another writer. */
+  | { readonly type: "create" | "pointWriter" | "pointReader" | "abandon" | "failOver" }
+  | TimerEvent<"timeout">
+  /** The metadata service names the latest volume epoch. */
+  | { readonly type: "raised"; readonly epoch: Epoch }
+  /** The instance of an epoch is alive. It still recovers the volume, or it is an open writer. */
+  | { readonly type: "heartbeat"; readonly epoch: Epoch; readonly isOpen: boolean }
   | {
     readonly type: "lose" | "attach" | "choose" | "recreate";
     readonly instance: InstanceId;
@@ -117,7 +174,7 @@ export type ClusterEvent =
 
 function rules(config: ClusterConfig) {
   return setup({
-    types: { context: {} as ClusterContext, events: {} as ClusterEvent },
+    types: { context: {} as ClusterContext, events: {} as FailoverEvent, emitted: {} as Message },
     guards: {
       isWriter: ({ context, event }) => context.writer === instanceOf(event),
       isReader: ({ context, event }) => instanceOf(event) in context.readers,
@@ -128,7 +185,10 @@ function rules(config: ClusterConfig) {
       isLowestTier: ({ context, event }) => isFirstByTier(context, instanceOf(event)),
       isLargest: ({ context, event }) => isFirstBySize(context, config, instanceOf(event)),
       hasNoReader: ({ context }) => candidates(context).length === 0,
-      isFenced: ({ context, event }) => event.type === "promote" && event.epoch > context.epoch,
+      isFenced: ({ context, event }) => "epoch" in event && event.epoch > context.epoch,
+      isOfLatestEpoch: ({ context, event }) =>
+        "epoch" in event && event.epoch >= context.latestEpoch,
+      isSilent: ({ context }) => !context.isHeard,
       isWriterElsewhere: ({ context: { writer, writerEndpoint } }) =>
         writerEndpoint.join() !== writer,
       isReaderElsewhere: ({ context }) =>
@@ -162,6 +222,38 @@ function rules(config: ClusterConfig) {
         missing: withNames(context.missing, instanceOf(event)),
         readers: withoutNames(context.readers, instanceOf(event)),
       })),
+      noteWriterMissing: assign(({ context }) => ({
+        missing: withNames(context.missing, context.writer),
+      })),
+      noteEpoch: assign(({ context: { latestEpoch }, event }) =>
+        "epoch" in event ? { latestEpoch: Math.max(latestEpoch, event.epoch) } : {}
+      ),
+      // A backtrack starts a new writer without a failover.
+      noteOpenWriter: assign(({ event }) =>
+        event.type === "heartbeat" && event.isOpen ? { epoch: event.epoch } : {}
+      ),
+      // The heartbeat of an open writer stands in for a `promote` that was lost.
+      startPromotion: emitAll(({ event }) =>
+        event.type === "heartbeat" && event.isOpen
+          ? [toSelf("promote", { epoch: event.epoch })]
+          : []
+      ),
+      noteHeard: assign({ isHeard: true }),
+      expectHeartbeat: assign({ isHeard: false }),
+      startCreation: emit(toSelf("create")),
+      // Every instance is put forward, and the guards take the first that qualifies.
+      startChoice: emitAll(({ context }) => [
+        ...candidates(context).map((instance) => toSelf("choose", { instance })),
+        toSelf("recreate", { instance: context.writer }),
+      ]),
+      requestEpoch: emit(({ context: { latestEpoch: seenEpoch } }) => (
+        { type: "raiseEpoch", seenEpoch, address: [VOLUME] }
+      )),
+      startPointing: emitAll(() => [
+        toSelf("pointWriter"),
+        toSelf("pointReader"),
+        ...Object.keys(config.custom ?? {}).map((endpoint) => toSelf("pointCustom", { endpoint })),
+      ]),
       noteAttached: assign(({ context, event }) => ({
         missing: withoutNames(context.missing, instanceOf(event)),
         readers: withNames(context.readers, instanceOf(event)),
@@ -199,6 +291,6 @@ function rules(config: ClusterConfig) {
   });
 }
 
-function instanceOf(event: ClusterEvent): InstanceId {
+function instanceOf(event: FailoverEvent): InstanceId {
   return "instance" in event ? event.instance : "";
 }

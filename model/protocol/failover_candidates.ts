@@ -47,6 +47,10 @@ export interface ClusterContext {
   readonly writer: InstanceId;
   /** The volume epoch in which the writer opened the volume. */
   readonly epoch: Epoch;
+  /** The latest volume epoch that is known to have begun. */
+  readonly latestEpoch: Epoch;
+  /** Whether the instance of the latest epoch has been heard since the last timeout. */
+  readonly isHeard: boolean;
   readonly readers: NameSet;
   /** The unreachable instances. */
   readonly missing: NameSet;

@@ -8,7 +8,7 @@ const shape = (tier: number, size: number) => ({ az: "A", tier, size });
 
 /** A cluster machine with writer `w` and the given readers. */
 function clusterOf(readers: ClusterConfig["instances"]) {
-  return cluster({ instances: { w: shape(1, 2), ...readers }, writer: "w" });
+  return failover({ instances: { w: shape(1, 2), ...readers }, writer: "w" });
 }
 
 /** The failover candidates after these events and the loss of the writer. */
@@ -64,7 +64,7 @@ describe("a cluster mirrors the writer's cache to at most one read replica, chos
   const follows = (instances: ClusterConfig["instances"], ...events: readonly ClusterEvent[]) => {
     const config = { instances, writer: "w" };
     return readerWithManagedCache(
-      play(cluster(config), { type: "create" }, ...events).context,
+      play(failover(config), { type: "create" }, ...events).context,
       config,
     );
   };
@@ -132,7 +132,7 @@ describe("custom and instance endpoints keep pointing to the right instances acr
     rest: { type: "reader", excluded: ["r1"] },
     any: { type: "any", members: ["w", "r2"] },
   } as const;
-  const machine = cluster({
+  const machine = failover({
     instances: { w: shape(1, 2), r1: shape(0, 2), r2: shape(1, 2) },
     writer: "w",
     custom,

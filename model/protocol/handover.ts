@@ -10,7 +10,7 @@
  * @module
  */
 import { meets } from "./quorum.ts";
-import type { RecoveryKnowledge, SegmentReport } from "./segment_messages.ts";
+import type { RecoveryKnowledge, SegmentReport } from "./segment_state.ts";
 import {
   FIRST_EPOCH,
   isErased,

@@ -6,6 +6,15 @@
  */
 import { and, assign, emit, setup } from "xstate";
 import { guardsSay, ignoring } from "./chart.ts";
+import {
+  CLIENT,
+  controlPlaneAddress,
+  emitAll,
+  type Message,
+  senderOf,
+  type TimerEvent,
+  toSelf,
+} from "./messages.ts";
 import { meets } from "./quorum.ts";
 import type { SegmentReportReply } from "./segment_messages.ts";
 import {
@@ -15,8 +24,10 @@ import {
   type SegmentId,
   type SegmentSet,
   withNames,
+  withoutNames,
 } from "./terms.ts";
 import {
+  allMembers,
   groupOfMembership,
   isSameSet,
   type Placement,
@@ -35,8 +46,11 @@ import {
 const PROPOSE = {
   guard: and(["isCurrentEpoch", "isInEffect", "isMadeUp"]),
   target: "sealing",
-  actions: ["noteProposal", "forgetReports"],
+  actions: ["noteProposal", "forgetReports", "startSealing", "sendStatus"],
 } as const;
+
+const MAY_ADOPT = ["isSealed", "haveSuccessorsEntered", "haveReturnersEntered"] as const;
+const ADOPT = ["raiseEpoch", "noteLeavers", "adopt", "sendStatus"] as const;
 
 /** The membership machine of a group. */
 export const membership = (config: MembershipConfig) =>
@@ -45,42 +59,76 @@ export const membership = (config: MembershipConfig) =>
     initial: "stable",
     context: {
       epoch: FIRST_EPOCH,
-      configuration: { memberships: [segmentSet(config.members)], writes: "every" },
+      configuration: firstStatus(config).configuration,
       past: [],
       proposal: null,
+      leavers: {},
+      discarded: {},
       ...NO_REPORTS,
     },
     on: {
-      ...ignoring("propose entered adopt reported"),
+      // A segment answers a fence as it would answer a recovery.
+      ...ignoring("propose entered adopt reported resend fenced rejected"),
       tellEpoch: { guard: "isLatest", actions: "sendEpoch" },
       askForReport: { actions: "requestReport" },
       tellMembers: { actions: "sendMembers" },
-      discard: { guard: "isRepaired", actions: "sendDiscard" },
+      tellStatus: { actions: "sendStatus" },
+      discard: {
+        guard: and(["isRepaired", "isHeldByMembers"]),
+        actions: ["noteDiscarded", "sendDiscard"],
+      },
     },
     states: {
-      stable: { on: { propose: PROPOSE } },
+      stable: {
+        initial: "settled",
+        on: { propose: PROPOSE },
+        states: {
+          settled: {},
+          // The segments that have left are kept until the members no longer need them.
+          retiring: {
+            tags: "resend",
+            on: {
+              reported: { guard: "isCaughtUp", actions: "noteCaughtUp" },
+              resend: { actions: ["startDiscarding", "startAsking"] },
+            },
+            always: { guard: "hasNoLeavers", target: "settled", actions: "forgetReports" },
+          },
+        },
+      },
       // The old members enter the next epoch, so that no request of an older epoch gets a quorum.
       sealing: {
+        tags: "resend",
         on: {
-          entered: { guard: "isAwaited", actions: "noteEntered" },
+          entered: [
+            { guard: "isAwaited", actions: ["noteEntered", "startAdopting"] },
+            { guard: "isAwaitedNewcomer", actions: ["noteArrived", "startAdopting"] },
+          ],
+          resend: { actions: "startSealing" },
+          // No writer or recovery has learned the proposal yet, so it can still be replaced.
+          propose: {
+            guard: and(["isCurrentEpoch", "keepsOldMembers"]),
+            actions: ["noteProposal", "startSealing", "startAdopting", "sendStatus"],
+          },
           adopt: [
             {
-              guard: and(["isSealed", "isOneMembership"]),
-              target: "stable",
-              actions: ["raiseEpoch", "adopt", "forgetReports"],
+              guard: and([...MAY_ADOPT, "isOneMembership"]),
+              target: "stable.retiring",
+              actions: ADOPT,
             },
-            { guard: "isSealed", target: "joint", actions: ["raiseEpoch", "adopt"] },
+            { guard: and([...MAY_ADOPT]), target: "joint", actions: ADOPT },
           ],
         },
       },
       // Several memberships are in effect, and their segments catch up.
       joint: {
+        tags: "resend",
         on: {
           propose: PROPOSE,
           reported: [
             { guard: "isCaughtUp", actions: "noteCaughtUp" },
             { guard: "lacksOnlyFence", actions: "sendFence" },
           ],
+          resend: { actions: ["startHandover", "startAsking"] },
         },
       },
     },
@@ -94,6 +142,18 @@ export const membership = (config: MembershipConfig) =>
         "Each old member counts once, for the epoch that is proposed (a choice of the model).",
       isSealed:
         "A read quorum of the old members overlaps every write quorum, so it stops older requests and knows their results (derived from S18 §4.1).",
+      isAwaitedNewcomer:
+        "Each successor and each returning segment counts once (a choice of the model).",
+      haveSuccessorsEntered:
+        "Members take over only once a read quorum of them has answered: they may have died since they caught up (derived from S18 §4.1).",
+      haveReturnersEntered:
+        "A segment that was told to discard itself returns only once it would refuse that message (derived from S18 §4.1).",
+      keepsOldMembers:
+        "A proposal that is not adopted may be replaced by one without a handover (a choice of the model).",
+      isHeldByMembers:
+        "A former member is discarded only once a write quorum of the members has everything (derived from S18 §4.1).",
+      hasNoLeavers:
+        "A change is over once all former members are discarded (a choice of the model).",
       isOneMembership: "The proposal leaves no change under way (a choice of the model).",
       isCaughtUp:
         "A segment needs the latest volume epoch, truncation and records of the old members (derived from S18 §4.1).",
@@ -130,6 +190,27 @@ export interface MembershipContext {
   readonly required: Requirement;
   /** The segments that have reported to have everything that is required. */
   readonly caughtUp: SegmentSet;
+  /** The successors and returning segments that have entered the epoch, other than old members. */
+  readonly arrived: SegmentSet;
+  /** The former members that are not discarded yet. */
+  readonly leavers: SegmentSet;
+  /** The former members to which a discard was sent. The message may still be on its way. */
+  readonly discarded: SegmentSet;
+}
+
+/** What a membership machine tells the control plane and the operator. */
+export interface GroupStatus
+  extends Pick<MembershipContext, "epoch" | "configuration" | "entered"> {
+  /** The configuration that is proposed for the next epoch. */
+  readonly proposal: QuorumConfig | null;
+  /** The segments that have left the group. */
+  readonly former: SegmentSet;
+}
+
+/** The status of a new group. */
+export function firstStatus({ members }: MembershipConfig): GroupStatus {
+  const configuration = { memberships: [segmentSet(members)], writes: "every" } as const;
+  return { epoch: FIRST_EPOCH, configuration, proposal: null, entered: {}, former: {} };
 }
 
 /** The control plane's request for the next configuration. */
@@ -149,15 +230,33 @@ export type MembershipEvent =
   | SegmentReportReply & { readonly from: SegmentId }
   | { readonly type: "discard"; readonly segment: SegmentId }
   | { readonly type: "tellEpoch"; readonly membership: Epoch }
-  | { readonly type: "adopt" | "tellMembers" | "askForReport" };
+  | {
+    readonly type: "adopt" | "tellMembers" | "tellStatus" | "askForReport" | "fenced" | "rejected";
+  }
+  | TimerEvent<"resend">;
 
-const NO_REPORTS = { entered: {}, required: NOTHING_REQUIRED, caughtUp: {} };
+const NO_REPORTS = { entered: {}, required: NOTHING_REQUIRED, caughtUp: {}, arrived: {} };
 
 const oldMembers = ({ configuration }: MembershipContext) => configuration.memberships[0]!;
 
+/** The members that take over when the proposal is adopted. */
+const successors = ({ proposal }: MembershipContext) => proposal!.configuration.memberships[0]!;
+
+/** The proposed members to which a discard was sent. */
+const returners = ({ proposal, discarded }: MembershipContext) =>
+  Object.keys(allMembers(proposal!.configuration)).filter((one) => discarded[one]);
+
 function rules({ pg, placement }: MembershipConfig) {
+  const isQuorum = (quorum: "read" | "write", of: SegmentSet, segments: SegmentSet) => {
+    const group = groupOfMembership(of, placement);
+    return meets(group[quorum], Object.keys(segments), group.members);
+  };
   return setup({
-    types: { context: {} as MembershipContext, events: {} as MembershipEvent },
+    types: {
+      context: {} as MembershipContext,
+      events: {} as MembershipEvent,
+      emitted: {} as Message,
+    },
     guards: {
       isCurrentEpoch: ({ context, event }) =>
         event.type === "propose" && event.seenEpoch === context.epoch,
@@ -170,10 +269,20 @@ function rules({ pg, placement }: MembershipConfig) {
       isAwaited: ({ context, event }) =>
         event.type === "entered" && event.membership === context.proposal?.epoch &&
         event.from in oldMembers(context) && !context.entered[event.from],
-      isSealed: ({ context }) => {
-        const { read, members } = groupOfMembership(oldMembers(context), placement);
-        return meets(read, Object.keys(context.entered), members);
-      },
+      isAwaitedNewcomer: ({ context, event }) =>
+        event.type === "entered" && event.membership === context.proposal?.epoch &&
+        !oldMembers(context)[event.from] && !context.arrived[event.from] &&
+        (event.from in successors(context) || returners(context).includes(event.from)),
+      isSealed: ({ context }) => isQuorum("read", oldMembers(context), context.entered),
+      haveSuccessorsEntered: ({ context }) =>
+        isSameSet(successors(context), oldMembers(context)) ||
+        isQuorum("read", successors(context), { ...context.entered, ...context.arrived }),
+      haveReturnersEntered: ({ context }) =>
+        returners(context).every((one) => context.arrived[one]),
+      keepsOldMembers: ({ context, event }) =>
+        event.type === "propose" && isSameSet(event.to[0]!, oldMembers(context)),
+      isHeldByMembers: ({ context }) => isQuorum("write", oldMembers(context), context.caughtUp),
+      hasNoLeavers: ({ context }) => Object.keys(context.leavers).length === 0,
       isOneMembership: ({ context }) => context.proposal?.configuration.memberships.length === 1,
       isCaughtUp: ({ context, event }) =>
         event.type === "reported" && isCaughtUp(event.report, context.required),
@@ -202,30 +311,85 @@ function rules({ pg, placement }: MembershipConfig) {
           }
           : {}
       ),
+      noteArrived: assign(({ context, event }) =>
+        event.type === "entered" ? { arrived: withNames(context.arrived, event.from) } : {}
+      ),
       noteCaughtUp: assign(({ context, event }) =>
         event.type === "reported" ? { caughtUp: withNames(context.caughtUp, event.from) } : {}
       ),
       raiseEpoch: assign(({ context }) => ({ epoch: context.proposal!.epoch })),
+      noteLeavers: assign(({ context: { configuration, proposal, leavers, discarded } }) => {
+        const members = Object.keys(allMembers(proposal!.configuration));
+        return {
+          leavers: withoutNames({ ...leavers, ...allMembers(configuration) }, ...members),
+          discarded: withoutNames(discarded, ...members),
+        };
+      }),
+      noteDiscarded: assign(({ context: { leavers, discarded }, event }) =>
+        event.type === "discard"
+          ? {
+            leavers: withoutNames(leavers, event.segment),
+            discarded: withNames(discarded, event.segment),
+          }
+          : {}
+      ),
       adopt: assign(({ context: { past, configuration, proposal } }) => ({
         past: [...past, configuration],
         configuration: proposal!.configuration,
         proposal: null,
+        arrived: {},
       })),
-      sendEpoch: emit(({ event }) => ({ ...event, type: "enter" })),
-      requestReport: emit({ type: "describe" }),
-      sendFence: emit(({ context: { required, epoch } }) => ({
-        type: "fence",
-        epoch: required.epoch,
-        membership: epoch,
-      })),
-      sendDiscard: emit({ type: "discard" }),
+      startSealing: emit(({ context }) =>
+        toSelf("tellEpoch", { membership: context.proposal!.epoch })
+      ),
+      startAdopting: emit(toSelf("adopt")),
+      startAsking: emit(toSelf("askForReport")),
+      startHandover: emit(({ context }) => nextProposal(context)),
+      startDiscarding: emitAll(({ context }) =>
+        Object.keys(context.leavers).map((segment) => toSelf("discard", { segment }))
+      ),
+      sendEpoch: emit(({ context: { configuration, proposal, entered, arrived }, event }) => {
+        const members = {
+          ...allMembers(configuration),
+          ...proposal && allMembers(proposal.configuration),
+        };
+        const address = Object.keys(members).filter((one) => !entered[one] && !arrived[one]);
+        return { ...event, type: "enter", address };
+      }),
+      requestReport: emit(({ context: { epoch, configuration, proposal, caughtUp } }) => {
+        const lagging = Object.keys(configuration.memberships.at(-1)!).filter((one) =>
+          !caughtUp[one]
+        );
+        const roster = { since: epoch, members: allMembers(configuration) };
+        return { type: "describe", ...roster, address: proposal === null ? lagging : [] };
+      }),
+      sendFence: emit(({ context: { required, epoch }, event }) => (
+        { type: "fence", epoch: required.epoch, membership: epoch, address: senderOf(event) }
+      )),
+      sendDiscard: emit(({ context: { epoch }, event }) => (
+        { type: "discard", membership: epoch, address: "segment" in event ? [event.segment] : [] }
+      )),
       // Replies to a recovery, or to a writer whose membership epoch was rejected.
-      sendMembers: emit(({ context: { epoch, configuration } }) => ({
-        type: "learn",
-        pg,
-        membership: epoch,
-        configuration,
-      })),
+      sendMembers: emit(({ context: { epoch, configuration }, event }) => (
+        { type: "learn", pg, membership: epoch, configuration, address: senderOf(event) }
+      )),
+      sendStatus: emit(({ context: { epoch, configuration, entered, ...context } }) => {
+        const proposal = context.proposal?.configuration ?? null;
+        const former = { ...context.discarded, ...context.leavers };
+        const status = { epoch, configuration, proposal, entered, former };
+        return { type: "status", status, address: [controlPlaneAddress(pg), CLIENT] };
+      }),
     },
   });
+}
+
+/**
+ * The proposal that moves a change on: the handover to the last membership, which the guards refuse
+ * until its segments have caught up. If a segment whose report is required has left, the group may
+ * be unable to catch up with that report, so the same memberships are proposed again.
+ */
+function nextProposal(context: MembershipContext): Message {
+  const { epoch: seenEpoch, configuration: { memberships }, entered } = context;
+  const hasLeft = Object.keys(entered).some((one) => !memberships[0]![one]);
+  return toSelf("propose", { seenEpoch, to: hasLeft ? memberships : memberships.slice(-1) });
 }

@@ -1,9 +1,10 @@
 import { assert, assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import { groupOf, layoutOf } from "./volume.ts";
+import { groupOf, layoutOf } from "./layout.ts";
 import { recovery } from "./recovery.ts";
 import type { RecoveryContext, RecoveryEvent } from "./recovery_state.ts";
-import type { RecoveryAnswer, SegmentReport } from "./segment_messages.ts";
+import type { RecoveryAnswer } from "./segment_messages.ts";
+import type { SegmentReport } from "./segment_state.ts";
 import { placementFor } from "../simulation/volume.ts";
 import type { SegmentSet } from "./terms.ts";
 import { play } from "../search/testing/machines.ts";

@@ -6,12 +6,18 @@
  * @module
  */
 import { and, assign, emit, setup } from "xstate";
-import { guardsSay, ignoring } from "./chart.ts";
-import { knownEpoch, knownGroup, oldGroup } from "./configuration.ts";
-import { meets } from "./quorum.ts";
-import { sortedByLsn } from "./segment_state.ts";
-import { FIRST_EPOCH, membershipStamp, type PgId, withNames } from "./terms.ts";
-import { inFlightTransactions, withoutChange, type WriterConfig } from "./writer_state.ts";
+import { FAILOVER as meta, guardsSay, ignoring } from "./chart.ts";
+import { knownEpoch, knownGroup, membersRequests, oldGroup } from "./configuration.ts";
+import {
+  emitAll,
+  FAILOVER_MONITOR,
+  HOST,
+  type Message,
+  toSelf,
+  VOLUME,
+  writerAddress,
+} from "./messages.ts";
+import { isMetBy, meets } from "./quorum.ts";
 import {
   AFTER_CRASH,
   annulmentsAfter,
@@ -27,10 +33,22 @@ import {
   withLsn,
   withOldRangesErased,
 } from "./recovery_state.ts";
+import { sortedByLsn } from "./segment_state.ts";
+import { FIRST_EPOCH, membershipStamp, type PgId, withNames } from "./terms.ts";
+import { inFlightTransactions, withoutChange, type WriterConfig } from "./writer_state.ts";
 
-/** After a membership change, the recovery restarts its requests to include the new members. */
-const RESTART_ON_NEW_MEMBERS = {
-  learn: { guard: "isNewMembership", target: "fencing", actions: "learnMembers" },
+const WORKING = ["resend", "probe"];
+
+/** What a recovery does in every state until the volume is open. */
+const UNTIL_OPEN = {
+  // After a change of members, the recovery starts again, so as to include the new members.
+  learn: { guard: "isNewMembership", target: "fencing", actions: ["learnMembers", "startFencing"] },
+  rejected: [
+    { guard: "isOfNewerEpoch", target: "closed", actions: ["forget", "exit"] },
+    { actions: "requestMembers" },
+  ],
+  probe: { actions: ["sendHeartbeat", "requestMembers"] },
+  crash: { target: "closed", actions: "forget" },
 } as const;
 
 /** The recovery machine of a volume. */
@@ -47,29 +65,41 @@ export const recovery = (config: RecoveryConfig) =>
     },
     on: {
       ...ignoring("start learn fenced answer compute writtenBack truncated undone open crash"),
-      ...ignoring("askForLog tellRecord"),
+      ...ignoring("askForLog tellRecord rejected resend probe"),
       // These requests may arrive long after the recovery that sent them has ended or crashed.
       tellFence: { guard: and(["hasBegun", "isNotUnderRepair"]), actions: "sendFence" },
       tellTruncation: { guard: "isDecided", actions: "sendTruncation" },
     },
     states: {
-      closed: { on: { start: { target: "fencing", actions: "enterEpoch" } } },
-      fencing: {
+      closed: {
         on: {
-          ...RESTART_ON_NEW_MEMBERS,
-          fenced: { guard: and(["isOfThisEpoch", "isOfThisMembership"]), actions: "noteFenced" },
-          crash: { target: "closed", actions: "forget" },
+          start: {
+            target: "fencing",
+            actions: ["enterEpoch", "requestMembers", "startFencing"],
+            meta,
+          },
         },
-        always: { guard: "isFenced", target: "collecting" },
+      },
+      fencing: {
+        tags: WORKING,
+        on: {
+          ...UNTIL_OPEN,
+          fenced: { guard: and(["isOfThisEpoch", "isOfThisMembership"]), actions: "noteFenced" },
+          resend: { actions: "startFencing" },
+        },
+        always: { guard: "isFenced", target: "collecting", actions: "startCollecting", meta },
       },
       collecting: {
+        tags: WORKING,
         on: {
-          ...RESTART_ON_NEW_MEMBERS,
+          ...UNTIL_OPEN,
           askForLog: { actions: "requestLog" },
           answer: {
             guard: and(["isOfThisEpoch", "isOfThisMembership", "isUnanswered"]),
-            actions: "noteAnswer",
+            actions: ["noteAnswer", "startComputing"],
           },
+          // The fenced quorum may have gone down, and only a fenced segment answers.
+          resend: { actions: ["startFencing", "startCollecting"] },
           compute: {
             guard: "hasReadQuorum",
             target: "repairing",
@@ -79,40 +109,51 @@ export const recovery = (config: RecoveryConfig) =>
               "eraseOldRanges",
               "listInFlight",
               "noteHolders",
+              "startWritingBack",
             ],
+            meta,
           },
-          crash: { target: "closed", actions: "forget" },
         },
       },
       repairing: {
+        tags: WORKING,
         on: {
-          ...RESTART_ON_NEW_MEMBERS,
+          ...UNTIL_OPEN,
           tellRecord: { guard: "isLacking", actions: "sendRecord" },
           writtenBack: {
             guard: and(["isOfThisEpoch", "isOfThisMembership"]),
             actions: "noteWrittenBack",
           },
-          crash: { target: "closed", actions: "forget" },
+          resend: { actions: ["startFencing", "startWritingBack"] },
         },
-        always: { guard: "isWrittenBack", target: "truncating", actions: "decideTruncation" },
+        always: {
+          guard: "isWrittenBack",
+          target: "truncating",
+          actions: ["decideTruncation", "startTruncating"],
+          meta,
+        },
       },
       truncating: {
+        tags: WORKING,
         on: {
-          ...RESTART_ON_NEW_MEMBERS,
+          ...UNTIL_OPEN,
           truncated: {
             guard: and(["isOfThisEpoch", "isOfThisMembership"]),
-            actions: "noteTruncated",
+            actions: ["noteTruncated", "startOpening"],
           },
+          resend: { actions: "startTruncating" },
           open: {
             guard: "isTruncated",
             target: "open",
-            actions: ["noteFinished", "openWriter", "promote"],
+            actions: ["noteFinished", "openWriter", "promote", "sendOpened"],
+            meta,
           },
-          crash: { target: "closed", actions: "forget" },
         },
       },
       open: {
         on: {
+          // The metadata service repeats `start` until it hears that the volume is open.
+          start: { guard: "isOfThisEpoch", actions: ["openWriter", "sendOpened"] },
           crash: { target: "closed", actions: "forget" },
         },
         initial: "undoing",
@@ -130,6 +171,8 @@ export const recovery = (config: RecoveryConfig) =>
       isFenced:
         "First a write quorum is fenced, so that no older writer can complete a write (derived from S18 §2.4).",
       isOfThisEpoch: "An answer to a recovery that crashed does not count (a choice of the model).",
+      isOfNewerEpoch:
+        "A segment in a newer epoch shows that a later recovery has begun (S18 §2.4).",
       isUnanswered: "Each segment answers once (a choice of the model).",
       hasReadQuorum:
         "A read quorum of every group must have answered (S18 §2.4): during a change, of its old members (derived from S18 §4.1).",
@@ -164,11 +207,21 @@ function rules(config: RecoveryConfig) {
       const { write, members } = knownGroup(config, known, pg);
       return meets(write, Object.keys(segments), members);
     });
+  /** The members of a group that are not among some segments. */
+  const othersThan = (segments: object, { members }: RecoveryContext, { pg }: { pg: PgId }) =>
+    knownGroup(config, members, pg).members.map(({ segment }) => segment)
+      .filter((segment) => !(segment in segments));
+  const forEachGroup = (type: string) =>
+    emitAll<RecoveryContext, RecoveryEvent>(({ context: { epoch } }) =>
+      pgs.map((pg) => toSelf(type, { epoch, pg }))
+    );
   return setup({
-    types: { context: {} as RecoveryContext, events: {} as RecoveryEvent },
+    types: { context: {} as RecoveryContext, events: {} as RecoveryEvent, emitted: {} as Message },
     guards: {
       isFenced: ({ context }) => areWriteQuorums(context.fenced, context),
       isOfThisEpoch: ({ context, event }) => "epoch" in event && event.epoch === context.epoch,
+      isOfNewerEpoch: ({ context, event }) =>
+        event.type === "rejected" && event.epoch > context.epoch,
       isUnanswered: ({ context, event }) =>
         event.type === "answer" && context.answers[event.from] === undefined,
       hasReadQuorum: ({ context }) =>
@@ -204,8 +257,9 @@ function rules(config: RecoveryConfig) {
     actions: {
       enterEpoch: assign(({ event }) => {
         if (event.type !== "start") return {};
-        const { epoch, rewind, keepFrom } = event;
-        const order = { ...rewind && { rewind }, ...keepFrom !== undefined && { keepFrom } };
+        const { epoch, rewind, keepFrom, pins } = event;
+        const window = keepFrom !== undefined && { keepFrom };
+        const order = { ...rewind && { rewind }, ...window, ...pins && { pins } };
         return { epoch, lastEpochAsked: epoch, order };
       }),
       learnMembers: assign(({ context, event }) => {
@@ -267,32 +321,56 @@ function rules(config: RecoveryConfig) {
       noteFinished: assign(({ context: { finished, sentTruncations, recovered: { vdl } } }) => ({
         finished: [...finished, { ...sentTruncations.at(-1)!, vdl }],
       })),
+      requestMembers: emitAll(() => membersRequests(config.groups)),
+      sendHeartbeat: emit(({ context: { epoch } }) => (
+        { type: "heartbeat", epoch, isOpen: false, address: [FAILOVER_MONITOR] }
+      )),
+      startFencing: forEachGroup("tellFence"),
+      startCollecting: forEachGroup("askForLog"),
+      startComputing: emit(toSelf("compute")),
+      startWritingBack: emitAll(({ context, context: { recovered, recordsBySegment } }) =>
+        recovered.records.flatMap((record) => {
+          const { write, members } = knownGroup(config, context.members, record.pg);
+          const lacks = (one: string) => !recordsBySegment[one]?.includes(record.lsn);
+          if (isMetBy(write, members, (one) => !lacks(one))) return [];
+          return members.filter(({ segment }) => lacks(segment))
+            .map(({ segment }) => toSelf("tellRecord", { lsn: record.lsn, segment }));
+        })
+      ),
+      startTruncating: forEachGroup("tellTruncation"),
+      startOpening: emit(toSelf("open")),
       sendFence: emit(({ context, event }) => ({
         type: "fence",
         epoch: (event as GroupRequest).epoch,
         ...stampFor(context, event as GroupRequest),
+        address: othersThan(context.fenced, context, event as GroupRequest),
       })),
       requestLog: emit(({ context, event }) => ({
-        ...event,
         type: "report",
+        pg: (event as GroupRequest).pg,
         epoch: context.epoch,
         ...stampFor(context, event as GroupRequest),
+        address: othersThan(context.answers, context, event as GroupRequest),
       })),
-      sendRecord: emit(({ context, event }) => {
+      sendRecord: emit(({ context, context: { epoch }, event }) => {
         const record = lackingRecord(context, event)!;
-        return { type: "writeBack", record, epoch: context.epoch, ...stampFor(context, record) };
+        const address = "segment" in event ? [event.segment] : [];
+        return { type: "writeBack", record, epoch, ...stampFor(context, record), address };
       }),
       sendTruncation: emit(({ context, event }) => ({
         type: "truncate",
         ...truncationOf(context, event),
         ...stampFor(context, event as GroupRequest),
+        address: othersThan(context.truncatedSegments, context, event as GroupRequest),
       })),
-      openWriter: emit(({ context }) => ({ type: "open", start: newWriterStart(context) })),
-      promote: emit(({ context: { epoch, recovered: { records } } }) => ({
-        type: "promote",
-        epoch,
-        records,
-      })),
+      openWriter: emit(({ context }) => (
+        { type: "open", start: newWriterStart(context), address: [writerAddress(context.epoch)] }
+      )),
+      promote: emit(({ context: { epoch, recovered: { records } } }) => (
+        { type: "promote", epoch, records, address: [FAILOVER_MONITOR] }
+      )),
+      sendOpened: emit(({ context: { epoch } }) => ({ type: "opened", epoch, address: [VOLUME] })),
+      exit: emit({ type: "exit", address: [HOST] }),
       forget: assign(() => AFTER_CRASH),
     },
   });

@@ -6,8 +6,9 @@
  */
 import { completeUpto, vclOf, vdlOf } from "./log_points.ts";
 import { type KnownMembers, type MembersReply, segmentSet } from "./configuration.ts";
-import type { Rewind } from "./volume.ts";
-import type { RecoveryAnswer, RecoveryReply } from "./segment_messages.ts";
+import type { TimerEvent } from "./messages.ts";
+import type { Rewind } from "./volume_state.ts";
+import type { RecoveryAnswer, RecoveryReply, Rejection } from "./segment_messages.ts";
 import { uniqueRecords } from "./segment_state.ts";
 import {
   type Annulment,
@@ -29,7 +30,7 @@ import type { InFlightTransaction, WriterStart } from "./writer_state.ts";
 export interface RecoveryContext {
   /** The volume epoch that the recovery starts. */
   readonly epoch: Epoch;
-  /** The backtrack settings received from the metadata service. */
+  /** The settings received from the metadata service. */
   readonly order: RecoveryOrder;
   /** The segments that have entered the recovery's epoch. */
   readonly fenced: SegmentSet;
@@ -53,10 +54,9 @@ export interface RecoveryContext {
   readonly finished: readonly FinishedRecovery[];
 }
 
-/** The last backtrack of a volume, and the start of its backtrack window. */
-export interface RecoveryOrder {
+/** The last backtrack of a volume, and the points that hold back garbage collection. */
+export interface RecoveryOrder extends Pick<WriterStart, "keepFrom" | "pins"> {
   readonly rewind?: Rewind;
-  readonly keepFrom?: Lsn;
 }
 
 /** A completed recovery. */
@@ -70,6 +70,8 @@ export type RecoveryEvent =
   | { readonly type: "tellFence" | "tellTruncation"; readonly epoch: Epoch; readonly pg: PgId }
   | { readonly type: "askForLog"; readonly pg: PgId }
   | { readonly type: "tellRecord"; readonly lsn: Lsn; readonly segment: SegmentId }
+  | Rejection
+  | TimerEvent<"resend" | "probe">
   | MembersReply
   | (RecoveryReply & { readonly from: SegmentId })
   | { readonly type: "undone"; readonly lsn: Lsn }
@@ -305,7 +307,7 @@ export function annulmentsAfter(
 
 /** The initial state of the writer that opens after a recovery. */
 export function newWriterStart(context: RecoveryContext): WriterStart {
-  const { epoch, recovered, sentTruncations, inFlight, order: { keepFrom } } = context;
+  const { epoch, recovered, sentTruncations, inFlight, order: { keepFrom, pins } } = context;
   const { vdl, records, collected, inBlocks } = recovered;
   const annulled = sentTruncations.at(-1)!.ranges;
   return {
@@ -319,5 +321,6 @@ export function newWriterStart(context: RecoveryContext): WriterStart {
     annulled,
     members: context.members,
     ...keepFrom !== undefined && { keepFrom },
+    ...pins && { pins },
   };
 }

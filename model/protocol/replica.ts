@@ -6,9 +6,25 @@
  */
 import { and, assign, emit, setup } from "xstate";
 import { guardsSay, ignoring } from "./chart.ts";
-import { knownEpoch, type KnownMembers, type MembersReply } from "./configuration.ts";
+import {
+  allMembers,
+  knownEpoch,
+  type KnownMembers,
+  type MembersReply,
+  membersRequests,
+} from "./configuration.ts";
+import {
+  CLIENT,
+  emitAll,
+  HOST,
+  type Message,
+  type TimerEvent,
+  toSelf,
+  VOLUME,
+  writerAddress,
+} from "./messages.ts";
 import { blockAsOf } from "./reader.ts";
-import type { BlockReply } from "./segment_messages.ts";
+import type { BlockReply, Rejection } from "./segment_messages.ts";
 import { type Block, pageLsn, pageOfRecord } from "./segment_state.ts";
 import {
   type Epoch,
@@ -18,16 +34,18 @@ import {
   membershipStamp,
   NO_LSN,
   omit,
-  type PageAnswer,
   type PageId,
   type PgId,
   type RedoRecord,
+  type SegmentId,
+  type SegmentSet,
 } from "./terms.ts";
 
 /** The context of a replica that has not opened the volume yet, or has crashed. */
 export const NEW_REPLICA: ReplicaContext = {
   epoch: FIRST_EPOCH,
   members: {},
+  firstMembers: {},
   vdl: NO_LSN,
   received: NO_LSN,
   groupEnds: {},
@@ -44,7 +62,13 @@ export const NEW_REPLICA: ReplicaContext = {
 const APPLY_RECORDS = ["holdForFetch", "applyToCache", "advanceGroupEnds", "dropCovered"] as const;
 
 const DETACHED = {
-  on: { open: { actions: "sendJoin" }, attach: { target: "attached", actions: "startAtVdl" } },
+  tags: "resend",
+  on: {
+    resend: { actions: "locateWriter" },
+    located: { actions: "sendJoin" },
+    open: { actions: "sendJoin" },
+    attach: { target: "attached", actions: "startAtVdl" },
+  },
 } as const;
 
 /** The replica machine. */
@@ -55,13 +79,20 @@ export const replica = rules().createMachine({
   on: ignoring(
     "open attach stream learn note promote crash",
     "fetch tellRequest answer evict openView closeView read report",
+    "located rejected close resend poll probe timeout",
   ),
   states: {
     detached: DETACHED,
     crashed: DETACHED,
     attached: {
       initial: "serving",
+      tags: ["poll", "probe"],
       on: {
+        poll: { actions: ["sendPoll", "sendReadPoint"] },
+        probe: { actions: ["locateWriter", "requestMembers"] },
+        rejected: { actions: ["locateWriter", "requestMembers"] },
+        located: { guard: "isOfANewerWriter", actions: "sendJoin" },
+        close: { target: "crashed", actions: ["loseMemory", "exit"] },
         // After a failover the replica asks the new writer for admission, and keeps its cache.
         open: { actions: "sendJoin" },
         attach: {
@@ -91,13 +122,21 @@ export const replica = rules().createMachine({
       states: {
         serving: {
           on: {
-            fetch: { guard: "isAbsent", target: "fetching", actions: "askForPage" },
+            fetch: {
+              guard: "isAbsent",
+              target: "fetching",
+              actions: ["askForPage", "startRequest"],
+            },
             evict: { guard: "isCached", actions: "dropPage" },
           },
         },
         // A replica waits for one page at a time.
         fetching: {
+          tags: ["resend", "timeout"],
           on: {
+            resend: { actions: "startRequest" },
+            // The read point of the request may have been garbage-collected.
+            timeout: { target: "serving", actions: "abandonFetch" },
             tellRequest: { actions: "sendRequest" },
             answer: {
               guard: "isAwaited",
@@ -162,6 +201,8 @@ export interface ReplicaContext {
   readonly epoch: Epoch;
   /** The members of the groups that have changed, as far as the replica knows. */
   readonly members: KnownMembers;
+  /** The members with which each group was created. */
+  readonly firstMembers: Readonly<Record<PgId, SegmentSet>>;
   /** The latest VDL received from the writer. */
   readonly vdl: Lsn;
   /** The last record received. Records arrive as whole mini-transactions, in log order. */
@@ -198,6 +239,13 @@ export interface JoinRequest {
   readonly after?: Lsn;
 }
 
+/** A replica asks its writer for the log above `received`, and for a VDL above `visible`. */
+export interface PollRequest {
+  readonly type: "poll";
+  readonly received: Lsn;
+  readonly visible: Lsn;
+}
+
 export type ReplicaEvent =
   /** A writer admits the replica, and sends its VDL and the durable records that the cache lacks. */
   | LogChunk & {
@@ -205,7 +253,12 @@ export type ReplicaEvent =
     readonly vdl: Lsn;
     readonly groupEnds: GroupEnds;
     readonly members: KnownMembers;
+    readonly firstMembers: ReplicaContext["firstMembers"];
   }
+  /** The metadata service names the latest volume epoch. */
+  | { readonly type: "located"; readonly epoch: Epoch }
+  | Rejection
+  | TimerEvent<"resend" | "poll" | "probe" | "timeout">
   /** The records of one mini-transaction arrive. */
   | LogChunk & { readonly type: "stream" }
   /** A control record announces a new VDL. */
@@ -213,9 +266,15 @@ export type ReplicaEvent =
   | MembersReply
   /** The writer says that a commit was acknowledged. */
   | { readonly type: "note"; readonly scn: Lsn; readonly epoch: Epoch }
-  /** The replica requests a page, receives a page, or evicts a page. */
-  | { readonly type: "fetch"; readonly page: PageId; readonly pg: PgId }
-  | { readonly type: "tellRequest" | "evict"; readonly page: PageId }
+  /** The replica requests a page from one segment, or else from all members. */
+  | {
+    readonly type: "fetch";
+    readonly page: PageId;
+    readonly pg: PgId;
+    readonly segment?: SegmentId;
+  }
+  | { readonly type: "tellRequest"; readonly segment?: SegmentId }
+  | { readonly type: "evict"; readonly page: PageId }
   | BlockReply
   /** The replica asks the writer for admission, or reports its lowest read point. */
   | { readonly type: "open" | "report" }
@@ -225,14 +284,15 @@ export type ReplicaEvent =
    * The replica has recovered the volume and becomes the writer. `records` is the log up to VDL.
    */
   | { readonly type: "promote"; readonly records: readonly RedoRecord[] }
-  | { readonly type: "crash" };
+  /** `close`: a backtrack ends the replica's sessions, or its writer has given it up. */
+  | { readonly type: "crash" | "close" };
 
 function rules() {
   return setup({
     types: {
       context: {} as ReplicaContext,
       events: {} as ReplicaEvent,
-      emitted: {} as PageAnswer | ReadPointReport | JoinRequest | { readonly type: "serve" },
+      emitted: {} as Message,
     },
     guards: {
       isOfANewerWriter: ({ context, event }) => "epoch" in event && event.epoch > context.epoch,
@@ -260,8 +320,9 @@ function rules() {
       // The pending records of an earlier writer are dropped, because they may be annulled.
       startAtVdl: assign(({ event }) => {
         if (event.type !== "attach") return {};
-        const { vdl, groupEnds, epoch, members } = event;
-        return { vdl, received: vdl, noted: vdl, pending: [], groupEnds, epoch, members };
+        const { vdl, groupEnds, epoch, members, firstMembers } = event;
+        const points = { vdl, received: vdl, noted: vdl };
+        return { ...points, pending: [], groupEnds, epoch, members, firstMembers };
       }),
       // If the new writer's records do not continue from the replica's VDL, any page may be stale.
       catchUpCache: assign(({ context, event }) =>
@@ -309,14 +370,28 @@ function rules() {
         const needs = groupEnds[pg] ?? NO_LSN;
         return { fetching: { ...fetching, [page]: { pg, at: vdl, needs, held: [] } } };
       }),
-      sendJoin: emit(({ context: { pages, vdl } }) =>
-        ({ type: "join", ...Object.keys(pages).length > 0 && { after: vdl } }) as const
+      locateWriter: emit({ type: "locate", address: [VOLUME] }),
+      requestMembers: emitAll(({ context }) => membersRequests(context.firstMembers)),
+      sendJoin: emit(({ context: { pages, vdl, epoch }, event }) => ({
+        type: "join",
+        ...Object.keys(pages).length > 0 && { after: vdl },
+        address: [writerAddress(event.type === "located" ? event.epoch : epoch)],
+      })),
+      sendPoll: emit(({ context: { received, vdl, epoch } }) => (
+        { type: "poll", received, visible: vdl, address: [writerAddress(epoch)] }
+      )),
+      startRequest: emit(({ event }) =>
+        toSelf("tellRequest", "segment" in event ? { segment: event.segment } : {})
       ),
-      sendRequest: emit(({ context: { fetching, epoch, members }, event }) => {
-        const { pg, at, needs } = Object.values(fetching)[0]!;
+      sendRequest: emit(({ context: { fetching, epoch, members, firstMembers }, event }) => {
+        const [page, { pg, at, needs }] = Object.entries(fetching)[0]!;
+        const known = members[pg] ? allMembers(members[pg].configuration) : firstMembers[pg];
+        const address = "segment" in event ? [event.segment] : Object.keys(known ?? {});
         const stamp = membershipStamp(knownEpoch(members, pg));
-        return { ...event, type: "serve", at, needs, epoch, ...stamp } as const;
+        return { type: "serve", page, at, needs, epoch, ...stamp, address };
       }),
+      abandonFetch: assign({ fetching: {} }),
+      exit: emit({ type: "exit", address: [HOST] }),
       keepPage: assign(({ context: { pages }, event }) =>
         event.type === "answer" ? { pages: { ...pages, [event.page]: event.block } } : {}
       ),
@@ -343,13 +418,17 @@ function rules() {
           : {}
       ),
       // The changes above the view's read point are undone in the answer. Source: S18 §3.4.
-      answerRead: emit(({ context: { pages, views }, event }): PageAnswer => {
+      answerRead: emit(({ context: { pages, views }, event }) => {
         const { page, view } = event as Extract<ReplicaEvent, { readonly type: "read" }>;
-        return { type: "page", page, lsn: pageLsn(blockAsOf(pages[page]!, views[view]!)) };
+        const at = views[view]!;
+        const block = blockAsOf(pages[page]!, at);
+        return { type: "page", page, at, block, lsn: pageLsn(block), address: [CLIENT] };
       }),
-      sendReadPoint: emit(({ context }) =>
-        ({ type: "hear", readPoint: readPointOf(context) }) as const
-      ),
+      sendReadPoint: emit(({ context }) => ({
+        type: "hear",
+        readPoint: readPointOf(context),
+        address: [writerAddress(context.epoch)],
+      })),
       // The old writer never announced these records as durable, but the recovery found them to be
       // durable.
       applyRecovered: assign(({ context, event }) =>

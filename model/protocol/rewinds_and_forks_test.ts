@@ -1,6 +1,7 @@
 import { assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import { groupOf, layoutOf, volume } from "./volume.ts";
+import { groupOf, layoutOf } from "./layout.ts";
+import { volume } from "./volume.ts";
 import type { RecoveryAnswer } from "./segment_messages.ts";
 import { segment } from "./segment.ts";
 import type { SegmentContext, SegmentEvent } from "./segment_state.ts";

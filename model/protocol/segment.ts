@@ -5,17 +5,31 @@
  * @module
  */
 import { and, assign, emit, setup } from "xstate";
-import { guardsSay } from "./chart.ts";
+import { CLONE, guardsSay } from "./chart.ts";
 import { completeUpto } from "./log_points.ts";
-import { FIRST_EPOCH, isAnnulled, isHidden, membershipStamp, minLsn } from "./terms.ts";
 import {
+  CLONER,
+  controlPlaneAddress,
+  DISK,
+  emitAll,
+  HOST,
+  inVolume,
+  type Message,
+  senderOf,
+  toSelf,
+  writerAddress,
+} from "./messages.ts";
+import { ENTER_EPOCH, REJECT, segmentFencing, TRUNCATE } from "./quorum_write.ts";
+import {
+  acksFor,
   baselineReply,
   blockReply,
   enteredReply,
   logReply,
+  missingIn,
   repairReply,
+  replyTo,
   reportOf,
-  type SegmentReply,
   stampOf,
   withLatestAcks,
   withLatestOffers,
@@ -24,12 +38,14 @@ import {
 } from "./segment_messages.ts";
 import {
   canServeBaseline,
+  type ForkRequest,
   holds,
   IGNORED_EVENTS,
-  keptRecords,
   lastApplied,
   NEW_SEGMENT,
   nextToApply,
+  peersOf,
+  type Roster,
   type SegmentContext,
   type SegmentEvent,
   sharedUpTo,
@@ -45,147 +61,189 @@ import {
   withRecordInBlock,
   withUndoneHidden,
 } from "./segment_state.ts";
+import { FIRST_EPOCH, isAnnulled, isHidden, type Lsn, membershipStamp, minLsn } from "./terms.ts";
 
-/** The segment machine. `store` is `receive`, `persist` and `sort` in one step. */
+/** A segment's exchange with its peers: it says what it has, and a peer sends the rest. */
+const GOSSIP = {
+  poll: { guard: "hasPeers", actions: ["choosePeer", "sendDigest"] },
+  digest: [
+    { guard: "isOfNewerMembership", actions: "enterMembership" },
+    { guard: "peerLacksTruncation", actions: "sendTruncation" },
+    { guard: and(["isFull", "peerLacksCollected"]), actions: "sendBaseline" },
+    { actions: "sendMissing" },
+  ],
+  tellTruncation: { actions: "sendTruncation" },
+  gossip: {
+    guard: and([
+      "knowsItsEpoch",
+      "knowsPeerTruncation",
+      "isOfThisMembership",
+      "isNotAnnulled",
+      "isMissing",
+    ]),
+    actions: ["enterMembership", "keepGossiped", "advanceScl", "sendAcks", "offerToPeers"],
+  },
+  hide: { guard: "lacksHidden", actions: "keepHidden" },
+  askForBaseline: { guard: "isBehind", actions: "requestPgmrpl" },
+  pgmrpl: { actions: "requestBaseline" },
+  fetchBaseline: { guard: "isFull", actions: "sendBaseline" },
+  hydrate: {
+    guard: and([
+      "knowsItsEpoch",
+      "knowsPeerTruncation",
+      "isOfThisMembership",
+      "isBehind",
+      "isPeerComplete",
+      "isBelowReadPoints",
+    ]),
+    actions: ["enterMembership", "takeBaseline", "startAtBaseline", "sendAcks", "offerToPeers"],
+  },
+} as const;
+
+/** A segment's part in a recovery. */
+const RECOVERY = {
+  fence: [
+    {
+      guard: and(["isNoOlderEpoch", "recoveryKnowsMembers"]),
+      actions: [...ENTER_EPOCH, "sendFenced"],
+    },
+    REJECT,
+  ],
+  report: [
+    {
+      guard: and(["isOfThisEpoch", "recoveryKnowsMembers"]),
+      actions: ["enterMembership", "sendLog"],
+    },
+    REJECT,
+  ],
+  writeBack: [
+    {
+      guard: and(["isOfThisRecovery", "recoveryKnowsMembers", "isMissing"]),
+      actions: ["enterMembership", "keepWrittenBack", "advanceScl", "sendWrittenBack"],
+    },
+    {
+      guard: and(["isOfThisRecovery", "recoveryKnowsMembers"]),
+      actions: ["enterMembership", "sendWrittenBack"],
+    },
+    REJECT,
+  ],
+  truncate: [TRUNCATE, REJECT],
+} as const;
+
+/** The blocks of a segment: how they are built, read, and repaired. */
+const BLOCKS = {
+  compact: { guard: and(["isFull", "knowsItsEpoch", "hasUnapplied"]), actions: "startCoalescing" },
+  coalesce: { guard: and(["knowsItsEpoch", "hasUnapplied"]), actions: ["applyNext", "writeBlock"] },
+  stage: { guard: and(["knowsItsEpoch", "hasUnstaged"]), actions: "stageHotLog" },
+  collect: {
+    guard: and(["knowsItsEpoch", "isCurrentPgmrpl"]),
+    actions: ["advanceGcPoint", "dropCollected"],
+  },
+  expire: { actions: "loseOldMessages" },
+  serve: [
+    {
+      guard: and([
+        "isFull",
+        "isCurrentRead",
+        "readerKnowsMembers",
+        "isComplete",
+        "isKept",
+        "isIntact",
+      ]),
+      actions: ["enterMembership", "sendBlock"],
+    },
+    REJECT,
+  ],
+  damage: { guard: and(["hasBlock", "isUndamaged"]), actions: "damageBlock" },
+  scrub: { guard: and(["hasBlock", "isUnsuspected"]), actions: "checkBlock" },
+  askForBlock: { guard: "isSuspected", actions: "requestBlock" },
+  fetchBlock: { guard: "isCompleteUpToBlock", actions: "sendGoodBlock" },
+  repair: { guard: and(["isSuspected", "isGoodSource"]), actions: "repairBlock" },
+} as const;
+
+const DESTROY = { target: "destroyed", actions: "dropAll" } as const;
+
+/** The segment machine. `quorum_write.ts` has the states `current` and `fenced`. */
 export const segment = rules().createMachine({
   id: "segment",
-  initial: "online",
+  initial: "empty",
   context: NEW_SEGMENT,
+  on: IGNORED_EVENTS,
   states: {
-    online: {
+    empty: {
       on: {
-        receive: {
-          guard: and(["isCurrent", "isOfThisMembership", "isNotAnnulled", "isNew"]),
-          actions: ["enterMembership", "enqueue"],
+        probe: { target: "online", actions: ["takeHome", "learnRoster", "sendHeartbeat"] },
+        inherit: {
+          target: "online",
+          actions: ["takeShared", "offerToPeers", "sendForked"],
+          meta: CLONE,
         },
-        persist: { guard: "hasIncoming", actions: ["persistIncoming", "sendAcks"] },
+        destroy: DESTROY,
+      },
+    },
+    online: {
+      initial: "current",
+      tags: ["poll", "compact"],
+      states: segmentFencing,
+      on: {
+        ...GOSSIP,
+        ...RECOVERY,
+        ...BLOCKS,
+        persist: {
+          guard: "hasIncoming",
+          actions: ["persistIncoming", "sendAcks", "transmitAcks", "startDiskWork"],
+        },
         sort: {
           guard: "hasUnsorted",
           actions: ["sortIntoHotLog", "advanceScl", "sendAcks", "offerToPeers"],
         },
-        store: {
-          guard: and(["isCurrent", "isOfThisMembership", "isNotAnnulled", "isNew"]),
-          actions: [
-            "enterMembership",
-            "enqueue",
-            "persistIncoming",
-            "sortIntoHotLog",
-            "advanceScl",
-            "sendAcks",
-            "offerToPeers",
-          ],
+        fork: {
+          guard: and(["hasForkPoint", "isCompleteToFork"]),
+          actions: "sendShared",
+          meta: CLONE,
         },
-        gossip: {
-          guard: and([
-            "knowsItsEpoch",
-            "knowsPeerTruncation",
-            "isOfThisMembership",
-            "isNotAnnulled",
-            "isMissing",
-          ]),
-          actions: ["enterMembership", "keepGossiped", "advanceScl", "sendAcks", "offerToPeers"],
-        },
-        askForBaseline: { guard: "isBehind", actions: "requestPgmrpl" },
-        pgmrpl: { actions: "requestBaseline" },
-        askForBlock: { guard: "isSuspected", actions: "requestBlock" },
-        fetchBaseline: { actions: "sendBaseline" },
-        fetchBlock: { guard: "isCompleteUpToBlock", actions: "sendGoodBlock" },
-        hydrate: {
-          guard: and([
-            "knowsItsEpoch",
-            "knowsPeerTruncation",
-            "isOfThisMembership",
-            "isBehind",
-            "isPeerComplete",
-            "isBelowReadPoints",
-          ]),
-          actions: [
-            "enterMembership",
-            "takeBaseline",
-            "startAtBaseline",
-            "sendAcks",
-            "offerToPeers",
-          ],
-        },
-        writeBack: [
-          {
-            guard: and(["isOfThisRecovery", "recoveryKnowsMembers", "isMissing"]),
-            actions: ["enterMembership", "keepWrittenBack", "advanceScl", "sendWrittenBack"],
-          },
-          {
-            guard: and(["isOfThisRecovery", "recoveryKnowsMembers"]),
-            actions: ["enterMembership", "sendWrittenBack"],
-          },
-        ],
-        report: {
-          guard: and(["isOfThisEpoch", "recoveryKnowsMembers"]),
-          actions: ["enterMembership", "sendLog"],
-        },
-        fence: {
-          guard: and(["isNoOlderEpoch", "recoveryKnowsMembers"]),
-          actions: ["enterMembership", "enterEpoch", "dropOlderWrites", "sendFenced"],
-        },
-        truncate: {
-          guard: and(["isNoOlderTruncation", "recoveryKnowsMembers"]),
-          actions: [
-            "enterMembership",
-            "enterEpoch",
-            "dropOlderWrites",
-            "learnTruncation",
-            "hideUndone",
-            "dropAnnulled",
-            "releaseHidden",
-            "sendTruncated",
-            "offerToPeers",
-          ],
-        },
-        tellTruncation: { actions: "sendTruncation" },
-        tellBaseline: { actions: "sendBaseline" },
-        tellUndone: { guard: "keepsRecord", actions: "sendUndone" },
-        hide: { guard: "lacksHidden", actions: "keepHidden" },
-        fork: { guard: "hasForkPoint", actions: "sendShared" },
-        inherit: { actions: ["takeShared", "offerToPeers"] },
-        expire: { actions: "loseOldMessages" },
-        coalesce: {
-          guard: and(["knowsItsEpoch", "hasUnapplied"]),
-          actions: ["applyNext", "writeBlock"],
-        },
-        stage: { guard: and(["knowsItsEpoch", "hasUnstaged"]), actions: "stageHotLog" },
-        collect: {
-          guard: and(["knowsItsEpoch", "isCurrentPgmrpl"]),
-          actions: ["advanceGcPoint", "dropCollected"],
-        },
-        serve: {
-          guard: and(["isCurrentRead", "readerKnowsMembers", "isComplete", "isKept", "isIntact"]),
-          actions: ["enterMembership", "sendBlock"],
-        },
-        damage: { guard: and(["hasBlock", "isUndamaged"]), actions: "damageBlock" },
-        scrub: { guard: and(["hasBlock", "isUnsuspected"]), actions: "checkBlock" },
-        repair: { guard: and(["isSuspected", "isGoodSource"]), actions: "repairBlock" },
+        inherit: { actions: "repeatForked" },
+        probe: { actions: ["learnRoster", "sendHeartbeat", "startDiskWork"] },
         // A segment that has learned the epoch from another request answers too.
         enter: { actions: ["enterMembership", "sendAcks", "offerToPeers", "sendEntered"] },
-        describe: { actions: "sendReport" },
-        discard: { target: "retired", actions: "dropAll" },
-        destroy: { target: "destroyed", actions: "dropAll" },
+        describe: { actions: ["learnRoster", "sendReport", "startPoll"] },
+        discard: { guard: "isCurrentDiscard", target: "retired", actions: ["dropAll", "exit"] },
+        destroy: DESTROY,
         crash: { target: "crashed", actions: "loseIncoming" },
-        restart: {},
       },
     },
     crashed: {
       on: {
-        ...IGNORED_EVENTS,
-        restart: "online",
-        destroy: { target: "destroyed", actions: "dropAll" },
+        restart: [{ guard: "knowsItsEpoch", target: "online.current" }, {
+          target: "online.fenced",
+        }],
+        destroy: DESTROY,
       },
     },
     // The segment's disk is permanently lost.
-    destroyed: { on: { ...IGNORED_EVENTS, restart: {} } },
+    destroyed: {},
     // Another segment has replaced this segment.
-    retired: { on: { ...IGNORED_EVENTS, restart: {} } },
+    retired: {},
   },
   meta: guardsSay({
     isCurrent:
-      "A segment accepts only writes of its own epoch, once it knows that epoch's truncation (derived from S18 §2.4).",
+      "A segment accepts only the writes of the epoch whose truncation it knows (derived from S18 §2.4).",
+    isNewerEpoch: "The fence of a newer epoch stops all older writers (S18 §2.4).",
+    isOutdated:
+      "A request of an older volume epoch or membership epoch is rejected (S18 §2.4, §4.1).",
+    isDuplicate: "A record that arrives again is acknowledged again (a choice of the model).",
+    isFull: "Only a full segment has blocks (S18 §4.2).",
+    hasPeers: "Only a member asks its peers for records (a choice of the model).",
+    isOfNewerMembership:
+      "A segment learns a membership epoch from its peers too (derived from S18 §4.1).",
+    peerLacksTruncation:
+      "A peer must know what is annulled before it takes records (derived from S18 §2.4).",
+    peerLacksCollected:
+      "A peer that lacks collected records needs a baseline (derived from S17 §2.2).",
+    isCompleteToFork:
+      "A segment is cloned only if it lacks no record up to the fork point (derived from S17 §4.2.3).",
+    isCurrentDiscard:
+      "A segment that knows a later membership epoch may be a member again (derived from S18 §4.1).",
     isOfThisEpoch:
       "A segment answers a recovery only after the recovery has fenced the segment (derived from S18 §2.4).",
     isOfThisRecovery:
@@ -203,7 +261,6 @@ export const segment = rules().createMachine({
     readerKnowsMembers: "A read of an older membership epoch is rejected, like a write (S18 §4.1).",
     hasForkPoint:
       "A segment is cloned only if the fork point is neither garbage-collected nor rewound (derived from S18 §3.4).",
-    keepsRecord: "Only a record in the log, or a hidden one, is sent (a choice of the model).",
     lacksHidden:
       "A segment fetches the undone records that a forward backtrack may need (a choice of the model).",
     isNotAnnulled: "An annulled record is ignored, whenever it arrives (S18 §2.4).",
@@ -241,15 +298,30 @@ function rules() {
     types: {
       context: {} as SegmentContext,
       events: {} as SegmentEvent,
-      emitted: {} as
-        | SegmentReply
-        | Extract<SegmentEvent, { readonly type: "truncate" | "inherit" | "hide" }>
-        | { readonly type: "fetchPgmrpl" | "fetchBaseline" | "fetchBlock" },
+      emitted: {} as Message,
     },
     guards: {
       isCurrent: ({ context, event }) =>
-        "epoch" in event && event.epoch === context.epoch &&
-        context.truncationEpoch === context.epoch,
+        "epoch" in event && event.epoch === context.truncationEpoch,
+      isNewerEpoch: ({ context, event }) => event.type === "fence" && event.epoch > context.epoch,
+      isOutdated: ({ context, event }) =>
+        "epoch" in event && event.epoch < context.epoch ||
+        !isOfNoOlderMembership({ context, event }),
+      isDuplicate: ({ context, event }) =>
+        "record" in event && hasReceived(context, event.record.lsn),
+      isFull: ({ context }) => context.home.kind === "full",
+      hasPeers: ({ context }) => peersOf(context).length > 0,
+      isOfNewerMembership: ({ context, event }) =>
+        event.type === "digest" && (event.membership ?? FIRST_EPOCH) > context.membership,
+      peerLacksTruncation: ({ context, event }) =>
+        event.type === "digest" && event.report.truncationEpoch < context.truncationEpoch,
+      peerLacksCollected: ({ context, event }) =>
+        event.type === "digest" && event.report.scl < context.collected,
+      // An SCL counts only once the segment knows what the fork point's epoch has annulled.
+      isCompleteToFork: ({ context, event }) =>
+        event.type === "fork" && context.truncationEpoch >= event.epoch &&
+        context.scl >= event.needs,
+      isCurrentDiscard: isOfNoOlderMembership,
       isOfThisEpoch: ({ context, event }) =>
         event.type === "report" && event.epoch === context.epoch,
       isOfThisRecovery: ({ context, event }) =>
@@ -267,16 +339,13 @@ function rules() {
       hasForkPoint: ({ context: { collected, truncationEpoch, annulled }, event }) =>
         event.type === "fork" && collected <= event.at &&
         (truncationEpoch <= event.epoch || !isAnnulled(annulled, event.at)),
-      keepsRecord: ({ context, event }) => requestedRecord(context, event) !== undefined,
       lacksHidden: ({ context: { annulled, hidden }, event }) =>
         event.type === "hide" && isHidden(annulled, event.record.lsn) &&
         !hidden.some(({ lsn }) => lsn === event.record.lsn),
       // Compares LSNs, not epochs, because records written before a crash may still be needed.
       isNotAnnulled: ({ context, event }) =>
         "record" in event && !isAnnulled(context.annulled, event.record.lsn),
-      isNew: ({ context, event }) =>
-        "record" in event && !holds(context, event.record.lsn) &&
-        !context.incoming.some(({ lsn }) => lsn === event.record.lsn),
+      isNew: ({ context, event }) => "record" in event && !hasReceived(context, event.record.lsn),
       isCompleteUpToBlock: ({ context, event }) =>
         event.type === "fetchBlock" && context.scl >= event.at,
       isMissing: ({ context, event }) => "record" in event && !holds(context, event.record.lsn),
@@ -335,29 +404,76 @@ function rules() {
       advanceScl: assign(({ context }) => ({ scl: completeUpto(context.scl, context.hotLog) })),
       sendAcks: assign(({ context }) => withLatestAcks(context)),
       offerToPeers: assign(({ context }) => withLatestOffers(context)),
-      requestPgmrpl: emit(({ event }) => ({ ...event, type: "fetchPgmrpl" }) as const),
-      requestBaseline: emit(({ event }) => ({ ...event, type: "fetchBaseline" }) as const),
-      requestBlock: emit(({ context, event }) =>
-        ({ ...event, type: "fetchBlock", at: lastApplied(context) }) as const
+      transmitAcks: emitAll(({ context, event }) => acksFor(context, event)),
+      // Other events may come between the steps of the pipeline.
+      startDiskWork: emitAll(({ context: { incoming, updateQueue } }) => {
+        const work: Message[] = [];
+        if (incoming.length > 0) work.push({ type: "persist", address: [DISK] });
+        if (updateQueue.length > 0) work.push({ type: "sort", address: [DISK] });
+        return work;
+      }),
+      sendRejection: emit(({ context: { home: { pg }, epoch, membership }, event }) => (
+        { type: "rejected", pg, epoch, membership, address: senderOf(event) }
+      )),
+      takeHome: assign(({ event }) => event.type === "probe" ? { home: event.home } : {}),
+      learnRoster: assign(({ context: { roster }, event }) => {
+        const { since = FIRST_EPOCH, members } = event as Partial<Roster>;
+        return members && since >= roster.since ? { roster: { since, members } } : {};
+      }),
+      sendHeartbeat: emit(({ event }) => replyTo(event, { type: "heartbeat" })),
+      startPoll: emit(toSelf("poll")),
+      choosePeer: assign(({ context, event }) => {
+        const peers = peersOf(context);
+        const next = peers.find((one) => one > (context.polled || context.home.name)) ?? peers[0]!;
+        return { polled: event.type === "poll" && event.peer || next };
+      }),
+      sendDigest: emit(({ context }) => ({
+        type: "digest",
+        report: reportOf(context),
+        ...membershipStamp(context.membership),
+        address: [context.polled],
+      })),
+      sendMissing: emitAll(({ context, event }) =>
+        event.type === "digest"
+          ? missingIn(context, event.report).map((reply) => replyTo(event, reply))
+          : []
       ),
-      sendBaseline: emit(({ context, event }) => baselineReply(context, event)),
-      sendGoodBlock: emit(({ context, event }) => repairReply(context, event)),
-      sendFenced: emit(({ context: { epoch }, event }) =>
-        ({ type: "fenced", epoch, ...stampOf(event) }) as const
+      requestPgmrpl: emit(({ context, event }) => (
+        { ...event, type: "fetchPgmrpl", address: [writerAddress(context.epoch)] }
+      )),
+      requestBaseline: emit(({ context, event }) => (
+        { ...event, type: "fetchBaseline", address: peersOf(context) }
+      )),
+      requestBlock: emit(({ context, event }) => (
+        { ...event, type: "fetchBlock", at: lastApplied(context), address: peersOf(context) }
+      )),
+      sendBaseline: emit(({ context, event }) => replyTo(event, baselineReply(context, event))),
+      sendGoodBlock: emit(({ context, event }) => replyTo(event, repairReply(context, event))),
+      sendFenced: emit(({ context: { epoch }, event }) => (
+        { type: "fenced", epoch, ...stampOf(event), address: senderOf(event) }
+      )),
+      sendLog: emit(({ context, event }) => replyTo(event, logReply(context, event))),
+      sendWrittenBack: emit(({ context, event }) =>
+        replyTo(event, writtenBackReply(context, event))
       ),
-      sendLog: emit(({ context, event }) => logReply(context, event)),
-      sendWrittenBack: emit(({ context, event }) => writtenBackReply(context, event)),
-      sendEntered: emit(({ context, event }) => enteredReply(context, event)),
-      sendReport: emit(({ context }) => ({ type: "reported", report: reportOf(context) }) as const),
-      sendTruncated: emit(({ context: { epoch }, event }) =>
-        ({ type: "truncated", epoch, ...stampOf(event) }) as const
-      ),
+      sendEntered: emit(({ context, event }) => replyTo(event, enteredReply(context, event))),
+      sendReport: emit(({ context, event }) => (
+        { type: "reported", report: reportOf(context), address: senderOf(event) }
+      )),
+      sendTruncated: emit(({ context: { epoch }, event }) => (
+        { type: "truncated", epoch, ...stampOf(event), address: senderOf(event) }
+      )),
+      startCoalescing: emitAll(({ context }) => {
+        const last = lastApplied(context);
+        const unapplied = context.hotLog.filter(({ lsn }) => lsn > last && lsn <= context.scl);
+        return [...unapplied.map(() => toSelf("coalesce")), toSelf("stage"), toSelf("expire")];
+      }),
       applyNext: assign(({ context }) => {
         const next = nextToApply(context);
         return next === undefined ? {} : { applied: [...context.applied, next] };
       }),
       writeBlock: assign(({ context }) => withRecordInBlock(context)),
-      sendBlock: emit(({ context, event }) => blockReply(context, event)),
+      sendBlock: emit(({ context, event }) => replyTo(event, blockReply(context, event))),
       damageBlock: assign(({ context: { damaged }, event }) =>
         "page" in event ? { damaged: [...damaged, event.page].sort() } : {}
       ),
@@ -388,13 +504,19 @@ function rules() {
       dropOlderWrites: assign(({ context: { sender, epoch } }) =>
         sender !== null && sender < epoch ? { incoming: [], sender: null } : {}
       ),
-      sendTruncation: emit((
-        { context: { truncationEpoch: epoch, annulled: ranges, membership } },
-      ) => ({ type: "truncate", epoch, ranges, ...membershipStamp(membership) }) as const),
-      sendShared: emit(({ context, event }) => {
-        const contents = sharedUpTo(context, event as Extract<SegmentEvent, { type: "fork" }>);
-        return { type: "inherit", contents } as const;
+      sendTruncation: emit(({ context, event }) => {
+        const { truncationEpoch: epoch, annulled: ranges, membership } = context;
+        const address = event.type === "digest" ? senderOf(event) : peersOf(context);
+        return { type: "truncate", epoch, ranges, ...membershipStamp(membership), address };
       }),
+      sendShared: emit(({ context, event }) => {
+        const request = event as ForkRequest;
+        const address = [inVolume(request.clone, context.home.name)];
+        return { type: "inherit", contents: sharedUpTo(context, request), address };
+      }),
+      sendForked: emit({ type: "forked", address: [CLONER] }),
+      // The segment may have changed since it was forked, so it keeps its contents.
+      repeatForked: emit({ type: "forked", address: [CLONER] }),
       takeShared: assign(({ event }) => event.type === "inherit" ? event.contents : {}),
       loseOldMessages: assign(({ context }) => withoutOldMessages(context)),
       keepWrittenBack: assign(({ context, event }) =>
@@ -409,20 +531,21 @@ function rules() {
       ),
       hideUndone: assign(({ context }) => withUndoneHidden(context)),
       releaseHidden: assign(({ context }) => withHiddenReleased(context)),
-      sendUndone: emit(({ context, event }) =>
-        ({ type: "hide", record: requestedRecord(context, event)! }) as const
-      ),
       keepHidden: assign(({ context: { hidden }, event }) =>
         event.type === "hide" ? { hidden: sortedByLsn([...hidden, event.record]) } : {}
       ),
       enterMembership: assign(({ context, event }) => withMembership(context, event)),
       dropAll: assign(({ context }) => withoutContents(context)),
+      exit: emit(({ context: { home } }) => (
+        { type: "exit", address: [controlPlaneAddress(home.pg), HOST] }
+      )),
     },
   });
 }
 
-const requestedRecord = (context: SegmentContext, event: SegmentEvent) =>
-  keptRecords(context).find(({ lsn }) => event.type === "tellUndone" && lsn === event.lsn);
+function hasReceived(context: SegmentContext, lsn: Lsn): boolean {
+  return holds(context, lsn) || context.incoming.some((record) => record.lsn === lsn);
+}
 
 function isOfNoOlderMembership(args: { context: SegmentContext; event: SegmentEvent }): boolean {
   const { context, event } = args;

@@ -1,14 +1,17 @@
 /**
  * The messages of a segment: acknowledgements to writers, records to peers, and replies.
- * Unsolicited messages may be delayed, duplicated or lost, so they are stored in the segment's
- * state. Machines that receive a reply import its type from this module.
+ * Acknowledgements and offers are kept in an outbox in the segment's state, from which a search may
+ * deliver them at any time. Machines that receive a reply import its type from this module.
  *
  * @module
  */
+import { type Message, senderOf, writerAddress } from "./messages.ts";
 import {
   type Annulment,
   type Epoch,
   FIRST_EPOCH,
+  isAnnulled,
+  isHidden,
   type Lsn,
   type MembershipStamp,
   membershipStamp,
@@ -22,9 +25,11 @@ import {
   blockAt,
   durableRecords,
   type HydrateEvent,
+  keptRecords,
   lastApplied,
   type SegmentContext,
   type SegmentEvent,
+  type SegmentReport,
   type SentAck,
   type SentRecord,
   transactionRecords,
@@ -80,15 +85,47 @@ export function withLatestOffers(copy: SegmentContext): Pick<SegmentContext, "se
   return { sentRecords: [...copy.sentRecords.filter(isCollected), ...offers] };
 }
 
-// Replies, which the requesting actor receives in the same step as the request.
+/** The acknowledgements that a write request or a finished write to the disk has caused. */
+export function acksFor(copy: SegmentContext, event: SegmentEvent): Message[] {
+  const { name: segment, pg } = copy.home;
+  return ("record" in event ? [event.record] : copy.updateQueue).flatMap(({ lsn }) => {
+    const ack = copy.sentAcks.findLast((sent) => sent.lsn === lsn);
+    return ack ? [{ type: "ack", segment, pg, ...ack, address: [writerAddress(ack.epoch)] }] : [];
+  });
+}
 
-/** Any answer of a segment. */
-export type SegmentReply =
-  | RecoveryReply
-  | SegmentReportReply
-  | BlockReply
-  | BaselineReply
-  | RepairReply;
+/** The records that a peer lacks, by its digest: those of the log, and those to keep hidden. */
+export function missingIn(copy: SegmentContext, peer: SegmentReport): Reply[] {
+  const offers = withLatestOffers(copy).sentRecords
+    .filter(({ record: { lsn } }) => lsn > peer.scl && !peer.lsns.includes(lsn))
+    .filter(({ record: { lsn } }) => !isAnnulled(peer.annulled, lsn));
+  const undone = (peer.annulled.some(({ hidden }) => hidden) ? keptRecords(copy) : [])
+    .filter(({ lsn }) => isHidden(peer.annulled, lsn) && !peer.hidden.includes(lsn));
+  return [
+    ...offers.map((offer) => ({ type: "gossip", ...offer })),
+    ...undone.map((record) => ({ type: "hide", record })),
+  ];
+}
+
+// Replies. In a search, the requesting actor receives a reply in the same step as the request.
+
+/** Any reply of a segment. */
+export interface Reply {
+  readonly type: string;
+}
+
+/** Addresses a reply to the sender of a request. */
+export function replyTo(request: SegmentEvent, reply: Reply): Message {
+  return { ...reply, address: senderOf(request) };
+}
+
+/** The reply to a request of an older epoch, with the epochs that the segment is in. */
+export interface Rejection {
+  readonly type: "rejected";
+  readonly pg: PgId;
+  readonly epoch: Epoch;
+  readonly membership: Epoch;
+}
 
 /** A reply to a read: a page as of a read point. */
 export interface BlockReply {
@@ -166,30 +203,6 @@ export function logReply(copy: SegmentContext, event: SegmentEvent): RecoveryRep
 export type SegmentReportReply =
   | { readonly type: "entered"; readonly membership: Epoch; readonly report: SegmentReport }
   | { readonly type: "reported"; readonly report: SegmentReport };
-
-/** A segment's report of its contents and of the recoveries that the segment knows. */
-export interface SegmentReport extends RecoveryKnowledge {
-  /**
-   * The segment's SCL. The segment has every record up to this LSN, in its log or in a baseline.
-   */
-  readonly scl: Lsn;
-  /** The records in the segment's log. */
-  readonly lsns: readonly Lsn[];
-  /** The segment's hidden records. */
-  readonly hidden: readonly Lsn[];
-  /** The segment's log is garbage-collected up to this LSN. */
-  readonly collected: Lsn;
-  /** The LSN ranges that the segment knows to be annulled. */
-  readonly annulled: readonly Annulment[];
-}
-
-/** The volume epochs that a segment knows. */
-export interface RecoveryKnowledge {
-  /** The volume epoch that the segment has entered. */
-  readonly epoch: Epoch;
-  /** The volume epoch of the latest truncation that the segment knows. */
-  readonly truncationEpoch: Epoch;
-}
 
 /** Reports the segment's contents to the group's membership machine. */
 export function reportOf(copy: SegmentContext): SegmentReport {

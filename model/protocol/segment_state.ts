@@ -5,6 +5,7 @@
  */
 import { ignoring } from "./chart.ts";
 import { completeUpto } from "./log_points.ts";
+import type { TimerEvent } from "./messages.ts";
 import {
   type Annulment,
   type Epoch,
@@ -20,7 +21,10 @@ import {
   type PgId,
   type RedoRecord,
   type SegmentId,
+  type SegmentKind,
+  type SegmentSet,
   type Truncation,
+  type VolumeId,
 } from "./terms.ts";
 
 /**
@@ -43,6 +47,55 @@ export interface HydrateEvent extends MembershipStamp {
   /** The SCL and the GC point of the peer. */
   readonly peer: { readonly scl: Lsn; readonly collected: Lsn };
   /** The epoch of the latest truncation that the peer knows. */
+  readonly truncationEpoch: Epoch;
+}
+
+/** Who a segment is. */
+export interface Home {
+  readonly name: SegmentId;
+  readonly pg: PgId;
+  readonly kind: SegmentKind;
+}
+
+/** The members of a group, with whom a segment exchanges records. */
+export interface Roster {
+  /** The membership epoch in which `members` are in effect. */
+  readonly since: Epoch;
+  readonly members: SegmentSet;
+}
+
+/** The request to share the log up to a durable LSN with a clone. `ranges` is what is annulled. */
+export interface ForkRequest extends Truncation {
+  readonly type: "fork";
+  readonly clone: VolumeId;
+  readonly at: Lsn;
+  /** The group's last record at or below `at`. */
+  readonly needs: Lsn;
+  /** The members of the group in the clone. */
+  readonly members: SegmentSet;
+}
+
+/** A segment's report of its contents and of the recoveries that the segment knows. */
+export interface SegmentReport extends RecoveryKnowledge {
+  /**
+   * The segment's SCL. The segment has every record up to this LSN, in its log or in a baseline.
+   */
+  readonly scl: Lsn;
+  /** The records in the segment's log. */
+  readonly lsns: readonly Lsn[];
+  /** The segment's hidden records. */
+  readonly hidden: readonly Lsn[];
+  /** The segment's log is garbage-collected up to this LSN. */
+  readonly collected: Lsn;
+  /** The LSN ranges that the segment knows to be annulled. */
+  readonly annulled: readonly Annulment[];
+}
+
+/** The volume epochs that a segment knows. */
+export interface RecoveryKnowledge {
+  /** The volume epoch that the segment has entered. */
+  readonly epoch: Epoch;
+  /** The volume epoch of the latest truncation that the segment knows. */
   readonly truncationEpoch: Epoch;
 }
 
@@ -71,17 +124,26 @@ export type SegmentEvent =
   | HydrateEvent
   | { readonly type: "enter"; readonly membership: Epoch }
   /** The group's membership machine requests a report of the segment's contents. */
-  | { readonly type: "describe" }
+  | ({ readonly type: "describe" } & Partial<Roster>)
+  /** The control plane asks for a sign of life. The first probe makes a new segment. */
+  | ({ readonly type: "probe"; readonly home: Home } & Roster)
+  /** The timer that asks a peer for what the segment lacks. Default: each peer in turn. */
+  | (TimerEvent<"poll"> & { readonly peer?: SegmentId })
+  | TimerEvent<"compact">
+  /** A peer says what it has, so that the segment can send the rest. */
+  | ({ readonly type: "digest"; readonly report: SegmentReport } & MembershipStamp)
+  /** The segment has left its group in a membership epoch. */
+  | ({ readonly type: "discard" } & MembershipStamp)
+  /** The answers of a peer to a truncation that the segment has passed on. */
+  | { readonly type: "truncated" | "rejected" }
   | ({ readonly type: "report"; readonly epoch: Epoch; readonly pg: PgId } & MembershipStamp)
   | ({ readonly type: "fence"; readonly epoch: Epoch } & MembershipStamp)
   | ({ readonly type: "truncate" } & Truncation & MembershipStamp)
-  /** The segment sends a peer its truncation, or its blocks as of its GC point. */
-  | { readonly type: "tellTruncation" | "tellBaseline" }
-  /** The segment sends a peer a record that a backtrack has undone, and the peer keeps it hidden. */
-  | { readonly type: "tellUndone"; readonly lsn: Lsn }
+  /** The segment sends its peers its truncation. */
+  | { readonly type: "tellTruncation" }
+  /** A peer sends a record that a backtrack has undone, and the segment keeps it hidden. */
   | { readonly type: "hide"; readonly record: RedoRecord }
-  /** A writer clones the volume at a durable LSN, and sends the annulled ranges below that LSN. */
-  | ({ readonly type: "fork"; readonly at: Lsn } & Truncation)
+  | ForkRequest
   /** The first event of a segment of a clone. */
   | { readonly type: "inherit"; readonly contents: Partial<SegmentContext> }
   /** The network loses the messages that are about garbage-collected records or older epochs. */
@@ -111,14 +173,14 @@ export type SegmentEvent =
     readonly isGood: boolean;
   }
   | { readonly type: "persist" | "sort" | "coalesce" | "stage" }
-  | { readonly type: "crash" | "restart" | "discard" | "destroy" };
+  | { readonly type: "crash" | "restart" | "destroy" };
 
-/** Events that a crashed, destroyed or retired segment ignores. */
+/** The events that a segment ignores in a state that does not handle them. */
 export const IGNORED_EVENTS = ignoring(
   "receive persist sort store gossip askForBaseline fetchBaseline askForBlock fetchBlock hydrate",
   "pgmrpl coalesce stage collect serve damage scrub repair",
   "writeBack report fence truncate enter describe discard crash destroy",
-  "tellTruncation tellBaseline tellUndone hide fork inherit expire",
+  "tellTruncation hide fork inherit expire probe poll compact digest restart truncated rejected",
 );
 
 /** Checks whether the peer could build its blocks as of the baseline's LSN. */
@@ -226,6 +288,10 @@ export interface SentRecord extends MembershipStamp {
  * 4 of S17.
  */
 export interface SegmentContext extends Blocks {
+  readonly home: Home;
+  readonly roster: Roster;
+  /** The peer that was polled last. */
+  readonly polled: SegmentId;
   /** Step 1: records that are received but not yet durable. */
   readonly incoming: readonly RedoRecord[];
   /**
@@ -276,6 +342,9 @@ export interface SegmentContext extends Blocks {
 
 /** A new segment. */
 export const NEW_SEGMENT: SegmentContext = {
+  home: { name: "", pg: "", kind: "full" },
+  roster: { since: FIRST_EPOCH, members: {} },
+  polled: "",
   incoming: [],
   sender: null,
   updateQueue: [],
@@ -334,6 +403,11 @@ export function nextToApply({ hotLog, applied, scl }: SegmentContext): Lsn | und
   return hotLog.find(({ lsn }) => lsn <= scl && lsn > (applied.at(-1) ?? NO_LSN))?.lsn;
 }
 
+/** The other members of the segment's group. A segment that is not yet a member has no peers. */
+export function peersOf({ home, roster: { members } }: SegmentContext): SegmentId[] {
+  return members[home.name] ? Object.keys(members).filter((one) => one !== home.name) : [];
+}
+
 /** The last record that was applied to blocks. */
 export function lastApplied({ applied }: Pick<SegmentContext, "applied">): Lsn {
   return applied.at(-1) ?? NO_LSN;
@@ -350,9 +424,12 @@ export function withGossiped(
   };
 }
 
-/** Resets a segment to a baseline, and keeps the log records above the baseline. */
+/**
+ * Resets a segment to a baseline, and keeps the log records above the baseline. A tail segment has
+ * no blocks, so it only skips the records up to the baseline.
+ */
 export function withBaseline(
-  { incoming, updateQueue, hotLog }: SegmentContext,
+  { incoming, updateQueue, hotLog, home }: SegmentContext,
   { upto, applied, blocks, inBlocks }: Pick<
     HydrateEvent,
     "upto" | "applied" | "blocks" | "inBlocks"
@@ -363,8 +440,7 @@ export function withBaseline(
     incoming: incoming.filter(above),
     updateQueue: updateQueue.filter(above),
     hotLog: hotLog.filter(above),
-    applied,
-    blocks,
+    ...home.kind === "full" && { applied, blocks },
     inBlocks,
     collected: upto,
   };
@@ -448,7 +524,7 @@ export function withHiddenReleased(copy: SegmentContext): Partial<SegmentContext
  */
 export function sharedUpTo(
   copy: SegmentContext,
-  { at, epoch, ranges }: Extract<SegmentEvent, { readonly type: "fork" }>,
+  { at, epoch, ranges, members }: ForkRequest,
 ): Partial<SegmentContext> {
   const last = maxLsn(at, ...durableRecords(copy).map(({ lsn }) => lsn));
   const { updateQueue, hotLog, scl, applied, blocks, staged, collected, inBlocks } = {
@@ -456,6 +532,8 @@ export function sharedUpTo(
     ...withoutAnnulled(copy, { ranges: [...ranges, { from: at, to: last }] }),
   };
   return {
+    home: copy.home,
+    roster: { since: FIRST_EPOCH, members },
     updateQueue,
     hotLog,
     scl,

@@ -1,190 +1,163 @@
 /**
- * The volume machine: the placement of segments, and the quorum rules. Source: S17 §2.1-2.2, S18
- * §4.2.
+ * The metadata service of a volume: its epoch, its backtrack window, and the fork points of the
+ * clones that are being made. These outlive every writer. `backtrack.ts` has the states of an
+ * available volume. Source: S17 §2.1-2.2, S18 §2.4.
  *
  * @module
  */
-import { and, assign, emit, setup } from "xstate";
+import { setup } from "xstate";
+import { backtrack, BACKTRACK_GUARDS, backtrackActions, backtrackGuards } from "./backtrack.ts";
 import { guardsSay, ignoring } from "./chart.ts";
+import { type GroupLayout, layoutOf, mapGroups } from "./layout.ts";
 import {
-  type AzId,
-  type Epoch,
-  FIRST_EPOCH,
-  type Lsn,
-  type PgId,
-  type SegmentId,
-  type SegmentKind,
-} from "./terms.ts";
-import {
-  fourOfSix,
-  fullAndTail,
-  type Group,
-  type QuorumRule,
-  threeOfFive,
-  twoOfThree,
-} from "./quorum.ts";
+  CLONER,
+  controlPlaneAddress,
+  FAILOVER_MONITOR,
+  HOST,
+  inVolume,
+  type Message,
+  recoveryAddress,
+  senderOf,
+  writerAddress,
+} from "./messages.ts";
+import type { Group } from "./quorum.ts";
+import { FIRST_EPOCH, omit, withNames } from "./terms.ts";
+import { send, update, type VolumeContext, type VolumeEvent } from "./volume_state.ts";
 
 /** The volume machine. */
 export const volume = rules().createMachine({
   id: "volume",
   initial: "absent",
-  context: { groups: {}, epoch: FIRST_EPOCH },
-  on: ignoring("create raiseEpoch backtrack narrowWindow"),
+  context: { groups: {}, epoch: FIRST_EPOCH, marks: [], undoneMarks: [], pins: {}, sessions: {} },
+  on: ignoring(
+    "create inherit raiseEpoch opened locate backtrack mark narrowWindow",
+    "pin held unpin delete resend probe",
+  ),
   states: {
-    absent: { on: { create: { target: "available", actions: "placeGroups" } } },
-    available: {
+    absent: {
       on: {
-        raiseEpoch: { actions: ["raiseEpoch", "sendEpoch"] },
-        backtrack: { guard: "isInWindow", actions: ["raiseEpoch", "noteRewind", "sendEpoch"] },
-        narrowWindow: {
-          guard: and(["isCurrentWriter", "isLater"]),
-          actions: ["moveWindow", "sendWindow"],
+        create: { target: "available", actions: "placeGroups" },
+        inherit: {
+          target: "available",
+          actions: ["takeForkPoint", "raiseEpoch", "sendEpoch", "announceEpoch"],
         },
       },
     },
+    available: {
+      ...backtrack,
+      tags: "probe",
+      on: {
+        ...backtrack.on,
+        raiseEpoch: [
+          { guard: "hasSeenEpoch", actions: ["raiseEpoch", "sendEpoch"] },
+          { actions: "sendEpoch" },
+        ],
+        inherit: { actions: "sendEpoch" },
+        opened: { guard: "isClone", actions: "tellCloner" },
+        probe: { actions: ["announceEpoch", "sendPinned"] },
+        locate: { actions: ["noteSession", "sendLocated"] },
+        pin: [{ guard: "isPinned", actions: "sendPinned" }, { actions: "requestHold" }],
+        held: { guard: "isCurrentWriter", actions: ["notePin", "sendPinned"] },
+        unpin: { actions: ["dropPin", "sendRelease"] },
+        delete: { guard: "hasNoPins", target: "deleted", actions: "deprovision" },
+      },
+    },
+    deleted: {},
   },
   meta: guardsSay({
-    isInWindow: "A backtrack stays within the window (User Guide: Backtracking).",
+    ...BACKTRACK_GUARDS,
+    hasSeenEpoch: "A request that arrives twice starts one recovery (a choice of the model).",
     isCurrentWriter:
-      "A replaced writer must not move the window past the target of a backtrack (derived from S18 §3.4).",
-    isLater:
-      "The window only shrinks, because segments may have garbage-collected older records (derived from S18 §3.4).",
+      "Only the latest writer decides what is garbage-collected, so only its window and pins count (derived from S18 §3.4).",
+    isClone: "A clone is complete once its first recovery has ended (a choice of the model).",
+    isPinned: "A clone that asks again gets the same fork point (a choice of the model).",
+    hasNoPins:
+      "A volume keeps its log while a clone is being made from it (a choice of the model).",
   }),
 });
 
-/** The layout of one protection group. */
-export interface GroupLayout {
-  /** The AZ and kind of each segment. */
-  readonly members: Readonly<Record<SegmentId, { readonly az: AzId; readonly kind: SegmentKind }>>;
-  /** The write quorum rule. */
-  readonly write: QuorumRule;
-  /** The read quorum rule, used by recovery and repair. */
-  readonly read: QuorumRule;
-}
-
-/** The shapes that a group can have. */
-export type GroupShape = "sixCopies" | "fullAndTail" | "threeCopies" | "fiveCopies" | "unequalAzs";
-
-/** The requested layout of a volume. */
-export interface VolumeLayout {
-  /** The shape of each group. */
-  readonly groups: Readonly<Record<PgId, GroupShape>>;
-}
-
-/** The state of a volume. */
-export interface VolumeContext {
-  /** The volume's groups. Empty before the volume is created. */
-  readonly groups: Readonly<Record<PgId, GroupLayout>>;
-  /** The volume epoch, as the metadata service keeps it. Source: S18 §2.4. */
-  readonly epoch: Epoch;
-  /** The earliest allowed backtrack target. Absent if the volume has no backtrack window. */
-  readonly keepFrom?: Lsn;
-  /** The last backtrack, stored so that a later recovery can finish the backtrack after a crash. */
-  readonly rewind?: Rewind;
-}
-
-/**
- * A backtrack: a recovery to a chosen LSN. It goes forward if an earlier backtrack has undone that
- * LSN. Source: User Guide (Backtracking). The mechanism is derived.
- */
-export interface Rewind {
-  /** The volume epoch that the backtrack started. */
-  readonly epoch: Epoch;
-  /** The last record that the backtrack keeps. */
-  readonly target: Lsn;
-}
-
-/** The events of a volume. */
-export type VolumeEvent =
-  /** A clone starts in the epoch of its source, and cannot go back below its fork. */
-  | { readonly type: "create"; readonly plan: VolumeLayout }
-    & Partial<
-      Pick<VolumeContext, "epoch" | "keepFrom">
-    >
-  | { readonly type: "raiseEpoch" }
-  | { readonly type: "backtrack"; readonly target: Lsn }
-  | { readonly type: "narrowWindow"; readonly point: Lsn; readonly epoch: Epoch };
-
 function rules() {
   return setup({
-    types: { context: {} as VolumeContext, events: {} as VolumeEvent },
+    types: { context: {} as VolumeContext, events: {} as VolumeEvent, emitted: {} as Message },
     guards: {
-      isInWindow: ({ context: { keepFrom }, event }) =>
-        event.type === "backtrack" && keepFrom !== undefined && event.target >= keepFrom,
-      isCurrentWriter: ({ context: { epoch }, event }) => "epoch" in event && event.epoch === epoch,
-      isLater: ({ context: { keepFrom }, event }) =>
-        event.type === "narrowWindow" && keepFrom !== undefined && event.point > keepFrom,
+      ...backtrackGuards,
+      hasSeenEpoch: ({ context: { epoch }, event }) =>
+        event.type === "raiseEpoch" && (event.seenEpoch ?? epoch) === epoch,
+      isCurrentWriter: ({ context: { epoch }, event }) =>
+        event.type === "held"
+          ? event.point.epoch === epoch
+          : "epoch" in event && event.epoch === epoch,
+      isClone: ({ context }) => context.source !== undefined,
+      isPinned: ({ context, event }) => event.type === "pin" && event.clone in context.pins,
+      hasNoPins: ({ context }) => Object.keys(context.pins).length === 0,
     },
     actions: {
-      placeGroups: assign(({ event }) => {
+      ...backtrackActions,
+      placeGroups: update(({ event }) => {
         if (event.type !== "create") return {};
-        const { type: _, plan, ...origin } = event;
-        return { groups: mapGroups(plan, layoutOf), ...origin };
+        const { plan, keepFrom } = event;
+        return { groups: mapGroups(plan, layoutOf), ...keepFrom !== undefined && { keepFrom } };
       }),
-      raiseEpoch: assign(({ context }) => ({ epoch: context.epoch + 1 })),
-      noteRewind: assign(({ context: { epoch }, event }) =>
-        event.type === "backtrack" ? { rewind: { epoch, target: event.target } } : {}
+      // A clone starts in the epoch of its source, and cannot go back below its fork point.
+      takeForkPoint: update(({ event }) => {
+        if (event.type !== "inherit") return {};
+        const { source, point: { groups, epoch, at, hasWindow } } = event;
+        const layouts = Object.entries(groups).map(([pg, group]) => [pg, layoutOfGroup(group)]);
+        const window = hasWindow && { keepFrom: at };
+        return { source, groups: Object.fromEntries(layouts), epoch, ...window };
+      }),
+      raiseEpoch: update(({ context }) => ({ epoch: context.epoch + 1 })),
+      sendEpoch: send(({ context }) => [
+        startRequest(context),
+        { type: "raised", epoch: context.epoch, address: [FAILOVER_MONITOR] },
+      ]),
+      announceEpoch: send(({ context: { epoch, groups } }) => {
+        const address = [FAILOVER_MONITOR, ...Object.keys(groups).map(controlPlaneAddress)];
+        return [{ type: "raised", epoch, address }];
+      }),
+      tellCloner: send(() => [{ type: "opened", address: [CLONER] }]),
+      noteSession: update(({ context, event }) => ({
+        sessions: withNames(context.sessions, ...senderOf(event)),
+      })),
+      sendLocated: send(({ context: { epoch }, event }) => [
+        { type: "located", epoch, address: senderOf(event) },
+      ]),
+      requestHold: send(({ context, event }) => [
+        { ...event, type: "hold", address: [writerAddress(context.epoch)] },
+      ]),
+      notePin: update(({ context: { pins }, event }) =>
+        event.type === "held" ? { pins: { [event.clone]: event.point, ...pins } } : {}
       ),
-      moveWindow: assign(({ event }) =>
-        event.type === "narrowWindow" ? { keepFrom: event.point } : {}
+      // Pins are sent again and again, because a clone that no longer needs its pin answers `unpin`.
+      sendPinned: send(({ context }) =>
+        Object.entries(context.pins)
+          .map(([clone, point]) => ({ type: "pinned", point, address: [inVolume(clone, CLONER)] }))
       ),
-      sendEpoch: emit(({ context: { groups: _, ...order } }) => ({ type: "start", ...order })),
-      sendWindow: emit(({ context: { keepFrom } }) => ({ type: "keep", point: keepFrom })),
+      dropPin: update(({ context: { pins }, event }) =>
+        event.type === "unpin" ? { pins: omit(pins, event.clone) } : {}
+      ),
+      sendRelease: send(({ context, event }) => [
+        { ...event, type: "release", address: [writerAddress(context.epoch)] },
+      ]),
+      deprovision: send(() => [{ type: "deprovision", address: [HOST] }]),
     },
   });
 }
 
-/** The AZs of each shape, and the number of segments in each AZ. */
-const COPIES_PER_AZ: Readonly<
-  Record<GroupShape, Readonly<Record<AzId, number>>>
-> = {
-  sixCopies: { A: 2, B: 2, C: 2 },
-  fullAndTail: { A: 2, B: 2, C: 2 },
-  threeCopies: { A: 1, B: 1, C: 1 },
-  fiveCopies: { A: 1, B: 1, C: 1, D: 1, E: 1 },
-  unequalAzs: { A: 2, B: 2, C: 1 },
-};
-
-/**
- * The layout of the n-th group: `a1 a2 b1 b2 c1 c2`, then `a3 a4 b3 ...`. The letter names the AZ.
- */
-export function layoutOf(shape: GroupShape, nth: number): GroupLayout {
-  const members: Record<SegmentId, { readonly az: AzId; readonly kind: SegmentKind }> = {};
-  for (const [az, each] of Object.entries(COPIES_PER_AZ[shape])) {
-    for (let copy = 1; copy <= each; copy++) {
-      const kind = shape === "fullAndTail" && copy > 1 ? "tail" : "full";
-      members[`${az.toLowerCase()}${nth * each + copy}`] = { az, kind };
-    }
-  }
-  return { members, ...QUORUM_RULES[shape] };
-}
-
-/** The quorum rules of each shape. */
-const QUORUM_RULES: Readonly<Record<GroupShape, Pick<GroupLayout, "write" | "read">>> = {
-  sixCopies: fourOfSix,
-  fullAndTail: fullAndTail,
-  threeCopies: twoOfThree,
-  fiveCopies: threeOfFive,
-  unequalAzs: threeOfFive,
-};
-
-/** Converts a layout to a group with a member list, the form that `meets` expects. */
-export function groupOf({ members, write, read }: GroupLayout): Group {
+/** The request that starts the recovery of the latest epoch. */
+function startRequest({ epoch, keepFrom, rewind, pins }: VolumeContext): Message {
+  const points = Object.entries(pins).map(([clone, { at }]) => [clone, at]);
   return {
-    members: Object.entries(members).map(([segment, member]) => ({ segment, ...member })),
-    write,
-    read,
+    type: "start",
+    epoch,
+    ...keepFrom !== undefined && { keepFrom },
+    ...rewind && { rewind },
+    ...points.length > 0 && { pins: Object.fromEntries(points) },
+    address: [recoveryAddress(epoch)],
   };
 }
 
-/** Maps each group of a layout to a value. */
-export function mapGroups<T>(
-  { groups }: VolumeLayout,
-  make: (shape: GroupShape, nth: number) => T,
-): Record<PgId, T> {
-  const made: Record<PgId, T> = {};
-  for (const [nth, [pg, shape]] of Object.entries(groups).entries()) {
-    made[pg] = make(shape, nth);
-  }
-  return made;
+function layoutOfGroup({ members, write, read }: Group): GroupLayout {
+  const placed = members.map(({ segment, az, kind }) => [segment, { az, kind }]);
+  return { members: Object.fromEntries(placed), write, read };
 }

@@ -15,13 +15,9 @@ import {
   threeOfFour,
   twoOfThree,
 } from "./quorum.ts";
-import {
-  groupOf,
-  type GroupShape,
-  volume,
-  type VolumeContext,
-  type VolumeLayout,
-} from "./volume.ts";
+import { groupOf, type GroupShape, type VolumeLayout } from "./layout.ts";
+import { volume } from "./volume.ts";
+import { type VolumeContext } from "./volume_state.ts";
 
 const shapes: readonly GroupShape[] = ["sixCopies", "fullAndTail", "threeCopies"];
 const create = (plan: VolumeLayout) => ({ type: "create", plan });

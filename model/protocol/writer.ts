@@ -1,62 +1,63 @@
 /**
  * The writer: the one instance that allocates LSNs, learns what is durable, and acknowledges
- * commits. Source: S17 §4.1-4.2, S18 §2.2-2.3.
+ * commits. Its two regions are `quorum_write.ts` and `ordered_commit.ts`. This file has the rest:
+ * replicas, reads, and the points that hold back garbage collection. Source: S17 §4.1-4.2, S18
+ * §2.2-2.3.
  *
  * @module
  */
-import { and, assign, emit, setup } from "xstate";
+import { setup } from "xstate";
 import { guardsSay, ignoring } from "./chart.ts";
-import { vclOf, vdlOf } from "./log_points.ts";
-import { knownEpoch, type MembersReply } from "./configuration.ts";
-import type { VolumeEvent } from "./volume.ts";
-import type { JoinRequest, ReadPointReport, ReplicaEvent } from "./replica.ts";
-import type { SegmentEvent } from "./segment_state.ts";
+import { knownEpoch, knownGroup, segmentSet } from "./configuration.ts";
+import { CLIENT, FAILOVER_MONITOR, type Message, senderOf, toSelf, VOLUME } from "./messages.ts";
 import {
-  FIRST_EPOCH,
-  type InstanceId,
-  type Lsn,
+  ORDERED_COMMIT_GUARDS,
+  orderedCommit,
+  orderedCommitActions,
+  orderedCommitGuards,
+} from "./ordered_commit.ts";
+import {
+  QUORUM_WRITE_GUARDS,
+  quorumWrite,
+  quorumWriteActions,
+  quorumWriteGuards,
+} from "./quorum_write.ts";
+import type { JoinRequest, PollRequest } from "./replica.ts";
+import {
   MAX_REPLICAS,
-  type MembershipStamp,
+  maxLsn,
   membershipStamp,
+  minLsn,
   NO_LSN,
   omit,
-  type PageId,
-  type PgId,
+  withNames,
+  withoutNames,
 } from "./terms.ts";
 import {
-  acknowledgeCommitsWhere,
-  type Acknowledgement,
-  allocationLimit,
+  send,
+  update,
+  type WriterEvent,
+  type WriterEventOf,
+  type WriterStep,
+} from "./writer_events.ts";
+import {
   chunkAfter,
+  forkPointAt,
+  fullMembers,
   groupEndsAt,
-  hasQuorum,
-  knownAfterAck,
+  isDurablePoint,
+  isOnFullSegments,
   mtrAfter,
   NEW_VOLUME,
   nextAcknowledged,
-  nextCompensation,
-  nextMtr,
   openedFrom,
-  pgclOfEachGroup,
   pgmrplOf,
-  type RecordRequest,
   recordRequest,
   trimmed,
   withLsns,
-  withoutAcksOf,
-  type WorkloadRecord,
   type WriterConfig,
   type WriterContext,
-  type WriterStart,
 } from "./writer_state.ts";
-
-/** Events that a writer ignores while not open. */
-const IGNORED_EVENTS = ignoring(
-  "open allocate undo ack learn depose join hear miss submit keep trim",
-);
-
-/** Recomputes the log points and acknowledges commits after an update from the segments. */
-const ADVANCE_POINTS = ["advancePgcl", "advanceVcl", "advanceVdl", "acknowledgeCommits"] as const;
 
 /** The writer machine of a volume and a workload. */
 export const writer = (config: WriterConfig) =>
@@ -74,276 +75,276 @@ export const writer = (config: WriterConfig) =>
       commitQueue: [],
       acknowledged: [],
       replicaReadPoints: {},
+      silentReplicas: {},
       members: {},
       previousIncarnations: [],
     },
-    // Messages may arrive long after they were sent, even when another writer is open.
     on: {
+      ...ignoring(
+        "open allocate undo ack learn rejected depose submit keep hold release trim answer",
+        "join poll hear miss tellRead resend compact probe timeout",
+      ),
+      // These messages may arrive long after they were sent, even when another writer is open.
       tellRecord: { guard: "hasRecord", actions: "sendRecord" },
-      tellPgmrpl: { actions: "sendPgmrpl" },
-      fetchPgmrpl: { actions: "answerPgmrpl" },
+      tellPgmrpl: { guard: "isOnFullSegments", actions: "sendPgmrpl" },
+      fetchPgmrpl: { guard: "isOnFullSegments", actions: "answerPgmrpl" },
       tellMtr: { guard: "hasMtr", actions: "sendMtr" },
       tellVdl: { guard: "hasReached", actions: "sendVdl" },
-      tellRead: { actions: "sendRead" },
       tellWindow: { guard: "hasReached", actions: "sendWindow" },
-      tellFork: { guard: "hasReached", actions: "sendFork" },
+      tellMark: { guard: "isDurablePoint", actions: "sendMark" },
       tellCommit: { guard: "hasCommit", actions: "sendCommit" },
     },
     states: {
-      closed: {
-        on: {
-          ...IGNORED_EVENTS,
-          open: { target: "open", actions: ["startFrom", "cutBatch"] },
-        },
-      },
+      closed: { on: { open: { target: "open", actions: OPEN } } },
       open: {
+        type: "parallel",
+        tags: ["compact", "probe", "timeout"],
+        states: { quorumWrite, orderedCommit },
         on: {
           // The instance crashed and recovered the volume again.
-          open: { guard: "isRecovered", actions: ["startFrom", "cutBatch"] },
-          allocate: {
-            guard: and(["hasBatch", "isWithinLal"]),
-            actions: ["allocateBatch", "queueCommits", "cutBatch"],
-          },
-          undo: {
-            guard: and(["hasCompensation", "isUndoWithinLal"]),
-            actions: ["allocateCompensation", "sendUndone", "cutBatch"],
-          },
-          ack: {
-            guard: "isOfThisMembership",
-            actions: ["countAck", ...ADVANCE_POINTS],
-          },
-          learn: { guard: "isNewMembership", actions: ["learnMembership", "forgetAcks"] },
-          submit: { actions: "takeBatch" },
+          open: { guard: "isRecovered", target: "open", reenter: true, actions: OPEN },
+          submit: { actions: ["takeBatch", "startAllocation"] },
+          tellRead: { actions: "sendRead" },
+          answer: { actions: "sendPage" },
+          probe: { actions: ["sendHeartbeat", "requestMembers"] },
+          compact: { actions: ["startCollection", "sendForkPoints"] },
+          trim: { guard: "isOnFullSegments", actions: "trimLog" },
           keep: { actions: "moveWindow" },
-          trim: { actions: "trimLog" },
+          hold: { guard: "isForkPoint", actions: ["pinForkPoint", "sendForkPoints"] },
+          release: { actions: "dropPin" },
           join: { guard: "hasRoom", actions: ["gatherReadPoint", "sendStart"] },
+          poll: [
+            { guard: "canStream", actions: ["noteReplicaAlive", "sendStream"] },
+            { actions: "closeReplica" },
+          ],
           hear: { guard: "isNewReadPoint", actions: "gatherReadPoint" },
+          timeout: { actions: ["missSilentReplicas", "awaitReplicas"] },
           miss: { actions: "forgetReader" },
           depose: { target: "deposed", actions: "loseAcks" },
         },
       },
       // The writer has died, or another writer has opened the volume.
-      deposed: { on: IGNORED_EVENTS },
+      deposed: {},
     },
     meta: guardsSay({
-      isOfThisMembership:
-        "Only acks of this membership epoch count: a segment may have been replaced (derived from S18 §4.1).",
-      isNewMembership: "Only a newer membership replaces the known one (a choice of the model).",
-      isRecovered: "The volume is opened by a recovery (a choice of the model).",
-      hasBatch: "The writer writes only the changes of the scope (a bound of the model).",
-      isWithinLal: "No LSN is allocated more than LAL above VDL (S17 §4.2.1).",
-      hasCompensation: "There must be a change left to undo (a choice of the model).",
-      isUndoWithinLal:
-        "No undo record is allocated more than LAL above VDL (derived from S17 §4.2.1).",
+      ...QUORUM_WRITE_GUARDS,
+      ...ORDERED_COMMIT_GUARDS,
+      isRecovered: "The volume is opened again by a later recovery (a choice of the model).",
       hasRoom: "A volume has at most 15 replicas (S17 §4.2.4).",
+      canStream:
+        "A replica that the writer has given up, or whose next records are pruned, must start again (a choice of the model).",
       isNewReadPoint: "A read point is noted only if it has changed (a choice of the model).",
       hasRecord: "Only a record that was written can arrive (a choice of the model).",
       hasMtr: "Only an MTR that was written reaches a replica (a choice of the model).",
       hasReached: "The writer announces only a VDL that it has reached (S18 §3.4).",
       hasCommit:
         "A replica learns of acknowledged commits in commit order (a choice of the model).",
+      isDurablePoint:
+        "A backtrack goes to the end of a durable mini-transaction (derived from S17 §4.1).",
+      isForkPoint:
+        "A clone starts at a durable point that no segment may have collected (derived from S18 §3.4).",
+      isOnFullSegments:
+        "Collected records exist only in blocks, so the full segments alone must be a write quorum for them (derived from S18 §4.2).",
     }),
   });
 
-/** The events of a writer. */
-export type WriterEvent =
-  | { readonly type: "open"; readonly start?: WriterStart }
-  | { readonly type: "allocate" | "undo" | "depose" | "trim" }
-  /** A client has a mini-transaction that is not in the workload of the writer. */
-  | { readonly type: "submit"; readonly mtr: readonly WorkloadRecord[] }
-  /** The metadata service has moved the start of the backtrack window. */
-  | { readonly type: "keep"; readonly point: Lsn }
-  | MembersReply
-  | ({ readonly type: "ack" } & Acknowledgement & MembershipStamp)
-  /** A replica opens the volume, reports its read point, or is gone. */
-  | JoinRequest & { readonly from: InstanceId }
-  | ReadPointReport & { readonly from: InstanceId }
-  | { readonly type: "miss"; readonly replica: InstanceId }
-  | PgmrplRequest
-  | SendEvent;
-
-/** A segment that wants a baseline as of `upto` asks for the lowest read point of its group. */
-type PgmrplRequest = { readonly type: "fetchPgmrpl"; readonly pg: PgId; readonly upto: Lsn };
-
-/**
- * Sends or resends a message, with delivery in the same step. A delay is modelled as a late send.
- */
-type SendEvent =
-  | {
-    readonly type: "tellRecord";
-    readonly lsn: Lsn;
-    readonly pg: PgId;
-    /** Whether the segment also persists the record in the same step. */
-    readonly as: "receive" | "store";
-  }
-  | {
-    readonly type: "tellPgmrpl";
-    readonly pg: PgId;
-    /** The lowest read point of this instance. Default: VDL. */
-    readonly readPoint?: Lsn;
-  }
-  /** Asks a segment for a page as of VDL. */
-  | { readonly type: "tellRead"; readonly page: PageId; readonly pg: PgId }
-  /** Asks the metadata service to let the backtrack window start at a durable point. */
-  | { readonly type: "tellWindow"; readonly vdl: Lsn }
-  /** Asks segments to create the segments of a clone at a durable LSN. */
-  | { readonly type: "tellFork"; readonly vdl: Lsn }
-  /** Sends a replica the first MTR after the replica's last LSN. */
-  | { readonly type: "tellMtr"; readonly after: Lsn }
-  | { readonly type: "tellVdl"; readonly vdl: Lsn }
-  /** Sends a replica the first acknowledged commit after the replica's last visible commit. */
-  | { readonly type: "tellCommit"; readonly after: Lsn };
-
-/** What a writer sends to segments, replicas and its recovery. */
-type WriterMessage =
-  | { readonly type: "undone"; readonly lsn: Lsn }
-  | RecordRequest & { readonly type: "receive" | "store" }
-  | Extract<SegmentEvent, { readonly type: "collect" | "pgmrpl" | "serve" | "fork" }>
-  | Extract<VolumeEvent, { readonly type: "narrowWindow" }>
-  | Extract<ReplicaEvent, { readonly type: "attach" | "stream" | "learn" | "note" }>;
-
-/** The payload of an event that makes the writer send a message. */
-type Asked<Type extends SendEvent["type"]> = Extract<SendEvent, { readonly type: Type }>;
+const OPEN = ["startFrom", "cutBatch", "sendHeartbeat"] as const;
 
 function rules(config: WriterConfig) {
   return setup({
-    types: {
-      context: {} as WriterContext,
-      events: {} as WriterEvent,
-      emitted: {} as WriterMessage,
-    },
+    types: { context: {} as WriterContext, events: {} as WriterEvent, emitted: {} as Message },
     guards: {
-      isOfThisMembership: ({ context, event }) =>
-        event.type === "ack" &&
-        (event.membership ?? FIRST_EPOCH) === knownEpoch(context.members, event.pg),
-      isNewMembership: ({ context, event }) =>
-        event.type === "learn" && event.membership > knownEpoch(context.members, event.pg),
-      isRecovered: ({ event }) => event.type === "open" && event.start !== undefined,
-      hasBatch: ({ context }) => context.batch.length > 0,
-      // A mini-transaction is allocated as a whole, because a partial allocation could never reach
-      // its CPL.
-      isWithinLal: ({ context }) =>
-        (context.batch.at(-1)?.lsn ?? NO_LSN) <= allocationLimit(context, config),
-      hasCompensation: ({ context }) => nextCompensation(context).length > 0,
-      isUndoWithinLal: ({ context }) =>
-        (nextCompensation(context).at(-1)?.lsn ?? NO_LSN) <= allocationLimit(context, config),
-      hasRoom: ({ context }) => Object.keys(context.replicaReadPoints).length < MAX_REPLICAS,
-      isNewReadPoint: ({ context, event }) =>
-        event.type === "hear" && context.replicaReadPoints[event.from] !== event.readPoint,
+      ...quorumWriteGuards(config),
+      ...orderedCommitGuards(config),
+      ...replicaGuards,
+      ...retentionGuards(config),
+      isRecovered: ({ context, event }) =>
+        event.type === "open" && event.start !== undefined &&
+        event.start.epoch > context.start.epoch,
       hasRecord: ({ context, event }) =>
         event.type === "tellRecord" && recordRequest(context, event) !== undefined,
-      hasMtr: ({ context, event }) =>
-        event.type === "tellMtr" && mtrAfter(context, event.after).length > 0,
       hasReached: ({ context, event }) => "vdl" in event && event.vdl <= context.vdl,
-      hasCommit: ({ context, event }) =>
-        event.type === "tellCommit" && nextAcknowledged(context, event.after) !== undefined,
     },
     actions: {
-      allocateBatch: assign(({ context }) => ({ log: [...context.log, ...context.batch] })),
-      queueCommits: assign(({ context }) => ({
-        commitQueue: [
-          ...context.commitQueue,
-          ...context.batch.flatMap(({ lsn, commits }) =>
-            commits ? [{ txn: commits, scn: lsn }] : []
-          ),
-        ],
-      })),
-      startFrom: assign(({ context, event }) =>
+      ...quorumWriteActions(config),
+      ...orderedCommitActions,
+      ...replicaActions(config),
+      ...retentionActions(config),
+      startFrom: update(({ context, event }) =>
         event.type === "open" && event.start !== undefined ? openedFrom(context, event.start) : {}
       ),
-      learnMembership: assign(({ context: { members }, event }) => {
-        const { pg, membership, configuration } = event as MembersReply;
-        return { members: { ...members, [pg]: { membership, configuration } } };
-      }),
-      // Acks from the old membership epoch are dropped: they could form a quorum of the new members
-      // for a record that a recovery has since annulled.
-      forgetAcks: assign(({ context, event }) => ({
-        acks: withoutAcksOf(context, config, (event as MembersReply).pg),
-      })),
-      takeBatch: assign(({ context, event }) =>
+      takeBatch: update(({ context, event }) =>
         event.type === "submit" ? { batch: withLsns(context, event.mtr) } : {}
       ),
-      moveWindow: assign(({ context: { start }, event }) =>
-        event.type === "keep" ? { start: { ...start, keepFrom: event.point } } : {}
-      ),
-      trimLog: assign(({ context }) => trimmed(context)),
-      loseAcks: assign({ acks: {} }),
-      cutBatch: assign(({ context }) => ({ batch: nextMtr(context, config) })),
-      allocateCompensation: assign(({ context }) => ({
-        log: [...context.log, ...nextCompensation(context)],
-      })),
-      sendUndone: emit(({ context: { log } }) =>
-        ({ type: "undone", lsn: log.at(-1)!.undoes! }) as const
-      ),
-      countAck: assign(({ context, event }) => {
-        if (event.type !== "ack") return {};
-        return { acks: { ...context.acks, [event.segment]: knownAfterAck(context, event) } };
+      startAllocation: send(() => [toSelf("allocate")]),
+      sendHeartbeat: send(({ context: { start: { epoch } } }) => [
+        { type: "heartbeat", epoch, isOpen: true, address: [FAILOVER_MONITOR] },
+      ]),
+      sendRecord: send(({ context, event }) => {
+        const asked = event as WriterEventOf<"tellRecord">;
+        const { members } = knownGroup(config, context.members, asked.pg);
+        const address = members.map(({ segment }) => segment);
+        return [{ type: asked.as, ...recordRequest(context, asked)!, address }];
       }),
-      advancePgcl: assign(({ context }) => ({
-        pgcl: pgclOfEachGroup(context, config, (record) => hasQuorum(context, config, record)),
-      })),
-      advanceVcl: assign(({ context }) => ({
-        vcl: vclOf(context.log, (pg) => context.pgcl[pg]!, context.start.vdl),
-      })),
-      advanceVdl: assign(({ context }) => ({
-        vdl: vdlOf(context.log, context.vcl, context.start.vdl),
-      })),
-      acknowledgeCommits: assign(({ context }) =>
-        acknowledgeCommitsWhere(context, ({ scn }) => scn <= context.vdl)
-      ),
-      // A replica that opens the volume reads as of VDL.
-      gatherReadPoint: assign(({ context: { replicaReadPoints, vdl }, event }) => {
-        if (event.type !== "join" && event.type !== "hear") return {};
-        const readPoint = event.type === "hear" ? event.readPoint : vdl;
-        return { replicaReadPoints: { ...replicaReadPoints, [event.from]: readPoint } };
-      }),
-      sendStart: emit(({ context, context: { vdl, members }, event }) => {
-        const chunk = chunkAfter(context, (event as JoinRequest).after ?? vdl, vdl);
-        const groupEnds = groupEndsAt(context, vdl);
-        return { type: "attach", vdl, groupEnds, members, ...chunk } as const;
-      }),
-      sendRead: emit(({ context, context: { vdl: at, start: { epoch }, members }, event }) => {
-        const { page, pg } = event as Asked<"tellRead">;
-        const needs = groupEndsAt(context, at)[pg] ?? NO_LSN;
-        const stamp = membershipStamp(knownEpoch(members, pg));
-        return { type: "serve", page, at, needs, epoch, ...stamp } as const;
-      }),
-      sendWindow: emit(({ context: { start: { epoch } }, event }) =>
-        ({ type: "narrowWindow", point: (event as Asked<"tellWindow">).vdl, epoch }) as const
-      ),
-      sendFork: emit(({ context: { start: { epoch, annulled: ranges } }, event }) =>
-        ({ type: "fork", at: (event as Asked<"tellFork">).vdl, epoch, ranges }) as const
-      ),
-      forgetReader: assign(({ context: { replicaReadPoints }, event }) =>
-        event.type === "miss" ? { replicaReadPoints: omit(replicaReadPoints, event.replica) } : {}
-      ),
-      sendRecord: emit(({ context, event }) => {
-        const asked = event as Asked<"tellRecord">;
-        return { type: asked.as, ...recordRequest(context, asked)! };
-      }),
-      sendPgmrpl: emit(({ context, event }) => {
-        const { pg, readPoint } = event as Asked<"tellPgmrpl">;
-        const pgmrpl = pgmrplOf(context, pg, readPoint);
-        return { type: "collect", pgmrpl, epoch: context.start.epoch } as const;
-      }),
-      answerPgmrpl: emit(({ context, event }) => {
-        const { pg, upto } = event as PgmrplRequest;
-        return { type: "pgmrpl", upto, pgmrpl: pgmrplOf(context, pg) } as const;
-      }),
-      sendMtr: emit(({ context, event }) => {
-        const { after } = event as Asked<"tellMtr">;
-        const cpl = mtrAfter(context, after).at(-1)!.lsn;
-        return { type: "stream", ...chunkAfter(context, after, cpl) } as const;
-      }),
-      sendVdl: emit(({ context: { start: { epoch } }, event }) => {
-        const { vdl } = event as Asked<"tellVdl">;
-        return { type: "learn", vdl, epoch } as const;
-      }),
-      sendCommit: emit(({ context, event }) => {
-        const { after } = event as Asked<"tellCommit">;
-        const scn = nextAcknowledged(context, after)!;
-        return { type: "note", scn, epoch: context.start.epoch } as const;
-      }),
+      sendRead: send(({ context, event }) => [
+        readRequest(context, config, event as WriterEventOf<"tellRead">),
+      ]),
+      sendPage: send(({ event }) => [{ ...event, type: "page", address: [CLIENT] }]),
     },
   });
 }
+
+/** A read goes to one full segment that is known to be complete, or else to all. S17 §4.2.3. */
+function readRequest(
+  context: WriterContext,
+  config: WriterConfig,
+  { page, pg, segment }: WriterEventOf<"tellRead">,
+): Message {
+  const { vdl: at, start: { epoch }, members, acks } = context;
+  const needs = groupEndsAt(context, at)[pg] ?? NO_LSN;
+  const needed = context.log.filter((record) => record.pg === pg && record.lsn <= at);
+  const full = fullMembers(context, config, pg);
+  const chosen = segment ??
+    full.find((one) => one in acks && needed.every(({ lsn }) => acks[one]!.includes(lsn)));
+  const stamp = membershipStamp(knownEpoch(members, pg));
+  return { type: "serve", page, at, needs, epoch, ...stamp, address: chosen ? [chosen] : full };
+}
+
+// Replicas. Source: S17 §4.2.4, S18 §3.3-3.4.
+
+const replicaGuards = {
+  hasRoom: ({ context }: WriterStep) =>
+    Object.keys(context.replicaReadPoints).length < MAX_REPLICAS,
+  canStream: ({ context, event }: WriterStep) =>
+    event.type === "poll" && event.from in context.replicaReadPoints &&
+    chunkAfter(context, event.received, event.received).prev === event.received,
+  isNewReadPoint: ({ context, event }: WriterStep) =>
+    event.type === "hear" && context.replicaReadPoints[event.from] !== event.readPoint,
+  hasMtr: ({ context, event }: WriterStep) =>
+    event.type === "tellMtr" && mtrAfter(context, event.after).length > 0,
+  hasCommit: ({ context, event }: WriterStep) =>
+    event.type === "tellCommit" && nextAcknowledged(context, event.after) !== undefined,
+};
+
+const replicaActions = (config: WriterConfig) => ({
+  // A replica that opens the volume reads as of VDL. A repeated `join` must not raise that point.
+  gatherReadPoint: update(({ context: { replicaReadPoints: points, vdl }, event }) => {
+    if (event.type !== "join" && event.type !== "hear") return {};
+    const readPoint = event.type === "hear" ? event.readPoint : points[event.from] ?? vdl;
+    return { replicaReadPoints: { ...points, [event.from]: readPoint } };
+  }),
+  sendStart: send(({ context, context: { vdl, members }, event }) => {
+    const chunk = chunkAfter(context, (event as JoinRequest).after ?? vdl, vdl);
+    const groupEnds = groupEndsAt(context, vdl);
+    const firstMembers = Object.fromEntries(
+      Object.entries(config.groups)
+        .map(([pg, group]) => [pg, segmentSet(group.members.map(({ segment }) => segment))]),
+    );
+    const start = { vdl, groupEnds, members, firstMembers, ...chunk };
+    return [{ type: "attach", ...start, address: senderOf(event) }];
+  }),
+  sendStream: send(({ context, context: { log, vdl, start: { epoch } }, event }) => {
+    const { received, visible } = event as PollRequest;
+    const address = senderOf(event);
+    const chunk = chunkAfter(context, received, log.at(-1)?.lsn ?? received);
+    const durable = minLsn(vdl, received);
+    const messages: Message[] = [];
+    if (chunk.records.length > 0) messages.push({ type: "stream", ...chunk, address });
+    if (durable > visible) messages.push({ type: "learn", vdl: durable, epoch, address });
+    return messages;
+  }),
+  closeReplica: send(({ event }) => [{ type: "close", address: senderOf(event) }]),
+  noteReplicaAlive: update(({ context, event }) => ({
+    silentReplicas: withoutNames(context.silentReplicas, ...senderOf(event)),
+  })),
+  missSilentReplicas: send(({ context }) =>
+    Object.keys(context.silentReplicas).map((replica) => toSelf("miss", { replica }))
+  ),
+  awaitReplicas: update(({ context: { replicaReadPoints, silentReplicas } }) => ({
+    silentReplicas: withNames(
+      {},
+      ...Object.keys(replicaReadPoints).filter((replica) => !silentReplicas[replica]),
+    ),
+  })),
+  forgetReader: update(({ context: { replicaReadPoints }, event }) =>
+    event.type === "miss" ? { replicaReadPoints: omit(replicaReadPoints, event.replica) } : {}
+  ),
+  sendMtr: send(({ context, event }) => {
+    const { after } = event as WriterEventOf<"tellMtr">;
+    const chunk = chunkAfter(context, after, mtrAfter(context, after).at(-1)!.lsn);
+    return [{ type: "stream", ...chunk, address: Object.keys(context.replicaReadPoints) }];
+  }),
+  sendVdl: send(({ context, context: { start: { epoch } }, event }) => {
+    const { vdl } = event as WriterEventOf<"tellVdl">;
+    return [{ type: "learn", vdl, epoch, address: Object.keys(context.replicaReadPoints) }];
+  }),
+  sendCommit: send(({ context, event }) => {
+    const scn = nextAcknowledged(context, (event as WriterEventOf<"tellCommit">).after)!;
+    return [{
+      type: "note",
+      scn,
+      epoch: context.start.epoch,
+      address: Object.keys(context.replicaReadPoints),
+    }];
+  }),
+});
+
+// What holds back garbage collection: read points, the backtrack window, and the fork points of
+// clones. Source: S17 §4.2.3, S18 §3.4.
+
+const retentionGuards = (config: WriterConfig) => ({
+  isDurablePoint: ({ context, event }: WriterStep) =>
+    event.type === "tellMark" && isDurablePoint(context, event.at ?? context.vdl),
+  isForkPoint: ({ context, context: { vdl, start }, event }: WriterStep) => {
+    const { at = vdl } = event as WriterEventOf<"hold">;
+    return at >= (start.keepFrom ?? vdl) && isDurablePoint(context, at);
+  },
+  isOnFullSegments: ({ context, event }: WriterStep) => {
+    const groups = "pg" in event ? [event.pg] : Object.keys(config.groups);
+    return groups.every((pg) => isOnFullSegments(context, config, pg));
+  },
+});
+
+const retentionActions = (config: WriterConfig) => ({
+  startCollection: send(() => [
+    ...Object.keys(config.groups).map((pg) => toSelf("tellPgmrpl", { pg })),
+    toSelf("trim"),
+  ]),
+  sendPgmrpl: send(({ context, event }) => {
+    const { pg, readPoint } = event as WriterEventOf<"tellPgmrpl">;
+    const pgmrpl = pgmrplOf(context, pg, readPoint);
+    const address = fullMembers(context, config, pg);
+    return [{ type: "collect", pgmrpl, epoch: context.start.epoch, address }];
+  }),
+  answerPgmrpl: send(({ context, event }) => {
+    const { pg, upto } = event as WriterEventOf<"fetchPgmrpl">;
+    return [{ type: "pgmrpl", upto, pgmrpl: pgmrplOf(context, pg), address: senderOf(event) }];
+  }),
+  trimLog: update(({ context }) => trimmed(context)),
+  sendMark: send(({ context: { vdl, start: { epoch } }, event }) => {
+    const { at: point = vdl } = event as WriterEventOf<"tellMark">;
+    return [{ type: "mark", point, epoch, address: [VOLUME] }];
+  }),
+  sendWindow: send(({ context: { start: { epoch } }, event }) => {
+    const { vdl: point } = event as WriterEventOf<"tellWindow">;
+    return [{ type: "narrowWindow", point, epoch, address: [VOLUME] }];
+  }),
+  moveWindow: update(({ context: { start }, event }) => {
+    const { point } = event as WriterEventOf<"keep">;
+    return { start: { ...start, keepFrom: maxLsn(point, start.keepFrom ?? point) } };
+  }),
+  pinForkPoint: update(({ context: { start, vdl }, event }) => {
+    const { clone, at = vdl } = event as WriterEventOf<"hold">;
+    return { start: { ...start, pins: { [clone]: at, ...start.pins } } };
+  }),
+  // Pins are sent again and again, because the answer to a pin that has ended is its release.
+  sendForkPoints: send(({ context }) =>
+    Object.entries(context.start.pins ?? {}).map(([clone, at]) => (
+      { type: "held", clone, point: forkPointAt(context, config, at), address: [VOLUME] }
+    ))
+  ),
+  dropPin: update(({ context: { start }, event }) => {
+    const { clone } = event as WriterEventOf<"release">;
+    return { start: { ...start, pins: omit(start.pins ?? {}, clone) } };
+  }),
+});

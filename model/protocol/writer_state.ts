@@ -4,8 +4,15 @@
  *
  * @module
  */
+import type { ForkPoint } from "./clone.ts";
 import { pgclByRecord } from "./log_points.ts";
-import { knownEpoch, knownGroup, type KnownMembers, type Placement } from "./configuration.ts";
+import {
+  knownEpoch,
+  knownGroup,
+  type KnownMembers,
+  oldGroup,
+  type Placement,
+} from "./configuration.ts";
 import { type Group, meets } from "./quorum.ts";
 import type { LogChunk } from "./replica.ts";
 import { transactionRecords } from "./segment_state.ts";
@@ -19,6 +26,7 @@ import {
   type MembershipStamp,
   membershipStamp,
   minLsn,
+  type NameSet,
   NO_LSN,
   omit,
   type PageId,
@@ -26,6 +34,7 @@ import {
   type RedoRecord,
   type SegmentId,
   type TxnId,
+  type VolumeId,
 } from "./terms.ts";
 
 /** One record of a workload. */
@@ -50,6 +59,8 @@ export interface WriterConfig {
   readonly lal: Lsn;
   /** Where segments are placed, in a volume with a group whose members change. */
   readonly placement?: Placement;
+  /** Whether segments queue, persist and sort a record in three steps instead of one. */
+  readonly hasQueues?: boolean;
 }
 
 /** A commit that waits for VDL. */
@@ -81,6 +92,8 @@ export interface WriterStart {
   readonly annulled: readonly Annulment[];
   /** The earliest allowed backtrack target. Absent if the volume has no backtrack window. */
   readonly keepFrom?: Lsn;
+  /** The fork point of each clone that is being made. Default: none. */
+  readonly pins?: Readonly<Record<VolumeId, Lsn>>;
 }
 
 /** Where the writer of a new volume starts. */
@@ -118,6 +131,8 @@ export interface WriterContext {
   readonly acknowledged: readonly TxnId[];
   /** The lowest read point of each replica, as last reported. Source: S17 §4.2.3. */
   readonly replicaReadPoints: Readonly<Record<InstanceId, Lsn>>;
+  /** The replicas that have not polled since the last timeout. */
+  readonly silentReplicas: NameSet;
   /** The group members that the writer has learned. */
   readonly members: KnownMembers;
   /** Earlier incarnations of the writer that wrote records. Their messages may still arrive. */
@@ -207,20 +222,6 @@ export function pgclOfEachGroup(
   return points;
 }
 
-/** Takes the commits that pass a test off the queue and acknowledges them, in SCN order. */
-export function acknowledgeCommitsWhere(
-  { commitQueue, acknowledged }: WriterContext,
-  passes: (commit: PendingCommit) => boolean,
-): Pick<WriterContext, "commitQueue" | "acknowledged"> {
-  const waiting: PendingCommit[] = [];
-  const answered = [...acknowledged];
-  for (const commit of commitQueue) {
-    if (passes(commit)) answered.push(commit.txn);
-    else waiting.push(commit);
-  }
-  return { commitQueue: waiting, acknowledged: answered };
-}
-
 /** The state of a writer that opens a volume. */
 export function openedFrom(before: WriterContext, start: WriterStart): Partial<WriterContext> {
   const { vdl, records, collected } = start;
@@ -255,9 +256,45 @@ export function pgmrplOf(context: WriterContext, pg: PgId, readPoint: Lsn = cont
   return lastLsnOf(context.log, pg, context.start.collected, lowestNeeded(context, readPoint));
 }
 
-/** The lowest point that a replica may read at, or that a backtrack may go to. */
+/** The lowest point that a replica may read at, a backtrack may go to, or a clone forks at. */
 function lowestNeeded({ replicaReadPoints, start }: WriterContext, readPoint: Lsn): Lsn {
-  return minLsn(readPoint, start.keepFrom ?? readPoint, ...Object.values(replicaReadPoints));
+  const { keepFrom = readPoint, pins = {} } = start;
+  return minLsn(readPoint, keepFrom, ...Object.values(replicaReadPoints), ...Object.values(pins));
+}
+
+/** The full segments among the members of a group that the writer knows. */
+export function fullMembers(context: WriterContext, config: WriterConfig, pg: PgId): SegmentId[] {
+  return knownGroup(config, context.members, pg).members.filter(({ kind }) => kind === "full")
+    .map(({ segment }) => segment);
+}
+
+/**
+ * Are the full segments alone a write quorum for each record of a group up to PGMRPL? A tail segment
+ * that falls behind the GC point skips those records, and cannot give them to a full segment.
+ */
+export function isOnFullSegments(context: WriterContext, config: WriterConfig, pg: PgId): boolean {
+  const { write, members } = knownGroup(config, context.members, pg);
+  const full = members.filter(({ kind }) => kind === "full");
+  if (full.length === members.length) return true;
+  const pgmrpl = pgmrplOf(context, pg);
+  return context.log.filter((record) => record.pg === pg && record.lsn <= pgmrpl)
+    .every(({ lsn }) => meets(write, holders(context, lsn), full));
+}
+
+/** Is an LSN the end of a durable mini-transaction in the writer's log? */
+export function isDurablePoint(context: WriterContext, at: Lsn): boolean {
+  const last = maxLsn(NO_LSN, ...Object.values(groupEndsAt(context, at)));
+  return at <= context.vdl && last === at &&
+    !context.log.some(({ lsn, cpl }) => lsn === at && !cpl);
+}
+
+/** The fork point of a clone at a durable LSN. The clone uses the nodes of the old members. */
+export function forkPointAt(context: WriterContext, config: WriterConfig, at: Lsn): ForkPoint {
+  const { members, start: { epoch, annulled: ranges, keepFrom } } = context;
+  const groups = Object.keys(config.groups).map((pg) => [pg, oldGroup(config, members, pg)]);
+  const groupEnds = groupEndsAt(context, at);
+  const hasWindow = keepFrom !== undefined;
+  return { at, epoch, ranges, groupEnds, groups: Object.fromEntries(groups), hasWindow };
 }
 
 /** The last record of each non-empty group, at or below an LSN. */

@@ -17,7 +17,8 @@ import {
   recordsCoveredBy,
   segmentsOfGroup,
 } from "../search/testing/small_volumes.ts";
-import { writer, type WriterEvent } from "./writer.ts";
+import { writer } from "./writer.ts";
+import { type WriterEvent } from "./writer_events.ts";
 import {
   changesToUndo,
   inFlightTransactions,

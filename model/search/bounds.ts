@@ -7,7 +7,7 @@
 import type { ClusterConfig, CustomEndpoint } from "../protocol/failover_candidates.ts";
 import type { FaultBudget } from "./faults.ts";
 import type { Replacement } from "../protocol/quorum.ts";
-import type { VolumeLayout } from "../protocol/volume.ts";
+import type { VolumeLayout } from "../protocol/layout.ts";
 import type { AzId, InstanceId, Lsn, PageId, PgId, SegmentId } from "../protocol/terms.ts";
 import type { WorkloadRecord } from "../protocol/writer_state.ts";
 

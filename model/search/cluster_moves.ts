@@ -14,7 +14,7 @@ import { joinVolume, replicasOf } from "./replica_moves.ts";
 
 /** The context of the cluster in a system state. */
 export function clusterIn(state: GlobalState): ClusterContext {
-  return state.local("cluster").context;
+  return state.local("failover").context;
 }
 
 /** Extends the moves of a volume with the cluster's part, and adds the cluster's own moves. */
@@ -35,21 +35,21 @@ export function withCluster(
         `${instance}.gets.tier.${tier}`,
         { action: "cluster", step: "retier", instance },
         () => [
-          to("cluster", "retier", { instance, tier }),
+          to("failover", "retier", { instance, tier }),
         ],
       )
     ),
     move("cluster.points.writer.endpoint", { action: "cluster", step: "pointWriter" }, () => [
-      to("cluster", "pointWriter"),
+      to("failover", "pointWriter"),
     ]),
     move("cluster.points.reader.endpoint", { action: "cluster", step: "pointReader" }, () => [
-      to("cluster", "pointReader"),
+      to("failover", "pointReader"),
     ]),
     ...Object.keys(cluster.custom ?? {}).map((endpoint) =>
       move(
         `cluster.points.${endpoint}.endpoint`,
         { action: "cluster", step: "pointCustom" },
-        () => [to("cluster", "pointCustom", { endpoint })],
+        () => [to("failover", "pointCustom", { endpoint })],
       )
     ),
     promoteUnrecovered,
@@ -79,13 +79,13 @@ function withClusterPart(move: StorageMove, bounds: Bounds): StorageMove {
   switch (move.name) {
     case "volume.creates":
       return withDeliveries(move, () => [
-        to("cluster", "create"),
+        to("failover", "create"),
         ...replicas.map((replica) => joinVolume(replica)),
       ]);
     case "recovery.starts":
       return withDeliveries(
         move,
-        (state) => state.part("cluster", target) === undefined ? undefined : [],
+        (state) => state.part("failover", target) === undefined ? undefined : [],
       );
     case "recovery.opens":
       return {
@@ -93,14 +93,14 @@ function withClusterPart(move: StorageMove, bounds: Bounds): StorageMove {
         plan(state) {
           const [open, ...others] = move.plan(state)!;
           const promote = [
-            "cluster",
-            ...replicas.filter((id) => id === state.part("cluster", target)),
+            "failover",
+            ...replicas.filter((id) => id === state.part("failover", target)),
           ];
           return [{ ...open!, routes: { ...open!.routes, promote } }, ...others];
         },
       };
     case "recovery.crashes":
-      return withDeliveries(move, () => [to("cluster", "abandon")]);
+      return withDeliveries(move, () => [to("failover", "abandon")]);
     default:
       return move;
   }
@@ -130,14 +130,14 @@ function lose(instance: InstanceId, { cluster, recovery }: Bounds): StorageMove 
     if (epoch !== FIRST_EPOCH) return undefined;
     if (!isWriter && Object.keys(missing).length >= cluster!.readersLost) return undefined;
     const dies = isWriter && recovery!.writer === "dead";
-    return [to("cluster", "lose", { instance }), ...dies ? [to("writer", "depose")] : []];
+    return [to("failover", "lose", { instance }), ...dies ? [to("writer", "depose")] : []];
   });
 }
 
 /** The cluster selects the instance that takes over: a reader, or the recreated writer. */
 function select(instance: InstanceId, step: "choose" | "recreate", done: string): StorageMove {
   return move(`${instance}.is.${done}`, { action: "cluster", step, instance }, () => [
-    to("cluster", step, { instance }),
+    to("failover", step, { instance }),
   ]);
 }
 
@@ -147,7 +147,7 @@ function attach(instance: InstanceId): StorageMove {
     `${instance}.attaches`,
     { action: "cluster", step: "attach", instance },
     (state) =>
-      clusterIn(state).writer === instance ? undefined : [to("cluster", "attach", { instance })],
+      clusterIn(state).writer === instance ? undefined : [to("failover", "attach", { instance })],
   );
 }
 
@@ -156,9 +156,9 @@ const promoteUnrecovered: StorageMove = move(
   "cluster.promotes.without.recovery",
   { action: "cluster", step: "promote" },
   (state) =>
-    state.part("cluster", target) === undefined
+    state.part("failover", target) === undefined
       ? undefined
-      : [to("cluster", "promote", { epoch: clusterIn(state).epoch })],
+      : [to("failover", "promote", { epoch: clusterIn(state).epoch })],
 );
 
 const target = ({ context }: LocalState): InstanceId | undefined => context.targets[0];

@@ -1,7 +1,7 @@
 import { assertEquals, assertFalse } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { azPlusOne, segmentsByAz } from "../protocol/quorum.ts";
-import { groupOf, layoutOf } from "../protocol/volume.ts";
+import { groupOf, layoutOf } from "../protocol/layout.ts";
 import { play } from "./testing/machines.ts";
 import { type FaultBudget, type FaultEvent, faults, type FaultsContext } from "./faults.ts";
 

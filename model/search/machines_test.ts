@@ -7,7 +7,7 @@ import { node } from "../service/backup/node.ts";
 import { clock } from "../service/clock.ts";
 import { branch } from "../service/clones/branch.ts";
 import { pages } from "../service/clones/pages.ts";
-import { cluster } from "../protocol/failover.ts";
+import { failover } from "../protocol/failover.ts";
 import { faults } from "./faults.ts";
 import { engine } from "../service/growth/engine.ts";
 import { geometry } from "../service/growth/geometry.ts";
@@ -199,7 +199,7 @@ describe("the state machines of instances and clusters are deterministic and cov
 
   machineLaws(
     "cluster",
-    cluster({
+    failover({
       instances: {
         w: { az: "A", tier: 1, size: 2 },
         r1: { az: "B", tier: 0, size: 1 },

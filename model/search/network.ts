@@ -3,11 +3,12 @@
  *
  * Messages are not stored separately. A writer may send any record of its log at any time, so the
  * log represents the writer's in-flight messages. A segment stores its own in-flight
- * acknowledgements and gossip (`segment/messages.ts`). A reply is delivered in the same step as the
+ * acknowledgements and gossip (`segment_messages.ts`). A reply is delivered in the same step as the
  * request, because a late reply has the same effect as a late request.
  *
  * @module
  */
+import { createMachine } from "xstate";
 import { type Event, type GlobalState, type LocalState, memoizeByName } from "../../checker/mod.ts";
 import {
   holds,
@@ -15,10 +16,22 @@ import {
   type SentAck,
   type SentRecord,
 } from "../protocol/segment_state.ts";
+import { segment } from "../protocol/segment.ts";
 import type { Lsn, PgId, SegmentId } from "../protocol/terms.ts";
 import type { WriterContext } from "../protocol/writer_state.ts";
 import type { StorageMove } from "./labels.ts";
 import type { SegmentLocation } from "./segment_locations.ts";
+
+/**
+ * A segment as a scope has it. The segment is online from the start. Its answers to outdated and to
+ * repeated requests are lost, so such a request changes nothing, and is no move.
+ */
+export const runningSegment = createMachine(
+  { ...segment.config, initial: "online" } as never,
+  segment.implementations as never,
+).provide({
+  guards: { isOutdated: () => false, isDuplicate: () => false },
+}) as unknown as typeof segment;
 
 /** The state of a segment. */
 export function segmentIn(state: GlobalState, segment: SegmentId): SegmentContext {

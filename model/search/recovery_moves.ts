@@ -56,7 +56,10 @@ export function recoveryMoves(
       to("recovery", "compute"),
     ]),
     move("recovery.opens", { action: "recover", step: "open" }, (state) => [
-      to("recovery", "open", {}, { open: "newWriter" }),
+      to("recovery", "open", {}, {
+        open: "newWriter",
+        ...state.part("volume", isRewinding) && { opened: "volume" },
+      }),
       ...deposeWriter(state),
     ]),
     // The last recovery attempt never crashes, so some recovery always completes.
@@ -85,15 +88,17 @@ function startMoves(
         ...writer === "dead" ? deposeWriter(state) : [],
       ]
       : undefined;
+  // The first writer's marks reach the metadata service just before the first backtrack.
+  const marks = (state: GlobalState) =>
+    [backtrackTo, forwardTo]
+      .filter((at) => at !== undefined && at <= state.part("writer", vdlOf))
+      .map((at) => to("writer", "tellMark", { at }, { mark: "volume" }));
   const backtrack = (verb: string, target: Lsn, isDue: (volume: LocalState) => boolean) =>
-    move(
-      `volume.${verb}.to.${target}`,
-      label,
-      (state) =>
-        state.part("volume", isDue) && state.part("writer", vdlOf) >= target
-          ? start(state, "backtrack", { target })
-          : undefined,
-    );
+    move(`volume.${verb}.to.${target}`, label, (state) => {
+      const request = state.part("volume", isDue) && start(state, "backtrack", { target });
+      if (!request) return undefined;
+      return state.part("volume", isInFirstEpoch) ? [...marks(state), ...request] : request;
+    });
   return [
     move("recovery.starts", label, (state) => start(state, "raiseEpoch")),
     ...backtrackTo === undefined ? [] : [backtrack("backtracks", backtrackTo, isInFirstEpoch)],
@@ -102,6 +107,8 @@ function startMoves(
 }
 
 const isInFirstEpoch = (volume: LocalState): boolean => epochOf(volume) === FIRST_EPOCH;
+
+const isRewinding = (volume: LocalState): boolean => volume.matches({ available: "rewinding" });
 
 const hasJustGoneBack = ({ context }: LocalState): boolean =>
   context.epoch === FIRST_EPOCH + 1 && context.rewind !== undefined;

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { layoutOf } from "../protocol/volume.ts";
+import { layoutOf } from "../protocol/layout.ts";
 import type { AzId, PgId, SegmentId, SegmentKind } from "../protocol/terms.ts";
 import { type Bounds, replacementsIn } from "./bounds.ts";
 

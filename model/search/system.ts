@@ -4,14 +4,14 @@
  * @module
  */
 import { type Machine, ModelError, type Renaming, type System } from "../../checker/mod.ts";
-import { cluster } from "../protocol/failover.ts";
+import { failover } from "../protocol/failover.ts";
 import { faults } from "./faults.ts";
 import { membership, type MembershipConfig } from "../protocol/membership.ts";
-import { groupOf, layoutOf, mapGroups, volume } from "../protocol/volume.ts";
+import { groupOf, layoutOf, mapGroups } from "../protocol/layout.ts";
+import { volume } from "../protocol/volume.ts";
 import { reader } from "../protocol/reader.ts";
 import { recovery } from "../protocol/recovery.ts";
 import { replica } from "../protocol/replica.ts";
-import { segment } from "../protocol/segment.ts";
 import type { AzId } from "../protocol/terms.ts";
 import { writer } from "../protocol/writer.ts";
 import type { WriterConfig } from "../protocol/writer_state.ts";
@@ -21,6 +21,7 @@ import { destroyDisks, faultMoves } from "./fault_moves.ts";
 import type { StorageMove } from "./labels.ts";
 import { hydrationMoves } from "./member_network.ts";
 import { interchangeableSegments, membershipMoves, placementOf } from "./membership_moves.ts";
+import { runningSegment } from "./network.ts";
 import { readMoves, withReader } from "./reader_moves.ts";
 import { recoveryMoves } from "./recovery_moves.ts";
 import { replicaMoves, replicasOf } from "./replica_moves.ts";
@@ -42,8 +43,8 @@ export interface StorageMachines {
   readonly recovery?: Machine;
   /** The writer after a recovery. */
   readonly newWriter?: Machine;
-  /** The cluster of instances, if the bounds enable failover. */
-  readonly cluster?: Machine;
+  /** The failover machine, if the bounds have a cluster of instances. */
+  readonly failover?: Machine;
   /** The machine that every replica runs, if the bounds include replicas. */
   readonly replica?: Machine;
   /** The writer instance's cache, if the bounds enable reads. */
@@ -93,13 +94,13 @@ export function storageMachines(bounds: Bounds): StorageMachines {
   return {
     volume,
     writer: writer(writerConfig(bounds)),
-    segment,
+    segment: runningSegment,
     ...bounds.faults.azs + bounds.faults.copies > 0 && { faults: faults(bounds.faults) },
     ...bounds.recovery && {
       recovery: recovery(writerConfig(bounds)),
       newWriter: writer(newWriterConfig(bounds)),
     },
-    ...bounds.cluster && { cluster: cluster(bounds.cluster) },
+    ...bounds.cluster && { failover: failover(bounds.cluster) },
     ...bounds.replicas && { replica },
     ...bounds.reads && { reader },
     ...bounds.membership && { membership: membership(membershipConfig(bounds)) },

@@ -11,7 +11,7 @@ import {
   stateProperties,
   walkPath,
 } from "../../checker/mod.ts";
-import { layoutOf } from "../protocol/volume.ts";
+import { layoutOf } from "../protocol/layout.ts";
 import { storageScopes } from "./scopes/scopes.ts";
 import { commits, six, three, withoutSymmetry } from "./testing/small_systems.ts";
 import type { Bounds } from "./bounds.ts";

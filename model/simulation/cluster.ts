@@ -10,12 +10,9 @@ import { ActorNetwork, type ActorStep, type Event, type Machine } from "../../ch
 import { to } from "../search/bounded_system.ts";
 import { oldGroup } from "../protocol/configuration.ts";
 import type { Group } from "../protocol/quorum.ts";
-import {
-  groupOf,
-  volume as volumeMachine,
-  type VolumeContext,
-  type VolumeLayout,
-} from "../protocol/volume.ts";
+import { groupOf, type VolumeLayout } from "../protocol/layout.ts";
+import { volume as volumeMachine } from "../protocol/volume.ts";
+import { type VolumeContext } from "../protocol/volume_state.ts";
 import type { ReplicaContext } from "../protocol/replica.ts";
 import {
   type AzId,

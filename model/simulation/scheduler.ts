@@ -4,7 +4,7 @@
  * @module
  */
 import { Random } from "../../checker/mod.ts";
-import type { VolumeContext } from "../protocol/volume.ts";
+import type { VolumeContext } from "../protocol/volume_state.ts";
 import type { ReplicaContext } from "../protocol/replica.ts";
 import type { SegmentContext } from "../protocol/segment_state.ts";
 import type { PgId, SegmentId } from "../protocol/terms.ts";

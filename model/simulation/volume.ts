@@ -32,7 +32,8 @@ import type {
   SegmentKind,
   VolumeId,
 } from "../protocol/terms.ts";
-import { volume, type VolumeContext } from "../protocol/volume.ts";
+import { volume } from "../protocol/volume.ts";
+import { type VolumeContext } from "../protocol/volume_state.ts";
 import { writer } from "../protocol/writer.ts";
 import type { WriterContext } from "../protocol/writer_state.ts";
 

@@ -6,6 +6,7 @@
 import { assign, emit } from "xstate";
 import {
   annulmentsAfter,
+  fullMembers,
   type Lsn,
   maxLsn,
   nextMtr,
@@ -16,7 +17,7 @@ import {
   withLsns,
 } from "../../model/basics.ts";
 import { newWriterConfig } from "../../model/mod.ts";
-import type { Replacement, StorageMutant } from "./mutant.ts";
+import { configOf, type Replacement, type StorageMutant } from "./mutant.ts";
 
 /** Builds a rule that truncates the log at a point other than the target. */
 const cutAt = (
@@ -40,12 +41,14 @@ export const backtrackMutants: readonly StorageMutant[] = [
     scope: "backtrack-collected",
     caughtBy: "G1",
     rule: "writer.sendPgmrpl",
-    replacement: emit(({ context, event }) => {
-      const { pg, readPoint } = event as Extract<typeof event, { type: "tellPgmrpl" }>;
-      const { keepFrom: _, ...start } = context.start;
-      const pgmrpl = pgmrplOf({ ...context, start }, pg, readPoint);
-      return { type: "collect", pgmrpl, epoch: start.epoch } as const;
-    }),
+    replacementFor: (bounds) =>
+      emit(({ context, event }) => {
+        const { pg, readPoint } = event as Extract<typeof event, { type: "tellPgmrpl" }>;
+        const { keepFrom: _, ...start } = context.start;
+        const pgmrpl = pgmrplOf({ ...context, start }, pg, readPoint);
+        const address = fullMembers(context, configOf(bounds), pg);
+        return { type: "collect", pgmrpl, epoch: start.epoch, address };
+      }),
   },
   {
     name: "backtrack-loses-its-target",

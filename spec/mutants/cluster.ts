@@ -18,7 +18,7 @@ import type { Replacement, StorageMutant } from "./mutant.ts";
 const pointCustomTo = (
   targets: (cluster: ClusterContext, endpoint: CustomEndpoint) => readonly string[],
 ) =>
-({ cluster }: Bounds): Replacement<StorageMutant, "cluster.pointCustomEndpoint"> =>
+({ cluster }: Bounds): Replacement<StorageMutant, "failover.pointCustomEndpoint"> =>
   assign(({ context, event }) => {
     if (event.type !== "pointCustom") return {};
     const served = targets(context, cluster!.custom![event.endpoint]!);
@@ -32,7 +32,7 @@ export const clusterMutants: readonly StorageMutant[] = [
     summary: "A replica takes over with the volume epoch that the writer has.",
     scope: "failover",
     caughtBy: "R4",
-    rule: "cluster.isFenced",
+    rule: "failover.isFenced",
     replacement: () => true,
   },
   {
@@ -41,7 +41,7 @@ export const clusterMutants: readonly StorageMutant[] = [
     summary: "A second replica is chosen while the first one recovers the volume.",
     scope: "failover-choice",
     caughtBy: "R4",
-    rule: "cluster.isUnchosen",
+    rule: "failover.isUnchosen",
     replacement: ({ context, event }) =>
       event.type === "choose" && !context.targets.includes(event.instance),
   },
@@ -51,7 +51,7 @@ export const clusterMutants: readonly StorageMutant[] = [
     summary: "The replica of the highest tier number is promoted.",
     scope: "failover",
     caughtBy: "E2",
-    rule: "cluster.isLowestTier",
+    rule: "failover.isLowestTier",
     replacement: ({ context, event }) =>
       "instance" in event &&
       candidates(context).every((other) => context.tiers[event.instance]! >= context.tiers[other]!),
@@ -61,7 +61,7 @@ export const clusterMutants: readonly StorageMutant[] = [
     summary: "Of one tier any replica is promoted, the smallest as well.",
     scope: "failover-choice",
     caughtBy: "E2",
-    rule: "cluster.isLargest",
+    rule: "failover.isLargest",
     replacement: () => true,
   },
   {
@@ -70,7 +70,7 @@ export const clusterMutants: readonly StorageMutant[] = [
     summary: "The endpoint of the writer does not follow.",
     scope: "failover",
     caughtBy: "E1",
-    rule: "cluster.pointWriterEndpoint",
+    rule: "failover.pointWriterEndpoint",
     replacement: () => {},
   },
   {
@@ -78,7 +78,7 @@ export const clusterMutants: readonly StorageMutant[] = [
     summary: "The endpoint of the readers leads to the new writer as well.",
     scope: "failover",
     caughtBy: "E1",
-    rule: "cluster.pointReaderEndpoint",
+    rule: "failover.pointReaderEndpoint",
     replacement: assign(({ context }) => ({
       readerEndpoint: [...candidates(context), context.writer],
     })),
@@ -88,7 +88,7 @@ export const clusterMutants: readonly StorageMutant[] = [
     summary: "An endpoint for readers goes on leading to one that is the writer now.",
     scope: "failover-endpoints",
     caughtBy: "E5",
-    rule: "cluster.pointCustomEndpoint",
+    rule: "failover.pointCustomEndpoint",
     replacementFor: pointCustomTo((cluster, endpoint) =>
       customEndpointTargets(cluster, { ...endpoint, type: "any" })
     ),
@@ -98,7 +98,7 @@ export const clusterMutants: readonly StorageMutant[] = [
     summary: "An endpoint with an exclusion list leaves out instances that join later.",
     scope: "failover-endpoints",
     caughtBy: "E5",
-    rule: "cluster.pointCustomEndpoint",
+    rule: "failover.pointCustomEndpoint",
     replacementFor: pointCustomTo((cluster, endpoint) =>
       customEndpointTargets(cluster, endpoint).filter((name) =>
         endpoint.excluded === undefined || cluster.customEndpoints["rest"]!.includes(name)
@@ -111,7 +111,7 @@ export const clusterMutants: readonly StorageMutant[] = [
       "A custom endpoint without instances falls back to the writer, like the reader endpoint.",
     scope: "failover-endpoints",
     caughtBy: "E5",
-    rule: "cluster.pointCustomEndpoint",
+    rule: "failover.pointCustomEndpoint",
     replacementFor: pointCustomTo((cluster, endpoint) => {
       const served = customEndpointTargets(cluster, endpoint);
       return served.length > 0 ? served : [cluster.writer];
@@ -122,7 +122,7 @@ export const clusterMutants: readonly StorageMutant[] = [
     summary: "The endpoint of the instance that wrote leads to the one that writes now.",
     scope: "failover-endpoints",
     caughtBy: "E6",
-    rule: "cluster.pointInstanceEndpoints",
+    rule: "failover.pointInstanceEndpoints",
     replacementFor: ({ cluster }) =>
       assign(({ context }) => {
         const endpoints = instanceEndpointsOf(cluster!);

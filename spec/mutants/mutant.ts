@@ -10,8 +10,20 @@ import type * as model from "../../model/mod.ts";
 import { writerConfig } from "../../model/mod.ts";
 import { placementFor } from "../../model/simulation/mod.ts";
 
+/** A rule of a machine, and what replaces it. */
+export interface Rule {
+  /** The replaced guard or action, prefixed with its machine: `writer.advancePgcl`. */
+  readonly rule: string;
+  /** The XState guard or action that replaces the rule. */
+  readonly replacement?: unknown;
+  /** Builds the replacement guard or action, if that depends on the bounds of the scope. */
+  replacementFor?(bounds: never): unknown;
+  /** A second rule to replace as well, if that rule would otherwise mask the bug. */
+  readonly also?: Rule;
+}
+
 /** A bug in one rule of one machine, and the invariant that catches the bug. */
-export interface Mutant {
+export interface Mutant extends Rule {
   /** The name of the mutant: a few words joined by hyphens. */
   readonly name: string;
   /** The bug's number in the catalogue of mutations; absent if the bug is not listed there. */
@@ -24,14 +36,6 @@ export interface Mutant {
   readonly caughtBy: string;
   /** True if the bug violates only liveness: no single state or transition is wrong. */
   readonly liveness?: true;
-  /** The replaced guard or action, prefixed with its machine: `writer.advancePgcl`. */
-  readonly rule: string;
-  /** The XState guard or action that replaces the rule. */
-  readonly replacement?: unknown;
-  /** Builds the replacement guard or action, if that depends on the bounds of the scope. */
-  replacementFor?(bounds: never): unknown;
-  /** A second mutant to apply as well, if another rule would otherwise mask the bug. */
-  readonly also?: Mutant;
   /** True if the bug names a segment or an AZ: symmetry reduction would be unsound. */
   readonly namesCopies?: true;
 }
@@ -85,7 +89,7 @@ export function configOf(bounds: Bounds): WriterConfig {
 export function withMutant<Machines extends object>(
   machines: Machines,
   bounds: unknown,
-  { rule, replacement, replacementFor, also }: Mutant,
+  { rule, replacement, replacementFor, also }: Rule,
 ): Machines {
   const [machineName, ruleName] = rule.split(".") as [keyof Machines, string];
   const others = also ? withMutant(machines, bounds, also) : machines;

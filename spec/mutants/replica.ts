@@ -4,7 +4,7 @@
  * @module
  */
 import { assign, emit } from "xstate";
-import { pageLsn, pageOfRecord } from "../../model/basics.ts";
+import { CLIENT, pageLsn, pageOfRecord, writerAddress } from "../../model/basics.ts";
 import {
   applicableRecords,
   NEW_REPLICA,
@@ -97,9 +97,10 @@ export const replicaMutants: readonly StorageMutant[] = [
     scope: "replica-narrow",
     caughtBy: "P1a",
     rule: "replica.answerRead",
-    replacement: emit(({ context: { pages }, event }) => {
-      const { page } = event as { readonly page: string };
-      return { type: "page", page, lsn: pageLsn(pages[page]!) } as const;
+    replacement: emit(({ context: { pages, views }, event }) => {
+      const { page, view } = event as { readonly page: string; readonly view: string };
+      const block = pages[page]!;
+      return { type: "page", page, at: views[view], block, lsn: pageLsn(block), address: [CLIENT] };
     }),
   },
   {
@@ -143,7 +144,7 @@ export const replicaMutants: readonly StorageMutant[] = [
     replacement: emit(({ context }) => {
       const newest = Object.entries(context.views).sort(([, a], [, b]) => Number(a - b)).slice(-1);
       const readPoint = readPointOf({ ...context, views: Object.fromEntries(newest) });
-      return { type: "hear", readPoint } as const;
+      return { type: "hear", readPoint, address: [writerAddress(context.epoch)] };
     }),
   },
   {

@@ -16,6 +16,7 @@ import {
   minLsn,
   nextToApply,
   NO_LSN,
+  replyTo,
   sortedByLsn,
   withGcPoint,
   withGossiped,
@@ -145,11 +146,11 @@ export const segmentMutants: readonly StorageMutant[] = [
   {
     name: "old-writer-not-fenced",
     number: 23,
-    summary: "A segment stores the records of a writer whatever its epoch.",
+    summary: "A segment confirms a fence, and goes on storing the records of the old writer.",
     scope: "recovery",
     caughtBy: "R3",
-    rule: "segment.isCurrent",
-    replacement: () => true,
+    rule: "segment.isNewerEpoch",
+    replacement: () => false,
   },
   keepsQueuedWrites,
   servesOutdatedRecovery,
@@ -191,7 +192,9 @@ export const segmentMutants: readonly StorageMutant[] = [
     scope: "recovery-queues",
     caughtBy: "D1a",
     rule: "segment.sendLog",
-    replacement: emit(({ context, event }) => logReply({ ...context, updateQueue: [] }, event)),
+    replacement: emit(({ context, event }) =>
+      replyTo(event, logReply({ ...context, updateQueue: [] }, event))
+    ),
   },
   {
     name: "annulled-record-left-in-memory",
@@ -437,7 +440,7 @@ export const segmentMutants: readonly StorageMutant[] = [
     rule: "segment.sendBlock",
     replacement: emit(({ context, event }) => {
       const answer = blockReply(context, event);
-      return { ...answer, block: blockAt(context, answer.page, context.scl) };
+      return { ...replyTo(event, answer), block: blockAt(context, answer.page, context.scl) };
     }),
   },
   {

@@ -5,11 +5,13 @@
  */
 import { assign, emit, enqueueActions } from "xstate";
 import {
-  acknowledgeCommitsWhere,
+  type Bounds,
+  fullMembers,
   hasQuorum,
   holders,
   knownAfterAck,
   knownGroup,
+  type Lsn,
   maxLsn,
   meets,
   minLsn,
@@ -18,9 +20,34 @@ import {
   pgclOfEachGroup,
   pgmrplOf,
   vdlOf,
+  type WriterContext,
 } from "../../model/basics.ts";
 import { newWriterConfig, writerConfig } from "../../model/mod.ts";
-import { configOf, type StorageMutant } from "./mutant.ts";
+import { configOf, type Replacement, type Rule, type StorageMutant } from "./mutant.ts";
+
+/**
+ * The rules of a writer that acknowledges any waiting commit that passes a test, and not only the
+ * oldest commit.
+ */
+function acknowledgingWhere(passes: (context: WriterContext, scn: Lsn, bounds: Bounds) => boolean) {
+  const first = (context: WriterContext, bounds: Bounds) =>
+    context.commitQueue.find(({ scn }) => passes(context, scn, bounds));
+  const guard: Rule = {
+    rule: "writer.isAtOrBelowVdl",
+    replacementFor: (bounds: Bounds) => ({ context }: { context: WriterContext }) =>
+      first(context, bounds) !== undefined,
+  };
+  return {
+    rule: "writer.acknowledgeCommit",
+    also: guard,
+    replacementFor: (bounds: Bounds): Replacement<StorageMutant, "writer.acknowledgeCommit"> =>
+      assign(({ context }) => {
+        const commit = first(context, bounds)!;
+        const commitQueue = context.commitQueue.filter((other) => other !== commit);
+        return { commitQueue, acknowledged: [...context.acknowledged, commit.txn] };
+      }),
+  } as const;
+}
 
 export const writerMutants: readonly StorageMutant[] = [
   // LSN allocation, and the starting state of a writer after a recovery.
@@ -195,7 +222,6 @@ export const writerMutants: readonly StorageMutant[] = [
       enqueue("advancePgcl");
       enqueue("advanceVcl");
       enqueue("advanceVdl");
-      enqueue("acknowledgeCommits");
     }),
   },
   {
@@ -370,12 +396,14 @@ export const writerMutants: readonly StorageMutant[] = [
     scope: "replica-beside-reads",
     caughtBy: "G1",
     rule: "writer.sendPgmrpl",
-    replacement: emit(({ context, event }) => {
-      const { pg, readPoint } = event as Extract<typeof event, { type: "tellPgmrpl" }>;
-      const isAlone = Object.keys(context.replicaReadPoints).length === 0;
-      const pgmrpl = pgmrplOf(context, pg, isAlone ? readPoint : context.vdl);
-      return { type: "collect", pgmrpl, epoch: context.start.epoch } as const;
-    }),
+    replacementFor: (bounds) =>
+      emit(({ context, event }) => {
+        const { pg, readPoint } = event as Extract<typeof event, { type: "tellPgmrpl" }>;
+        const isAlone = Object.keys(context.replicaReadPoints).length === 0;
+        const pgmrpl = pgmrplOf(context, pg, isAlone ? readPoint : context.vdl);
+        const address = fullMembers(context, configOf(bounds), pg);
+        return { type: "collect", pgmrpl, epoch: context.start.epoch, address };
+      }),
   },
   {
     name: "pgmrpl-without-replicas",
@@ -409,17 +437,11 @@ export const writerMutants: readonly StorageMutant[] = [
       "A commit is acknowledged when its own record has a quorum, a lower LSN missing or not.",
     scope: "tiny",
     caughtBy: "C2",
-    rule: "writer.acknowledgeCommits",
-    replacementFor(bounds) {
-      const config = configOf(bounds);
-      return assign(({ context }) =>
-        acknowledgeCommitsWhere(
-          context,
-          ({ scn }) =>
-            context.log.some((record) => record.lsn === scn && hasQuorum(context, config, record)),
-        )
-      );
-    },
+    ...acknowledgingWhere((context, scn, bounds) =>
+      context.log.some((record) =>
+        record.lsn === scn && hasQuorum(context, configOf(bounds), record)
+      )
+    ),
   },
   {
     name: "own-group-only",
@@ -427,12 +449,8 @@ export const writerMutants: readonly StorageMutant[] = [
     summary: "A commit looks at the PGCL of its own group only.",
     scope: "two-groups",
     caughtBy: "C2",
-    rule: "writer.acknowledgeCommits",
-    replacement: assign(({ context }) =>
-      acknowledgeCommitsWhere(
-        context,
-        ({ scn }) => context.log.some(({ lsn, pg }) => lsn === scn && scn <= context.pgcl[pg]!),
-      )
+    ...acknowledgingWhere(({ log, pgcl }, scn) =>
+      log.some(({ lsn, pg }) => lsn === scn && scn <= pgcl[pg]!)
     ),
   },
   {
@@ -441,10 +459,8 @@ export const writerMutants: readonly StorageMutant[] = [
     summary: "A commit is tested against VCL, though its record need not be a CPL.",
     scope: "mtr",
     caughtBy: "C1",
-    rule: "writer.acknowledgeCommits",
-    replacement: assign(({ context }) =>
-      acknowledgeCommitsWhere(context, ({ scn }) => scn <= context.vcl)
-    ),
+    rule: "writer.isAtOrBelowVdl",
+    replacement: ({ context: { commitQueue, vcl } }) => commitQueue[0]!.scn <= vcl,
   },
   {
     name: "strictly-below-vdl",
@@ -452,20 +468,20 @@ export const writerMutants: readonly StorageMutant[] = [
     summary: "A commit waits until its SCN is below VDL, not at it: the last one waits for ever.",
     scope: "tiny",
     caughtBy: "C4",
-    rule: "writer.acknowledgeCommits",
-    replacement: assign(({ context }) =>
-      acknowledgeCommitsWhere(context, ({ scn }) => scn < context.vdl)
-    ),
+    rule: "writer.isAtOrBelowVdl",
+    replacement: ({ context: { commitQueue, vdl } }) => commitQueue[0]!.scn < vdl,
   },
   {
     name: "acknowledged-again",
-    summary: "A commit stays on the queue after it was acknowledged.",
+    summary: "A commit stays on the queue until it has been acknowledged a second time.",
     scope: "tiny",
     caughtBy: "C3",
-    rule: "writer.acknowledgeCommits",
-    replacement: assign(({ context }) => ({
-      acknowledged: acknowledgeCommitsWhere(context, ({ scn }) => scn <= context.vdl).acknowledged,
-    })),
+    rule: "writer.acknowledgeCommit",
+    replacement: assign(({ context: { commitQueue, acknowledged } }) => {
+      const { txn } = commitQueue[0]!;
+      const left = acknowledged.includes(txn) ? commitQueue.slice(1) : commitQueue;
+      return { commitQueue: left, acknowledged: [...acknowledged, txn] };
+    }),
   },
   {
     name: "commit-waits-for-replicas",
@@ -474,14 +490,8 @@ export const writerMutants: readonly StorageMutant[] = [
     scope: "replica-lag",
     caughtBy: "C4",
     liveness: true,
-    rule: "writer.acknowledgeCommits",
-    replacement: assign(({ context }) =>
-      acknowledgeCommitsWhere(
-        context,
-        ({ scn }) =>
-          scn <= context.vdl &&
-          Object.values(context.replicaReadPoints).every((point) => point >= scn),
-      )
-    ),
+    rule: "writer.isAtOrBelowVdl",
+    replacement: ({ context: { commitQueue, vdl, replicaReadPoints } }) =>
+      commitQueue[0]!.scn <= minLsn(vdl, ...Object.values(replicaReadPoints)),
   },
 ];

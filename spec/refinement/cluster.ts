@@ -34,7 +34,7 @@ export function clusterInstanceEvents(
   state: GlobalState,
   isRecovered: boolean,
 ): TraceEvent[] {
-  if (state.part("cluster", isCreating)) return [];
+  if (state.part("failover", isCreating)) return [];
   const first = bounds.cluster!.writer;
   const { writer, epoch, targets, readers } = clusterIn(state);
   const isReplaced = writer !== first || isRecovered && targets.length === 0;
@@ -48,7 +48,7 @@ export function clusterInstanceEvents(
 
 /** The `instance` lines of a state, and a `start` line if a failover is under way. */
 export function failoverEvents({ bounds }: StorageSystem, state: GlobalState): TraceEvent[] {
-  if (bounds.cluster === undefined || state.part("cluster", isCreating)) return [];
+  if (bounds.cluster === undefined || state.part("failover", isCreating)) return [];
   const { tiers, targets } = clusterIn(state);
   return [
     ...Object.entries(bounds.cluster.instances)
@@ -67,7 +67,7 @@ export function endpointEvents(system: StorageSystem, state: GlobalState): Trace
 }
 
 function routesIn({ bounds }: StorageSystem, state: GlobalState): EventOf<"endpoint">[] {
-  if (bounds.cluster === undefined || state.part("cluster", isCreating)) return [];
+  if (bounds.cluster === undefined || state.part("failover", isCreating)) return [];
   const context = clusterIn(state);
   const routes = (role: EventOf<"endpoint">["role"], targets: ClusterContext["customEndpoints"]) =>
     Object.entries(targets).map(([name, instances]) =>

@@ -4,9 +4,9 @@
  * @module
  */
 import type { Placement } from "../../protocol/configuration.ts";
-import { groupOf, layoutOf } from "../../protocol/volume.ts";
+import { groupOf, layoutOf } from "../../protocol/layout.ts";
 import type { Lsn, Member, PgId, RedoRecord, SegmentId } from "../../protocol/terms.ts";
-import type { WriterEvent } from "../../protocol/writer.ts";
+import type { WriterEvent } from "../../protocol/writer_events.ts";
 import type { WorkloadRecord, WriterConfig, WriterContext } from "../../protocol/writer_state.ts";
 
 /**

@@ -29,7 +29,8 @@ const BY_MACHINE: Readonly<Record<string, LinesOf>> = {
 /** The lines of an actor's step, in the order in which they become true. */
 export function linesOf(step: ActorStep, volume: RecordedVolume): TraceEvent[] {
   const { actor, machine, event, sent } = step;
-  const answers = machine === "segment" && event.type === "serve" ? [readLine(step, volume)] : [];
+  const isServed = event.type === "serve" && sent[0]?.type === "answer";
+  const answers = isServed ? [readLine(step, volume)] : [];
   if (step.isQuery) return answers;
   const typed = { actor, event, old: step.before.context, now: step.after.context, sent };
   return [...BY_MACHINE[machine]?.(typed as never, volume) ?? [], ...answers];

@@ -1,0 +1,134 @@
+/**
+ * The backtrack: the states of an available volume. A backtrack is a recovery that cuts the log at a
+ * mark. Segments hide the records above the mark, so that a later backtrack can go forward to them,
+ * and erase those records once the backtrack window has passed them. Source: User Guide
+ * (Backtracking). The mechanism is derived.
+ *
+ * @module
+ */
+import { and } from "xstate";
+import { BACKTRACK as meta } from "./chart.ts";
+import { CLIENT, senderOf } from "./messages.ts";
+import { type Lsn, NO_LSN } from "./terms.ts";
+import { send, update, type VolumeContext, type VolumeStep } from "./volume_state.ts";
+
+const REWIND = {
+  target: "rewinding",
+  actions: ["raiseEpoch", "noteRewind", "switchBranch", "closeSessions", "sendEpoch", "sendMarks"],
+  meta,
+} as const;
+
+const BACK = { guard: and(["isMarked", "isInWindow", "keepsPins"]), ...REWIND } as const;
+const FORWARD = { guard: and(["isUndoneMark", "isInWindow", "hasNoPins"]), ...REWIND } as const;
+
+/** The states of an available volume, and the events that concern its marks. */
+export const backtrack = {
+  initial: "live",
+  on: {
+    mark: { guard: "isOnCurrentBranch", actions: ["noteMark", "sendMarks"] },
+    narrowWindow: {
+      guard: and(["isCurrentWriter", "isLater"]),
+      actions: ["moveWindow", "sendWindow", "sendMarks"],
+    },
+  },
+  states: {
+    live: { on: { backtrack: BACK } },
+    // Any later recovery finishes the backtrack, so a failover changes nothing here.
+    rewinding: {
+      tags: "resend",
+      on: {
+        resend: { actions: "sendEpoch" },
+        opened: { guard: "isSinceRewind", target: "rewound", meta },
+      },
+    },
+    rewound: {
+      on: { backtrack: [BACK, FORWARD] },
+      always: { guard: "hasNoUndoneMarks", target: "live", meta },
+    },
+  },
+} as const;
+
+/** The rule behind each guard of a backtrack. */
+export const BACKTRACK_GUARDS = {
+  isMarked: "A backtrack goes to a durable point of the current branch (derived from S17 §4.1).",
+  isUndoneMark:
+    "A backtrack goes forward only to the branch that was left last: any other would merge two branches (a choice of the model).",
+  isInWindow: "A backtrack stays within the window (User Guide: Backtracking).",
+  keepsPins: "A backtrack does not undo the fork point of a clone (a choice of the model).",
+  isSinceRewind:
+    "Every recovery since a backtrack has cut the log at its target (a choice of the model).",
+  hasNoUndoneMarks:
+    "Undone records are out of reach once the window has passed them (User Guide: Backtracking).",
+  isOnCurrentBranch:
+    "The mark of a writer that a backtrack has replaced may be undone (a choice of the model).",
+  isLater:
+    "The window only shrinks, because segments may have garbage-collected older records (derived from S18 §3.4).",
+};
+
+const targetOf = ({ event }: VolumeStep): Lsn => event.type === "backtrack" ? event.target : NO_LSN;
+
+/** The guards of a backtrack. */
+export const backtrackGuards = {
+  isMarked: (step: VolumeStep) => step.context.marks.includes(targetOf(step)),
+  isUndoneMark: (step: VolumeStep) => step.context.undoneMarks.includes(targetOf(step)),
+  isInWindow: (step: VolumeStep) => targetOf(step) >= (step.context.keepFrom ?? Infinity),
+  keepsPins: (step: VolumeStep) =>
+    Object.values(step.context.pins).every(({ at }) => at <= targetOf(step)),
+  isSinceRewind: ({ context, event }: VolumeStep) =>
+    event.type === "opened" && event.epoch >= context.rewind!.epoch,
+  hasNoUndoneMarks: ({ context }: VolumeStep) => context.undoneMarks.length === 0,
+  isOnCurrentBranch: ({ context: { keepFrom, rewind }, event }: VolumeStep) =>
+    event.type === "mark" && keepFrom !== undefined && event.epoch >= (rewind?.epoch ?? 0),
+  isLater: ({ context: { keepFrom }, event }: VolumeStep) =>
+    event.type === "narrowWindow" && keepFrom !== undefined && event.point > keepFrom,
+};
+
+/** The actions of a backtrack. */
+export const backtrackActions = {
+  noteMark: update(({ context: { marks }, event }) =>
+    event.type === "mark"
+      ? { marks: [...new Set([...marks, event.point])].sort((a, b) => Number(a - b)) }
+      : {}
+  ),
+  noteRewind: update((step) => ({ rewind: { epoch: step.context.epoch, target: targetOf(step) } })),
+  switchBranch: update((step) => {
+    const target = targetOf(step);
+    const branch = branchOf(step.context, target);
+    return {
+      marks: branch.filter((mark) => mark <= target),
+      undoneMarks: branch.filter((mark) => mark > target),
+    };
+  }),
+  closeSessions: send(({ context }) => [{ type: "close", address: Object.keys(context.sessions) }]),
+  moveWindow: update(({ context: { marks, undoneMarks }, event }) => {
+    if (event.type !== "narrowWindow") return {};
+    const isKept = (mark: Lsn) => mark >= event.point;
+    return {
+      keepFrom: event.point,
+      marks: marks.filter(isKept),
+      undoneMarks: undoneMarks.filter(isKept),
+    };
+  }),
+  sendWindow: send(({ context: { keepFrom }, event }) => [
+    { type: "keep", point: keepFrom, address: senderOf(event) },
+  ]),
+  sendMarks: send(({ context: { marks, undoneMarks, keepFrom = NO_LSN } }) => [
+    {
+      type: "marks",
+      marks: marks.filter((mark) => mark >= keepFrom),
+      undoneMarks,
+      address: [CLIENT],
+    },
+  ]),
+};
+
+/**
+ * The marks of the branch that a backtrack stays on. The undone marks remain part of it unless the
+ * volume has a mark on a new branch and goes back along that branch.
+ */
+function branchOf({ marks, undoneMarks }: VolumeContext, target: Lsn): readonly Lsn[] {
+  // The LSNs of a new branch are above all undone LSNs.
+  const shared = marks.filter((mark) => mark < (undoneMarks[0] ?? Infinity));
+  const isOnNewBranch = shared.length < marks.length && marks.includes(target);
+  return isOnNewBranch ? marks : [...shared, ...undoneMarks];
+}

@@ -1,0 +1,149 @@
+/**
+ * The clone machine, which makes a new volume from a source without copying data. The source pins a
+ * fork point. On each node, the source's segment shares its log and blocks up to that point with a
+ * new segment. The clone then opens by an ordinary recovery. Source: User Guide (Cloning a volume).
+ * The steps are derived.
+ *
+ * @module
+ */
+import { assign, emit, setup } from "xstate";
+import { CLONE as meta, guardsSay, ignoring } from "./chart.ts";
+import { segmentSet } from "./configuration.ts";
+import { emitAll, HOST, inVolume, type Message, type TimerEvent, VOLUME } from "./messages.ts";
+import { type Group, isMetBy } from "./quorum.ts";
+import {
+  type Lsn,
+  NO_LSN,
+  type PgId,
+  type SegmentId,
+  type SegmentSet,
+  type Truncation,
+  type VolumeId,
+  withNames,
+} from "./terms.ts";
+
+const FAIL = { target: "failed", actions: ["sendUnpin", "deprovision"], meta } as const;
+
+/** The source repeats `pinned` until it hears that the pin is no longer needed. */
+const UNPIN = { pinned: { actions: "sendUnpin" } } as const;
+
+/** The clone machine. */
+export const clone = rules().createMachine({
+  id: "clone",
+  initial: "absent",
+  context: { order: { name: "", source: "" }, point: null, forked: {} },
+  on: ignoring("begin pinned forked opened resend timeout"),
+  states: {
+    absent: { on: { begin: { target: "pinning", actions: ["noteOrder", "sendPin"], meta } } },
+    pinning: {
+      tags: ["resend", "timeout"],
+      on: {
+        pinned: { target: "forking", actions: ["notePoint", "provision", "sendForks"], meta },
+        resend: { actions: "sendPin" },
+        timeout: FAIL,
+      },
+    },
+    forking: {
+      tags: ["resend", "timeout"],
+      on: { forked: { actions: "noteForked" }, resend: { actions: "sendForks" }, timeout: FAIL },
+      // The segments that have not forked start empty, and catch up from their peers.
+      always: { guard: "isForked", target: "opening", actions: ["sendUnpin", "startVolume"], meta },
+    },
+    opening: {
+      tags: "resend",
+      on: { ...UNPIN, resend: { actions: "startVolume" }, opened: { target: "sharing", meta } },
+    },
+    sharing: { on: UNPIN },
+    failed: { on: UNPIN },
+  },
+  meta: guardsSay({
+    isForked:
+      "A write quorum of full segments must have the fork point, because a tail segment may have skipped records (derived from S18 §4.2).",
+  }),
+});
+
+/** The point at which a clone leaves its source, with the source's truncation at that point. */
+export interface ForkPoint extends Truncation {
+  /** The last record that the clone shares: the end of a durable mini-transaction. */
+  readonly at: Lsn;
+  /** The last record of each non-empty group at or below `at`. */
+  readonly groupEnds: Readonly<Record<PgId, Lsn>>;
+  /** The groups of the source, on whose nodes the clone is made. */
+  readonly groups: Readonly<Record<PgId, Group>>;
+  /** Whether the source has a backtrack window. The clone then has one too. */
+  readonly hasWindow: boolean;
+}
+
+/** What the operator asks for. */
+export interface CloneOrder {
+  /** The name of the new volume. */
+  readonly name: VolumeId;
+  readonly source: VolumeId;
+  /** The fork point, within the backtrack window. Default: the VDL of the source. */
+  readonly at?: Lsn;
+}
+
+/** The state of a clone. */
+export interface CloneContext {
+  readonly order: CloneOrder;
+  /** The fork point, once the source has pinned it. */
+  readonly point: ForkPoint | null;
+  /** The segments of the clone that have the fork point. */
+  readonly forked: SegmentSet;
+}
+
+/** The events of a clone. */
+export type CloneEvent =
+  | { readonly type: "begin"; readonly order: CloneOrder }
+  | { readonly type: "pinned"; readonly point: ForkPoint }
+  | { readonly type: "forked"; readonly from: SegmentId }
+  | { readonly type: "opened" }
+  | TimerEvent<"resend" | "timeout">;
+
+function rules() {
+  return setup({
+    types: { context: {} as CloneContext, events: {} as CloneEvent, emitted: {} as Message },
+    guards: {
+      isForked: ({ context: { point, forked } }) =>
+        Object.values(point!.groups).every(({ write, members }) =>
+          isMetBy(write, members.filter(({ kind }) => kind === "full"), (one) => one in forked)
+        ),
+    },
+    actions: {
+      noteOrder: assign(({ event }) => event.type === "begin" ? { order: event.order } : {}),
+      notePoint: assign(({ event }) => event.type === "pinned" ? { point: event.point } : {}),
+      noteForked: assign(({ context, event }) =>
+        event.type === "forked" ? { forked: withNames(context.forked, event.from) } : {}
+      ),
+      sendPin: emit(({ context: { order: { name, source, at } } }) => ({
+        type: "pin",
+        clone: name,
+        ...at !== undefined && { at },
+        address: [inVolume(source, VOLUME)],
+      })),
+      sendUnpin: emit(({ context: { order: { name, source } } }) => (
+        { type: "unpin", clone: name, address: [inVolume(source, VOLUME)] }
+      )),
+      provision: emit(({ context: { order: { source }, point } }) => (
+        { type: "provision", source, point, address: [HOST] }
+      )),
+      deprovision: emit({ type: "deprovision", address: [HOST] }),
+      sendForks: emitAll(({ context }) => forkRequests(context)),
+      startVolume: emit(({ context: { order: { source }, point } }) => (
+        { type: "inherit", source, point, address: [VOLUME] }
+      )),
+    },
+  });
+}
+
+/** For each group, the request to the source's segments that have not forked yet. */
+function forkRequests({ order: { name, source }, point, forked }: CloneContext): Message[] {
+  const { at, epoch, ranges, groupEnds, groups } = point!;
+  return Object.entries(groups).map(([pg, group]) => {
+    const segments = group.members.map(({ segment }) => segment);
+    const address = segments.filter((one) => !forked[one]).map((one) => inVolume(source, one));
+    const needs = groupEnds[pg] ?? NO_LSN;
+    const members = segmentSet(segments);
+    return { type: "fork", clone: name, at, epoch, ranges, needs, members, address };
+  });
+}

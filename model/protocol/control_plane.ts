@@ -1,0 +1,198 @@
+/**
+ * The control plane of a protection group: the failure detector, and the source of every change of
+ * members. It knows only what messages tell it, so it may suspect a live segment, and notices a
+ * dead one late. Source: S17 §2.2-2.3, S18 §4.1.
+ *
+ * @module
+ */
+import { and, assign, emit, not, setup } from "xstate";
+import { type Change, needsReplacement, planChange } from "./changes.ts";
+import { guardsSay, ignoring } from "./chart.ts";
+import { allMembers, segmentSet } from "./configuration.ts";
+import { firstStatus, type GroupStatus, type MembershipConfig } from "./membership.ts";
+import { emitAll, HOST, type Message, type TimerEvent } from "./messages.ts";
+import { type SegmentId, type SegmentSet, withNames, withoutNames } from "./terms.ts";
+
+/** What a control plane does whether or not it suspects a segment. */
+const LISTENING = {
+  heartbeat: { actions: "noteAlive" },
+  exit: { actions: "noteRetired" },
+  status: { guard: "isNoOlderStatus", actions: ["greetNewcomers", "noteStatus"] },
+} as const;
+
+const CHANGE = {
+  guard: and(["isAdopted", "isPossible"]),
+  target: "replacing",
+  actions: "requestSpares",
+} as const;
+
+const NEXT_ROUND = ["awaitAll", "probeSilent", "requestStatus"] as const;
+
+/** The control plane machine of a group. */
+export const controlPlane = (config: MembershipConfig) =>
+  rules(config).createMachine({
+    id: "controlPlane",
+    initial: "waiting",
+    context: { status: firstStatus(config), silent: {}, lost: {} },
+    on: ignoring("raised heartbeat exit status change spares probe timeout"),
+    states: {
+      // A probe makes an empty segment, so the segments of a clone must have forked before.
+      waiting: { on: { raised: { target: "watching", actions: NEXT_ROUND } } },
+      watching: {
+        tags: "probe",
+        on: {
+          ...LISTENING,
+          change: CHANGE,
+          probe: [
+            { guard: "hasSilent", target: "suspecting", actions: "probeSilent" },
+            { actions: NEXT_ROUND },
+          ],
+        },
+      },
+      suspecting: {
+        tags: ["probe", "timeout"],
+        on: {
+          ...LISTENING,
+          change: CHANGE,
+          probe: { actions: ["probeSilent", "requestStatus"] },
+          timeout: { target: "deciding", actions: "declareLost" },
+        },
+        always: { guard: not("hasSilent"), target: "watching" },
+      },
+      deciding: {
+        always: [
+          { guard: "needsReplacement", target: "replacing", actions: "requestSpares" },
+          { target: "watching", actions: NEXT_ROUND },
+        ],
+      },
+      replacing: {
+        tags: "timeout",
+        on: {
+          ...LISTENING,
+          spares: { target: "watching", actions: ["sendProposal", "endRound"] },
+          timeout: "watching",
+        },
+      },
+    },
+    meta: guardsSay({
+      hasSilent: "A segment that has missed a probe is suspected (derived from S18 §4.1).",
+      needsReplacement:
+        "Lost members are replaced while a read quorum is left, unless a change under way replaces them (S17 §2.1, S18 §4.1).",
+      isNoOlderStatus: "A late status does not replace a newer one (a choice of the model).",
+      isAdopted:
+        "An operator's change waits until the last one is adopted (a choice of the model).",
+      isPossible: "A change must apply to the current members (a choice of the model).",
+    }),
+  });
+
+/** The state of a control plane. */
+export interface ControlPlaneContext {
+  /** What the group's membership machine has said last. */
+  readonly status: GroupStatus;
+  /** The segments that have not answered the probes of this round. */
+  readonly silent: SegmentSet;
+  /** The segments that have not answered for a whole timeout, or have retired. */
+  readonly lost: SegmentSet;
+}
+
+/** The events of a control plane. */
+export type ControlPlaneEvent =
+  /** The volume exists. */
+  | { readonly type: "raised" }
+  /** A segment is alive, or has been discarded. */
+  | { readonly type: "heartbeat" | "exit"; readonly from: SegmentId }
+  | { readonly type: "status"; readonly status: GroupStatus }
+  /** The operator asks for a change. */
+  | { readonly type: "change"; readonly change: Change }
+  /** The host has started a segment for each spare that was asked for, and returns the request. */
+  | { readonly type: "spares"; readonly newcomers: readonly SegmentId[]; readonly request: Request }
+  | TimerEvent<"probe" | "timeout">;
+
+/** A change, and what the control plane knew when it planned the change. */
+interface Request extends Pick<ControlPlaneContext, "status" | "lost"> {
+  readonly change: Change;
+}
+
+/** The change that replaces the lost members. */
+const REPLACE_LOST: Change = { kind: "replace", suspects: [] };
+
+function rules({ pg, placement }: MembershipConfig) {
+  const plan = ({ status, lost, change }: Request) =>
+    planChange({ status, lost, placement }, change);
+  const probes = ({ epoch, configuration }: GroupStatus, segments: readonly SegmentId[]) =>
+    segments.map((name): Message => ({
+      type: "probe",
+      home: { name, pg, kind: placement[name]!.kind },
+      since: epoch,
+      members: allMembers(configuration),
+      address: [name],
+    }));
+  return setup({
+    types: {
+      context: {} as ControlPlaneContext,
+      events: {} as ControlPlaneEvent,
+      emitted: {} as Message,
+    },
+    guards: {
+      hasSilent: ({ context }) => Object.keys(context.silent).length > 0,
+      needsReplacement: ({ context }) =>
+        needsReplacement({ ...context, placement }) &&
+        plan({ ...context, change: REPLACE_LOST }) !== undefined,
+      isNoOlderStatus: ({ context: { status: known }, event }) =>
+        event.type === "status" && progressOf(event.status) >= progressOf(known),
+      isAdopted: ({ context }) => context.status.proposal === null,
+      isPossible: ({ context, event }) =>
+        event.type === "change" && plan({ ...context, change: event.change }) !== undefined,
+    },
+    actions: {
+      awaitAll: assign(({ context }) => ({ silent: watched(context.status) })),
+      endRound: assign({ silent: {} }),
+      probeSilent: emitAll(({ context }) => probes(context.status, Object.keys(context.silent))),
+      requestStatus: emit({ type: "tellStatus", address: [pg] }),
+      noteAlive: assign(({ context: { silent, lost }, event }) =>
+        event.type === "heartbeat"
+          ? { silent: withoutNames(silent, event.from), lost: withoutNames(lost, event.from) }
+          : {}
+      ),
+      noteRetired: assign(({ context: { lost }, event }) =>
+        event.type === "exit" ? { lost: withNames(lost, event.from) } : {}
+      ),
+      declareLost: assign(({ context: { silent, lost } }) => ({ lost: { ...lost, ...silent } })),
+      greetNewcomers: emitAll(({ context, event }) => {
+        if (event.type !== "status") return [];
+        const known = watched(context.status);
+        return probes(
+          event.status,
+          Object.keys(watched(event.status)).filter((one) => !known[one]),
+        );
+      }),
+      noteStatus: assign(({ event }) => event.type === "status" ? { status: event.status } : {}),
+      requestSpares: emit(({ context: { status, lost }, event }) => {
+        const request = { status, lost, change: "change" in event ? event.change : REPLACE_LOST };
+        return {
+          type: "requestSpares",
+          pg,
+          spares: plan(request)!.spares,
+          request,
+          address: [HOST],
+        };
+      }),
+      sendProposal: emitAll(({ event }) => {
+        if (event.type !== "spares") return [];
+        const { to, isRepair = false } = plan(event.request)!;
+        const seenEpoch = event.request.status.epoch;
+        return [{ type: "propose", seenEpoch, to: to(event.newcomers), isRepair, address: [pg] }];
+      }),
+    },
+  });
+}
+
+/** The members of a group, and the segments that are proposed as members. */
+function watched({ configuration, proposal }: GroupStatus): SegmentSet {
+  return segmentSet(
+    Object.keys({ ...allMembers(configuration), ...proposal && allMembers(proposal) }),
+  );
+}
+
+/** Orders statuses: each epoch is first in effect alone, and then has a proposal. */
+const progressOf = ({ epoch, proposal }: GroupStatus) => 2 * epoch + (proposal === null ? 0 : 1);

@@ -1,0 +1,75 @@
+/**
+ * The state and events of the metadata service of a volume.
+ *
+ * @module
+ */
+import { assign } from "xstate";
+import type { ForkPoint } from "./clone.ts";
+import type { GroupLayout, VolumeLayout } from "./layout.ts";
+import { emitAll, type TimerEvent } from "./messages.ts";
+import type { Epoch, InstanceId, Lsn, NameSet, PgId, VolumeId } from "./terms.ts";
+
+/** The state of a volume. */
+export interface VolumeContext {
+  /** The groups with which the volume was created. Empty before that. */
+  readonly groups: Readonly<Record<PgId, GroupLayout>>;
+  /** The volume epoch, as the metadata service keeps it. Source: S18 §2.4. */
+  readonly epoch: Epoch;
+  /** The volume that this volume is a clone of. */
+  readonly source?: VolumeId;
+  /** The earliest allowed backtrack target. Absent if the volume has no backtrack window. */
+  readonly keepFrom?: Lsn;
+  /** The last backtrack, stored so that a later recovery can finish the backtrack after a crash. */
+  readonly rewind?: Rewind;
+  /** The targets of a backtrack: durable points of the current branch, oldest first. */
+  readonly marks: readonly Lsn[];
+  /** The targets of a forward backtrack: the marks of the branch that was left last. */
+  readonly undoneMarks: readonly Lsn[];
+  /** The fork point of each clone that is being made. */
+  readonly pins: Readonly<Record<VolumeId, ForkPoint>>;
+  /** The replicas that have asked for the writer since the last backtrack. */
+  readonly sessions: NameSet;
+}
+
+/**
+ * A backtrack: a recovery to a chosen LSN. It goes forward if an earlier backtrack has undone that
+ * LSN. Source: User Guide (Backtracking). The mechanism is derived.
+ */
+export interface Rewind {
+  /** The volume epoch that the backtrack started. */
+  readonly epoch: Epoch;
+  /** The last record that the backtrack keeps. */
+  readonly target: Lsn;
+}
+
+/** The events of a volume. */
+export type VolumeEvent =
+  | { readonly type: "create"; readonly plan: VolumeLayout; readonly keepFrom?: Lsn }
+  /** The segments of a clone have forked. */
+  | { readonly type: "inherit"; readonly source: VolumeId; readonly point: ForkPoint }
+  /** A new instance is to recover the volume. A request from an older `seenEpoch` is a repetition. */
+  | { readonly type: "raiseEpoch"; readonly seenEpoch?: Epoch }
+  | { readonly type: "opened"; readonly epoch: Epoch }
+  | { readonly type: "locate"; readonly from: InstanceId }
+  | { readonly type: "backtrack"; readonly target: Lsn }
+  /** The writer of an epoch names a durable point: a new mark, or the start of the window. */
+  | { readonly type: "mark" | "narrowWindow"; readonly point: Lsn; readonly epoch: Epoch }
+  /** A clone asks for a fork point: `at`, or else the writer's VDL. */
+  | { readonly type: "pin"; readonly clone: VolumeId; readonly at?: Lsn }
+  /** The writer holds back garbage collection for a clone. */
+  | { readonly type: "held"; readonly clone: VolumeId; readonly point: ForkPoint }
+  | { readonly type: "unpin"; readonly clone: VolumeId }
+  | { readonly type: "delete" }
+  | TimerEvent<"resend" | "probe">;
+
+/** The argument of a volume's guard. */
+export interface VolumeStep {
+  readonly context: VolumeContext;
+  readonly event: VolumeEvent;
+}
+
+/** XState's `assign`, for a volume. */
+export const update = assign<VolumeContext, VolumeEvent, undefined, VolumeEvent, never>;
+
+/** {@link emitAll}, for a volume. */
+export const send = emitAll<VolumeContext, VolumeEvent>;
