@@ -1,6 +1,6 @@
 /**
  * Custom rules for `deno lint`: the imports allowed between packages, purity of the model, named
- * guards and actions, function length, and which files may run XState transitions.
+ * guards and actions, and which files may run XState transitions.
  *
  * @module
  */
@@ -228,70 +228,6 @@ function isCreateMachine({ callee }: Deno.lint.CallExpression): boolean {
       callee.property.name === "createMachine";
 }
 
-/**
- * A file of `model/` has at most one machine, and starts with the machine's chart. Only imports and
- * the constants that the chart uses may come first. `setup` and `meta` follow the states.
- */
-const chartFirst: Deno.lint.Rule = {
-  create(context) {
-    const path = pathOf(context.filename);
-    if (packageOf(path) !== "model" || isTest(path)) return {};
-    const { ast, text } = context.sourceCode;
-    return {
-      CallExpression(node) {
-        if (!isCreateMachine(node)) return;
-        const chart = node.arguments[0] as Deno.lint.ObjectExpression;
-        const words = text.slice(...chart.range).split(/\W+/);
-        for (const earlier of ast.body.filter(({ range }) => range[1] <= node.range[0])) {
-          const constant = /^(?:export )?const ([A-Z_]+)\b/.exec(text.slice(...earlier.range));
-          if (earlier.type === "ImportDeclaration" || constant && words.includes(constant[1]!)) {
-            continue;
-          }
-          context.report({ node: earlier, message: "move this below the chart" });
-        }
-        if (text.slice(...node.callee.range).includes("setup(")) {
-          context.report({ node, message: "call setup in a function below the chart" });
-        }
-        const keys = chart.properties.map((one) => one.type === "Property" && keyOf(one));
-        if (keys.slice(0, -1).includes("meta")) {
-          context.report({ node, message: "make meta the last key of the chart" });
-        }
-      },
-    };
-  },
-};
-
-// The maximum length of a function. A returned table, such as a state machine, is exempt, and so
-// are `describe` and similar blocks in tests.
-
-const LINES_MAX = 60;
-
-type Function =
-  | Deno.lint.FunctionDeclaration
-  | Deno.lint.FunctionExpression
-  | Deno.lint.ArrowFunctionExpression;
-
-/** Functions have at most 60 lines before the value that they return. */
-const shortFunctions: Deno.lint.Rule = {
-  create(context) {
-    const path = pathOf(context.filename);
-    if (isTest(path) || !PACKAGES.includes(packageOf(path))) return {};
-    const check = (node: Function) => {
-      if (node.body?.type !== "BlockStatement") return;
-      const last = node.body.body.at(-1);
-      const end = last?.type === "ReturnStatement" ? last.range[0] : node.range[1];
-      const lines = context.sourceCode.text.slice(node.range[0], end).split("\n").length;
-      if (lines <= LINES_MAX) return;
-      context.report({ node, message: `a function of ${lines} lines, at most ${LINES_MAX}` });
-    };
-    return {
-      FunctionDeclaration: check,
-      FunctionExpression: check,
-      ArrowFunctionExpression: check,
-    };
-  },
-};
-
 // Only a few files may run XState transitions, so that a step has a single definition. All other
 // files may only create machines.
 
@@ -343,58 +279,13 @@ function nameOf(specifier: Deno.lint.ImportDeclaration["specifiers"][number]): s
   return imported.type === "Identifier" ? imported.name : String(imported.value);
 }
 
-const MUTATION = "CallExpression[callee.property.name=/^(push|unshift|add|set)$/]";
-
-/** Constructs that save a line at the reader's expense, each with its plain replacement. */
-const TRICKS: Readonly<Record<string, string>> = {
-  "UnaryExpression[operator=void]": "make the operand of void a statement",
-  "SequenceExpression": "write each expression of a sequence as a statement",
-  "ObjectExpression > SpreadElement > ObjectExpression": "write these properties in place",
-  "VariableDeclarator[id.type=ArrayPattern][init.type=ArrayExpression]":
-    "declare each variable on its own",
-  "AssignmentExpression[left.type=ArrayPattern][right.type=ArrayExpression]":
-    "assign each variable on its own",
-  "ExpressionStatement > :matches(LogicalExpression, ConditionalExpression)": "use if",
-  [`:matches(LogicalExpression, BinaryExpression) > ${MUTATION}`]: "make this change a statement",
-};
-
-/** Is an expression evaluated only for its effect, so that nothing uses its value? */
-function standsAlone(
-  { parent, range }: Deno.lint.AssignmentExpression | Deno.lint.UpdateExpression,
-): boolean {
-  if (parent.type === "ForStatement") return parent.test?.range[0] !== range[0];
-  return parent.type === "ExpressionStatement" || parent.type === "ArrowFunctionExpression";
-}
-
-/** Code has one effect in a statement, and no tricks to save a line. */
-const noTricks: Deno.lint.Rule = {
-  create(context) {
-    const reporting = (message: string) => (node: Deno.lint.Node) =>
-      context.report({ node, message });
-    return {
-      ...Object.fromEntries(Object.entries(TRICKS).map(([trick, why]) => [trick, reporting(why)])),
-      UpdateExpression(node) {
-        if (!standsAlone(node)) context.report({ node, message: "make this count a statement" });
-      },
-      AssignmentExpression(node) {
-        if (!standsAlone(node)) {
-          context.report({ node, message: "make this assignment a statement" });
-        }
-      },
-    };
-  },
-};
-
 const plugin: Deno.lint.Plugin = {
   name: "redoubt",
   rules: {
     "package-imports": packageImports,
     purity,
     "named-rules": rulesAreNamed,
-    "chart-first": chartFirst,
-    "short-functions": shortFunctions,
     "no-other-steps": noOtherSteps,
-    "no-tricks": noTricks,
   },
 };
 

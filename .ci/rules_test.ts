@@ -148,53 +148,6 @@ const EXAMPLES: Readonly<Record<string, { rejects: Example[]; accepts: Example[]
       ["bench/z.ts", `import { createActor } from "xstate";`],
     ],
   },
-  "no-tricks": {
-    rejects: [
-      ["model/z.ts", "function f() { return void g(); }"],
-      ["model/z.ts", "const f = () => (g(), true);"],
-      ["model/z.ts", "const record = { ...{ lsn, pg }, prev };"],
-      ["model/z.ts", "const [A, B] = [4, 24];"],
-      ["model/z.ts", "while ((next = queue.pop())) visit(next);"],
-      ["model/z.ts", "[vcl, vdl] = [4, 3];"],
-      ["model/z.ts", "const id = count++;"],
-      ["model/z.ts", "isNew && visit(state);"],
-      ["model/z.ts", "const isTaken = takeStep(step) && path.push(step) > 0;"],
-    ],
-    accepts: [
-      ["model/z.ts", "const [lsn, prev] = pair; count++;"],
-      ["model/z.ts", "const record = { ...isLast && { cpl: true } };"],
-      ["model/z.ts", "for (at = 0; at < end; at += 2) count += 1;"],
-    ],
-  },
-  "short-functions": {
-    rejects: [
-      ["traces/z.ts", `function f() { a(); b();${"\n".repeat(60)}}`],
-      ["model/z.ts", `const f = () => { a(); b();${"\n".repeat(60)}};`],
-      ["spec/z.ts", `class A { b() { a(); b();${"\n".repeat(60)}} }`],
-    ],
-    accepts: [
-      ["traces/z.ts", `function f() { a(); b();${"\n".repeat(59)}}`],
-      ["model/z.ts", `const f = () => setup({${"\n".repeat(99)}});`],
-      ["model/z.ts", `const f = () => { a(); return setup({${"\n".repeat(99)}}); };`],
-      ["traces/z_test.ts", `describe("a", () => {${"\n".repeat(99)}});`],
-    ],
-  },
-  "chart-first": {
-    rejects: [
-      ["model/z.ts", "const z = setup({ guards }).createMachine({});"],
-      ["model/z.ts", "function rules() {} const z = rules().createMachine({});"],
-      ["model/z.ts", "const LIMIT = 3; const z = rules().createMachine({});"],
-      ["model/z.ts", "const z = rules().createMachine({ meta, states });"],
-      ["model/z.ts", "const y = rules().createMachine({}); const z = rules().createMachine({});"],
-    ],
-    accepts: [
-      ["model/z.ts", "const z = rules().createMachine({ states, meta }); function rules() {}"],
-      [
-        "model/z.ts",
-        `import "xstate"; const ON = {}; const z = rules().createMachine({ on: ON });`,
-      ],
-    ],
-  },
   "named-rules": {
     rejects: [
       ["model/z.ts", "setup({}).createMachine({ on: { A: { guard: () => true } } });"],
