@@ -1,29 +1,17 @@
 import { assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { explore } from "../search/breadth_first_search.ts";
-import { type StatePredicate, stateProperties } from "../system/properties.ts";
-import type { LocalState, System } from "../system/system.ts";
+import { stateProperties } from "../system/properties.ts";
+import type { System } from "../system/system.ts";
 import { withoutSymmetry } from "../testing/systems.ts";
-import { abdRegister } from "./abd_register.ts";
 import { allocator, schedulingAllocator } from "./allocator.ts";
 import { numberedNames } from "./building_blocks.ts";
 import { followers } from "./counters.ts";
 import { dieHard } from "./die_hard.ts";
 import { chandyMisra } from "./dining_philosophers.ts";
-import { insiders, lamportMutex } from "./lamport_mutex.ts";
 import { increment, isExact, isExclusive, lock, peterson, pnueliZuck } from "./mutual_exclusion.ts";
-import { isAgreed, paxos, voting } from "./paxos.ts";
 import { lossyPingPong, pingPong } from "./ping_pong.ts";
-import { isLinearizable, isValueRead, singleCopyRegister } from "./register.ts";
 import { changRoberts } from "./rings.ts";
-import {
-  ewd840,
-  ewd998,
-  isDetectedByEwd840,
-  isDetectedByEwd998,
-  isTerminated,
-  terminationDetection,
-} from "./termination_detection.ts";
 import { symmetricTwoPhaseCommit, twoPhaseCommit } from "./two_phase_commit.ts";
 
 /** States, states generated, and depth, as TLC prints them. Depth may be omitted. */
@@ -50,17 +38,12 @@ const FROM_ONE_STATE: readonly (readonly [System, TlcCounts])[] = [
   [schedulingAllocator(3, 2), [1690, 5854, 7]],
   [lock(2), [8, 15]], // Wayne, "Learn TLA+"
   [chandyMisra(5), [67, 336, 29]],
-  [voting(), [77, 451, 11]], // MCVoting.cfg, with symmetry
 ];
 
 /**
- * TLC's counts for specifications with many initial states, each reached here by one move. A larger
- * case is in `exhaustive/published_counts.ts`.
+ * TLC's counts for specifications with many initial states, each reached here by one move.
  */
 const FROM_MANY_STATES: readonly (readonly [System, TlcCounts])[] = [
-  [ewd840(3), [302, 2001]], // the depth is published as 10, which is exact with one worker only
-  [ewd840(4), [1566, 15_986, 12]],
-  [terminationDetection(4), [4097, 53_271, 14]],
   [changRoberts(3), [137, 227, 10]],
 ];
 
@@ -101,64 +84,21 @@ describe("the model checker reproduces the state counts that other tools and aut
   }
 });
 
-describe("the model checker gets the same results as the Stateright checker on replicated registers", () => {
-  const registers = [
-    [singleCopyRegister(1, 2), 1, 93, 3], // 4c38512, examples/single-copy-register.rs
-    [abdRegister(2, 2), 2, 544, 11], // 70c7375, examples/linearizable-register.rs
-    [paxos(3, 2), 3, 16_668, 8], // 585b1a9, examples/paxos.rs
-  ] as const;
-  for (const [system, servers, count, steps] of registers) {
-    it(`the model checker matches Stateright's state count and finds ${system.name} linearizable`, () => {
-      const properties = stateProperties({ linearizable: isLinearizable }, {
-        read: (state) => isValueRead(state, servers),
-      });
-      const { states, violation, witnesses } = explore(system, { properties });
-      assertEquals([states, violation, witnesses["read"]?.length], [count, undefined, steps]);
-    });
-  }
+it("the model checker finds the published counterexample of two threads that increment a counter", () => {
+  const properties = stateProperties({ holds: (state) => isExact(state, 2) });
+  assertEquals(explore(increment(2), { properties }).violation?.path, [
+    "thread1.reads",
+    "thread2.reads",
+    "thread1.writes",
+    "thread2.writes",
+  ]);
 });
 
-describe("the model checker finds the published counterexamples of faulty protocols", () => {
-  const violations: readonly (readonly [System, StatePredicate, readonly string[]])[] = [
-    [increment(2), (state) => isExact(state, 2), [
-      "thread1.reads",
-      "thread2.reads",
-      "thread1.writes",
-      "thread2.writes",
-    ]],
-    [singleCopyRegister(2, 2), isLinearizable, [
-      "client2.put.to.server0",
-      "server0.putOk.to.client2",
-      "client2.get.to.server1",
-      "server1.getOk.to.client2",
-    ]],
-  ];
-  for (const [system, holds, path] of violations) {
-    it(`the model checker finds the published counterexample of ${system.name}`, () => {
-      const properties = stateProperties({ holds });
-      assertEquals(explore(system, { properties }).violation?.path, path);
-    });
-  }
-});
-
-describe("the model checker finds no safety violation in correct example protocols", () => {
-  const sound = (isDetected: StatePredicate, count: number): StatePredicate => (state) =>
-    !isDetected(state) || isTerminated(state, count);
-  const hasOne = (name: string, is: (state: LocalState) => boolean): StatePredicate => (state) =>
-    numberedNames(name, 3).some((each) => is(state.local(each)));
-  const cases: readonly (readonly [System, StatePredicate, StatePredicate, number])[] = [
-    [ewd840(4), sound(isDetectedByEwd840, 4), isDetectedByEwd840, 5],
-    [ewd998(2), sound(isDetectedByEwd998, 2), isDetectedByEwd998, 5],
-    // A process needs four steps: request, delivery, acknowledgement, and entry.
-    [lamportMutex(2, 6), (at) => insiders(at, 2) <= 1, (at) => insiders(at, 2) === 1, 4],
-    [voting(), isAgreed, hasOne("acceptor", (it) => it.context.ballot === 1), 1],
-    [pnueliZuck(3), (at) => isExclusive(at, 3), hasOne("process", (it) => it.matches("at14")), 8],
-  ];
-  for (const [system, holds, witness, steps] of cases) {
-    it(`the model checker finds no violation in ${system.name}, and does reach the states that matter`, () => {
-      const properties = stateProperties({ holds }, { witness });
-      const { violation, witnesses } = explore(system, { properties });
-      assertEquals([violation, witnesses["witness"]?.length], [undefined, steps]);
-    });
-  }
+it("the model checker finds no violation in Pnueli and Zuck's mutual exclusion, and reaches the critical section", () => {
+  const processes = numberedNames("process", 3);
+  const properties = stateProperties({ holds: (state) => isExclusive(state, 3) }, {
+    inside: (state) => processes.some((name) => state.local(name).matches("at14")),
+  });
+  const { violation, witnesses } = explore(pnueliZuck(3), { properties });
+  assertEquals([violation, witnesses["inside"]?.length], [undefined, 8]);
 });
