@@ -1,0 +1,14 @@
+/**
+ * The entry point of the tasks in `deno.json`. Deno starts a task at the top of the repository, so
+ * this program first returns to the user's folder, to which the paths in the arguments are relative.
+ *
+ * @module
+ */
+import process from "node:process";
+
+process.chdir(process.env["INIT_CWD"] ?? ".");
+
+// These modules compute relative paths as they load, so they are imported after the change of folder.
+const { run } = await import("./cli.ts");
+const { realIo } = await import("./cli/terminal.ts");
+process.exit(await run(process.argv.slice(2), realIo()));
