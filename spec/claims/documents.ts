@@ -425,7 +425,7 @@ const onTheUserGuide = claimsOf("notes from the User Guide", {
     that("Instances stop only with their cluster.").holds("E7", "life-stops"),
   ],
   "4-9 A stopped cluster cannot be modified.": [
-    that("It accepts no request but to start.").holds("E3", "life-stops"),
+    that("It accepts no request but to start or to delete it.").holds("E3", "life-stops"),
   ],
   "4-10 A clone copies a page when either side changes it.": [
     that("A volume gets a page of its own where it shared one.")

@@ -26,18 +26,21 @@ const DELETING = "User Guide (Deleting Aurora DB clusters and DB instances)";
 /** Seven days, in microseconds. */
 const SEVEN_DAYS = 7n * 24n * 3600n * 1_000_000n;
 
+/** `deletionMeetsItsConditions` checks that a cluster has no instances when it is deleted. */
 export const stoppedClusterOnlyStarts = defineInvariant({
   id: "stopped-cluster-only-starts",
   code: "E3a",
-  statement: "In Aurora, a stopped cluster rejects every request except the one to start it.",
+  statement: "In Aurora, a stopped cluster rejects every request except to start or to delete it.",
   source: STOPPING,
 }, {
   admin({ lifecycle, log }, { request, refused }) {
-    if (!log.isAurora || refused || /^(start|create)-cluster$/.test(request)) return undefined;
+    if (!log.isAurora || refused || /^(start|create|delete)-cluster$/.test(request)) {
+      return undefined;
+    }
     return lifecycle.checkStatus((status) =>
       status !== "stopped" || violation("request")`
         ${request} is accepted while the cluster is stopped
-        given: a stopped cluster can only be started
+        given: a stopped cluster can only be started or deleted
         so: the request must be rejected`
     );
   },

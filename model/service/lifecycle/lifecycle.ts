@@ -122,6 +122,7 @@ export const lifecycle = ({ relations, protection }: LifecycleConfig) =>
       },
       stopped: {
         on: {
+          ...DELETE_ONLY.on,
           start: "starting",
           sevenDays: [
             { guard: "isStartedByItself", target: "starting" },
@@ -154,7 +155,7 @@ export const lifecycle = ({ relations, protection }: LifecycleConfig) =>
       deleted: {},
     },
     meta: guardsSay({
-      isMigration: "The cluster must be made by a restore (a choice of the model).",
+      isMigration: "The data must come from another engine (a choice of the model).",
       isClone: "The cluster must be a clone (a choice of the model).",
       isReplica: "The cluster must take part in a replication (a choice of the model).",
       isOtherProtection: "The new protection must differ from the old one (a choice of the model).",
@@ -187,8 +188,8 @@ export const lifecycle = ({ relations, protection }: LifecycleConfig) =>
 /** Why a cluster cannot be stopped: a global database, a replication, or a serverless cluster. */
 export type ClusterRelation = "global" | "replication" | "serverless";
 
-/** How a cluster is created: empty, from a snapshot of another engine, or as a clone. */
-export type Origin = "create" | "restore" | "clone";
+/** How a cluster is created: empty, from its own engine's backup, from another engine, or as a clone. */
+export type Origin = "create" | "restore" | "migration" | "clone";
 
 /** Operations that each have a dedicated cluster status while they run. */
 export const CLUSTER_TASKS = [
@@ -255,7 +256,7 @@ function rules() {
   return setup({
     types: { context: {} as LifecycleContext, events: {} as LifecycleEvent },
     guards: {
-      isMigration: ({ event }) => event.type === "make" && event.origin === "restore",
+      isMigration: ({ event }) => event.type === "make" && event.origin === "migration",
       isClone: ({ context }) => context.origin === "clone",
       isReplica: ({ context }) => context.relations.includes("replication"),
       isOtherProtection: ({ context, event }) =>

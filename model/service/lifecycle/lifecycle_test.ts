@@ -78,15 +78,28 @@ describe("a cluster has at most one writer, stops its readers first, and accepts
     assertEquals(clusterAfter(two).can({ type: "promote" }), false);
   });
 
-  it("a stopped cluster rejects every change except a start", () => {
+  it("a stopped cluster rejects every change except a start and its deletion", () => {
     const stopped = clusterAfter([make, settle, { type: "stop" }, settle]);
     assertEquals(stopped.value, "stopped");
-    const asked = ["modify", "rename", "delete", "stop", "snapshot", "backUp"] as const;
+    const asked = ["modify", "rename", "stop", "snapshot", "backUp"] as const;
     for (const type of asked) assertEquals(stopped.can({ type }), false, type);
     assertEquals(stopped.can(of("add", "i1")), false);
     assertEquals(stopped.can({ type: "protect", on: true }), false);
     for (const type of ["start", "sevenDays"] as const) assertEquals(stopped.can({ type }), true);
   });
+
+  it("a stopped cluster can be deleted only if it has no instances", () => {
+    const stop = { type: "stop" } as const;
+    assertEquals(clusterAfter([make, settle, stop, settle, { type: "delete" }]).value, "deleting");
+    const halts = ["i2", "i1"].flatMap((name) => [of("halt", name), of("halted", name)]);
+    const stopped = clusterAfter([...two, stop, ...halts, settle]);
+    assertEquals([stopped.value, stopped.can({ type: "delete" })], ["stopped", false]);
+  });
+});
+
+it("a restored cluster begins as `creating`, and only a migrated cluster as `migrating`", () => {
+  assertEquals(clusterAfter([{ type: "make", origin: "restore" }]).value, "creating");
+  assertEquals(clusterAfter([{ type: "make", origin: "migration" }]).value, "migrating");
 });
 
 describe("a cluster's data outlives its instances, and survives deletion in a final snapshot", () => {

@@ -64,11 +64,11 @@ const PLAIN: LifecycleBounds = {
 /** The scopes of the cluster lifecycle. */
 export const lifecycleScopes: Scopes<LifecycleBounds> = {
   "life-statuses": {
-    summary: "Every status of a cluster: three origins, eleven operations, a lost encryption key.",
+    summary: "Every status of a cluster: four origins, eleven operations, a lost encryption key.",
     bounds: {
       ...PLAIN,
       instances: { i1: "A" },
-      origins: ["create", "restore", "clone"],
+      origins: ["create", "restore", "migration", "clone"],
       tasks: CLUSTER_TASKS,
       relations: ["replication"],
       key: true,
@@ -190,7 +190,12 @@ type InstanceAction = InstanceTask | "vanish" | "modify" | "reboot" | "recover";
 /** A move of a lifecycle system. */
 export type LifecycleMove = LabelledMove<LifecycleActionLabel>;
 
-const MADE = { create: "created", restore: "restored", clone: "cloned" } as const;
+const MADE = {
+  create: "created",
+  restore: "restored",
+  migration: "migrated",
+  clone: "cloned",
+} as const;
 
 function lifecycleMoves(bounds: LifecycleBounds): LifecycleMove[] {
   const { origins, tasks, stops, protection, snapshots, key } = bounds;

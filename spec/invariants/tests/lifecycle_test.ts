@@ -16,14 +16,18 @@ const on = (day: number, status: string, by = "m") =>
 const TWO = [turns("w", "available writer"), turns("r1", "available")];
 const GONE = [turns("w", "deleting"), turns("r1", "deleted")];
 const DELETE = asks("delete-cluster snapshot=s");
+const MODIFY = asks("modify-cluster");
 const COMMIT = ["write lsn=1 pg=p0 prev=0 txn=t cpl commit", "commit-acked txn=t scn=1"];
 
 // deno-fmt-ignore
 testCases(`${KINDS}; profile=aurora`, ["initial lsn=0", ...TWO], [
-  ["E3a", "violated", "a stopped cluster is deleted", is("stopped"), DELETE],
-  ["E3a", "holds", "a cluster is deleted while it is still stopping", is("stopping"), DELETE],
-  ["E3a", "not-applicable", "a request to delete a stopped cluster is rejected",
-    is("stopped"), `${DELETE} refused`],
+  ["E3a", "violated", "a stopped cluster is modified", is("stopped"), MODIFY],
+  ["E3a", "holds", "a cluster is modified while it is still stopping", is("stopping"), MODIFY],
+  ["E3a", "not-applicable", "a request to modify a stopped cluster is rejected",
+    is("stopped"), `${MODIFY} refused`],
+  ["E3a", "not-applicable", "a stopped cluster is deleted", is("stopped"), DELETE],
+  ["E9", "violated", "a stopped cluster is deleted with its stopped instances",
+    is("stopping"), turns("r1", "stopped"), turns("w", "stopped"), is("stopped"), DELETE],
   ["E3b", "violated",
     "a cluster is still stopped eight days after it was first reported as stopped",
     on(1, "stopped"), on(5, "stopped"), on(9, "stopped")],
@@ -78,8 +82,8 @@ testCases(`${KINDS}; profile=aurora`, ["initial lsn=0", ...TWO], [
 
 // deno-fmt-ignore
 testCases("cluster-status,admin polled=cluster-status; profile=aurora", [], [
-  ["E3a", "unknown", "a cluster is deleted whose polled status was `stopped`",
-    is("stopped"), DELETE],
+  ["E3a", "unknown", "a cluster is modified whose polled status was `stopped`",
+    is("stopped"), MODIFY],
   ["E3b", "unknown", "two polls eight days apart both find the cluster stopped",
     on(1, "stopped"), on(9, "stopped")],
   ["E10", "not-applicable", "a cluster is deleted, and snapshots are not recorded",
@@ -93,9 +97,9 @@ testCases("cluster-status,admin polled=cluster-status; profile=aurora", [], [
 testCases(KINDS, [], [[
   "E3a",
   "not-applicable",
-  "a store other than Aurora deletes a stopped cluster",
+  "a store other than Aurora modifies a stopped cluster",
   is("stopped"),
-  DELETE,
+  MODIFY,
 ]]);
 
 const chart = lifecycle({ relations: [], protection: false });
