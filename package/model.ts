@@ -4,7 +4,10 @@
  * @module
  */
 import type { System } from "../checker/mod.ts";
-import { invariantsAsked, mutantNamed, scopesNamed } from "../conformance/searches/names.ts";
+import { ownRows } from "../conformance/reports/own_invariants.ts";
+import { mutantNamed, scopesNamed } from "../conformance/searches/names.ts";
+import { selectBuiltIn, selectOwn, verifyWithOwn } from "../conformance/searches/own_invariants.ts";
+import type { Invariant } from "../spec/mod.ts";
 import * as spec from "../spec/verification.ts";
 import type { TraceEvent } from "../traces/mod.ts";
 
@@ -44,16 +47,23 @@ export interface ScopeOptions {
   readonly mutant?: string;
   /** The codes or names of the invariants to check. Default: all. */
   readonly only?: readonly string[];
+  /** Additional invariants of your own. The search then uses no symmetry reduction. */
+  readonly invariants?: readonly Invariant[];
   /** Stops after this many states. */
   readonly maxStates?: number;
 }
 
 /** What {@link verifyScope} found. */
 export interface ScopeReport {
-  /** `unknown` means that the search was incomplete, or that no invariant was triggered. */
+  /**
+   * `unknown` means that the search was incomplete, that no invariant was triggered, or that
+   * `undecided` lists an invariant.
+   */
   readonly verdict: "holds" | "violated" | "unknown";
-  /** Distinct states, with symmetry reduction. */
+  /** Distinct states, with symmetry reduction unless there are invariants of your own. */
   readonly states: number;
+  /** Your own invariants that were never triggered, or that ask for what the model does not record. */
+  readonly undecided?: readonly { readonly invariant: string; readonly reason: string }[];
   /** A shortest run that violates an invariant: the invariant's code, the moves and the trace. */
   readonly violation?: {
     readonly invariant: string;
@@ -62,20 +72,29 @@ export interface ScopeReport {
   };
 }
 
-/** Explores a scope completely, or up to the first violation. Throws for an unknown name. */
+/**
+ * Explores a scope completely, or up to the first violation. Throws for an unknown name, and for an
+ * invariant of your own that throws or that a search cannot check.
+ */
 export function verifyScope(scope: string, options: ScopeOptions = {}): ScopeReport {
-  const { exploration: { states, complete, checks, violation }, counterexample } = spec.verify(
-    scope,
-    {
-      mutant: mutantFor(scope, options.mutant),
-      invariants: invariantsAsked(options),
-      ...options.maxStates !== undefined && { maxStates: options.maxStates },
-    },
-  );
+  const own = selectOwn(options.invariants ?? [], options.only);
+  const run = verifyWithOwn(scope, own, {
+    mutant: mutantFor(scope, options.mutant),
+    invariants: selectBuiltIn(own, options.only),
+    ...options.maxStates !== undefined && { maxStates: options.maxStates },
+  });
+  const { states, complete, checks, violation } = run.exploration;
+  if (violation) {
+    const { property: invariant, path } = violation;
+    const trace = run.counterexample!;
+    return { verdict: "violated", states, violation: { invariant, path, trace } };
+  }
+  const undecided = ownRows(own, checks, run.undecided)
+    .filter(({ verdict }) => verdict !== "holds")
+    .map((row) => ({ invariant: row.code, reason: row.undecided?.reason ?? "not triggered" }));
+  if (undecided.length > 0) return { verdict: "unknown", states, undecided };
   const isConclusive = complete && Object.values(checks).some((count) => count > 0);
-  if (!violation) return { verdict: isConclusive ? "holds" : "unknown", states };
-  const { property: invariant, path } = violation;
-  return { verdict: "violated", states, violation: { invariant, path, trace: counterexample! } };
+  return { verdict: isConclusive ? "holds" : "unknown", states };
 }
 
 /** A scope's machines and moves, for the checker and the charts. Throws for an unknown name. */

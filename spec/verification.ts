@@ -14,6 +14,7 @@ export {
 } from "./mutants/catalogue.ts";
 export { allInvariants as checkableInvariants } from "./invariants/catalogue.ts";
 export { headerOf } from "./refinement/observable_system.ts";
+export { findDisagreement, stateQuestionsOnly, withoutShortcuts } from "./search/own_invariants.ts";
 export { modelProperties } from "./search/properties.ts";
 export {
   largeScopes,

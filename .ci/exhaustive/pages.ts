@@ -67,7 +67,8 @@ Deno.test("the log converter from the first tutorial turns a log into a trace th
 });
 
 Deno.test("following the how-to for adding an invariant yields one that catches a newly planted bug", async () => {
-  const blocks = codeBlocks(pages.find(({ path }) => path === "docs/add_an_invariant.md")!.text);
+  const { text } = pages.find(({ path }) => path === "docs/add_an_invariant.md")!;
+  const blocks = codeBlocks(text.slice(text.indexOf("## Add it to the catalogue")));
   const inLanguage = (name: string) =>
     blocks.filter(({ words }) => words[0] === name).map(({ lines }) => lines);
   const [invariant, mutant] = inLanguage("ts").map((lines) => lines.join("\n"));

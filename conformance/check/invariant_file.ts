@@ -1,5 +1,5 @@
 /**
- * The invariants in a user's module, for `check --invariants`.
+ * The invariants in a user's module, for the option `--invariants`.
  *
  * @module
  */

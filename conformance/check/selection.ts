@@ -7,13 +7,14 @@ import { RULES } from "../../spec/history/mod.ts";
 import {
   allInvariants,
   type Check,
+  type Facts,
   type Finding,
   type Invariant,
   invariantsFor,
   isFalse,
   Unknown,
 } from "../../spec/mod.ts";
-import { type EventOf, KINDS, print } from "../../traces/mod.ts";
+import { type EventOf, KINDS, print, type TraceEvent } from "../../traces/mod.ts";
 import { suggestion, UsageError } from "../cli/command.ts";
 
 /** Selects invariants by name or by code, in upper or lower case. `D1` means D1a, D1b and so on. */
@@ -75,25 +76,35 @@ function validate(own: readonly Invariant[]): void {
   }
 }
 
-/** Wraps a user's invariant, so that a mistake in it is not reported as a bug in redoubt. */
-function guarded(invariant: Invariant): Invariant {
-  const checks = Object.entries(invariant.checks).map(([kind, check]) => {
-    const guardedCheck: Check = (facts, event) => {
-      try {
-        return validFinding((check as Check)(facts, event));
-      } catch (cause) {
-        const reason = cause instanceof Error ? cause.message : cause;
-        throw new UsageError(
-          `invariant ${invariant.id} failed on line ${facts.line.at.line} (${
-            print(event)
-          }): ${reason}`,
-          { cause },
-        );
-      }
-    };
-    return [kind, guardedCheck];
-  });
+/** Returns the invariant with each of its checks wrapped. */
+export function mapChecks(
+  invariant: Invariant,
+  wrap: (check: Check, invariant: Invariant) => Check,
+): Invariant {
+  const checks = Object.entries(invariant.checks)
+    .map(([kind, check]) => [kind, wrap(check as Check, invariant)]);
   return { ...invariant, checks: Object.fromEntries(checks) };
+}
+
+function placeInTrace(facts: Facts, event: TraceEvent): string {
+  return `line ${facts.line.at.line} (${print(event)})`;
+}
+
+/**
+ * Wraps a user's invariant, so that a mistake in it is not reported as a bug in redoubt.
+ *
+ * @param placeOf Says in the error where the check has failed.
+ */
+export function guarded(invariant: Invariant, placeOf = placeInTrace): Invariant {
+  return mapChecks(invariant, (check) => (facts, event) => {
+    try {
+      return validFinding(check(facts, event));
+    } catch (cause) {
+      const reason = cause instanceof Error ? cause.message : cause;
+      const place = placeOf(facts, event);
+      throw new UsageError(`invariant ${invariant.id} failed on ${place}: ${reason}`, { cause });
+    }
+  });
 }
 
 function validFinding(finding: Finding): Finding {

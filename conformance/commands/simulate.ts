@@ -17,13 +17,16 @@ import {
   UsageError,
 } from "../cli/command.ts";
 import { type Io, pageFor, PLAIN_PAGE, textOf } from "../cli/terminal.ts";
+import { type OwnInvariants, ownRows, ownRowsIn, ownVerdict } from "../reports/own_invariants.ts";
 import { hasChecks } from "../reports/safety.ts";
 import { savedRunText, simulationText, simulationToJson } from "../reports/simulation.ts";
 import { reportWritten, writeOutput } from "../runtime/files.ts";
 import { type JobResult, openShard, verdictOfJobs } from "../runtime/shards.ts";
 import { mutantNamed } from "../searches/names.ts";
+import { loadOwnInvariants } from "../searches/own_invariants.ts";
 import {
   assertIsSimulated,
+  assertRepeatable,
   replaySavedRun,
   saveFailedRun,
   simulateFull,
@@ -39,6 +42,12 @@ export const options = {
     value: "NAME",
     summary: "Simulates a mutant: the model with one rule replaced",
   },
+  invariants: {
+    type: "string",
+    multiple: true,
+    value: "FILE",
+    summary: "Also checks the invariants that this module exports",
+  },
   rules: {
     type: "boolean",
     summary: "Checks every step against the rules that `prove` assumes, instead of the invariants",
@@ -52,7 +61,17 @@ export const options = {
     type: "boolean",
     summary:
       "Runs the simulated cluster many times on all cores, each seed with other features, faults and speeds",
-    besides: ["seed", "runs", "seconds", "mutant", "rules", "out", "json", ...SHARDING],
+    besides: [
+      "seed",
+      "runs",
+      "seconds",
+      "mutant",
+      "invariants",
+      "rules",
+      "out",
+      "json",
+      ...SHARDING,
+    ],
   },
   runs: { type: "number", value: "N", to: 1e7, summary: "Ends a swarm after N seeds; default 600" },
   replay: {
@@ -60,7 +79,7 @@ export const options = {
     value: "FILE",
     summary:
       "Replays the saved file of a failed run of `full` or of a swarm, and writes its trace beside the file",
-    besides: ["json", "rules", "mutant"],
+    besides: ["json", "rules", "mutant", "invariants"],
   },
   ...SHARD_OPTIONS,
   json: { type: "boolean", summary: "Prints one JSON document" },
@@ -74,10 +93,12 @@ export async function run(args: string[], io: Io): Promise<ExitCode> {
   const { values, positionals } = readArguments(args, options);
   assertConsistent(values, positionals);
   const { seed = 1, seconds = Infinity, swarm = false, rules, json } = values;
-  if (values.replay !== undefined) return await replayFile(values.replay, values, io);
+  const own = await loadOwnInvariants(values.invariants);
+  if (values.replay !== undefined) return await replayFile(values.replay, own, values, io);
   const mutant = values.mutant === undefined ? undefined : mutantNamed(values.mutant);
-  const how = { mutant, rules };
+  const how = { mutant, rules, own };
   assertIsSimulated(how, swarm);
+  assertRepeatable(own.invariants);
 
   const isTimed = seconds < Infinity;
   const { steps = isTimed ? Infinity : DEFAULT_STEPS, runs = isTimed ? Infinity : DEFAULT_RUNS } =
@@ -94,16 +115,17 @@ export async function run(args: string[], io: Io): Promise<ExitCode> {
   if (json) io.out(resultsAsJson(simulationToJson(simulation, replay)));
   else io.out(simulationText(simulation, replay, pageFor(io)));
 
-  const results = simulation.tried.map(({ seed, outcome }): JobResult => {
+  const results = simulation.tried.map(({ seed, outcome, undecided }): JobResult => {
     const job = `seed ${seed}`;
     if (outcome?.failure) {
       return { job, verdict: "violated", text: simulationText(simulation, replay, PLAIN_PAGE) };
     }
     if (!outcome || !hasChecks(outcome)) return { job, verdict: "skipped", text: "" };
-    return { job, verdict: mutant ? "unknown" : "holds", text: "" };
+    const rows = ownRows(own.invariants, outcome.checks, undecided);
+    return { job, verdict: mutant ? "unknown" : ownVerdict(rows), text: "" };
   });
   await shard?.save(results, io);
-  if (results.every(({ verdict }) => verdict === "skipped")) {
+  if (!simulation.tried.some(({ outcome }) => outcome && (outcome.failure || hasChecks(outcome)))) {
     throw new UsageError("nothing in these runs triggers a check");
   }
   return EXIT[verdictOfJobs(results)];
@@ -117,6 +139,9 @@ function assertConsistent(values: SimulateValues, positionals: readonly string[]
   if (positionals.some((name) => name !== "full" || swarm || replay !== undefined)) {
     throw new UsageError("simulate takes one of `full`, --swarm and --replay");
   }
+  if (values.rules && values.invariants) {
+    throw new UsageError("--rules and --invariants cannot be given together");
+  }
   if (!swarm && (runs || shard)) throw new UsageError("--runs and --shard need --swarm");
   if (shard && seconds) throw new UsageError("--shard needs --runs, not --seconds");
   if (out !== undefined && !out.endsWith(".json")) {
@@ -127,6 +152,7 @@ function assertConsistent(values: SimulateValues, positionals: readonly string[]
 /** Replays a saved run, writes its trace next to the saved file, and checks the trace. */
 async function replayFile(
   path: string,
+  { invariants }: OwnInvariants,
   { json, rules, mutant }: SimulateValues,
   io: Io,
 ): Promise<ExitCode> {
@@ -135,9 +161,11 @@ async function replayFile(
   const file = `${path.replace(/\.json$/, "")}.trace`;
   const text = textOf(lines.map((line) => print(line)));
   await writeOutput(file, "trace", text, io);
-  const checked = await checkTrace(text, { file });
+  const checked = await checkTrace(text, { file, invariants });
   if (json) io.out(resultsAsJson({ ...checked, skipped, failure }));
   else io.out(savedRunText(saved, checked.files[0]!, { skipped, failure }, pageFor(io)));
   reportWritten([file], io);
-  return failure ? EXIT.violated : EXIT[checked.verdict];
+  if (failure) return EXIT.violated;
+  const isUntriggered = ownVerdict(ownRowsIn(checked.files[0]!)) === "skipped";
+  return checked.verdict === "holds" && isUntriggered ? EXIT.unknown : EXIT[checked.verdict];
 }

@@ -19,12 +19,14 @@ import {
 import { redoubt } from "../cli/installation.ts";
 import { type Io, pageFor, shellQuoted } from "../cli/terminal.ts";
 import { exportPath, tryExports } from "../reports/export_formats.ts";
+import { ownRows, ownVerdict } from "../reports/own_invariants.ts";
 import { replayText, replayToJson } from "../reports/replay.ts";
 import { reportingBeside, reportWritten, tryOutput } from "../runtime/files.ts";
 import { parseTrail, playPath } from "../searches/counterexamples.ts";
 import { writeLedger } from "../searches/ledger.ts";
 import { livenessSearch } from "../searches/liveness.ts";
-import { invariantsAsked, mutantNamed, scopeNames, scopesNamed } from "../searches/names.ts";
+import { mutantNamed, scopeNames, scopesNamed } from "../searches/names.ts";
+import { loadOwnInvariants, selectBuiltIn, watchInvariants } from "../searches/own_invariants.ts";
 import { safetySearch } from "../searches/safety.ts";
 import { searchScopes } from "../searches/scope_search.ts";
 
@@ -36,6 +38,12 @@ export const options = {
       "Explores a mutant: the model with one rule replaced. Exit code 2 if nothing catches it",
   },
   only: { type: "list", value: "NAME,...", summary: "Checks only these invariants" },
+  invariants: {
+    type: "string",
+    multiple: true,
+    value: "FILE",
+    summary: "Also checks the invariants that this module exports, without symmetry reduction",
+  },
   "max-states": {
     type: "number",
     value: "N",
@@ -62,7 +70,7 @@ export const options = {
     type: "string",
     value: "PATH",
     summary: "Replays one path instead, step by step: SCOPE/MOVE,... or SCOPE/MUTANT/MOVE,...",
-    besides: ["json", "mutant", "only", "out", "rules"],
+    besides: ["invariants", "json", "mutant", "only", "out", "rules"],
   },
   out: {
     type: "string",
@@ -112,8 +120,9 @@ export async function run(args: string[], terminal: Io): Promise<ExitCode> {
     return (await searchScopes(rulesSearch(names, how, io), line, values, io)).code;
   }
   const next = values.all ? undefined : redoubt([...line, "--all"].map(shellQuoted).join(" "));
-  const invariants = invariantsAsked(values);
-  const search = safetySearch(scopesNamed(names, mutant), { ...how, invariants, next }, io);
+  const own = await loadOwnInvariants(values.invariants, values.only);
+  const invariants = selectBuiltIn(own.invariants, values.only);
+  const search = safetySearch(scopesNamed(names, mutant), { ...how, invariants, own, next }, io);
   const { runs, code } = await searchScopes(search, line, values, io);
   if (html !== undefined) await writeExplorer(html, runs, io);
   if (ledger !== undefined && code === EXIT.holds) await writeLedger(ledger, runs, io);
@@ -132,14 +141,18 @@ async function replayTrail(
     const { rulesOnPath } = await import("../searches/rules.ts");
     return (await searchScopes(rulesOnPath(trail, io), ["verify"], values, io)).code;
   }
-  const invariants = invariantsAsked(values) ?? invariantsFor(systemOfScope(trail.scope));
-  const request = { ...trail, invariants };
+  const { invariants: own } = await loadOwnInvariants(values.invariants, values.only);
+  const builtIn = selectBuiltIn(own, values.only) ?? invariantsFor(systemOfScope(trail.scope));
+  const { invariants, undecided } = watchInvariants(own);
+  const request = { ...trail, invariants: [...builtIn, ...invariants] };
   const { verdict, shown } = playPath(request);
   for (const file of out) await exportPath(file, shown, io);
-  if (json) io.out(resultsAsJson(replayToJson(request, verdict)));
-  else io.out(replayText(request, verdict, pageFor(io)));
+  const rows = shown.ending ? [] : ownRows(own, verdict.checksByCode, undecided);
+  if (json) io.out(resultsAsJson(replayToJson(request, verdict, rows)));
+  else io.out(replayText(request, verdict, pageFor(io), rows));
   reportWritten(out, io);
-  return shown.ending ? EXIT.violated : EXIT.holds;
+  if (shown.ending) return EXIT.violated;
+  return ownVerdict(rows) === "holds" ? EXIT.holds : EXIT.unknown;
 }
 
 /** Writes the explorer page, which opens at the first counterexample or else at the first scope. */

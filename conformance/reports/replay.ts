@@ -7,7 +7,9 @@ import type { FirstViolation, Invariant } from "../../spec/mod.ts";
 import type { PathStep, PathVerdict } from "../../spec/verification.ts";
 import { print, toJson } from "../../traces/mod.ts";
 import { countOf, type Page, textOf, wrap } from "../cli/terminal.ts";
+import { ownToJson, unsettledLines } from "./own_invariants.ts";
 import { scopeTitle, type ScopeVariant } from "./scopes.ts";
+import type { InvariantRow } from "./text.ts";
 import { titleOf, type Violation, violationLines } from "./violation.ts";
 
 /** A path to replay, and the invariants to check on it. */
@@ -16,8 +18,17 @@ export interface ReplayRequest extends ScopeVariant {
   readonly invariants: readonly Invariant[];
 }
 
-/** Formats each step with its events, and explains the first violation. */
-export function replayText(request: ReplayRequest, verdict: PathVerdict, page: Page): string {
+/**
+ * Formats each step with its events, and explains the first violation.
+ *
+ * @param own The verdicts on the user's own invariants.
+ */
+export function replayText(
+  request: ReplayRequest,
+  verdict: PathVerdict,
+  page: Page,
+  own: readonly InvariantRow[] = [],
+): string {
   const { steps, violations, checks } = verdict;
   const longest = Math.max(0, ...steps.map(({ name }) => name.length));
   const passed =
@@ -31,6 +42,7 @@ export function replayText(request: ReplayRequest, verdict: PathVerdict, page: P
     ...violations.length > 0
       ? violationLines(firstViolationOf(violations), page)
       : wrap(passed, page.width).map(page.style.good),
+    ...unsettledLines(own, page),
   ]);
 }
 
@@ -65,6 +77,7 @@ function stepText(
 export function replayToJson(
   { scope, mutant, path, invariants }: ReplayRequest,
   verdict: PathVerdict,
+  own: readonly InvariantRow[] = [],
 ): unknown {
   return {
     scope,
@@ -72,6 +85,7 @@ export function replayToJson(
     path,
     invariants: invariants.map(({ code }) => code),
     checks: verdict.checks,
+    own: ownToJson(own),
     steps: verdict.steps.map(({ name, events, broken }) => ({
       name,
       events: events.map(toJson),

@@ -18,6 +18,14 @@ import {
   wrap,
 } from "../cli/terminal.ts";
 import type { JobVerdict } from "../runtime/shards.ts";
+import {
+  type OwnInvariants,
+  ownRows,
+  ownToJson,
+  ownVerdict,
+  type Undecided,
+  unsettledLines,
+} from "./own_invariants.ts";
 import { invariantWithCode, pathText, replayCommand, scopeTitle } from "./scopes.ts";
 import { type InvariantRow, type TextOptions, verdictLines } from "./text.ts";
 import { titleOf, type Violation, violationInTrace, violationLines } from "./violation.ts";
@@ -28,19 +36,32 @@ export interface CheckedCounterexample extends Counterexample {
   readonly report?: FileReport;
 }
 
+/** The result of searching one scope, in which the user's own invariants may have been checked. */
+export interface OwnVerification extends Verification {
+  readonly own?: OwnInvariants | undefined;
+  readonly undecided?: Undecided;
+}
+
+/** The verdicts on the user's own invariants, for a search without a violation. */
+function ownRowsOf({ own, exploration, undecided = new Map() }: OwnVerification): InvariantRow[] {
+  return ownRows(own?.invariants ?? [], exploration.checks, undecided);
+}
+
 /** The result of searching one scope, with its counterexamples. */
-export interface SafetyRun extends Verification {
+export interface SafetyRun extends OwnVerification {
   readonly counterexamples: readonly CheckedCounterexample[];
 }
 
 /**
  * The verdict on a scope. An incomplete search, a missing witness and a surviving mutant are each
- * `unknown`; a search that triggers no invariant is `skipped`.
+ * `unknown`. A search is `skipped` if it triggers no invariant, or not all of the user's own.
  */
-export function safetyVerdict({ exploration, mutant, missing }: Verification): JobVerdict {
+export function safetyVerdict(run: OwnVerification): JobVerdict {
+  const { exploration, mutant, missing } = run;
   if (exploration.violation) return "violated";
-  if (!exploration.complete || mutant || missing.length > 0) return "unknown";
-  return hasChecks(exploration) ? "holds" : "skipped";
+  const own = ownVerdict(ownRowsOf(run));
+  if (!exploration.complete || mutant || missing.length > 0 || own === "unknown") return "unknown";
+  return hasChecks(exploration) ? own : "skipped";
 }
 
 /** Was any invariant triggered? */
@@ -70,10 +91,12 @@ export function safetyText(run: SafetyRun, page: Page, { all = false }: TextOpti
     ...all && isWhole ? chartRows(exploration.charts, page) : [],
     ...mutant || exploration.violation
       ? []
-      : verdictLines(checkRows(exploration.checks), page, { all }),
+      : verdictLines([...checkRows(exploration.checks), ...ownRowsOf(run)], page, { all }),
     ...mutant ? [] : witnessRows(run, page.style, all),
     ...counterexamples.flatMap((one) => ["", ...violationLines(violationOf(run, one), page)]),
-    ...exploration.violation ? [] : ["", ...conclusion(run, page)],
+    ...exploration.violation
+      ? []
+      : ["", ...unsettledLines(ownRowsOf(run), page), ...conclusion(run, page)],
   ]);
 }
 
@@ -129,7 +152,7 @@ function violationOf(run: SafetyRun, counterexample: CheckedCounterexample): Vio
   const { property, why, path, report } = counterexample;
   const found: Violation = report
     ? violationInTrace(report, violatedIn(report)[0]!)
-    : { invariant: invariantWithCode(property), argument: [["Why", why]] };
+    : { invariant: invariantWithCode(property, run.own), argument: [["Why", why]] };
   return {
     ...found,
     argument: [...found.argument, ["Also", expectedViolation(run)]],
@@ -146,7 +169,8 @@ function expectedViolation({ scope, mutant, counterexamples }: SafetyRun): strin
   return `--only ${caughtBy} shows ${titleOf(invariantWithCode(caughtBy))}, which is violated too`;
 }
 
-function conclusion({ scope, exploration, missing, mutant }: Verification, page: Page): string[] {
+function conclusion(run: OwnVerification, page: Page): string[] {
+  const { scope, exploration, missing, mutant, own } = run;
   const { complete, checks } = exploration;
   const asked = Object.keys(checks);
   const say = (text: string, look: keyof Style) => wrap(text, page.width).map(page.style[look]);
@@ -161,11 +185,14 @@ function conclusion({ scope, exploration, missing, mutant }: Verification, page:
       : `; it is made for scope ${mutant.scope}`;
     const by = isSummedUp(checks)
       ? ""
-      : ` by ${asked.map(invariantWithCode).map(titleOf).join(", ")}`;
+      : ` by ${asked.map((code) => titleOf(invariantWithCode(code, own))).join(", ")}`;
     return say(
       `Not caught${by}: e${reached}, and the mutant violates no invariant there${made}.`,
       "unsure",
     );
+  }
+  if (ownVerdict(ownRowsOf(run)) !== "holds") {
+    return say(`E${reached}, but not all of your invariants were decided.`, "unsure");
   }
   return hasChecks(exploration)
     ? say(`E${reached}, and no invariant is violated.`, "good")
@@ -187,7 +214,7 @@ export function passedScopesText(
 }
 
 /** Converts the result for one scope to the `--json` format. */
-export function safetyToJson(run: Verification): unknown {
+export function safetyToJson(run: OwnVerification): unknown {
   const { scope, mutant, size, exploration, missing } = run;
   const { timesTaken: _, violations, ...counts } = exploration;
   return {
@@ -200,6 +227,7 @@ export function safetyToJson(run: Verification): unknown {
       replay: replayCommand(run, violation.path),
     })),
     missing,
+    own: exploration.violation ? undefined : ownToJson(ownRowsOf(run)),
   };
 }
 

@@ -8,11 +8,14 @@ import { allInvariants, type Invariant, type Mutant } from "../../spec/mod.ts";
 import { scopes } from "../../spec/verification.ts";
 import { redoubt } from "../cli/installation.ts";
 import { countOf, type Page, wrap } from "../cli/terminal.ts";
+import { invariantsOptions, type OwnInvariants } from "./own_invariants.ts";
 
 /** A scope, optionally with a mutant applied. */
 export interface ScopeVariant {
   readonly scope: string;
   readonly mutant?: Mutant | undefined;
+  /** The user's own invariants, if they are checked in the scope. */
+  readonly own?: OwnInvariants | undefined;
 }
 
 /** Formats the name and summary of a scope or mutant. */
@@ -33,9 +36,13 @@ export function variantName({ scope, mutant }: ScopeVariant): string {
 }
 
 /** Returns the command line that replays a path. */
-export function replayCommand({ scope, mutant }: ScopeVariant, path: readonly string[]): string {
+export function replayCommand(
+  { scope, mutant, own }: ScopeVariant,
+  path: readonly string[],
+): string {
   const variant = mutant ? { variant: mutant.name } : {};
-  return `${redoubt("verify")} --replay ${encodeTrail({ system: scope, ...variant, path })}`;
+  const trail = encodeTrail({ system: scope, ...variant, path });
+  return `${redoubt("verify")}${invariantsOptions(own)} --replay ${trail}`;
 }
 
 /** Formats the length and the steps of a path. */
@@ -43,7 +50,7 @@ export function pathText(path: readonly string[]): string {
   return `${countOf(path.length, "step")}: ${path.join(" ")}`;
 }
 
-/** The shipped invariant with this code. */
-export function invariantWithCode(code: string): Invariant {
-  return allInvariants.find((one) => one.code === code)!;
+/** The invariant with this code, built in or the user's own. */
+export function invariantWithCode(code: string, own?: OwnInvariants): Invariant {
+  return [...allInvariants, ...own?.invariants ?? []].find((one) => one.code === code)!;
 }

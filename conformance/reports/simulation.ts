@@ -24,20 +24,35 @@ import {
   textOf,
   wrap,
 } from "../cli/terminal.ts";
+import {
+  type OwnInvariants,
+  ownRows,
+  ownRowsIn,
+  ownToJson,
+  type Undecided,
+  unsettledLines,
+} from "./own_invariants.ts";
 import { obeyedLines, ruleNamed, sumOfChecks } from "./rules.ts";
 import { checkRows } from "./safety.ts";
 import { invariantWithCode, titleLines } from "./scopes.ts";
-import { verdictLines } from "./text.ts";
+import { type InvariantRow, verdictLines } from "./text.ts";
 import { type Violation, violationInTrace, violationLines } from "./violation.ts";
 
 /** One seed of a simulation. It has no outcome if its system lacks the machines to check. */
 export interface TriedSeed {
   readonly seed: number;
   readonly outcome: Outcome | undefined;
+  /** The user's own invariants that the run could not decide. */
+  readonly undecided: Undecided;
+}
+
+/** What is simulated, and what is checked beside the built-in invariants. */
+export interface SimulationOptions extends Pick<RunOptions, "mutant" | "rules"> {
+  readonly own: OwnInvariants;
 }
 
 /** The results of one or more simulated runs. */
-export interface Simulation extends Pick<RunOptions, "mutant" | "rules"> {
+export interface Simulation extends SimulationOptions {
   /** The seeds in the order in which they ran. Only the last one can have failed. */
   readonly tried: readonly TriedSeed[];
   /** The run that failed, after shrinking. */
@@ -85,6 +100,12 @@ function outcomesOf({ tried }: Simulation): Outcome[] {
   return tried.flatMap(({ outcome }) => outcome ?? []);
 }
 
+/** The verdicts on the user's own invariants over all runs, if no run has failed. */
+function ownRowsOf(simulation: Simulation): InvariantRow[] {
+  const undecided = new Map(simulation.tried.flatMap((one) => [...one.undecided]));
+  return ownRows(simulation.own.invariants, sumOfChecks(outcomesOf(simulation)), undecided);
+}
+
 function totalOf(simulation: Simulation, count: "steps" | "commits"): number {
   return outcomesOf(simulation).reduce((sum, outcome) => sum + outcome[count], 0);
 }
@@ -117,7 +138,7 @@ export function simulationText(
   if (shrunk?.failure === undefined) return textOf([...lines, ...passedLines(simulation, page)]);
   const seed = `${tried.at(-1)!.seed}, shrunk to ${describeDraw(shrunk.draw)}`;
   const steps: Row[] = [["Seed", seed], pathRow(shrunk.failure.path)];
-  const violation = { ...violationOf(shrunk.failure), steps, replay };
+  const violation = { ...violationOf(shrunk.failure, simulation.own), steps, replay };
   return textOf([...lines, "", ...violationLines(violation, page)]);
 }
 
@@ -150,6 +171,7 @@ function swarmRows(simulation: Simulation): Row[] {
 function passedLines(simulation: Simulation, page: Page): string[] {
   const { rules, mutant } = simulation;
   const checks = sumOfChecks(outcomesOf(simulation));
+  const own = ownRowsOf(simulation);
   const held = `No ${rules ? "rule of the proof" : "invariant"} was violated`;
   const passed =
     `${held}, and once the faults had ended, every volume finished its changes of members and committed again.`;
@@ -157,8 +179,9 @@ function passedLines(simulation: Simulation, page: Page): string[] {
     ...neverTakenLines(simulation, page),
     ...rules
       ? obeyedLines(checks, "events, each taken by one actor", false, page)
-      : verdictLines(checkRows(checks), page, { held: "unbroken" }),
+      : verdictLines([...checkRows(checks), ...own], page, { held: "unbroken" }),
     "",
+    ...unsettledLines(own, page),
     ...wrap(mutant ? NOT_CAUGHT : passed, page.width),
   ];
 }
@@ -174,10 +197,10 @@ function neverTakenLines({ charts }: Simulation, page: Page): string[] {
   });
 }
 
-function violationOf({ property, why }: Failure): Violation {
+function violationOf({ property, why }: Failure, own?: OwnInvariants): Violation {
   const invariant = property === STALLED
     ? PROGRESS
-    : ruleNamed(property) ?? invariantWithCode(property);
+    : ruleNamed(property) ?? invariantWithCode(property, own);
   return { invariant, argument: [["Why", why]] };
 }
 
@@ -199,6 +222,7 @@ export function simulationToJson(simulation: Simulation, replay: string | undefi
     faults: faultsOf(simulation),
     neverTaken: Object.fromEntries(simulation.charts.map(({ machine, never }) => [machine, never])),
     checks: sumOfChecks(outcomes),
+    own: shrunk ? undefined : ownToJson(ownRowsOf(simulation)),
     violation: shrunk &&
       { seed: tried.at(-1)!.seed, bounds: shrunk.draw, ...shrunk.failure, replay },
   };
@@ -230,7 +254,7 @@ export function savedRunText(
     "",
     ...violation
       ? violationLines({ ...violation, steps: [pathRow(saved.path)] }, page)
-      : wrap(passed, page.width),
+      : [...unsettledLines(ownRowsIn(checked), page), ...wrap(passed, page.width)],
   ]);
 }
 

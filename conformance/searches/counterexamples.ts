@@ -128,7 +128,7 @@ export async function writeCounterexample(
   io: Io,
 ): Promise<CheckedCounterexample> {
   const { property: code, path, inTerminalState } = violation;
-  const { scope, mutant } = variant;
+  const { scope, mutant, own } = variant;
   const traces = out.filter((file) => !isDiagram(file));
   if (traces.length === 0) traces.push(`counterexamples/${mutant?.name ?? scope}.trace`);
   const files = [...traces, ...out.filter(isDiagram)].map((file) =>
@@ -142,7 +142,7 @@ export async function writeCounterexample(
   reportWritten(files, io);
   const file = files[0]!;
   const text = textOf(traceOfPath(system, path, inTerminalState).map((event) => print(event)));
-  const report = await checkTrace(text, { file, only: [code] });
+  const report = await checkTrace(text, { file, only: [code], invariants: own?.invariants ?? [] });
   if (report.verdict === "violated") return { ...violation, report: report.files[0]! };
   io.err(
     `warning: the states of the model violate ${code}: ${violation.why}\n` +

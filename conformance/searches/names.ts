@@ -1,11 +1,10 @@
 /**
- * Looks up scopes, mutants and invariants by the names given on the command line.
+ * Looks up scopes and mutants by the names given on the command line.
  *
  * @module
  */
-import type { Invariant, Mutant } from "../../spec/mod.ts";
+import type { Mutant } from "../../spec/mod.ts";
 import { livenessMutants, mutants, scopes, smallScopes } from "../../spec/verification.ts";
-import { selectInvariants } from "../check/selection.ts";
 import { type NamedArguments, suggestion, unknownName, UsageError } from "../cli/command.ts";
 import { redoubt, shipped } from "../cli/installation.ts";
 
@@ -37,13 +36,6 @@ export function mutantNamed(name: string): Mutant {
   throw new UsageError(
     `there is no mutant ${name}${near || `; ${redoubt("mutants")} --help lists them`}`,
   );
-}
-
-/** The invariants that `--only` names. Without it, `undefined`: all that apply to a scope. */
-export function invariantsAsked(
-  { only }: { only?: readonly string[] },
-): readonly Invariant[] | undefined {
-  return only && selectInvariants({ only });
 }
 
 /** Returns the named scopes. Default: the mutant's scope, or all scopes except the large ones. */

@@ -3,8 +3,9 @@
  *
  * @module
  */
-import { mutants, verify, type VerifyOptions } from "../../spec/verification.ts";
+import { mutants, type VerifyOptions } from "../../spec/verification.ts";
 import type { Io } from "../cli/terminal.ts";
+import type { OwnInvariants } from "../reports/own_invariants.ts";
 import {
   combinedChartsText,
   passedScopeRow,
@@ -16,12 +17,15 @@ import {
 } from "../reports/safety.ts";
 import { type CounterexampleOptions, writeCounterexample } from "./counterexamples.ts";
 import type { TimedRun } from "./ledger.ts";
+import { verifyWithOwn } from "./own_invariants.ts";
 import { withProgress } from "./progress.ts";
 import type { ScopeSearch } from "./scope_search.ts";
 
 /** How the invariants are checked and reported. */
 export interface SafetyOptions
   extends CounterexampleOptions, Pick<VerifyOptions, "mutant" | "invariants" | "maxStates"> {
+  /** The user's own invariants, which are checked beside `invariants`. */
+  readonly own?: OwnInvariants;
   /** The command that shows more detail, for the end of a report without violations. */
   readonly next?: string | undefined;
 }
@@ -32,18 +36,26 @@ export function safetySearch(
   options: SafetyOptions,
   io: Io,
 ): ScopeSearch<SafetyRun & TimedRun> {
-  const { mutant, invariants, maxStates, all, next } = options;
+  const { mutant, invariants, maxStates, all, next, own } = options;
+  const ownInvariants = own?.invariants ?? [];
   const passed = (run: SafetyRun) => safetyVerdict(run) === "holds";
   return {
     scopes,
     async search(scope) {
       const start = performance.now();
-      const run = withProgress(
+      const found = withProgress(
         scope,
         io,
         (onProgress) =>
-          verify(scope, { mutant, invariants, maxStates, allViolations: all, onProgress }),
+          verifyWithOwn(scope, ownInvariants, {
+            mutant,
+            invariants,
+            maxStates,
+            allViolations: all,
+            onProgress,
+          }),
       );
+      const run = { ...found, own };
       const seconds = (performance.now() - start) / 1000;
       const counterexamples = await Array.fromAsync(
         run.exploration.violations,
@@ -63,6 +75,8 @@ export function safetySearch(
       (all ? combinedChartsText(runs, page.style) : "") +
       (runs.every(passed) ? passedScopesText(runs, next, page) : ""),
     nothingTriggered(runs) {
+      // The text of each scope has already named the user's invariants that it does not trigger.
+      if (ownInvariants.length > 0) return undefined;
       const codes = Object.keys(runs[0]!.exploration.checks);
       const catching = mutants.filter(({ caughtBy }) => codes.includes(caughtBy));
       const others = [...new Set(catching.map(({ scope }) => scope))];

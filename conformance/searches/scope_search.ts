@@ -25,7 +25,7 @@ export interface ScopeSearch<Run> {
   /** Formats the text that follows the results of all scopes. */
   summary?(runs: readonly Run[], page: Page): string;
   /** Explains that no scope triggered a check, and names scopes that would. */
-  nothingTriggered?(runs: readonly Run[]): string;
+  nothingTriggered?(runs: readonly Run[]): string | undefined;
 }
 
 /**
@@ -53,8 +53,8 @@ export async function searchScopes<Run>(
   if (values.json) io.out(resultsAsJson(results.map(({ report }) => report)));
   else if (kind.summary) io.out(kind.summary(runs, pageFor(io)));
   await shard?.save(results, io);
-  if (kind.nothingTriggered && results.every(({ verdict }) => verdict === "skipped")) {
-    throw new UsageError(kind.nothingTriggered(runs));
-  }
+  const isSkipped = results.every(({ verdict }) => verdict === "skipped");
+  const complaint = isSkipped ? kind.nothingTriggered?.(runs) : undefined;
+  if (complaint !== undefined) throw new UsageError(complaint);
   return { runs, code: EXIT[verdictOfJobs(results)] };
 }

@@ -4,8 +4,10 @@
  * @module
  */
 import { readFile } from "node:fs/promises";
+import { isDeepStrictEqual } from "node:util";
 import { type ChartCoverage, mergeCoverage } from "../../checker/mod.ts";
 import { FULL } from "../../model/simulation/mod.ts";
+import type { Invariant } from "../../spec/mod.ts";
 import {
   type Draw,
   hasMachineOf,
@@ -18,15 +20,18 @@ import {
 import { resultsAsJson, UsageError } from "../cli/command.ts";
 import { redoubt } from "../cli/installation.ts";
 import { countOf, formatCount, type Io, shellQuoted, statusLine } from "../cli/terminal.ts";
+import { invariantsOptions } from "../reports/own_invariants.ts";
 import {
   type SavedRun,
   type Simulation,
   simulationName,
+  type SimulationOptions,
   type TriedSeed,
 } from "../reports/simulation.ts";
 import { readable, reportWritten, writeOutput } from "../runtime/files.ts";
 import { mutantNamed } from "./names.ts";
-import { runOnAllCores, type Seeds } from "./swarm_threads.ts";
+import { watchInvariants } from "./own_invariants.ts";
+import { runOnAllCores, runOptionsOf, type Seeds } from "./swarm_threads.ts";
 
 /** Throws a {@link UsageError} if the mutant changes a machine that the simulation does not run. */
 export function assertIsSimulated({ mutant, rules }: RunOptions, isSwarm: boolean): void {
@@ -39,6 +44,28 @@ export function assertIsSimulated({ mutant, rules }: RunOptions, isSwarm: boolea
   );
 }
 
+/** The length of the run on which a user's invariant is tested before a simulation. */
+const TRIAL_STEPS = 2000;
+
+/**
+ * Throws a {@link UsageError} if an invariant gives different results on two equal runs. Such an
+ * invariant would carry its state from one run into the next, and its failures would not replay.
+ */
+export function assertRepeatable(own: readonly Invariant[]): void {
+  for (const one of own) {
+    const { invariants } = watchInvariants([one]);
+    const trial = () => {
+      const outcome = runPlan(FULL, 1, ({ path }) => path.length < TRIAL_STEPS, { invariants });
+      return [outcome.steps, outcome.checks, outcome.failure?.property];
+    };
+    if (isDeepStrictEqual(trial(), trial())) continue;
+    throw new UsageError(
+      `invariant ${one.id} gives different results on two equal runs. Its checks must use no ` +
+        "variable that changes, no clock and no random number",
+    );
+  }
+}
+
 function stopwatch(): () => number {
   const start = performance.now();
   return () => (performance.now() - start) / 1000;
@@ -48,26 +75,33 @@ function stopwatch(): () => number {
 export function simulateFull(
   seed: number,
   { steps, seconds }: { readonly steps: number; readonly seconds: number },
-  options: RunOptions,
+  options: SimulationOptions,
   io: Io,
 ): Simulation {
   const progress = statusLine(io);
   const passed = stopwatch();
+  const { run, undecided } = runOptionsOf(options);
   const outcome = runPlan(FULL, seed, ({ path, cluster: { commits } }) => {
     progress.show(() => `full  ${formatCount(path.length)} steps  ${countOf(commits, "commit")}`);
     return path.length < steps && passed() < seconds;
-  }, options);
+  }, run);
   progress.done();
   const full = { seconds: passed() };
-  const shrunk = outcome.failure && shrinkPath(outcome, options);
-  return { ...options, tried: [{ seed, outcome }], charts: outcome.charts, shrunk, full };
+  const shrunk = outcome.failure && shrinkPath(outcome, run);
+  return {
+    ...options,
+    tried: [{ seed, outcome, undecided }],
+    charts: outcome.charts,
+    shrunk,
+    full,
+  };
 }
 
 /** Simulates one short run for each seed, up to the first failure or the time limit. */
 export async function simulateSwarm(
   seeds: Seeds,
   seconds: number,
-  options: RunOptions,
+  options: SimulationOptions,
   io: Io,
 ): Promise<Simulation> {
   const progress = statusLine(io);
@@ -75,17 +109,17 @@ export async function simulateSwarm(
   const all: TriedSeed[] = [];
   let charts: ChartCoverage[] = [];
   let firstFailed = Infinity;
-  await runOnAllCores(seeds, options, (seed, outcome) => {
+  await runOnAllCores(seeds, options, ({ seed, outcome, undecided }) => {
     progress.show(() => `swarm  ${countOf(all.length, "run")}  ${passed().toFixed(0)} s`);
     charts = mergeCoverage([charts, outcome?.charts ?? []]);
     // The charts of each run would fill the memory of a long swarm.
-    all.push({ seed, outcome: outcome && { ...outcome, charts: [] } });
+    all.push({ seed, outcome: outcome && { ...outcome, charts: [] }, undecided });
     if (outcome?.failure) firstFailed = Math.min(firstFailed, seed);
   }, () => firstFailed === Infinity && passed() < seconds);
   const tried = all.filter(({ seed }) => seed <= firstFailed).sort((a, b) => a.seed - b.seed);
   const { seed, outcome } = tried.at(-1)!;
   progress.show(() => `swarm  shrinking seed ${seed}`);
-  const shrunk = outcome?.failure && shrinkSeed(seed, outcome, options);
+  const shrunk = outcome?.failure && shrinkSeed(seed, outcome, runOptionsOf(options).run);
   progress.done();
   return { ...options, tried, charts, shrunk };
 }
@@ -96,7 +130,7 @@ export async function saveFailedRun(
   out: string | undefined,
   io: Io,
 ): Promise<string> {
-  const { mutant, rules, tried, shrunk } = simulation;
+  const { mutant, rules, own, tried, shrunk } = simulation;
   const file = out ?? `counterexamples/${simulationName(simulation)}-${tried.at(-1)!.seed}.json`;
   const saved: SavedRun = {
     simulation: shrunk!.draw,
@@ -106,7 +140,7 @@ export async function saveFailedRun(
   };
   await writeOutput(file, "simulated run", resultsAsJson(saved), io);
   reportWritten([file], io);
-  return redoubt(`simulate --replay ${shellQuoted(file)}`);
+  return redoubt(`simulate${invariantsOptions(own)} --replay ${shellQuoted(file)}`);
 }
 
 /**

@@ -7,7 +7,12 @@
 import { availableParallelism } from "node:os";
 import { setImmediate, setTimeout } from "node:timers/promises";
 import { Worker } from "node:worker_threads";
-import { type Outcome, type RunOptions, runSeed } from "../../spec/simulation/mod.ts";
+import { invariants as builtIn } from "../../spec/mod.ts";
+import { type RunOptions, runSeed } from "../../spec/simulation/mod.ts";
+import { UsageError } from "../cli/command.ts";
+import type { Undecided } from "../reports/own_invariants.ts";
+import type { SimulationOptions, TriedSeed } from "../reports/simulation.ts";
+import { watchInvariants } from "./own_invariants.ts";
 
 /** The seeds `first`, `first + stride` and so on. `count` may be infinite. */
 export interface Seeds {
@@ -23,6 +28,19 @@ export interface SwarmTask {
   readonly taken: Int32Array;
   readonly mutant: string | undefined;
   readonly rules: boolean | undefined;
+  /** The files of the user's own invariants, which each thread loads for itself. */
+  readonly files: readonly string[];
+}
+
+/** What a thread sends: a run, or the error that has ended the thread. */
+export type SwarmMessage = TriedSeed | { readonly error: unknown; readonly isUsageError: boolean };
+
+/** The options of one run, and the user's invariants that this run turns out not to decide. */
+export function runOptionsOf(
+  { own, ...options }: SimulationOptions,
+): { readonly run: RunOptions; readonly undecided: Undecided } {
+  const { invariants, undecided } = watchInvariants(own.invariants);
+  return { run: { ...options, invariants: [...builtIn, ...invariants] }, undecided };
 }
 
 /** The value of the counter once the swarm ends. Each thread adds at most one to it. */
@@ -31,13 +49,14 @@ const CLOSED = -(2 ** 30);
 /** Takes and runs one seed after another, until none is left or the swarm ends. */
 export function* runsOf(
   { seeds: { first, stride, count }, taken }: SwarmTask,
-  options: RunOptions,
-): Generator<[seed: number, outcome: Outcome | undefined]> {
+  options: SimulationOptions,
+): Generator<TriedSeed> {
   while (true) {
     const nth = Atomics.add(taken, 0, 1);
     if (nth < 0 || nth >= count) return;
     const seed = first + nth * stride;
-    yield [seed, runSeed(seed, options)];
+    const { run, undecided } = runOptionsOf(options);
+    yield { seed, outcome: runSeed(seed, run), undecided };
   }
 }
 
@@ -47,17 +66,24 @@ export function* runsOf(
  */
 export async function runOnAllCores(
   seeds: Seeds,
-  options: Pick<RunOptions, "mutant" | "rules">,
-  onRun: (seed: number, outcome: Outcome | undefined) => void,
+  options: SimulationOptions,
+  onRun: (run: TriedSeed) => void,
   keepGoing: () => boolean,
 ): Promise<void> {
   const taken = new Int32Array(new SharedArrayBuffer(4));
-  const task: SwarmTask = { seeds, taken, mutant: options.mutant?.name, rules: options.rules };
+  const { mutant, rules, own } = options;
+  const task: SwarmTask = { seeds, taken, mutant: mutant?.name, rules, files: own.files };
   const errors: unknown[] = [];
   let finished = 0;
-  const note = (run: Parameters<typeof onRun>) => {
+  const note = (message: SwarmMessage) => {
+    if ("error" in message) {
+      // An error loses its class on the way between threads.
+      const { error, isUsageError } = message;
+      errors.push(isUsageError ? new UsageError((error as Error).message) : error);
+      return;
+    }
     finished++;
-    onRun(...run);
+    onRun(message);
   };
   const file = import.meta.url.endsWith(".js") ? "./swarm_worker.js" : "./swarm_worker.ts";
   const workers = Array.from(

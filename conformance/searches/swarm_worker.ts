@@ -4,9 +4,18 @@
  * @module
  */
 import { parentPort, workerData } from "node:worker_threads";
+import { UsageError } from "../cli/command.ts";
 import { mutantNamed } from "./names.ts";
-import { runsOf, type SwarmTask } from "./swarm_threads.ts";
+import { loadOwnInvariants } from "./own_invariants.ts";
+import { runsOf, type SwarmMessage, type SwarmTask } from "./swarm_threads.ts";
 
 const task: SwarmTask = workerData;
-const mutant = task.mutant === undefined ? undefined : mutantNamed(task.mutant);
-for (const run of runsOf(task, { mutant, rules: task.rules })) parentPort!.postMessage(run);
+const send = (message: SwarmMessage) => parentPort!.postMessage(message);
+// Once a user's file is loaded, an uncaught error is only a warning, so errors are sent as messages.
+try {
+  const mutant = task.mutant === undefined ? undefined : mutantNamed(task.mutant);
+  const own = await loadOwnInvariants(task.files);
+  for (const run of runsOf(task, { mutant, rules: task.rules, own })) send(run);
+} catch (error) {
+  send({ error, isUsageError: error instanceof UsageError });
+}

@@ -29,6 +29,7 @@ import {
 import type { Mutant } from "../mutants/mutant.ts";
 import { headerOf, type ObservableSystem, stateFactsOf } from "../refinement/observable_system.ts";
 import type { ObservableStorage } from "../refinement/storage.ts";
+import { withoutShortcuts } from "./own_invariants.ts";
 import { modelProperties } from "./properties.ts";
 import { storageSystemOfScope, systemOfScope } from "./scopes.ts";
 import { witnessesOf } from "../witnesses/catalogue.ts";
@@ -49,6 +50,8 @@ export interface VerifyOptions extends Omit<ExploreOptions, "properties"> {
   readonly invariants?: readonly Invariant[] | undefined;
   /** Whether to use symmetry reduction. Default: true. */
   readonly symmetry?: boolean;
+  /** Whether to take the shortcuts that only suit the built-in invariants. Default: true. */
+  readonly shortcuts?: boolean;
 }
 
 /** The result of an exhaustive search of one scope. */
@@ -63,8 +66,9 @@ export interface Verification extends ScopeRun {
 
 /** Explores a scope to the end, or to the first violation. */
 export function verify(scope: string, options: VerifyOptions = {}): Verification {
-  const { mutant, invariants, symmetry, ...explored } = options;
-  const system = systemOfScope(scope, mutant, symmetry);
+  const { mutant, invariants, symmetry, shortcuts = true, ...explored } = options;
+  const usual = systemOfScope(scope, mutant, symmetry);
+  const system = shortcuts ? usual : withoutShortcuts(usual);
   const properties = modelProperties(
     system,
     invariants ?? invariantsFor(system),
@@ -129,6 +133,8 @@ export interface PathVerdict {
   readonly violations: readonly FirstViolation[];
   /** The number of invariant checks that passed. */
   readonly checks: number;
+  /** The number of checks that passed, by the code of their invariant. */
+  readonly checksByCode: Readonly<Record<string, number>>;
 }
 
 /** Replays a path and checks the resulting trace. */
@@ -154,8 +160,10 @@ export function verifyPath(
   if (played.impossible === undefined && played.isTerminal()) {
     steps.push(take("end", [{ kind: "end" }]));
   }
-  const checks = monitor.finish().reduce((sum, verdict) => sum + verdict.checks, 0);
-  return { replay: played, steps, violations: monitor.violations, checks };
+  const verdicts = monitor.finish();
+  const checks = verdicts.reduce((sum, verdict) => sum + verdict.checks, 0);
+  const checksByCode = Object.fromEntries(verdicts.map((one) => [one.invariant.code, one.checks]));
+  return { replay: played, steps, violations: monitor.violations, checks, checksByCode };
 }
 
 // Liveness of one scope, checked over all fair behaviours.

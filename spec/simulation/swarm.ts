@@ -95,7 +95,11 @@ function runFamily(
   { mutant, invariants = allOfStorage }: RunOptions,
 ): Outcome {
   const system = buildSystem(cloneKind, "swarm", family, mutant);
-  const properties = modelProperties(system, invariants);
+  // A family is checked on states, not on a trace, which suits only the built-in invariants.
+  const properties = modelProperties(
+    system,
+    invariants.filter((one) => allOfStorage.includes(one)),
+  );
   const { steps, checks, violation } = simulate(system, {
     seed,
     steps: STEPS,
