@@ -9,6 +9,7 @@ import { backtrackMutants } from "./backtrack.ts";
 import { backupMutants } from "./backup.ts";
 import { cloneMutants } from "./clones.ts";
 import { clusterMutants } from "./cluster.ts";
+import { forkMutants } from "./forks.ts";
 import { growthMutants } from "./growth.ts";
 import { lifecycleMutants } from "./lifecycle.ts";
 import { membershipMutants } from "./membership.ts";
@@ -33,6 +34,7 @@ const all: readonly Mutant[] = [
   ...readMutants,
   ...backupMutants,
   ...backtrackMutants,
+  ...forkMutants,
   ...cloneMutants,
   ...growthMutants,
   ...neighbourMutants,
@@ -87,5 +89,6 @@ export const mutantsOfFiveMechanisms: readonly Mutant[] = [
   ...recoveryMutants,
   ...clusterMutants,
   ...backtrackMutants,
+  ...forkMutants,
   ...cloneMutants,
 ].filter((mutant) => !needsAnotherFeature(mutant));
