@@ -256,7 +256,7 @@ export const EVENTS = {
     { seg: SEGMENT, from: ["name", "The peer."], lsn: RECORD, ...EPOCHS },
   ],
   baseline: [
-    "A segment fetched the pages of its group from a peer, in place of the log up to `upto`. It cannot serve reads at earlier points.",
+    "A segment fetched the pages of its group from a peer, in place of the log up to `upto`. It cannot serve reads at earlier points. A tail segment keeps no pages: it skips that log, and holds none of it.",
     { seg: SEGMENT, from: ["name", "The peer."], upto: UP_TO, ...EPOCHS },
   ],
   coalesce: ["A segment applied one record to its page.", { seg: SEGMENT, lsn: RECORD }],
@@ -525,6 +525,14 @@ export const EVENTS = {
       as: ["name", "The new volume."],
       at: ["lsn", "The clone contains the log up to this LSN."],
       full: ["flag", "The clone has its own copy of every page."],
+    },
+  ],
+  inherit: [
+    "A segment of a clone took its contents from the source, in place of any that it had. If this kind is declared, such a segment starts empty; otherwise it starts with the whole log of the clone.",
+    {
+      seg: SEGMENT,
+      upto: ["lsn", "The segment is complete up to this LSN."],
+      collected: ["lsn?", "The log that it took was garbage-collected up to this LSN."],
     },
   ],
   page: ["A page of a volume is stored in this physical page, or that page got a new version.", {

@@ -22,7 +22,7 @@ export type Batches = AsyncGenerator<readonly Located[]>;
  * The event kinds that a segment records about itself. Only the segment's log can have them all.
  */
 const OWN_KINDS: readonly EventKind[] = [
-  ...["receive", "store", "gossip", "baseline", "scl", "truncate", "discard"] as const,
+  ...["receive", "store", "gossip", "baseline", "inherit", "scl", "truncate", "discard"] as const,
   ...["coalesce", "stage", "collect", "scrub", "volume-epoch", "membership-epoch"] as const,
 ];
 

@@ -14,11 +14,15 @@ import {
   type Facts,
   type Finding,
   given,
+  type GroupConfig,
+  listNames,
   must,
   type Need,
   not,
   onEach,
+  onlySegments,
   or,
+  type Position,
   type Truth,
   unless,
   violation,
@@ -219,6 +223,49 @@ export const unneededPageIsFreed = defineInvariant({
           given: nothing is in flight any more
           so: ${name} has leaked`
       )),
+});
+
+/** The commits that a clone inherits need as many copies as the commits that it acknowledges. */
+export const cloneOpensWithItsData = defineInvariant({
+  id: "clone-opens-with-its-data",
+  code: "K6",
+  statement: "A clone opens only once its own segments have every record up to the fork point, " +
+    "with enough copies to survive the losses that its groups must tolerate.",
+  source: "User Guide (Cloning a volume); S17 §2.1; derived",
+}, {
+  open: (facts, { role }) =>
+    role === "writer"
+      ? given(facts.log.inherited, (origin) => origin && checkInherited(facts, origin))
+      : undefined,
+});
+
+function checkInherited({ log, groups, durability, line }: Facts, origin: Position): Finding {
+  const checkGroup = (group: GroupConfig) =>
+    given(durability.lastExposed(group, origin), (exposed) =>
+      exposed === undefined || violation()`
+        ${log.volume} opens while ${onlySegments(exposed.keepers)} got ${exposed.record}
+        given: ${log.volume} was made at ${origin}, so its pages need that record
+        so: no copy survives the loss of ${listNames(exposed.loss)}`);
+  return when(contains(line.writer.end, origin), () => groups.each(checkGroup));
+}
+
+/** A request to fork may arrive twice, or after the segment has begun to serve the clone. */
+export const liveSegmentDoesNotInherit = defineInvariant({
+  id: "live-segment-does-not-inherit",
+  code: "K7",
+  statement: "A segment of a clone takes its contents from the source only before it has stored " +
+    "a record that the clone has written.",
+  source: "User Guide (Cloning a volume); derived",
+}, {
+  inherit: (facts, { seg }) =>
+    given(facts.disk(seg).contents, (records) => {
+      const { origin } = facts.log;
+      if (origin === undefined) return undefined;
+      return records === undefined || records.last.lsn <= origin.lsn || violation("seg")`
+        ${seg} starts again from the source, and drops ${records.last}
+        given: ${seg} has stored ${records.last}, which the source does not have
+        so: a write quorum may have counted a copy that is gone`;
+    }),
 });
 
 const AURORA_CLONE_LIMIT = 15;

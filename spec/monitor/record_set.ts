@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { type Lsn, minLsn } from "../../model/basics.ts";
+import { type Lsn, maxLsn, minLsn } from "../../model/basics.ts";
 import { commonLsn, contains, isRecord, type Position } from "./tree.ts";
 
 /** The records of the group among `last` and its ancestors whose LSNs are above `after`. */
@@ -72,6 +72,14 @@ export function truncated(set: RecordSet, from: Lsn, to: Lsn): RecordSet {
     else if (rest.after < from) kept.push({ ...rest, last: rest.last.branch.at(from) });
   }
   return linked(kept, rest);
+}
+
+/** The set without the records up to a position. */
+export function withoutPrefix(set: RecordSet, upto: Position): RecordSet {
+  if (set === undefined) return undefined;
+  const lower = withoutPrefix(set.lower, upto);
+  const shared = commonLsn(set.last, upto);
+  return shared >= set.last.lsn ? lower : { ...set, after: maxLsn(set.after, shared), lower };
 }
 
 /** Merges runs into a set, keeping the highest run first. */

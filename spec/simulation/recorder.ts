@@ -26,7 +26,7 @@ import { linesOf, type RecordedVolume } from "../refinement/steps/mod.ts";
 
 const KINDS = `write store gossip baseline ack scl pgcl vcl vdl coalesce stage collect
   commit-requested commit-acked volume-epoch membership-epoch truncate start recovery open discard
-  close backtrack clone delete-volume read replica-vdl crash restart az-down az-up disk-loss`;
+  close backtrack clone inherit delete-volume read replica-vdl crash restart az-down az-up disk-loss`;
 
 const DECLARED: ReadonlySet<string> = new Set(KINDS.split(/\s+/));
 

@@ -11,24 +11,16 @@ import {
   type Facts,
   type Finding,
   given,
-  type GroupConfig,
   type Known,
   listNames,
   type LogRecord,
   must,
   not,
-  type Truth,
+  onEach,
   Unknown,
   violation,
   when,
 } from "../../monitor/mod.ts";
-
-/** Whether a segment is a tail segment, which stores log records but no blocks. */
-function isTail({ groups }: Facts, seg: SegmentId): Truth {
-  const isTailOf = (group: GroupConfig) => group.has(seg) && !group.fullSegments.includes(seg);
-  return groups.hasTails &&
-    given(groups.homeOf(seg), (pg) => groups.someSince(pg, undefined, isTailOf));
-}
 
 /**
  * The last record of the segment's group up to the current line's LSN, or undefined if that LSN
@@ -84,7 +76,7 @@ export const collectedLogIsStagedAndApplied = defineInvariant({
             ${seg} collects up to LSN ${upto}, but has not staged ${last}
             given: ${seg} has not sent its log up to ${last} to the backup store
             so: a restore may need a record that ${seg} discards`),
-        when(not(isTail(facts, seg)), () => checkAllApplied(facts, seg, last)),
+        when(!facts.groups.isTail(seg), () => checkAllApplied(facts, seg, last)),
       )),
 });
 
@@ -121,18 +113,49 @@ export const onlyFullSegmentsHaveBlocks = defineInvariant({
 
 function checkIsFull(facts: Facts, seg: SegmentId | undefined, action: string): Finding {
   if (seg === undefined || !facts.groups.hasTails) return undefined;
-  return must(not(isTail(facts, seg)), () =>
+  return must(!facts.groups.isTail(seg), () =>
     violation("seg")`
       ${seg}, a tail segment, ${action}
       given: ${seg} is a tail segment
       so: ${seg} keeps log and no blocks`);
 }
 
+/**
+ * A tail has no blocks, so garbage collection and a baseline take its copy away. A record whose
+ * write quorum had tails in it must reach more full segments first.
+ */
+export const tailsDropOnlySpareCopies = defineInvariant({
+  id: "tails-drop-only-spare-copies",
+  code: "G6",
+  statement: "A tail segment collects or skips a record only if the other members have enough " +
+    "copies of it to survive the losses that the group must tolerate.",
+  source: "S17 §2.1, S18 §4.2; derived",
+}, onEach(["collect", "baseline"], checkSpare));
+
+function checkSpare(facts: Facts, { seg }: { readonly seg: SegmentId }): Finding {
+  const { groups, durability, line } = facts;
+  if (!groups.isTail(seg)) return undefined;
+  return given(derive(groups.homeOf(seg), (pg) => groups.get(pg)), (group) => {
+    if (!group.has(seg)) return undefined;
+    return facts.after(() =>
+      given(
+        durability.lastExposed(group, line.position!),
+        (exposed) =>
+          exposed === undefined || violation("upto")`
+          ${seg}, a tail segment, lets go of ${exposed.record} too early
+          given: a tail segment has no blocks, so ${seg} keeps nothing of that record
+          given: after this line, the members that have it: ${listNames(exposed.keepers)}
+          so: no copy survives the loss of ${listNames(exposed.loss)}`,
+      )
+    );
+  });
+}
+
 function checkFullPeer(facts: Facts, seg: SegmentId, from: SegmentId): Finding {
   const home = facts.groups.homeOf(seg);
   const other = facts.groups.homeOf(from);
   const isSameGroup = given(home, (home) => given(other, (other) => home === other));
-  return must(and(seg !== from, isSameGroup, not(isTail(facts, from))), () =>
+  return must(and(seg !== from, isSameGroup, !facts.groups.isTail(from)), () =>
     violation("from")`
       ${seg} takes blocks from ${from}, which is not a full peer of it
       given: ${from} is a tail segment, belongs to another group, or is ${seg} itself

@@ -241,7 +241,9 @@ function checkStored(facts: Facts, pg: string): Finding {
   const check = (promised: Promised) => checkHeld(facts, pg, promised);
   // A backtrack drops what it undoes, but a lost disk may have had what it keeps.
   const isInDoubt = facts.line.event.kind === "disk-loss" && mayKeepLost(facts, check);
-  return and(onKeptCommit(facts, check), isInDoubt ? MAY_BE_KEPT : undefined);
+  const finding = and(onKeptCommit(facts, check), isInDoubt ? MAY_BE_KEPT : undefined);
+  // Until a clone opens, its source keeps the commits.
+  return unless(() => facts.promises.isForking, finding);
 }
 
 /**

@@ -4,16 +4,27 @@
  * If `store` is declared, only `store`, `gossip` and `baseline` lines show what a segment holds.
  * Otherwise the segment's `scl` and `ack` reports are used.
  *
+ * A full segment keeps garbage-collected records in its blocks. A tail segment has no blocks, so it
+ * holds nothing up to its GC point or its baseline, although its SCL covers those records.
+ *
  * @module
  */
 import type { TraceEvent } from "../../../traces/mod.ts";
 import { Part, segmentOf } from "../part.ts";
-import { type RecordSet, runWith, truncated, withPrefix, withRecord } from "../record_set.ts";
+import {
+  type RecordSet,
+  runWith,
+  truncated,
+  withoutPrefix,
+  withPrefix,
+  withRecord,
+} from "../record_set.ts";
 import { undeclared } from "../recording.ts";
 import type { Moment } from "../time.ts";
 import { contains, isRecord, NO_LIMIT, type Position, UNKNOWN_START } from "../tree.ts";
 import { given, type Known, type Truth, Unknown } from "../truth.ts";
 import type { Line } from "../volumes.ts";
+import { Groups } from "./groups.ts";
 import { Log } from "./log.ts";
 
 const NO_HOLDINGS = undeclared("`store`, `scl` or `ack`");
@@ -31,17 +42,21 @@ const UNORDERED_REPORT = undeclared(
 /** The disk of one segment. Queries are meaningful only for records of the segment's own group. */
 export class Disk extends Part {
   static readonly kinds = [
-    ...["initial", "store", "gossip", "baseline", "scl", "ack"] as const,
-    ...["truncate", "disk-loss", "discard", "crash", "restart"] as const,
+    ...["initial", "inherit", "store", "gossip", "baseline", "scl", "ack"] as const,
+    ...["collect", "truncate", "disk-loss", "discard", "crash", "restart"] as const,
   ];
   static readonly keyOf = segmentOf;
 
-  readonly #inherited = this.context.volume.origin &&
-    withPrefix(undefined, this.context.volume.origin);
+  /** Unless `inherit` lines say what it gets, a segment of a clone starts with the whole log. */
+  readonly #inherited = this.context.recording.declares("inherit")
+    ? undefined
+    : this.context.volume.origin && withPrefix(undefined, this.context.volume.origin);
   readonly #now = this.timeline<RecordSet>(this.#inherited);
-  /** The records of `#now` that no truncation has hidden. */
+  /** The records that the SCL may cover: none that is hidden, and all that a tail has dropped. */
   readonly #log = this.timeline<RecordSet>(this.#inherited);
   readonly #ever = this.timeline<RecordSet>(this.#inherited);
+  /** The records of `#ever`, and those that a tail has skipped with a baseline. */
+  readonly #covered = this.timeline<RecordSet>(this.#inherited);
   /**
    * The records that the segment has acknowledged. An ack follows its store, whatever the clocks
    * say.
@@ -67,7 +82,14 @@ export class Disk extends Part {
         if (position!.lsn === event.lsn) this.#add(withRecord, position!);
         return;
       case "baseline":
-        return this.#addPrefix(position!);
+        return this.#isTail ? this.#skip(position!) : this.#addPrefix(position!);
+      case "collect":
+        return this.#isTail ? this.#dropPrefix(position!) : undefined;
+      case "inherit":
+        if (this.#now.latest !== undefined) this.#drop(() => undefined);
+        this.#addPrefix(position!);
+        if (this.#isTail) this.#dropPrefix(position!.branch.at(event.collected ?? 0n));
+        return;
       case "scl":
         return this.#hasStores ? this.#compare(position!) : this.#report(position!, at);
       case "crash":
@@ -94,6 +116,22 @@ export class Disk extends Part {
     this.#now.set(added);
     this.#log.set(this.#log.latest === now ? added : add(this.#log.latest, position));
     this.#ever.set(this.#ever.latest === now ? added : add(this.#ever.latest, position));
+    this.#covered.set(this.#covered.latest === now ? added : add(this.#covered.latest, position));
+  }
+
+  get #isTail(): boolean {
+    return this.part(Groups).isTail(this.context.key);
+  }
+
+  /** Moves a tail past the records up to a baseline, without storing them. */
+  #skip(upto: Position): void {
+    for (const set of [this.#log, this.#covered]) set.set(withPrefix(set.latest, upto));
+    this.#completeUpTo(upto);
+    this.#dropPrefix(upto);
+  }
+
+  #dropPrefix(upto: Position): void {
+    this.#now.set(withoutPrefix(this.#now.latest, upto));
   }
 
   #addPrefix(upto: Position): void {
@@ -153,7 +191,12 @@ export class Disk extends Part {
     return given(this.contents, (set) => this.holdsIn(set, record));
   }
 
-  /** Is a record on the disk, and not hidden? */
+  /** Has the segment stored a record and, if it is a tail, not let go of the record since? */
+  keeps(record: Position): Truth {
+    return this.#isTail ? this.holds(record) : this.held(record);
+  }
+
+  /** May the SCL cover a record? True if it is on the disk and not hidden, or a tail is past it. */
   hasInLog(record: Position): Truth {
     return given(this.#log.get(), (set) => this.holdsIn(set, record));
   }
@@ -186,12 +229,13 @@ export class Disk extends Part {
   }
 
   /**
-   * Like {@link held}, but from `store` lines alone. A segment's reports are checked against this.
+   * Like {@link held}, but from `store` lines alone, and true of what a tail has skipped. A
+   * segment's reports are checked against this.
    */
   stored(record: Position): Truth {
     if (!this.#hasStores) return this.gap("store")!;
-    if (runWith(this.#ever.least, record)) return true;
-    const most = this.#ever.most;
+    if (runWith(this.#covered.least, record)) return true;
+    const most = this.#covered.most;
     return runWith(most, record) ? UNORDERED_REPORT : this.#absent(record, most);
   }
 
@@ -201,6 +245,7 @@ export class Disk extends Part {
    * @returns The LSN below the run; `undefined` if the segment may lack the record itself.
    */
   reach(record: Position, sense: Sense): bigint | undefined {
+    if (sense === "keeps") return this.reach(record, this.#isTail ? "holds" : "held");
     if (sense === "holds" || sense === "hasInLog") {
       const sets = (sense === "holds" ? this.#now : this.#log).get();
       const runs = (sets instanceof Unknown ? sets.candidates! : [sets]).map((set) =>
@@ -208,8 +253,8 @@ export class Disk extends Part {
       );
       return runs.reduce((a, b) => a && b && (a.after > b.after ? a : b))?.after;
     }
-    const run = runWith(this.#ever.least, record);
-    return (run ?? (sense === "held" ? runWith(this.#acked.least, record) : undefined))?.after;
+    if (sense === "stored") return runWith(this.#covered.least, record)?.after;
+    return (runWith(this.#ever.least, record) ?? runWith(this.#acked.least, record))?.after;
   }
 
   /** Does the current line take records off the disk? */
@@ -260,5 +305,5 @@ export class Disk extends Part {
   }
 }
 
-/** The four ways to ask whether a {@link Disk} has a record: see the methods of these names. */
-export type Sense = "holds" | "hasInLog" | "held" | "stored";
+/** The ways to ask whether a {@link Disk} has a record: see the methods of these names. */
+export type Sense = "holds" | "hasInLog" | "keeps" | "held" | "stored";

@@ -9,7 +9,7 @@ import { Part } from "../part.ts";
 import { Prefix } from "../prefix.ts";
 import type { Moment } from "../time.ts";
 import { isRecord, type LogRecord, type Position } from "../tree.ts";
-import { and, given, type Known, some, type Truth, Unknown } from "../truth.ts";
+import { and, derive, given, type Known, some, type Truth, Unknown } from "../truth.ts";
 import { decide, type GroupConfig } from "../group_config.ts";
 import { Disk, type Sense } from "./disk.ts";
 import { Groups } from "./groups.ts";
@@ -21,6 +21,15 @@ import { Promises } from "./promises.ts";
 export interface Shortfall {
   readonly record: Position;
   readonly pg: PgId;
+}
+
+/** A record that a tolerated loss would destroy. */
+export interface Exposure {
+  readonly record: Position;
+  /** The members that keep the record. */
+  readonly keepers: readonly SegmentId[];
+  /** A loss that the group must tolerate, and that takes all keepers. */
+  readonly loss: readonly SegmentId[];
 }
 
 type GroupTest = (group: GroupConfig, has: Has) => Truth;
@@ -151,6 +160,20 @@ export class Durability extends Part {
     const group = this.part(Groups).get(pg);
     const { segments = [] } = group instanceof Unknown ? group.candidates?.[0] ?? {} : group;
     return segments.filter((segment) => has(segment) === true);
+  }
+
+  /**
+   * The last record of a group, up to a position, that its members have on too few disks to survive
+   * the tolerated losses. A full segment that was destroyed is one of those losses, so it counts.
+   */
+  lastExposed(group: GroupConfig, upto: Position): Known<Exposure | undefined> {
+    const { pg, segments } = group;
+    const survives = (has: (segment: SegmentId) => boolean) => beyondLosses(group, has) === true;
+    return derive(this.lastMissing(segments, pg, upto, "keeps", survives), (record) => {
+      if (record === undefined) return undefined;
+      const keepers = segments.filter((one) => this.part(Disk, one).keeps(record) === true);
+      return { record, keepers, loss: group.lossOfAll(keepers) ?? keepers };
+    });
   }
 
   /**

@@ -31,14 +31,17 @@ export class Groups extends Part {
   readonly #homes = new Map<SegmentId, PgId>();
   readonly #voters = this.table<PgId | undefined>([], undefined);
   readonly #changed = new Set<PgId>();
-  #hasTails = false;
+  readonly #tails = new Set<SegmentId>();
 
   apply(event: EventOf<"group">): void {
     const { pg } = event;
     const previous = this.#history.get(pg);
     const config = GroupConfig.of(event);
     this.#configs.set(pg, config);
-    this.#hasTails ||= config.fullSegments.length < config.segments.length;
+    for (const { segment, kind } of config.members) {
+      if (kind === "tail") this.#tails.add(segment);
+      else this.#tails.delete(segment);
+    }
     this.#history.set(pg, { config, from: this.context.clock.now, previous });
     if (previous !== undefined) this.#changed.add(pg);
     for (const segment of [...config.segments, ...event.learners ?? []]) {
@@ -77,7 +80,13 @@ export class Groups extends Part {
 
   /** Whether any group has had a tail segment. */
   get hasTails(): boolean {
-    return this.#hasTails || this.#inherited?.hasTails === true;
+    return this.#tails.size > 0 || this.#inherited?.hasTails === true;
+  }
+
+  /** Does the last line that lists a segment make it a tail, which stores log but no blocks? */
+  isTail(segment: SegmentId): boolean {
+    if (this.#homes.has(segment)) return this.#tails.has(segment);
+    return this.#inherited?.isTail(segment) ?? false;
   }
 
   /** The members and rules of a group. */

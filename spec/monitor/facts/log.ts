@@ -48,6 +48,11 @@ export class Log extends Part {
     return this.context.volume.origin;
   }
 
+  /** The origin, if the trace records what each segment has got of it. */
+  get inherited(): Known<Position | undefined> {
+    return this.origin && (this.gap("inherit") ?? this.origin);
+  }
+
   /** The newest branch of the volume. */
   newest(): Known<Branch> {
     return this.context.volume.newest.get();

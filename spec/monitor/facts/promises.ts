@@ -70,6 +70,7 @@ export class Promises extends Part {
   /** The index of the last line that is evidence of a new writer. */
   readonly #newWriter = this.timeline(0);
   readonly #isRewinding = this.timeline(false);
+  readonly #isForking = this.timeline(!!this.#origin && this.context.recording.declares("inherit"));
   readonly #lastBacktrack = this.timeline<Branch | undefined>(undefined);
 
   apply(event: TraceEvent, line: Line): void {
@@ -89,6 +90,7 @@ export class Promises extends Part {
         if (!writer.hasTerms) this.#vdl.set(position);
         return;
       case "open":
+        if (this.#isForking.latest) this.#isForking.set(false);
         // An elected leader opens the volume with records that may not be committed yet.
         if (event.role === "replica" || writer.fork === undefined) return;
         if (!this.part(Recoveries).hasAnnulled) return;
@@ -230,6 +232,11 @@ export class Promises extends Part {
     const { recording } = this.context;
     const mayBeUnread = recording.declares("backtrack") && (recording.unread ?? false);
     return or(this.hasStartedRewinding, given(this.#lastBacktrack.get(), isUndone), mayBeUnread);
+  }
+
+  /** Is the volume a clone whose segments are still inheriting, so that it has not opened yet? */
+  get isForking(): Truth {
+    return given(this.#isForking.get(), Boolean);
   }
 
   /** Has a `start` line begun a backtrack that has not ended? */

@@ -35,8 +35,7 @@ export function segmentLines(step: SegmentStep, volume: RecordedVolume): TraceEv
     lines.push({ kind: "membership-epoch", pg: volume.groupOf(seg), mepoch: now.membership, seg });
   }
   if (now.epoch !== old.epoch) lines.push({ kind: "volume-epoch", vepoch: now.epoch, seg });
-  // The records of a clone's segment are those of its source, which the trace already has.
-  if (event.type === "inherit") return lines;
+  if (event.type === "inherit") return [...lines, ...inheritLines(step)];
   lines.push(...logLines(step), ...sclLines(step, volume), ...blockLines(step));
   return lines;
 }
@@ -53,6 +52,16 @@ export function readLine(
   const instance = volume.instanceOf(event["from"] as string);
   const lsn = pageLsn(sent[0]!["block"] as Block);
   return { kind: "read", page, at, lsn, seg, instance, vepoch, mepoch };
+}
+
+/** The lines for what a segment of a clone has got: a complete log, and any records behind a gap. */
+function inheritLines({ actor: seg, now }: SegmentStep): TraceEvent[] {
+  const { scl, collected } = now;
+  const behindGap = onDisk(now).filter(({ lsn }) => lsn > scl);
+  return [
+    { kind: "inherit", seg, upto: scl, collected },
+    ...behindGap.map(({ lsn }) => ({ kind: "store", seg, lsn }) as const),
+  ];
 }
 
 /** The lines for the records that a segment takes or drops. */
