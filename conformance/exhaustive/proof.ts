@@ -11,6 +11,7 @@ import type { Mutant } from "../../spec/mod.ts";
 import {
   CHECKED,
   obligations,
+  ONE_TAIL,
   QUORUMS_MEET,
   REPLACEMENT,
   RULES,
@@ -18,6 +19,7 @@ import {
   runScript,
   THEOREMS,
   tieOfScope,
+  WORLDS,
 } from "../../spec/proof/mod.ts";
 import { quorumObligation } from "../../spec/proof/real_quorums.ts";
 import { runSeed } from "../../spec/simulation/mod.ts";
@@ -48,21 +50,28 @@ Deno.test("the SMT proof of durability is not vacuous, and needs each protocol r
   await t.step(
     "with all protocol rules, Z3 finds no short run that violates a theorem",
     async () => {
-      for (const world of [undefined, REPLACEMENT]) {
+      for (const world of WORLDS) {
         const script = runScript(ALL_THEOREMS.formula, MAX_STEPS, undefined, world);
         assertEquals(await solver.check(script), "unsat");
       }
     },
   );
   await t.step(
-    "the rules that the durability proof assumes allow a commit, a replacement, and a recovery",
+    "the rules that the durability proof assumes allow a commit, a replacement, a discard, and a recovery",
     async () => {
       const never = `not (acked(e, x) and caughtUp(g, n, c) and c < d and e < f and
-        openedUnder(g, d, f))`;
+        openedUnder(g, d, f) and discarded(m))`;
       assertEquals(
         await solver.check(runScript(never, 2 * MAX_STEPS, undefined, REPLACEMENT)),
         "sat",
       );
+    },
+  );
+  await t.step(
+    "the rules that the durability proof assumes allow a tail to skip a commit",
+    async () => {
+      const never = "not (acked(e, x) and skips(n, x))";
+      assertEquals(await solver.check(runScript(never, MAX_STEPS, undefined, ONE_TAIL)), "sat");
     },
   );
   for (const { name } of [QUORUMS_MEET, ...RULES]) {

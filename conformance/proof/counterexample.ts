@@ -79,7 +79,8 @@ function segmentRow(state: State, n: Value): Record<string, string> {
     segment: `${n}`,
     "in epoch": `${state.epochs("rejects", n).length + 1}`,
     "truncation of epoch": `${state.epochs("knowsAtMost", n)[0]}`,
-    "LSNs on disk": state.is("lost", n) ? "destroyed" : list(state.lsns("holds", n)),
+    "LSNs on disk": ["destroyed", "discarded"].find((loss) => state.is(loss, n)) ??
+      list(state.lsns("holds", n)),
   };
 }
 
@@ -104,7 +105,12 @@ function* segmentFacts(state: State, n: Value, epochs: readonly Value[]): Iterab
   for (const c of state.memberships("caughtUp", "g", n)) {
     yield `${n} counts as caught up in membership epoch ${c}`;
   }
-  if (state.is("lost", n)) yield `the disk of ${n} is destroyed`;
+  for (const c of state.memberships("released", n)) {
+    yield `${n} is told in membership epoch ${c} to erase its disk`;
+  }
+  for (const x of state.lsns("skips", n)) yield `${n} moves its GC point past LSN ${x}`;
+  if (state.is("destroyed", n)) yield `the disk of ${n} is destroyed`;
+  if (state.is("discarded", n)) yield `${n} erases its disk`;
   for (const e of epochs) {
     for (const t of state.epochs("reported", n, e)) {
       const had = list(state.lsns("had", n, e));
@@ -164,6 +170,8 @@ function eventsIn(world: World): string[] {
       ...Segment.flatMap((n) => [...segmentFacts(state, n, Epoch)]),
       ...Segment.flatMap((n) => Membership.flatMap((c) => messagesOf(state, n, c))),
       ...state.memberships("proposed", "g").map((c) => `membership epoch ${c} is proposed`),
+      ...state.memberships("adopted", "g").map((c) => `membership epoch ${c} is adopted`),
+      ...state.lsns("skippable").map((x) => `a writer allows tails to drop LSN ${x}`),
       ...Epoch.flatMap((e) => [...epochFacts(state, e)]),
     ]);
   };

@@ -8,7 +8,7 @@
  *
  * @module
  */
-import { CATCHING_UP, SUCCESSION } from "./invariant_of_members.ts";
+import { CATCHING_UP, DISCARDS, SUCCESSION } from "./invariant_of_members.ts";
 import type { Proposition } from "./rules.ts";
 
 /** Basic invariants that follow directly from the rules, and a lemma about backtracks. */
@@ -49,7 +49,7 @@ const BOOKKEEPING: readonly Proposition[] = [
       opened(e) -> decided(e) and exists c: openedUnder(g, c, e);
       openedUnder(g, c, e) -> proposed(g, c) and
         exists w: writes(g, c, w) and forall n: in(n, w) -> truncated(n, c, e)`,
-    uses: ["truncate-before-opening"],
+    uses: ["truncate-before-opening", "adopted-is-proposed"],
   },
   {
     kind: "invariant",
@@ -176,7 +176,7 @@ const RECOVERY: readonly Proposition[] = [
     kind: "invariant",
     name: "voters-hold-viable-records",
     says: "A segment keeps a viable record that it has vouched for, unless a backtrack undoes it.",
-    formula: `viable(e, x) and e <= f and vouched(n, f, x) and not holds(n, x) and not lost(n) ->
+    formula: `viable(e, x) and e <= f and vouched(n, f, x) and not covers(n, x) and not lost(n) ->
       not stands(e, x) and (knowsAtMost(n, t) -> undone(e, t, x))`,
     uses: [
       ...["viable-records-are-spared", "viability-is-not-regained", "viable-is-a-prefix"],
@@ -312,7 +312,7 @@ const ALLOCATION: readonly Proposition[] = [
   },
 ];
 
-/** Propositions that show that the segments which made a record durable keep it, also in clones. */
+/** Propositions that show that the segments which made a record durable keep it. */
 const HOLDERS: readonly Proposition[] = [
   {
     kind: "invariant",
@@ -333,53 +333,91 @@ const HOLDERS: readonly Proposition[] = [
     ],
   },
   {
+    kind: "invariant",
+    name: "skipped-is-on-full-segments",
+    says: "Only a tail skips a record, and only a record that full segments have made durable.",
+    formula: `
+      skips(n, x) -> not full(n) and skippable(x);
+      skippable(x) -> exists e: durable(e, x) and hasFullQuorum(e, x)`,
+    uses: ["skip-only-when-allowed", "full-segments-first"],
+  },
+  {
     kind: "lemma",
-    name: "current-members-hold",
-    says: "Every read quorum of the latest members has a record that has votes and stands.",
-    formula: "viable(e, x) and stands(e, x) and hasQuorum(e, x) -> isReadable(x)",
+    name: "standing-is-shared",
+    says: "If no backtrack undoes a durable record after one epoch, none does after another.",
+    formula: "durable(f, x) and stands(f, x) and durable(e, x) -> stands(e, x)",
     uses: [
-      ...["quorums-meet-across-changes", "voted-can-vote", "vouched", "isReadable"],
-      ...["voters-hold-viable-records", "heirs-hold-viable-records"],
+      ...["stands", "undone", "canWrite", "durable-is-viable", "viable-is-a-prefix"],
+      "undone-is-annulled",
     ],
   },
   {
     kind: "lemma",
-    name: "durable-has-keepers",
-    says: "A durable record that no backtrack undoes has a write quorum that keeps it.",
-    formula: "durable(f, x) and stands(f, x) -> exists w: keeps(w, x)",
-    uses: ["keeps", "durable-has-an-origin", "durable-has-quorums"],
+    name: "commits-have-keepers",
+    says: "A committed record that no backtrack undoes has a write quorum that keeps it.",
+    formula: "committed(e, x) and stands(e, x) -> exists g, c, w: keeps(g, c, w, x)",
+    uses: [
+      ...["keeps", "acked-is-durable", "durable-is-a-prefix", "durable-has-an-origin"],
+      ...["durable-has-quorums", "durable-is-viable", "skipped-is-on-full-segments"],
+      "standing-is-shared",
+    ],
   },
   {
     kind: "lemma",
     name: "keepers-hold",
-    says: "A write quorum that keeps a record has it on each disk that is intact.",
-    formula: "keeps(w, x) and in(n, w) -> holds(n, x) or lost(n)",
-    uses: ["keeps", "vouched", "durable-is-viable", "voters-hold-viable-records"],
+    says: "A write quorum that keeps a record has it on each disk that is not lost.",
+    formula: `
+      keeps(g, c, w, x) ->
+        stores(g, x) and adopted(g, c) and writes(g, c, w) and (skippable(x) -> allFull(w));
+      keeps(g, c, w, x) and in(n, w) -> reached(n, c) and (holds(n, x) or lost(n))`,
+    uses: [
+      ...["keeps", "vouched", "voters-hold-viable-records", "skipped-is-on-full-segments"],
+      "speakers-have-arrived",
+    ],
   },
   {
     kind: "lemma",
-    name: "keepers-stay",
-    says: "A write quorum that keeps a record does so for ever.",
-    formula: "keeps(w, x) -> keeps'(w, x)",
-    uses: ["keeps"],
+    name: "heirs-of-keepers-hold",
+    says:
+      "An heir of such a write quorum has the record too, unless it is a tail that may skip it.",
+    formula: `keeps(g, c, w, x) and c < k and caughtUp(g, n, k) and (skippable(x) -> full(n)) ->
+      holds(n, x) or lost(n)`,
+    uses: ["keeps", "voted-can-vote", "heirs-hold-viable-records", "skipped-is-on-full-segments"],
   },
   {
-    kind: "invariant",
-    name: "clones-leave-out-durable-only",
-    says: "Only a durable record can be missing from the segment of a clone.",
-    formula: "leftOut(n, e, x) -> durable(e, x)",
-    uses: ["share-the-fork-point"],
+    kind: "lemma",
+    name: "keepers-are-intact",
+    says: "Until a later release, only a fault takes a record from the write quorum that keeps it.",
+    formula: "keeps(g, c, w, x) and releasesEnd(g, c) -> isIntact(g, c, x)",
+    uses: ["isIntact", "keepers-hold", "members-outlast-releases"],
   },
   {
-    kind: "invariant",
-    name: "keepers-share-with-clones",
-    says: "A write quorum that keeps a durable record passes it on to every clone.",
-    formula: `durable(f, x) and stands(f, x) -> exists w:
-      keeps(w, x) and forall n: in(n, w) -> not leftOut(n, f, x)`,
+    kind: "lemma",
+    name: "settled-members-are-intact",
+    says: "After a later release, the members that had caught up for it have the record.",
+    formula: `keeps(g, c, w, x) and c < k and adopted(g, k) and isSettled(g, k) and
+      releasesEnd(g, k) -> isIntact(g, k, x)`,
     uses: [
-      ...["durable-has-keepers'", "keepers-hold", "keepers-stay"],
-      ...["clones-leave-out-durable-only", "share-the-fork-point"],
+      ...["isIntact", "keepers-hold", "heirs-of-keepers-hold", "speakers-have-arrived"],
+      "members-outlast-releases",
     ],
+  },
+  {
+    kind: "lemma",
+    name: "current-members-remain",
+    says: "No member of the current membership epoch is discarded.",
+    formula: "current(g, d) and member(g, d, n) -> not discarded(n)",
+    uses: [
+      ...["discarded-was-released", "released-is-no-member", "returners-have-moved-on"],
+      "quorums-are-members",
+    ],
+  },
+  {
+    kind: "invariant",
+    name: "clones-leave-out-skipped-only",
+    says: "Only a tail is cloned without a record, and only without a durable one.",
+    formula: "leftOut(n, e, x) -> durable(e, x) and not full(n)",
+    uses: ["share-the-fork-point", "skipped-is-on-full-segments"],
   },
 ];
 
@@ -391,5 +429,6 @@ export const INVARIANT: readonly Proposition[] = [
   ...RECOVERY,
   ...CATCHING_UP,
   ...ALLOCATION,
+  ...DISCARDS,
   ...HOLDERS,
 ];

@@ -21,11 +21,19 @@ const HEIRS: readonly Proposition[] = [
   },
   {
     kind: "invariant",
+    name: "adopted-is-proposed",
+    says: "A group adopts only what it has proposed.",
+    formula: "adopted(g, c) -> proposed(g, c)",
+    uses: ["hand-over-to-the-living"],
+  },
+  {
+    kind: "invariant",
     name: "heirs-complete-quorums",
     says:
       "A write quorum and its heirs have a write quorum of the old members of each later epoch.",
     formula: `proposed(g, d) and c <= d and writes(g, c, w) ->
-      exists z: oldWrites(g, d, z) and forall n: in(n, z) -> in(n, w) or heir(g, n, c, d)`,
+      exists z: oldWrites(g, d, z) and
+        forall n: in(n, z) -> in(n, w) or heir(g, n, c, d) and (allFull(w) -> full(n))`,
     uses: ["quorums-meet", "take-over-from-joint-quorums", "make-up-for-those-who-leave"],
   },
   {
@@ -33,7 +41,7 @@ const HEIRS: readonly Proposition[] = [
     name: "quorums-meet-across-changes",
     says: "Each later quorum has a segment of a write quorum, or one of its heirs.",
     formula: `proposed(g, d) and c <= d and writes(g, c, w) and (reads(g, d, r) or writes(g, d, r))
-      -> exists n: in(n, r) and (in(n, w) or heir(g, n, c, d))`,
+      -> exists n: in(n, r) and (in(n, w) or heir(g, n, c, d) and (allFull(w) -> full(n)))`,
     uses: ["heirs-complete-quorums", "quorums-meet"],
   },
   {
@@ -56,7 +64,7 @@ const STAMPS: readonly Proposition[] = [
       new spoke(n, c, e) -> reached'(n, c) and not rejects(n, e);
       new described(n, c, t) -> reached'(n, c) and knowsAtMost(n, t);
       new denied(n, c, t, x) ->
-        reached'(n, c) and knowsAtMost(n, t) and not holds(n, x) and not lost(n)`,
+        reached'(n, c) and knowsAtMost(n, t) and not covers(n, x) and not lost(n)`,
     uses: [
       ...["spoke", "described", "denied", "stamp-with-own-membership", "report-all-on-entering"],
       ...["epochs-only-rise", "vote-in-own-epoch", "remember-truncation", "answer-in-full"],
@@ -112,7 +120,7 @@ const STAMPS: readonly Proposition[] = [
     kind: "lemma",
     name: "new-vouchers-hold",
     says: "A segment vouches only for a record that it holds.",
-    formula: "new vouched(n, e, x) -> holds'(n, x)",
+    formula: "new vouched(n, e, x) -> covers'(n, x)",
     uses: ["vouched", "vote-after-storing", "report-only-what-is-stored"],
   },
 ];
@@ -125,7 +133,7 @@ const FENCES: readonly Proposition[] = [
     says: "A recovery that has finished fencing has the confirmations of a write quorum.",
     formula: `fencedUnder(g, c, f) -> proposed(g, c) and
       exists w: writes(g, c, w) and forall n: in(n, w) -> confirmedFence(n, c, f)`,
-    uses: ["fence-a-write-quorum"],
+    uses: ["fence-a-write-quorum", "adopted-is-proposed"],
   },
   {
     kind: "invariant",
@@ -216,8 +224,14 @@ const CHANCES: readonly Proposition[] = [
     kind: "lemma",
     name: "voted-can-vote",
     says: "A record that has the votes of a write quorum is one that can get them.",
-    formula: "stores(g, x) and hasVotes(g, c, e, x) -> canVote(g, c, e, x)",
-    uses: ["canVote", "spoke", "opened-can-truncate", "fences-stop-later-quorums"],
+    formula: "votes(g, c, w, e, x) -> canVote(g, c, e, x)",
+    uses: [
+      "adopted-is-proposed",
+      "canVote",
+      "spoke",
+      "opened-can-truncate",
+      "fences-stop-later-quorums",
+    ],
   },
 ];
 
@@ -307,7 +321,7 @@ export const CATCHING_UP: readonly Proposition[] = [
     name: "heirs-hold-viable-records",
     says: "An heir keeps each viable record, unless a backtrack undoes it.",
     formula: `viable(e, x) and canVote(g, c, e, x) and c < k and caughtUp(g, n, k) and
-      not holds(n, x) and not lost(n) -> not stands(e, x) and (knowsAtMost(n, t) -> undone(e, t, x))`,
+      not covers(n, x) and not lost(n) -> not stands(e, x) and (knowsAtMost(n, t) -> undone(e, t, x))`,
     uses: [
       ...["heirs-have-vouched", "vouched", "voters-hold-viable-records", "reports-stay-true"],
       ...["backtracks-compose", "stands"],
@@ -323,5 +337,74 @@ export const CATCHING_UP: readonly Proposition[] = [
       ...["heirs-hold-viable-records", "viability-is-not-regained", "votes-run-out"],
       ...["heirs-catch-up-first", "new-messages-are-true"],
     ],
+  },
+];
+
+/** Propositions that show that a group discards only segments that it no longer needs. */
+export const DISCARDS: readonly Proposition[] = [
+  {
+    kind: "lemma",
+    name: "speakers-have-arrived",
+    says:
+      "A segment that has voted in a membership epoch, or reported on entering it, has reached it.",
+    formula: "voted(n, c, e, x) -> reached(n, c); entered(n, c, f, t) -> reached(n, c)",
+    uses: ["spoke", "stamps-are-reached"],
+  },
+  {
+    kind: "invariant",
+    name: "successors-have-arrived",
+    says: "A read quorum of the members has reached each epoch that their group has adopted.",
+    formula: "adopted(g, d) -> exists r: reads(g, d, r) and forall n: in(n, r) -> reached(n, d)",
+    uses: ["hand-over-to-the-living", "speakers-have-arrived", "epochs-only-rise"],
+  },
+  {
+    kind: "invariant",
+    name: "discarded-was-released",
+    says: "A discarded segment was released, and has entered no later membership epoch.",
+    formula: "discarded(n) and inGroup(n, g) -> exists c: released(n, c) and not left(n, c)",
+    uses: ["discard-only-when-released", "enter-only-proposed-epochs"],
+  },
+  {
+    kind: "invariant",
+    name: "released-is-no-member",
+    says: "A segment is released in an adopted epoch, of which it is no member.",
+    formula: "released(n, c) and inGroup(n, g) -> adopted(g, c) and not member(g, c, n)",
+    uses: ["release-after-catching-up"],
+  },
+  {
+    kind: "invariant",
+    name: "returners-have-moved-on",
+    says: "A released segment that is a member again has left the epoch of its release.",
+    formula: "released(n, c) and c < d and adopted(g, d) and member(g, d, n) -> left(n, c)",
+    uses: [
+      ...["return-through-a-later-epoch", "release-after-catching-up", "quorums-are-members"],
+      ...["released-is-no-member", "hand-over-to-the-living", "adopted-is-proposed"],
+      ...["speakers-have-arrived", "epochs-only-rise"],
+    ],
+  },
+  {
+    kind: "invariant",
+    name: "last-release-is-settled",
+    says: "The last epoch in which a group has released a segment has caught-up members.",
+    formula: `released(n, c) and inGroup(n, g) ->
+      exists k: adopted(g, k) and isSettled(g, k) and releasesEnd(g, k)`,
+    uses: ["releasesEnd", "release-after-catching-up", "released-is-no-member"],
+  },
+  {
+    kind: "lemma",
+    name: "later-releases-are-settled",
+    says:
+      "If a group has released a segment after some epoch, a later epoch has caught-up members.",
+    formula: `releasesEnd(g, c) or
+      exists k: c < k and adopted(g, k) and isSettled(g, k) and releasesEnd(g, k)`,
+    uses: ["releasesEnd", "last-release-is-settled"],
+  },
+  {
+    kind: "lemma",
+    name: "members-outlast-releases",
+    says: "A member that has reached its epoch is discarded only by a release in a later epoch.",
+    formula: `writes(g, c, w) and in(n, w) and reached(n, c) and releasesEnd(g, c) ->
+      not discarded(n)`,
+    uses: ["releasesEnd", "discarded-was-released", "released-is-no-member", "quorums-are-members"],
   },
 ];

@@ -9,11 +9,13 @@ export { type Obligation, obligations } from "./obligations.ts";
 export { ASSUMPTIONS, QUORUMS_MEET, RULES, START, type Statement } from "./rules.ts";
 export {
   type Breach,
+  ONE_TAIL,
   REPLACEMENT,
   runIn,
   runScript,
   simplestRunScript,
   type SmallRun,
+  WORLDS,
   worldWithout,
 } from "./small_world.ts";
 export { NOT_PROVED, THEOREMS } from "./theorems.ts";

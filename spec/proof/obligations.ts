@@ -164,7 +164,7 @@ export function assertNotCircular(proposition: Proposition, all = PROPOSITIONS):
 }
 
 /** The opaque definitions that the first state says something about. */
-const REVEALED_AT_START = ["undone", "keeps", "spoke", "described", "denied", "vouched"];
+const REVEALED_AT_START = ["undone", "spoke", "described", "denied", "vouched"];
 
 function obligationsOf(proposition: Proposition): Obligation[] {
   assertNotCircular(proposition);

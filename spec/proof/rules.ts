@@ -57,8 +57,18 @@ export const QUORUMS_MEET: Statement = {
     oldWrites(g, c, w) and (reads(g, c, r) or oldWrites(g, c, r)) -> exists n: in(n, w) and in(n, r)`,
 };
 
+/** The meaning of `member`: the sets that the proof calls quorums have nobody else in them. */
+const QUORUMS_ARE_MEMBERS: Statement = {
+  name: "quorums-are-members",
+  says: "A quorum consists of members of its group.",
+  source: "S17 §2.1",
+  formula: `
+    (writes(g, c, w) or reads(g, c, w)) and in(n, w) -> member(g, c, n);
+    member(g, c, n) -> inGroup(n, g)`,
+};
+
 /** All assumptions about what is fixed in a run. */
-export const ASSUMPTIONS: readonly Statement[] = [QUORUMS_MEET, ARITHMETIC];
+export const ASSUMPTIONS: readonly Statement[] = [QUORUMS_MEET, QUORUMS_ARE_MEMBERS, ARITHMETIC];
 
 /** The first state of a new volume, or of a clone. */
 export const START: Statement = {
@@ -68,14 +78,18 @@ export const START: Statement = {
   formula: `
     decided(e) or truncated(n, c, e) or openedUnder(g, c, e) -> opened(e);
     opened(e) -> e <= f and decided(e) and not inherits(e, x) and exists c: openedUnder(g, c, e);
-    openedUnder(g, c, e) -> proposed(g, c) and
+    openedUnder(g, c, e) -> adopted(g, c) and
       exists w: writes(g, c, w) and forall n: in(n, w) -> truncated(n, c, e);
+    adopted(g, c) -> proposed(g, c) and exists r: reads(g, c, r);
+    not released(n, c) and not discarded(n);
+    skips(n, x) -> not full(n) and skippable(x);
+    skippable(x) -> exists e: durable(e, x) and hasFullQuorum(e, x);
     proposed(g, c) or truncated(n, c, e) or voted(n, c, e, x) -> c <= d;
     not answered(n, c, f, t) and not lacked(n, c, f, t, x) and not leftOut(n, f, x);
     not entered(n, c, f, t) and not enteredWithout(n, c, t, x) and not left(n, c);
     not reported(n, f, t) and not had(n, f, x) and not confirmedFence(n, c, f);
     not omitted(e, x) and not complete(e, x) and not fencedUnder(g, c, e) and not caughtUp(g, n, c);
-    voted(n, c, e, x) -> wrote(e, x) and (holds(n, x) or lost(n));
+    voted(n, c, e, x) -> wrote(e, x) and (covers(n, x) or lost(n));
     wrote(e, x) or acked(e, x) -> durable(e, x);
     durable(e, x) -> opened(e) and not annuls(e, x) and hasQuorum(e, x);
     durable(e, x) and needs(x, y) and not annuls(e, y) -> durable(e, y)`,
@@ -90,14 +104,16 @@ const SEGMENT_RULES: readonly Statement[] = [
       rejects(n, e) -> rejects'(n, e);
       left(n, c) -> left'(n, c);
       knowsAtMost'(n, t) -> knowsAtMost(n, t);
-      lost(n) -> lost'(n)`,
+      destroyed(n) -> destroyed'(n);
+      discarded(n) -> discarded'(n)`,
   },
   {
     name: "only-truncation-drops",
     says:
-      "A segment drops a record only as it applies a current truncation that annuls the record.",
+      "A segment drops a record without skipping it only as it applies a current truncation that " +
+      "annuls the record.",
     source: "S17 §4.3",
-    formula: `holds(n, x) and not holds'(n, x) and not lost'(n) -> exists t:
+    formula: `covers(n, x) and not covers'(n, x) and not lost'(n) -> exists t:
       decided(t) and annuls(t, x) and not rejects'(n, t) and forall u: knowsAtMost'(n, u) -> t <= u`,
   },
   {
@@ -108,9 +124,9 @@ const SEGMENT_RULES: readonly Statement[] = [
   },
   {
     name: "vote-after-storing",
-    says: "A segment acknowledges only records that it has on disk.",
+    says: "A segment acknowledges only records that it has on disk, or has skipped.",
     source: "S17 §3.3",
-    formula: "new voted(n, c, e, x) -> holds'(n, x)",
+    formula: "new voted(n, c, e, x) -> covers'(n, x)",
   },
   {
     name: "vote-for-written-records",
@@ -133,7 +149,7 @@ const SEGMENT_RULES: readonly Statement[] = [
     source: "S17 §4.3",
     formula: `
       new answered(n, c, f, t) -> knowsAtMost(n, t);
-      new lacked(n, c, f, t, x) -> knowsAtMost(n, t) and not holds(n, x) and not lost(n)`,
+      new lacked(n, c, f, t, x) -> knowsAtMost(n, t) and not covers(n, x) and not lost(n)`,
   },
   {
     name: "remember-truncation",
@@ -144,9 +160,11 @@ const SEGMENT_RULES: readonly Statement[] = [
   },
   {
     name: "share-the-fork-point",
-    says: "A clone starts at a durable point, and gets all that a segment holds up to there.",
+    says:
+      "A segment is cloned only at a durable point, and only with each record up to there that " +
+      "it has not skipped.",
     source: "User Guide (Cloning a volume)",
-    formula: "new leftOut(n, e, x) -> durable(e, x) and not holds(n, x) and not lost(n)",
+    formula: "new leftOut(n, e, x) -> durable(e, x) and skips(n, x)",
   },
 ];
 
@@ -201,7 +219,7 @@ const RECOVERY_RULES: readonly Statement[] = [
     source: "derived from S17 §4.3",
     formula: `
       new opened(e) -> decided(e) and forall g: exists c: openedUnder'(g, c, e);
-      new openedUnder(g, c, e) -> proposed(g, c) and
+      new openedUnder(g, c, e) -> adopted(g, c) and
         exists w: writes(g, c, w) and forall n: in(n, w) -> truncated(n, c, e)`,
   },
 ];
@@ -244,6 +262,24 @@ const WRITER_RULES: readonly Statement[] = [
   },
 ];
 
+/** The rules that matter only in a group with tails. */
+export const TAIL_RULES: readonly Statement[] = [
+  {
+    name: "skip-only-when-allowed",
+    says:
+      "Only a tail drops or skips a record that is not annulled, and only if a writer allows it.",
+    source: "derived from S18 §3.4, §4.2",
+    formula: "skips'(n, x) and not skips(n, x) -> not full(n) and skippable(x)",
+  },
+  {
+    name: "full-segments-first",
+    says: "A writer allows tails to drop a record only once the record is durable, and a write " +
+      "quorum of full segments has acknowledged it.",
+    source: "derived from S18 §4.2",
+    formula: "new skippable(x) -> exists e: durable'(e, x) and hasFullQuorum'(e, x)",
+  },
+];
+
 /** The rules that matter only if members change. */
 export const MEMBERSHIP_RULES: readonly Statement[] = [
   {
@@ -259,10 +295,12 @@ export const MEMBERSHIP_RULES: readonly Statement[] = [
   },
   {
     name: "enter-only-proposed-epochs",
-    says: "A segment enters only a membership epoch that its group has proposed.",
+    says:
+      "A segment enters only a membership epoch that its group has proposed, and only while it " +
+      "has its disk.",
     source: "S18 §4.1",
-    formula:
-      "left'(n, c) and not left(n, c) and inGroup(n, g) -> exists d: c < d and proposed(g, d)",
+    formula: `left'(n, c) and not left(n, c) and inGroup(n, g) ->
+      not lost'(n) and exists d: c < d and proposed(g, d)`,
   },
   {
     name: "report-all-on-entering",
@@ -271,7 +309,7 @@ export const MEMBERSHIP_RULES: readonly Statement[] = [
     formula: `
       new entered(n, c, f, t) -> reached'(n, c) and not rejects(n, f) and knowsAtMost(n, t);
       new enteredWithout(n, c, t, x) ->
-        reached'(n, c) and knowsAtMost(n, t) and not holds(n, x) and not lost(n)`,
+        reached'(n, c) and knowsAtMost(n, t) and not covers(n, x) and not lost(n)`,
   },
   {
     name: "report-only-what-is-stored",
@@ -280,13 +318,13 @@ export const MEMBERSHIP_RULES: readonly Statement[] = [
     formula: `
       new reported(n, f, t) ->
         fenced'(n, f) and t <= f and decided(t) and forall u: knowsAtMost'(n, u) -> t <= u;
-      new had(n, f, x) -> fenced'(n, f) and holds'(n, x)`,
+      new had(n, f, x) -> fenced'(n, f) and covers'(n, x)`,
   },
   {
     name: "fence-a-write-quorum",
     says: "A recovery first fences a write quorum of every membership in effect.",
     source: "derived from S18 §2.4, §4.1",
-    formula: `new fencedUnder(g, c, f) -> proposed(g, c) and
+    formula: `new fencedUnder(g, c, f) -> adopted(g, c) and
       exists w: writes(g, c, w) and forall n: in(n, w) -> confirmedFence'(n, c, f)`,
   },
   {
@@ -310,10 +348,45 @@ export const MEMBERSHIP_RULES: readonly Statement[] = [
   {
     name: "make-up-for-those-who-leave",
     says: "Each write quorum of the old members, with the caught-up segments, has a write quorum " +
-      "of the members that take over.",
+      "of the members that take over. No tail makes up for a full segment.",
     source: "derived from S18 §4.1",
     formula: `new proposed(g, d) and follows(c, d) and oldWrites(g, c, w) ->
-      exists z: oldWrites(g, d, z) and forall n: in(n, z) -> in(n, w) or caughtUp(g, n, c)`,
+      exists z: oldWrites(g, d, z) and
+        forall n: in(n, z) -> in(n, w) or caughtUp(g, n, c) and (allFull(w) -> full(n))`,
+  },
+  {
+    name: "hand-over-to-the-living",
+    says: "A group adopts a membership epoch only once a read quorum of the members that take " +
+      "over has entered it.",
+    source: "derived from S18 §4.1",
+    formula: `new adopted(g, d) -> latest(g, d) and
+      exists r: reads(g, d, r) and forall n: in(n, r) -> exists f, t: entered(n, d, f, t)`,
+  },
+  {
+    name: "release-after-catching-up",
+    says:
+      "A group releases only a segment that is no member, and only once a write quorum of full " +
+      "members has entered the current membership epoch, and has caught up in it.",
+    source: "derived from S18 §4.1",
+    formula: `new released(n, c) and inGroup(n, g) ->
+      current'(g, c) and not member(g, c, n) and isSettled'(g, c)`,
+  },
+];
+
+/** The rules that matter only if a group takes back a segment that it has released. */
+export const RETURN_RULES: readonly Statement[] = [
+  {
+    name: "discard-only-when-released",
+    says: "A segment erases its disk only if it is released, and knows no later membership epoch.",
+    source: "derived from S18 §4.1",
+    formula: "discarded'(n) and not discarded(n) -> exists c: released(n, c) and not left(n, c)",
+  },
+  {
+    name: "return-through-a-later-epoch",
+    says: "A released segment becomes a member again only once it has entered the new epoch.",
+    source: "derived from S18 §4.1",
+    formula: `new adopted(g, d) and member(g, d, n) and released(n, c) ->
+      (exists f, t: entered(n, d, f, t)) or exists k: c < k and adopted(g, k) and member(g, k, n)`,
   },
 ];
 
@@ -322,5 +395,7 @@ export const RULES: readonly Statement[] = [
   ...SEGMENT_RULES,
   ...RECOVERY_RULES,
   ...WRITER_RULES,
+  ...TAIL_RULES,
   ...MEMBERSHIP_RULES,
+  ...RETURN_RULES,
 ];

@@ -12,9 +12,11 @@ import {
   MEMBERSHIP_RULES,
   type Proposition,
   QUORUMS_MEET,
+  RETURN_RULES,
   RULES,
   START,
   type Statement,
+  TAIL_RULES,
 } from "./rules.ts";
 import { DEFINITIONS, signatureOf } from "./vocabulary.ts";
 import { range } from "./volume_history.ts";
@@ -51,14 +53,19 @@ const GIVEN: Given = {
   truncated: (_: string, c: number, t: number) => t === 1 ? c === 1 : undefined,
   opened: (e: number) => e === 1 || undefined,
   proposed: (_: string, c: number) => c === 1 || undefined,
+  adopted: (_: string, c: number) => c === 1 || undefined,
 };
 
+const never = (...relations: string[]): Given =>
+  Object.fromEntries(relations.map((relation) => [relation, () => false]));
+
+const NO_TAILS: Given = { full: () => true, ...never("skips", "skippable") };
+
 /** Three segments that stay the members. A write needs two, and a read needs `read`. */
-function threeSegments(read: 1 | 2): SmallWorld {
+function threeSegments(read: 1 | 2, kinds = NO_TAILS): SmallWorld {
   const Segment = ["a", "b", "c"];
   const Quorum = ["ab", "ac", "bc", ...read === 1 ? Segment : []];
   const hasSize = (size: number) => (_: string, __: number, set: string) => set.length === size;
-  const never = ["left", "entered", "enteredWithout", "reported", "had", "caughtUp"];
   return {
     says: `three segments, of which ${
       read === 1 ? "a write needs two, and a read one" : "any two are a quorum"
@@ -66,7 +73,10 @@ function threeSegments(read: 1 | 2): SmallWorld {
     domains: { ...DOMAINS, Segment, Quorum, Membership: [1] },
     given: {
       ...GIVEN,
-      ...Object.fromEntries(never.map((relation) => [relation, () => false])),
+      ...kinds,
+      ...never("left", "entered", "enteredWithout", "reported", "had", "caughtUp"),
+      ...never("released", "discarded"),
+      member: () => true,
       writes: hasSize(2),
       oldWrites: hasSize(2),
       reads: hasSize(read),
@@ -74,25 +84,56 @@ function threeSegments(read: 1 | 2): SmallWorld {
   };
 }
 
-const hasOldMember = (_: string, c: number, set: string) => set.includes(c < 3 ? "a" : "b");
-
-/** A replacement. The solver chooses whether a write in the joint epoch needs the newcomer. */
-export const REPLACEMENT: SmallWorld = {
-  says: "segment a, which b joins in membership epoch 2, and replaces in membership epoch 3",
-  domains: { ...DOMAINS, Segment: ["a", "b"], Quorum: ["a", "b", "ab"], Membership: [1, 2, 3] },
-  given: {
-    ...GIVEN,
-    left: (_: string, c: number) => c === 3 ? false : undefined,
-    writes: (g: string, c: number, w: string) =>
-      c === 2 && w === "a" ? undefined : hasOldMember(g, c, w),
-    oldWrites: hasOldMember,
-    reads: hasOldMember,
-  },
+/** Three segments, of which the last is a tail. */
+export const ONE_TAIL: SmallWorld = {
+  ...threeSegments(2, { full: (n: string) => n !== "c" }),
+  says: "the full segments a and b and the tail c, of which any two are a quorum",
 };
+
+/**
+ * Segments a and b, with the members of three membership epochs. The first of each is the old
+ * member. The solver chooses whether a write needs the other member too.
+ */
+function twoSegments(says: string, epochs: readonly [string, string, string]): SmallWorld {
+  const membersIn = (c: number) => epochs[c - 1]!;
+  const isOldMember = (_: string, c: number, set: string) => set === membersIn(c)[0];
+  return {
+    says,
+    domains: { ...DOMAINS, Segment: ["a", "b"], Quorum: ["a", "b", "ab"], Membership: [1, 2, 3] },
+    given: {
+      ...GIVEN,
+      ...NO_TAILS,
+      left: (_: string, c: number) => c === 3 ? false : undefined,
+      member: (_: string, c: number, n: string) => membersIn(c).includes(n),
+      writes: (g: string, c: number, w: string) =>
+        w === membersIn(c) || (isOldMember(g, c, w) ? undefined : false),
+      oldWrites: (_: string, c: number, w: string) => w.includes(membersIn(c)[0]!),
+      reads: isOldMember,
+    },
+  };
+}
+
+/** A replacement. */
+export const REPLACEMENT: SmallWorld = twoSegments(
+  "segment a, which b joins in membership epoch 2, and replaces in membership epoch 3",
+  ["a", "ab", "b"],
+);
+
+/** A segment that the group may release, and then takes in. */
+const RETURN = twoSegments(
+  "segment a, which b joins in membership epoch 3, and not before",
+  ["a", "a", "ab"],
+);
+
+/** The worlds in which runs are searched. */
+export const WORLDS: readonly SmallWorld[] = [threeSegments(2), ONE_TAIL, REPLACEMENT, RETURN];
 
 /** The world in which to look for a run without a rule. */
 export function worldWithout(dropped: string | undefined): SmallWorld {
-  if (MEMBERSHIP_RULES.some(({ name }) => name === dropped)) return REPLACEMENT;
+  const isAmong = (rules: readonly Statement[]) => rules.some(({ name }) => name === dropped);
+  if (isAmong(TAIL_RULES)) return ONE_TAIL;
+  if (isAmong(MEMBERSHIP_RULES)) return REPLACEMENT;
+  if (isAmong(RETURN_RULES)) return RETURN;
   return threeSegments(dropped === QUORUMS_MEET.name ? 1 : 2);
 }
 
@@ -108,11 +149,11 @@ const NATURAL = `
 
 /** The initial state of a small run. */
 const NEW_VOLUME = `
-  not durable(e, x) and not holds(n, x) and not rejects(n, e) and not lost(n) and not buildsOn(f, t)`;
+  not durable(e, x) and not covers(n, x) and not rejects(n, e) and not lost(n) and not buildsOn(f, t)`;
 
 /** Soft constraints that steer the solver towards runs that the machines could produce. */
 const PLAUSIBLE = [
-  "holds(n, x) or durable(e, x) or acked(e, x) -> exists f: wrote(f, x)",
+  "covers(n, x) or durable(e, x) or acked(e, x) -> exists f: wrote(f, x)",
   "acked(e, x) -> wrote(e, x)",
   "wrote(e, x) and needs(x, y) and not annuls(e, y) -> exists f: f <= e and wrote(f, y)",
   "annuls(e, x) -> reserves(e, x)",
@@ -120,6 +161,7 @@ const PLAUSIBLE = [
   "not rewinds(b, x)",
   "not inherits(e, x)",
   "not lost(n)",
+  "not released(n, c)",
   "writes(g, c, w) and follows(c, d) and follows(k, c) -> oldWrites(g, d, w)",
 ];
 

@@ -39,15 +39,41 @@ export const THEOREMS: readonly (Proposition & Statement)[] = [
   {
     kind: "theorem",
     name: "commit-is-on-every-read-quorum",
-    says: "Every read quorum of intact disks among the latest members (during a change, the old " +
-      "members), such as the three of six that outlast an AZ and one more, has each record up to " +
-      "an acknowledged commit, unless a backtrack has undone the record.",
+    says: "Every read quorum of the current members (during a change, the old members) in which " +
+      "no disk is destroyed, such as the three of six that outlast an AZ and one more, has a copy " +
+      "of each record up to an acknowledged commit, unless a backtrack has undone the record. What " +
+      "a tail has skipped is no copy.",
     source: "S17 §2.1",
-    formula: "committed(e, x) and stands(e, x) -> isReadable(x)",
+    formula: `committed(e, x) and stands(e, x) -> exists g: stores(g, x) and forall d, r:
+      current(g, d) and reads(g, d, r) -> exists n: in(n, r) and (holds(n, x) or destroyed(n))`,
     uses: [
-      ...["acked-is-durable", "durable-is-a-prefix", "durable-has-an-origin"],
-      ...["durable-has-quorums", "durable-is-viable", "current-members-hold"],
+      ...["commits-have-keepers", "keepers-hold", "heirs-of-keepers-hold", "adopted-is-proposed"],
+      ...["quorums-meet-across-changes", "current-members-remain", "quorums-are-members"],
     ],
+  },
+  {
+    kind: "theorem",
+    name: "only-faults-take-the-last-copies",
+    says: "Each such record has a write quorum of some membership epoch, of which every segment " +
+      "has a copy, or was destroyed after it had entered that epoch. Neither a discard nor garbage " +
+      "collection takes one of these copies.",
+    source: "derived from S17 §2.1, S18 §4.1",
+    formula: "committed(e, x) and stands(e, x) -> exists g, c: isIntact(g, c, x)",
+    uses: [
+      ...["commits-have-keepers", "later-releases-are-settled", "keepers-are-intact"],
+      "settled-members-are-intact",
+    ],
+  },
+  {
+    kind: "theorem",
+    name: "current-members-were-alive",
+    says: "No current member has erased its disk, and a read quorum of the current members had " +
+      "their disks when they entered the current membership epoch.",
+    source: "derived from S18 §4.1",
+    formula: `
+      current(g, d) and member(g, d, n) -> not discarded(n);
+      current(g, d) -> exists r: reads(g, d, r) and forall n: in(n, r) -> reached(n, d)`,
+    uses: ["current-members-remain", "successors-have-arrived"],
   },
   {
     kind: "theorem",
@@ -77,13 +103,10 @@ export const THEOREMS: readonly (Proposition & Statement)[] = [
   {
     kind: "theorem",
     name: "clone-gets-its-fork-point",
-    says:
-      "For each record of a fork point, no segment of some write quorum, of the members of its " +
-      "time, is cloned without it, unless a backtrack of the source undoes the record.",
+    says: "A full segment is cloned with every record of the fork point, whatever the members are.",
     source: "User Guide (Cloning a volume)",
-    formula: `durable(e, x) and stands(e, x) -> exists g, c, w: stores(g, x) and
-      proposed(g, c) and writes(g, c, w) and forall n: in(n, w) -> not leftOut(n, e, x)`,
-    uses: ["keepers-share-with-clones", "keeps"],
+    formula: "leftOut(n, e, x) -> durable(e, x) and not full(n)",
+    uses: ["clones-leave-out-skipped-only"],
   },
   {
     kind: "theorem",

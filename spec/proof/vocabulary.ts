@@ -24,13 +24,18 @@ export interface Word {
 export const FIXED: readonly Word[] = [
   { head: "in(n, w)", says: "Segment n is in the set w." },
   { head: "inGroup(n, g)", says: "Segment n is a past, current or future member of group g." },
+  {
+    head: "member(g, c, n)",
+    says: "Segment n is in a membership that g has in effect in epoch c.",
+  },
+  { head: "full(n)", says: "Segment n has blocks. Any other segment is a tail, with only a log." },
   { head: "stores(g, x)", says: "Record x belongs to group g." },
   {
     head: "writes(g, c, w)",
-    says: "The set w has a write quorum of every membership that g has in effect in epoch c.",
+    says: "The members w are a write quorum of every membership that g has in effect in epoch c.",
   },
   { head: "oldWrites(g, c, w)", says: "The set w has a write quorum of the old members of c." },
-  { head: "reads(g, c, r)", says: "The set r has a read quorum of the old members of c." },
+  { head: "reads(g, c, r)", says: "The members r are a read quorum of the old members of c." },
   { head: "needs(x, y)", says: "Record y is in the mini-transaction of x, or in an earlier one." },
   { head: "withinLal(x, v)", says: "LSN x is at most the LSN allocation limit above v." },
   { head: "annuls(e, x)", says: "The truncation of epoch e annuls LSN x." },
@@ -44,7 +49,12 @@ export const STATE: readonly Word[] = [
   { head: "rejects(n, e)", says: "Segment n is in a later epoch than e." },
   { head: "knowsAtMost(n, t)", says: "Segment n knows no truncation of a later epoch than t." },
   { head: "holds(n, x)", says: "Segment n has record x on disk, in its log or in its blocks." },
-  { head: "lost(n)", says: "The disk of segment n is destroyed, or discarded after n has left." },
+  {
+    head: "skips(n, x)",
+    says: "Segment n has no copy of record x, but its GC point or its baseline is past x.",
+  },
+  { head: "destroyed(n)", says: "A fault has destroyed the disk of segment n." },
+  { head: "discarded(n)", says: "Segment n has erased its own disk." },
   { head: "left(n, c)", says: "Segment n is in a later membership epoch than c." },
 ];
 
@@ -93,11 +103,32 @@ export const DECISIONS: readonly Word[] = [
   },
   { head: "openedUnder(g, c, e)", says: "Epoch e has opened with the members that g has in c." },
   { head: "proposed(g, c)", says: "Group g has chosen the members of its membership epoch c." },
+  { head: "adopted(g, c)", says: "Group g has put the members of epoch c into effect." },
+  {
+    head: "released(n, c)",
+    says: "In membership epoch c, its group has told n to erase its disk.",
+  },
+  { head: "skippable(x)", says: "A writer has allowed tails to drop or skip record x." },
   { head: "caughtUp(g, n, c)", says: "In membership epoch c, g has counted n as caught up." },
 ];
 
 /** Abbreviations. Each definition uses only earlier definitions. */
 export const DEFINITIONS: readonly Word[] = [
+  {
+    head: "covers(n, x)",
+    says: "Segment n counts record x as complete: it has a copy, or has skipped x.",
+    formula: "holds(n, x) or skips(n, x)",
+  },
+  {
+    head: "lost(n)",
+    says: "The disk of segment n is gone, by a fault or by choice.",
+    formula: "destroyed(n) or discarded(n)",
+  },
+  {
+    head: "allFull(w)",
+    says: "The set w has no tail.",
+    formula: "forall n: in(n, w) -> full(n)",
+  },
   {
     head: "fenced(n, f)",
     says: "Segment n rejects every epoch before f.",
@@ -117,6 +148,18 @@ export const DEFINITIONS: readonly Word[] = [
     head: "latest(g, c)",
     says: "Group g has proposed membership epoch c, and no later one.",
     formula: "proposed(g, c) and forall d: proposed(g, d) -> d <= c",
+  },
+  {
+    head: "current(g, c)",
+    says: "Group g has adopted membership epoch c, and no later one.",
+    formula: "adopted(g, c) and forall d: adopted(g, d) -> d <= c",
+  },
+  {
+    head: "isSettled(g, c)",
+    says:
+      "A write quorum of full segments has entered membership epoch c, and has caught up in it.",
+    formula: `exists w: writes(g, c, w) and allFull(w) and
+      forall n: in(n, w) -> caughtUp(g, n, c) and exists f, t: entered(n, c, f, t)`,
   },
   {
     head: "seals(g, d, r)",
@@ -155,15 +198,20 @@ export const DEFINITIONS: readonly Word[] = [
     isOpaque: true,
   },
   {
-    head: "hasVotes(g, c, e, x)",
-    says: "A write quorum of c has voted for x in epoch e, which opened with c or an earlier one.",
-    formula: `proposed(g, c) and (exists d: d <= c and openedUnder(g, d, e)) and
-      exists w: writes(g, c, w) and forall n: in(n, w) -> voted(n, c, e, x)`,
+    head: "votes(g, c, w, e, x)",
+    says: "Write quorum w of c has voted for x in epoch e, which opened with c or an earlier one.",
+    formula: `stores(g, x) and adopted(g, c) and (exists d: d <= c and openedUnder(g, d, e)) and
+      writes(g, c, w) and forall n: in(n, w) -> voted(n, c, e, x)`,
   },
   {
     head: "hasQuorum(e, x)",
     says: "A write quorum of the group of x has voted for x in epoch e, all with the same stamp.",
-    formula: "exists g, c: stores(g, x) and hasVotes(g, c, e, x)",
+    formula: "exists g, c, w: votes(g, c, w, e, x)",
+  },
+  {
+    head: "hasFullQuorum(e, x)",
+    says: "Such a write quorum has only full segments.",
+    formula: "exists g, c, w: votes(g, c, w, e, x) and allFull(w)",
   },
   {
     head: "missing(f, t, x)",
@@ -230,17 +278,23 @@ export const DEFINITIONS: readonly Word[] = [
     isOpaque: true,
   },
   {
-    head: "isReadable(x)",
-    says: "Each read quorum of the latest members of its group has record x, or a lost disk.",
-    formula: `exists g: stores(g, x) and forall d, r:
-      latest(g, d) and reads(g, d, r) -> exists n: in(n, r) and (holds(n, x) or lost(n))`,
+    head: "keeps(g, c, w, x)",
+    says: "Write quorum w of c has voted for x, no backtrack undoes x, and no tail of w skips x.",
+    formula: `exists e: viable(e, x) and stands(e, x) and votes(g, c, w, e, x) and
+      (skippable(x) -> allFull(w))`,
     isOpaque: true,
   },
   {
-    head: "keeps(w, x)",
-    says: "The votes of w have made record x durable, and no later backtrack undoes x.",
-    formula: `exists e, g, c: durable(e, x) and stands(e, x) and stores(g, x) and
-      proposed(g, c) and writes(g, c, w) and forall n: in(n, w) -> voted(n, c, e, x)`,
+    head: "releasesEnd(g, k)",
+    says: "Group g has released no segment in a later membership epoch than k.",
+    formula: "forall n, d: released(n, d) and inGroup(n, g) -> d <= k",
+    isOpaque: true,
+  },
+  {
+    head: "isIntact(g, c, x)",
+    says: "Each segment of a write quorum of c has reached c, and has record x or is destroyed.",
+    formula: `stores(g, x) and adopted(g, c) and exists w: writes(g, c, w) and
+      forall n: in(n, w) -> reached(n, c) and (holds(n, x) or destroyed(n))`,
     isOpaque: true,
   },
   {
