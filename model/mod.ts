@@ -46,6 +46,7 @@ export { type Mechanism } from "./protocol/chart.ts";
 export { failover } from "./protocol/failover.ts";
 export { clusterIn } from "./search/cluster_moves.ts";
 export { destroyedIn } from "./search/fault_moves.ts";
+export * from "./search/fork_system.ts";
 export { faults } from "./search/faults.ts";
 export { engine, groupName, lastLsnOfPage } from "./service/growth/engine.ts";
 export { geometry } from "./service/growth/geometry.ts";

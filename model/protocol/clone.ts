@@ -137,7 +137,7 @@ function rules() {
 }
 
 /** For each group, the request to the source's segments that have not forked yet. */
-function forkRequests({ order: { name, source }, point, forked }: CloneContext): Message[] {
+export function forkRequests({ order: { name, source }, point, forked }: CloneContext): Message[] {
   const { at, epoch, ranges, groupEnds, groups } = point!;
   return Object.entries(groups).map(([pg, group]) => {
     const segments = group.members.map(({ segment }) => segment);

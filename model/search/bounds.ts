@@ -115,8 +115,8 @@ export interface RecoveryBounds {
   readonly missedBy?: readonly (readonly SegmentId[])[];
   /** If set, the first recovery may be a backtrack to this LSN, once VDL has reached the LSN. */
   readonly backtrackTo?: Lsn;
-  /** If set, the recovery after the backtrack may go forward to this LSN, if VDL had reached it. */
-  readonly forwardTo?: Lsn;
+  /** The targets of the forward backtracks that may follow, in order, if VDL had reached them. */
+  readonly forwardTo?: readonly Lsn[];
   /** The LSNs at which the first writer may let the backtrack window start. Default: none. */
   readonly windowStarts?: readonly Lsn[];
 }
@@ -197,7 +197,9 @@ function describeRecovery(bounds: RecoveryBounds): string {
 function describeBacktracks({ backtrackTo, forwardTo, windowStarts }: RecoveryBounds): string {
   return [
     backtrackTo === undefined ? "" : `, the first may go back to LSN ${backtrackTo}`,
-    forwardTo === undefined ? "" : `, the second forward to LSN ${forwardTo}`,
+    forwardTo === undefined
+      ? ""
+      : `, the second forward to LSN ${forwardTo.join(", the next to ")}`,
     windowStarts ? `, the window may start at LSN ${windowStarts.join(" or ")}` : "",
   ].join("");
 }

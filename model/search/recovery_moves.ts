@@ -18,6 +18,7 @@ import { hasLostDisks } from "./fault_moves.ts";
 import type { StorageMove } from "./labels.ts";
 import { onlyToKnownMember, truncationEpochOf, truncationFromPeers } from "./member_network.ts";
 import { tellMembers } from "./membership_moves.ts";
+import type { WriterRole } from "./network.ts";
 import type { SegmentLocation } from "./segment_locations.ts";
 import { newWriterLsns } from "./writer_moves.ts";
 
@@ -31,27 +32,11 @@ export function recoveryMoves(
   bounds: Bounds,
   recovery: RecoveryBounds,
 ): StorageMove[] {
-  const { workload } = bounds;
-  const lsns = (pg: PgId) => [
-    ...workload.flat().flatMap((draft, index) => draft.pg === pg ? [BigInt(index + 1)] : []),
-    ...recovery.attempts > 1 ? newWriterLsns(bounds, (draft) => draft.pg === pg) : [],
-  ];
-  const epochs = Array.from({ length: recovery.attempts }, (_, nth) => FIRST_EPOCH + 1 + nth);
-  const epochsReaching = ({ segment }: SegmentLocation) =>
-    epochs.filter((_, nth) => !recovery.missedBy?.[nth]?.includes(segment));
-  const present = locations.filter(({ segment }) => !recovery.absent?.includes(segment));
+  const lastEpoch = FIRST_EPOCH + recovery.attempts;
   return [
     ...startMoves(bounds, recovery),
     ...(recovery.windowStarts ?? []).map(narrowWindow),
-    ...present.flatMap((location) =>
-      [
-        ...epochsReaching(location).map((epoch) => fence(location, epoch)),
-        answer(location),
-        ...lsns(location.pg).map((lsn) => writeBack(location, lsn)),
-        ...epochsReaching(location).map((epoch) => truncate(location, epoch)),
-      ].map((one) => bounds.membership ? onlyToKnownMember(one, location, "recovery") : one)
-    ),
-    ...bounds.membership ? present.flatMap(truncationFromPeers) : [],
+    ...requestMoves(locations, bounds, recovery),
     move("recovery.computes", { action: "recover", step: "compute" }, () => [
       to("recovery", "compute"),
     ]),
@@ -66,14 +51,42 @@ export function recoveryMoves(
     fault(
       "recovery.crashes",
       { action: "recover", step: "crash" },
-      (state) => recoveryIn(state).epoch === epochs.at(-1) ? undefined : [to("recovery", "crash")],
+      (state) => recoveryIn(state).epoch === lastEpoch ? undefined : [to("recovery", "crash")],
     ),
+  ];
+}
+
+/** The requests of a recovery reach the segments. */
+export function requestMoves(
+  locations: readonly SegmentLocation[],
+  bounds: Bounds,
+  recovery: RecoveryBounds,
+): StorageMove[] {
+  const { workload } = bounds;
+  const lsns = (pg: PgId) => [
+    ...workload.flat().flatMap((draft, index) => draft.pg === pg ? [BigInt(index + 1)] : []),
+    ...recovery.attempts > 1 ? newWriterLsns(bounds, (draft) => draft.pg === pg) : [],
+  ];
+  const epochs = Array.from({ length: recovery.attempts }, (_, nth) => FIRST_EPOCH + 1 + nth);
+  const epochsReaching = ({ segment }: SegmentLocation) =>
+    epochs.filter((_, nth) => !recovery.missedBy?.[nth]?.includes(segment));
+  const present = locations.filter(({ segment }) => !recovery.absent?.includes(segment));
+  return [
+    ...present.flatMap((location) =>
+      [
+        ...epochsReaching(location).map((epoch) => fence(location, epoch)),
+        answer(location),
+        ...lsns(location.pg).map((lsn) => writeBack(location, lsn)),
+        ...epochsReaching(location).map((epoch) => truncate(location, epoch)),
+      ].map((one) => bounds.membership ? onlyToKnownMember(one, location, "recovery") : one)
+    ),
+    ...bounds.membership ? present.flatMap(truncationFromPeers) : [],
   ];
 }
 
 /**
  * The metadata service starts a recovery. The first recovery may be a backtrack instead, and the
- * next one may then go forward.
+ * next ones may then go forward.
  */
 function startMoves(
   bounds: Bounds,
@@ -88,30 +101,29 @@ function startMoves(
         ...writer === "dead" ? deposeWriter(state) : [],
       ]
       : undefined;
-  // The first writer's marks reach the metadata service just before the first backtrack.
-  const marks = (state: GlobalState) =>
-    [backtrackTo, forwardTo]
-      .filter((at) => at !== undefined && at <= state.part("writer", vdlOf))
-      .map((at) => to("writer", "tellMark", { at }, { mark: "volume" }));
-  const backtrack = (verb: string, target: Lsn, isDue: (volume: LocalState) => boolean) =>
-    move(`volume.${verb}.to.${target}`, label, (state) => {
-      const request = state.part("volume", isDue) && start(state, "backtrack", { target });
-      if (!request) return undefined;
-      return state.part("volume", isInFirstEpoch) ? [...marks(state), ...request] : request;
-    });
-  return [
-    move("recovery.starts", label, (state) => start(state, "raiseEpoch")),
-    ...backtrackTo === undefined ? [] : [backtrack("backtracks", backtrackTo, isInFirstEpoch)],
-    ...forwardTo === undefined ? [] : [backtrack("goes.forward", forwardTo, hasJustGoneBack)],
-  ];
+  const targets = backtrackTo === undefined ? [] : [backtrackTo, ...forwardTo ?? []];
+  // The marks of a writer reach the metadata service just before the backtrack that replaces it.
+  const marks = (state: GlobalState, by: WriterRole) =>
+    targets.filter((at) => state.local(by).can({ type: "tellMark", at }))
+      .map((at) => to(by, "tellMark", { at }, { mark: "volume" }));
+  const backtracks = targets.map((target, nth) =>
+    move(`volume.${nth === 0 ? "backtracks" : "goes.forward"}.to.${target}`, label, (state) => {
+      const isDue = state.part("volume", backtracksOnly) === nth;
+      const request = isDue && start(state, "backtrack", { target });
+      return request
+        ? [...marks(state, nth === 0 ? "writer" : "newWriter"), ...request]
+        : undefined;
+    })
+  );
+  return [move("recovery.starts", label, (state) => start(state, "raiseEpoch")), ...backtracks];
 }
 
-const isInFirstEpoch = (volume: LocalState): boolean => epochOf(volume) === FIRST_EPOCH;
+/** The number of epochs that a volume has started, unless the last was that of a crash recovery. */
+function backtracksOnly({ context: { epoch, rewind } }: LocalState): number | undefined {
+  return epoch === (rewind?.epoch ?? FIRST_EPOCH) ? epoch - FIRST_EPOCH : undefined;
+}
 
 const isRewinding = (volume: LocalState): boolean => volume.matches({ available: "rewinding" });
-
-const hasJustGoneBack = ({ context }: LocalState): boolean =>
-  context.epoch === FIRST_EPOCH + 1 && context.rewind !== undefined;
 
 /** The first writer asks the metadata service to let the backtrack window start at an LSN. */
 function narrowWindow(vdl: Lsn): StorageMove {
@@ -173,7 +185,6 @@ function truncate({ segment, pg }: SegmentLocation, epoch: Epoch): StorageMove {
 }
 
 const epochOf = ({ context }: LocalState): Epoch => context.epoch;
-const vdlOf = ({ context }: LocalState): Lsn => context.vdl;
 
 const isDeposed = (writer: LocalState): boolean => writer.matches("deposed");
 

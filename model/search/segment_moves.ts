@@ -4,17 +4,17 @@
  *
  * @module
  */
-import type { LocalState } from "../../checker/mod.ts";
+import { emittedBy, type LocalState } from "../../checker/mod.ts";
 import { lossy, to } from "./bounded_system.ts";
 import { lastApplied, type SegmentContext } from "../protocol/segment_state.ts";
 import {
   FIRST_EPOCH,
   type Lsn,
+  NO_LSN,
   type PageId,
   type PgId,
   type SegmentId,
 } from "../protocol/terms.ts";
-import { pgmrplOf } from "../protocol/writer_state.ts";
 import type { Bounds } from "./bounds.ts";
 import type { StorageMove } from "./labels.ts";
 import { memberPipeline } from "./member_network.ts";
@@ -76,7 +76,11 @@ function coalesceAndStage({ segment }: SegmentLocation): StorageMove {
 }
 
 /** A segment learns a writer's PGMRPL, and garbage-collects its log up to that LSN. */
-function collectLog({ segment, pg }: SegmentLocation, bounds: Bounds, by: WriterRole): StorageMove {
+export function collectLog(
+  { segment, pg }: SegmentLocation,
+  bounds: Bounds,
+  by: WriterRole,
+): StorageMove {
   return {
     name: `${segment}.collects${by === "writer" ? "" : ".for.the.next.writer"}`,
     label: { action: "collect", segment, pg },
@@ -90,7 +94,8 @@ function collectLog({ segment, pg }: SegmentLocation, bounds: Bounds, by: Writer
       const collect = lossy(to(by, "tellPgmrpl", asked, { collect: segment }));
       if (bounds.background !== "merged") return [collect];
       const copy = segmentIn(state, segment);
-      const pgmrpl = pgmrplOf(state.local(by).context, pg, readPoint);
+      const [request] = emittedBy(state.local(by), collect.event);
+      const pgmrpl = request?.["pgmrpl"] as Lsn | undefined ?? NO_LSN;
       const isReady = copy.hotLog.some(({ lsn }) => lsn <= pgmrpl && lsn <= copy.scl);
       if (!isReady) return undefined;
       return [...eventsToCatchUp(copy, pgmrpl).map((event) => ({ to: segment, event })), collect];
@@ -109,7 +114,8 @@ function eventsToCatchUp(copy: SegmentContext, upto: Lsn): { readonly type: stri
   ];
 }
 
-function lsnsOf(pg: PgId, workload: Bounds["workload"]): Lsn[] {
+/** The LSNs that the first writer allocates to the records of a group. */
+export function lsnsOf(pg: PgId, workload: Bounds["workload"]): Lsn[] {
   return workload.flat().flatMap((draft, index) => draft.pg === pg ? [BigInt(index + 1)] : []);
 }
 

@@ -123,6 +123,22 @@ export const backtrackMutants: readonly StorageMutant[] = [
     replacement: () => {},
   },
   {
+    name: "forward-to-any-branch",
+    summary:
+      "A volume keeps the marks of every branch that it has left, so two branches can merge.",
+    scope: "backtrack-branches",
+    caughtBy: "R1",
+    rule: "volume.switchBranch",
+    replacement: assign(({ context: { marks, undoneMarks }, event }) => {
+      if (event.type !== "backtrack") return {};
+      const all = [...marks, ...undoneMarks].sort((a, b) => Number(a - b));
+      return {
+        marks: all.filter((mark) => mark <= event.target),
+        undoneMarks: all.filter((mark) => mark > event.target),
+      };
+    }),
+  },
+  {
     name: "undone-lsns-given-again",
     number: 89,
     summary: "A backtrack annuls LAL beyond its target, and not beyond the VDL that it undoes.",

@@ -3,10 +3,27 @@
  *
  * @module
  */
-import { assign } from "xstate";
-import type { StorageMutant } from "./mutant.ts";
+import { assign, emit } from "xstate";
+import { fullMembers, pgmrplOf } from "../../model/basics.ts";
+import { configOf, type StorageMutant } from "./mutant.ts";
 
 export const forkMutants: readonly StorageMutant[] = [
+  {
+    name: "fork-point-is-collected",
+    summary:
+      "The writer leaves the pin of a clone out of PGMRPL, so segments collect the fork point.",
+    scope: "fork",
+    caughtBy: "K2b",
+    rule: "writer.sendPgmrpl",
+    replacementFor: (bounds) =>
+      emit(({ context, event }) => {
+        const { pg, readPoint } = event as Extract<typeof event, { type: "tellPgmrpl" }>;
+        const start = { ...context.start, pins: {} };
+        const pgmrpl = pgmrplOf({ ...context, start }, pg, readPoint);
+        const address = fullMembers(context, configOf(bounds), pg);
+        return { type: "collect", pgmrpl, epoch: start.epoch, address };
+      }),
+  },
   {
     name: "fork-without-the-log",
     summary: "A segment is cloned although it lacks records up to the fork point.",
@@ -19,7 +36,7 @@ export const forkMutants: readonly StorageMutant[] = [
     name: "fork-taken-twice",
     summary: "A fork that arrives again resets a running segment of the clone to the fork point.",
     scope: "fork",
-    caughtBy: "D1a",
+    caughtBy: "D1c",
     rule: "segment.repeatForked",
     replacement: assign(({ event }) => event.type === "inherit" ? event.contents : {}),
   },

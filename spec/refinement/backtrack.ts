@@ -1,6 +1,6 @@
 /**
- * The refinement mapping of backtracks. A backtrack takes the place of the first recovery, and a
- * forward backtrack that of the second. Each ends with the next recovery that opens the volume.
+ * The refinement mapping of backtracks. A backtrack takes the place of the first recovery, and
+ * forward backtracks that of the next ones. Each ends with the next recovery that opens the volume.
  *
  * @module
  */
@@ -30,10 +30,10 @@ interface Backtrack {
 
 /** The backtracks that have started, oldest first. */
 function backtracksIn(system: StorageSystem, state: GlobalState): Backtrack[] {
-  const { backtrackTo, forwardTo } = system.bounds.recovery!;
+  const { backtrackTo, forwardTo = [] } = system.bounds.recovery!;
   const last = state.part("volume", rewindEpochOf);
   const finished = finishedRecoveries(system, state);
-  return [backtrackTo!, forwardTo!].slice(0, last - FIRST_EPOCH).map((target, nth) => {
+  return [backtrackTo!, ...forwardTo].slice(0, last - FIRST_EPOCH).map((target, nth) => {
     const own = FIRST_EPOCH + 1 + nth;
     const end = finished.find(({ epoch }) => own === last ? epoch >= own : epoch === own);
     return { target, end };

@@ -77,6 +77,7 @@ export type SystemKindName =
   | "storage"
   | "backups"
   | "clones"
+  | "forks"
   | "growth"
   | "lifecycle"
   | `neighbour ${string}`;

@@ -19,7 +19,8 @@ export function blocksSummary(
   return seg in system.actors ? state.part(seg, blockEventsOf(seg)) : [];
 }
 
-const blockEventsOf = memoizeByName((seg) => ({ context }: SegmentState): TraceEvent[] => {
+/** The events for the queue, the blocks and the GC point of a segment, by its name. */
+export const blockEventsOf = memoizeByName((seg) => ({ context }: SegmentState): TraceEvent[] => {
   const { incoming, applied, staged, collected, damaged } = context;
   return [
     ...incoming.map(({ lsn }) => ({ kind: "receive", seg, lsn }) as const),
@@ -47,7 +48,7 @@ export function epochsSummary(
 }
 
 /** The events for a segment's volume epoch, unless it is the first, and its annulled ranges. */
-const epochEventsOf = memoizeByName((seg) => ({ context }: SegmentState): TraceEvent[] => {
+export const epochEventsOf = memoizeByName((seg) => ({ context }: SegmentState): TraceEvent[] => {
   const { epoch, truncationEpoch: vepoch, annulled } = context;
   return [
     ...epoch > FIRST_EPOCH ? [{ kind: "volume-epoch", vepoch: epoch, seg } as const] : [],

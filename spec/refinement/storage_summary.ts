@@ -135,7 +135,7 @@ const history = memoizeByIdentity((recoveries: readonly FinishedRecovery[]) =>
 );
 
 /** The `write` events of consecutive records. A mini-transaction is named by its first LSN. */
-function writeEventsOf(records: readonly RedoRecord[]): TraceEvent[] {
+export function writeEventsOf(records: readonly RedoRecord[]): TraceEvent[] {
   let mtr = "";
   return records.map((record, i) => {
     if (i === 0 || records[i - 1]!.cpl) mtr = `m${record.lsn}`;
@@ -143,7 +143,10 @@ function writeEventsOf(records: readonly RedoRecord[]): TraceEvent[] {
   });
 }
 
-function recoveryEvent({ epoch: vepoch, vdl, ranges }: FinishedRecovery): EventOf<"recovery"> {
+/** The `recovery` event of a finished recovery. */
+export function recoveryEvent(
+  { epoch: vepoch, vdl, ranges }: FinishedRecovery,
+): EventOf<"recovery"> {
   return { kind: "recovery", vepoch, vdl, ...ranges.at(-1)! };
 }
 
@@ -237,7 +240,7 @@ function instanceEvents(system: StorageSystem, state: GlobalState): TraceEvent[]
  * The events for the records that a segment has dropped, then for those that it hides or has in its
  * log. The memoization key is `SEGMENT [LAST_LSN]`.
  */
-const diskEvents = memoizeByName((name) => ({ context }: LocalState): TraceEvent[] => {
+export const diskEvents = memoizeByName((name) => ({ context }: LocalState): TraceEvent[] => {
   const [seg, upto] = name.split(" ") as [string, string];
   const { annulledRecords: dropped, collected, hidden } = context as SegmentContext;
   const stores = (lsns: readonly bigint[]) =>
@@ -256,7 +259,7 @@ const diskEvents = memoizeByName((name) => ({ context }: LocalState): TraceEvent
 });
 
 /** The last VDL of each incarnation of a writer, and the last commit that it acknowledged. */
-const promisesOf = (writer: WriterState): TraceEvent[] => {
+export const promisesOf = (writer: WriterState): TraceEvent[] => {
   const { previousIncarnations, vdl, acknowledged } = writer.context;
   const commit = recordsOf(writer).findLast(({ commits }) => acknowledged.includes(commits!));
   return [

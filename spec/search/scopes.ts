@@ -12,6 +12,7 @@ import {
   cloneMachines,
   cloneScopes,
   cloneSystem,
+  forkScopes,
   growthScopes,
   lifecycleScopes,
   type StorageMachines,
@@ -20,6 +21,7 @@ import {
 } from "../../model/mod.ts";
 import { backupKind } from "../refinement/backup.ts";
 import { observableClones } from "../refinement/clones.ts";
+import { forkKind } from "../refinement/forks.ts";
 import { growthKind } from "../refinement/growth.ts";
 import { lifecycleKind } from "../refinement/lifecycle.ts";
 import type { Mutant } from "../mutants/mutant.ts";
@@ -49,6 +51,7 @@ export const cloneKind: SystemKind<CloneBounds, CloneMachines, ObservableSystem>
 /** The scopes by name: those of the storage, the smallest first, then other systems. */
 export const scopes: Readonly<Record<string, Scope>> = {
   ...scopesOf(storageScopes, storageKind),
+  ...scopesOf(forkScopes, forkKind),
   ...scopesOf(backupScopes, backupKind),
   ...scopesOf(cloneScopes, cloneKind),
   ...scopesOf(lifecycleScopes, lifecycleKind),

@@ -126,7 +126,7 @@ export const narrowScopes: Scopes<Bounds> = {
       workload: [[{ pg: "p1", txn: "T1" }], [{ pg: "p1", commits: "T1" }]],
       lal: 2n,
       silent: ["c1"],
-      recovery: { ...ONCE, attempts: 2, backtrackTo: 1n, forwardTo: 2n },
+      recovery: { ...ONCE, attempts: 2, backtrackTo: 1n, forwardTo: [2n] },
     },
   },
   "backtrack-forward-missed": {
@@ -138,8 +138,25 @@ export const narrowScopes: Scopes<Bounds> = {
         ...ONCE,
         attempts: 2,
         backtrackTo: 0n,
-        forwardTo: 1n,
+        forwardTo: [1n],
         missedBy: [["c1"], ["b1"]],
+      },
+    },
+  },
+  "backtrack-branches": {
+    summary:
+      "A volume goes back, writes, and goes forward. Then it is asked for the branch it left.",
+    bounds: {
+      ...oneGroup,
+      lal: 1n,
+      background: "paired",
+      leftOut: ["recovery.starts"],
+      recovery: {
+        ...ONCE,
+        attempts: 3,
+        backtrackTo: 0n,
+        forwardTo: [1n, 3n],
+        workload: [[{ pg: "p1" }]],
       },
     },
   },

@@ -1,0 +1,175 @@
+/**
+ * A source volume and its clone, both on the storage machines. The source writes and collects its
+ * log while the clone pins a point, forks the segments, recovers, and commits.
+ *
+ * The actors of the source are `writer`, and those whose names begin with `source/`. The clone has
+ * the others. A record is stored and acknowledged in one step, and segments do not gossip.
+ *
+ * @module
+ */
+import type { GlobalState, LocalState, Machine, Move, System } from "../../checker/mod.ts";
+import { clone, forkRequests } from "../protocol/clone.ts";
+import { CLONER, inVolume } from "../protocol/messages.ts";
+import { segment } from "../protocol/segment.ts";
+import { FIRST_EPOCH, type Lsn, type VolumeId } from "../protocol/terms.ts";
+import { to } from "./bounded_system.ts";
+import { type Bounds, tiny } from "./bounds.ts";
+import type { WriterRole } from "./network.ts";
+import { requestMoves } from "./recovery_moves.ts";
+import { type SegmentLocation, segmentLocations } from "./segment_locations.ts";
+import { collectLog, lsnsOf } from "./segment_moves.ts";
+import { type StorageMachines, storageMachines } from "./system.ts";
+import { newWriterLsns } from "./writer_moves.ts";
+
+/** The name of the volume that is cloned. */
+export const FORK_SOURCE: VolumeId = "source";
+
+/** The name of the new volume. */
+export const FORK_CLONE: VolumeId = "clone";
+
+/** The bounds of a source of one group. `recovery` is the first recovery of the clone. */
+export interface ForkBounds extends Bounds {
+  /** The fork point. The clone is ordered while the VDL of the source is at this LSN. */
+  readonly forkAt: Lsn;
+}
+
+/** The machines of a source and its clone. */
+export type ForkMachines = StorageMachines & { readonly clone: Machine };
+
+/** The scopes of a source and its clone. */
+export const forkScopes = {
+  fork: {
+    summary: "A clone is made while its source writes and collects, then recovers and commits.",
+    bounds: {
+      ...tiny,
+      lal: 2n,
+      background: "merged",
+      forkAt: 1n,
+      recovery: {
+        attempts: 1,
+        writer: "alive",
+        absent: ["a1"],
+        workload: [[{ pg: "p1", commits: "T3" }]],
+      },
+    },
+  },
+} satisfies Record<string, { readonly summary: string; readonly bounds: ForkBounds }>;
+
+/** The correct machines. Segments start `empty`, and answer repeated requests. */
+export function forkMachines(bounds: ForkBounds): ForkMachines {
+  return { ...storageMachines(bounds), segment, clone };
+}
+
+/** Builds a source and its clone from the correct machines, or from mutated machines. */
+export function forkSystem(name: string, bounds: ForkBounds, machines: ForkMachines): System {
+  const locations = segmentLocations(bounds);
+  const { segment: _, ...others } = machines;
+  const actors: Record<string, Machine> = { ...others, [SOURCE_METADATA]: machines.volume };
+  for (const { segment } of locations) {
+    actors[segment] = machines.segment;
+    actors[inVolume(FORK_SOURCE, segment)] = machines.segment;
+  }
+  const moves = [
+    ...sourceMoves(locations, bounds),
+    ...pinMoves(bounds),
+    ...locations.flatMap(forkMoves),
+    ...cloneMoves(locations, bounds),
+  ];
+  return { name, actors, moves };
+}
+
+const SOURCE_METADATA = inVolume(FORK_SOURCE, "volume");
+
+const always = (name: string, ...deliveries: ReturnType<typeof to>[]): Move => (
+  { name, plan: () => deliveries }
+);
+
+function onlyIf(isDue: (state: GlobalState) => boolean, { name, plan }: Move): Move {
+  return { name, plan: (state) => isDue(state) ? plan(state) : undefined };
+}
+
+/** The first probe of the control plane, which makes an empty segment. */
+function probe(actor: string, { segment: name, pg, kind }: SegmentLocation) {
+  return to(actor, "probe", { home: { name, pg, kind } });
+}
+
+function store(by: WriterRole, { segment, pg }: SegmentLocation, lsn: Lsn): Move {
+  const request = to(by, "tellRecord", { lsn, pg, as: "store" }, { store: segment, ack: by });
+  return always(`${segment}.stores.${lsn}`, request);
+}
+
+function sourceMoves(locations: readonly SegmentLocation[], bounds: ForkBounds): Move[] {
+  const creation = [
+    to(SOURCE_METADATA, "create", { plan: bounds.volume }),
+    to("writer", "open"),
+    ...locations.map((location) => probe(inVolume(FORK_SOURCE, location.segment), location)),
+  ];
+  const own = locations.map((one) => ({ ...one, segment: inVolume(FORK_SOURCE, one.segment) }));
+  return [
+    always("source.creates", ...creation),
+    always("writer.allocates", to("writer", "allocate")),
+    ...own.flatMap((location) => [
+      ...lsnsOf(location.pg, bounds.workload).map((lsn) => store("writer", location, lsn)),
+      collectLog(location, bounds, "writer"),
+    ]).map((one) => ({ ...one, name: one.name.replace("/", ".") })),
+  ];
+}
+
+/** The source pins the fork point, and repeats it until the clone answers `unpin`. */
+function pinMoves({ forkAt: at }: ForkBounds): Move[] {
+  const order = { name: FORK_CLONE, source: FORK_SOURCE, at };
+  const pin = { pin: SOURCE_METADATA, hold: "writer", held: SOURCE_METADATA };
+  const repeat = { pinned: CLONER, unpin: SOURCE_METADATA, release: "writer" };
+  return [
+    always("clone.begins", to(CLONER, "begin", { order }, pin)),
+    always("clone.hears.of.the.pin", to(SOURCE_METADATA, "probe", {}, repeat)),
+  ];
+}
+
+/**
+ * A request to fork arrives, however late and however often. The answer of the clone's segment may
+ * be lost. A segment that has not forked when the volume starts may start empty.
+ */
+function forkMoves(location: SegmentLocation): Move[] {
+  const { segment } = location;
+  const fork = (name: string, answer: Record<string, string>): Move => ({
+    name: `${segment}.${name}`,
+    plan(state) {
+      const request = state.part(CLONER, forkRequestOf);
+      const routes = { inherit: segment, ...answer };
+      return request &&
+        [{ to: inVolume(FORK_SOURCE, segment), event: request, routes, lossy: true }];
+    },
+  });
+  return [
+    fork("forks", { forked: CLONER }),
+    fork("forks.unheard", {}),
+    onlyIf(hasStarted, always(`${segment}.starts.empty`, probe(segment, location))),
+  ];
+}
+
+function forkRequestOf({ context }: LocalState) {
+  if (context.point === null) return undefined;
+  const { address: _, ...request } = forkRequests(context)[0]!;
+  return request;
+}
+
+const hasStarted = (state: GlobalState): boolean => state.part("volume", isAvailable);
+const isAvailable = (volume: LocalState): boolean => volume.matches("available");
+
+/** The clone's volume starts, is recovered, and commits. */
+function cloneMoves(locations: readonly SegmentLocation[], bounds: ForkBounds): Move[] {
+  const lsns = newWriterLsns(bounds, () => true);
+  return [
+    always("clone.starts", to(CLONER, "resend", {}, { inherit: "volume", start: "recovery" })),
+    ...requestMoves(locations, bounds, bounds.recovery!),
+    always("recovery.computes", to("recovery", "compute")),
+    always(
+      "recovery.opens",
+      to("recovery", "open", {}, { open: "newWriter" }),
+      to("volume", "opened", { epoch: FIRST_EPOCH + 1 }, { opened: CLONER }),
+    ),
+    always("newWriter.allocates", to("newWriter", "allocate")),
+    ...locations.flatMap((location) => lsns.map((lsn) => store("newWriter", location, lsn))),
+  ];
+}
