@@ -127,7 +127,7 @@ export const backtrackMutants: readonly StorageMutant[] = [
     summary:
       "A volume keeps the marks of every branch that it has left, so two branches can merge.",
     scope: "backtrack-branches",
-    caughtBy: "R1",
+    caughtBy: "R5",
     rule: "volume.switchBranch",
     replacement: assign(({ context: { marks, undoneMarks }, event }) => {
       if (event.type !== "backtrack") return {};

@@ -149,7 +149,6 @@ export const narrowScopes: Scopes<Bounds> = {
     bounds: {
       ...oneGroup,
       lal: 1n,
-      background: "paired",
       leftOut: ["recovery.starts"],
       recovery: {
         ...ONCE,

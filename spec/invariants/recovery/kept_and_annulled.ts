@@ -5,10 +5,11 @@
  *
  * @module
  */
-import { type Lsn, maxLsn } from "../../../model/basics.ts";
+import { type Lsn, maxLsn, minLsn } from "../../../model/basics.ts";
 import {
   and,
   type Annulment,
+  contains,
   defineInvariant,
   type EventChecks,
   type Facts,
@@ -72,11 +73,12 @@ export const recoveryCutsAtVdl = defineInvariant({
 export const annulledRangeCoversOldWriters = defineInvariant({
   id: "annulled-range-covers-old-writers",
   code: "R5",
-  statement:
-    "The range that a recovery annuls reaches every LSN that an earlier writer can allocate.",
+  statement: "The range that a recovery annuls reaches every LSN that an earlier writer can " +
+    "allocate, and has every record that a backtrack undoes.",
   source: "S17 §4.3, S18 §2.4 (the bound is derived)",
 }, {
-  recovery({ recoveries }) {
+  recovery(facts) {
+    const { recoveries, promises } = facts;
     const { annulledNow: now, lal } = recoveries;
     if (now === undefined) return undefined;
     return and(
@@ -86,6 +88,7 @@ export const annulledRangeCoversOldWriters = defineInvariant({
         const reason = () => text`a writer may allocate ${`${lal}`} LSNs above ${base}`;
         return checkReaches(now, base + lal, reason);
       }),
+      when(promises.hasStartedRewinding, () => checkLeavesOneBranch(facts, now)),
     );
   },
   write: ({ recoveries, line: { writer, written } }, { lsn }) =>
@@ -94,6 +97,18 @@ export const annulledRangeCoversOldWriters = defineInvariant({
       return checkReaches(last, lsn, () => text`a replaced writer allocates LSN ${lsn}`, "lsn");
     }),
 });
+
+/** Below the annulled range, the log that a backtrack leaves must be that of its target. */
+function checkLeavesOneBranch({ log, line }: Facts, { from }: Annulment): Finding {
+  return given(log.tip(), (tip) => {
+    const kept = tip.branch.at(minLsn(tip.lsn, from));
+    return must(contains(line.position!, kept), () =>
+      violation("from")`
+        The backtrack goes to ${line.position!}, and does not annul ${kept}
+        given: ${kept} is in the log, and is not an ancestor of ${line.position!}
+        so: the segments keep the records of two branches in one log`);
+  });
+}
 
 function checkReaches({ to }: Annulment, lsn: Lsn, reason: () => string, field = "to"): Finding {
   return lsn <= to || violation(field)`

@@ -65,6 +65,10 @@ const CASES: readonly (readonly [string, string, Expected, string, string])[] = 
     "violated", "write,recovery", `${LOG}; recovery vepoch=2 from=0 to=1`],
   ["R5", "the old writer goes on writing above the LSN range that recovery discarded",
     "violated", "write,recovery", `${CUT}; write lsn=12 pg=p0 prev=1 by=w2; write lsn=13 pg=p0 prev=2 by=w1`],
+  ["R5", "a backtrack goes to another branch, and keeps a lower record of the branch that it leaves",
+    "violated", "write,start,recovery,backtrack", `${CUT}; write lsn=12 pg=p0 prev=1 cpl; ` +
+    "start op=backtrack keeps=2; recovery vepoch=3 from=2 to=22; backtrack actual=2; " +
+    "start op=backtrack keeps=12; recovery vepoch=4 from=12 to=32"],
   ["R5", "two recoveries discard the same LSN range with no writer between them",
     "holds", "write,recovery,open", `${LAL}; ${CUT}; recovery vepoch=3 from=1 to=11`],
   ["R5", "two recoveries discard the same LSN range with a writer between them",
