@@ -6,7 +6,7 @@
  * @module
  */
 import { type AnyActorRef, type AnyStateMachine, createActor } from "xstate";
-import { type Delivery, type Event, type LocalState, type Machine, routed } from "./system.ts";
+import type { Event, LocalState, Machine } from "./system.ts";
 
 /** An event that an actor has processed. */
 export interface ActorStep {
@@ -69,15 +69,23 @@ export class ActorNetwork {
     return this.#actors.get(name)?.getSnapshot();
   }
 
+  /** Is there an actor with this name? */
+  has(name: string): boolean {
+    return this.#actors.has(name);
+  }
+
+  /** The tags of an actor's active states. Empty if there is no actor with this name. */
+  tagsOf(name: string): ReadonlySet<string> {
+    return this.#actors.get(name)?.getSnapshot().tags ?? new Set();
+  }
+
   /**
    * Delivers an event to an actor.
    *
-   * @returns The messages that the actor sends along the delivery's routes, which the caller must
-   * deliver; `undefined` if the actor does not exist, or neither changes nor emits anything.
+   * @returns The events that the actor emits, which the caller must deliver; `undefined` if the actor does not exist, or neither changes nor emits anything.
    * @throws Any error thrown by a guard or an action of the actor.
    */
-  give(delivery: Delivery): Delivery[] | undefined {
-    const { to: actor, event } = delivery;
+  give(actor: string, event: Event): readonly Event[] | undefined {
     const running = this.#actors.get(actor);
     if (running === undefined) return undefined;
     const before = running.getSnapshot();
@@ -88,6 +96,6 @@ export class ActorNetwork {
     if (after.status === "error") throw after.error;
     if (after === before && sent.length === 0) return undefined;
     this.#onStep({ actor, machine: before.machine.id, event, before, after, sent });
-    return sent.flatMap((message) => routed(delivery, message));
+    return sent;
   }
 }

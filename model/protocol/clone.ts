@@ -130,7 +130,7 @@ function rules() {
       deprovision: emit({ type: "deprovision", address: [HOST] }),
       sendForks: emitAll(({ context }) => forkRequests(context)),
       startVolume: emit(({ context: { order: { source }, point } }) => (
-        { type: "inherit", source, point, address: [VOLUME] }
+        { type: "forked", source, point, address: [VOLUME] }
       )),
     },
   });

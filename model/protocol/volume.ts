@@ -30,14 +30,14 @@ export const volume = rules().createMachine({
   initial: "absent",
   context: { groups: {}, epoch: FIRST_EPOCH, marks: [], undoneMarks: [], pins: {}, sessions: {} },
   on: ignoring(
-    "create inherit raiseEpoch opened locate backtrack mark narrowWindow",
+    "create forked raiseEpoch opened locate backtrack mark narrowWindow",
     "pin held unpin delete resend probe",
   ),
   states: {
     absent: {
       on: {
         create: { target: "available", actions: "placeGroups" },
-        inherit: {
+        forked: {
           target: "available",
           actions: ["takeForkPoint", "raiseEpoch", "sendEpoch", "announceEpoch"],
         },
@@ -52,7 +52,7 @@ export const volume = rules().createMachine({
           { guard: "hasSeenEpoch", actions: ["raiseEpoch", "sendEpoch"] },
           { actions: "sendEpoch" },
         ],
-        inherit: { actions: "sendEpoch" },
+        forked: { actions: "sendEpoch" },
         opened: { guard: "isClone", actions: "tellCloner" },
         probe: { actions: ["announceEpoch", "sendPinned"] },
         locate: { actions: ["noteSession", "sendLocated"] },
@@ -100,7 +100,7 @@ function rules() {
       }),
       // A clone starts in the epoch of its source, and cannot go back below its fork point.
       takeForkPoint: update(({ event }) => {
-        if (event.type !== "inherit") return {};
+        if (event.type !== "forked") return {};
         const { source, point: { groups, epoch, at, hasWindow } } = event;
         const layouts = Object.entries(groups).map(([pg, group]) => [pg, layoutOfGroup(group)]);
         const window = hasWindow && { keepFrom: at };

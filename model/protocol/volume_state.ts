@@ -46,7 +46,7 @@ export interface Rewind {
 export type VolumeEvent =
   | { readonly type: "create"; readonly plan: VolumeLayout; readonly keepFrom?: Lsn }
   /** The segments of a clone have forked. */
-  | { readonly type: "inherit"; readonly source: VolumeId; readonly point: ForkPoint }
+  | { readonly type: "forked"; readonly source: VolumeId; readonly point: ForkPoint }
   /** A new instance is to recover the volume. A request from an older `seenEpoch` is a repetition. */
   | { readonly type: "raiseEpoch"; readonly seenEpoch?: Epoch }
   | { readonly type: "opened"; readonly epoch: Epoch }

@@ -1,24 +1,35 @@
 /**
- * A simulated cluster: volumes on shared nodes, driven step by step by the caller. The cluster is
+ * A simulated cluster: a host for the machines of `protocol/`. It carries messages, fires timers,
+ * provides nodes and injects faults, and it cannot read the state of a machine. The cluster is
  * deterministic, so the same calls give the same run.
  *
- * An operation that is not currently possible returns false, or no records.
+ * An operation that has no effect returns false, or no records.
  *
  * @module
  */
-import { ActorNetwork, type ActorStep, type Event, type Machine } from "../../checker/mod.ts";
-import { to } from "../search/bounded_system.ts";
-import { oldGroup } from "../protocol/configuration.ts";
-import type { Group } from "../protocol/quorum.ts";
+import type { ActorStep, Event, Machine } from "../../checker/mod.ts";
+import type { Spare } from "../protocol/changes.ts";
+import { clone, type ForkPoint } from "../protocol/clone.ts";
 import { groupOf, type VolumeLayout } from "../protocol/layout.ts";
-import { volume as volumeMachine } from "../protocol/volume.ts";
-import { type VolumeContext } from "../protocol/volume_state.ts";
-import type { ReplicaContext } from "../protocol/replica.ts";
+import {
+  CLIENT,
+  CLONER,
+  DISK,
+  HOST,
+  inVolume,
+  type Message,
+  recoveryAddress,
+  SELF,
+  VOLUME,
+  writerAddress,
+} from "../protocol/messages.ts";
+import type { Group } from "../protocol/quorum.ts";
+import { replica } from "../protocol/replica.ts";
 import {
   type AzId,
+  type Epoch,
   FIRST_EPOCH,
   type Lsn,
-  type Member,
   NO_LSN,
   type PageId,
   type PgId,
@@ -26,15 +37,20 @@ import {
   type SegmentId,
   type VolumeId,
 } from "../protocol/terms.ts";
-import type { WorkloadRecord, WriterContext } from "../protocol/writer_state.ts";
-import { pursueRecovery, sendRecords } from "./retries.ts";
-import { type Envelope, instanceOf, NODES_PER_AZ, placement, SimulatedVolume } from "./volume.ts";
+import { volume as volumeMachine } from "../protocol/volume.ts";
+import type { VolumeContext } from "../protocol/volume_state.ts";
+import { NEW_VOLUME, type WorkloadRecord } from "../protocol/writer_state.ts";
+import { newActors } from "./actors.ts";
+import { NODES_PER_AZ, placement } from "./nodes.ts";
+import { type Envelope, instanceOf, SimulatedVolume, type VolumeOptions } from "./volume.ts";
 
 /** A cluster event other than an actor step. */
 export type ClusterEvent =
   | { readonly type: "crash" | "restart" | "destroy"; readonly node: SegmentId }
   | { readonly type: "loseAz" | "regainAz"; readonly az: AzId }
+  /** `create`: the volume has got its nodes. A clone that fails before that has neither event. */
   | { readonly type: "create" | "delete"; readonly volume: SimulatedVolume }
+  /** An instance or a replica is killed, or ends by itself. */
   | {
     readonly type: "kill" | "close";
     readonly volume: SimulatedVolume;
@@ -48,290 +64,149 @@ export interface ClusterObserver {
 }
 
 /** The options for creating a cluster. */
-export interface ClusterOptions {
+export interface ClusterOptions
+  extends Pick<VolumeOptions, "lal">, Partial<Omit<VolumeOptions, "lal">> {
   /** The groups of the first volume, `v1`: at most two groups, of three or six segments each. */
   readonly volume: VolumeLayout;
-  /** LSN Allocation Limit. Unit: records. */
-  readonly lal: Lsn;
   /** Whether the cluster's volumes have a backtrack window. */
   readonly hasWindow: boolean;
-  /** Whether segments queue, persist and sort a record in three steps instead of one. */
-  readonly hasQueues?: boolean;
-  /** Returns the machine to run in place of a correct machine, such as a mutant. */
-  readonly mutate?: (machine: Machine) => Machine;
 }
 
 /** The group of a page: the pages of group `p1` are `p1.0`, `p1.1` and so on. */
 export const groupOfPage = (page: PageId): PgId => page.split(".")[0]!;
 
-/**
- * The number of the first spare node in each AZ. Lower numbers are reserved for the first volume.
- */
+/** The number of the first spare node in each AZ. Lower numbers are for the first volume. */
 const FIRST_SPARE = 5;
 
 /** The groups of a new volume, as the volume machine places them. */
 export function placedGroups(
   { volume: plan, mutate = (machine) => machine }: Pick<ClusterOptions, "volume" | "mutate">,
 ): Record<PgId, Group> {
-  const actors = new ActorNetwork(() => {});
-  actors.spawn("volume", mutate(volumeMachine));
-  actors.give(to("volume", "create", { plan }));
-  const { groups }: VolumeContext = actors.local("volume")!.context;
-  return Object.fromEntries(Object.entries(groups).map(([pg, layout]) => [pg, groupOf(layout)]));
+  let layouts: VolumeContext["groups"] = {};
+  const actors = newActors(({ after }) => layouts = after.context.groups);
+  actors.spawn(VOLUME, mutate(volumeMachine));
+  actors.give(VOLUME, { type: "create", plan });
+  return Object.fromEntries(Object.entries(layouts).map(([pg, layout]) => [pg, groupOf(layout)]));
 }
 
-/** Volumes on shared nodes. A segment has the name of its node, in every volume. */
+/** Volumes on shared nodes. */
 export class SimulatedCluster {
+  /** The volumes that are not deleted, also the clones that are still being made. */
   readonly volumes = new Map<VolumeId, SimulatedVolume>();
   /** The nodes that have crashed on their own, and the AZs that are down. */
   readonly down = new Set<SegmentId | AzId>();
   /** The nodes whose disks are permanently lost. */
   readonly destroyed = new Set<SegmentId>();
-  /**
-   * Partitioned names and `SENDER>RECEIVER` links. Messages wait while their sender, receiver or
-   * link is cut.
-   */
+  /** Partitioned names and `SENDER>RECEIVER` links. Their messages wait until they are healed. */
   readonly cuts = new Set<string>();
   /** How many records writers have allocated. */
   records = 0;
   /** How many commits were acknowledged. */
   commits = 0;
-  /** How many times a recovery or a membership has entered another state of its chart. */
-  phases = 0;
-  readonly #options: ClusterOptions;
+  /** Of a deleted clone, the `clone` actor stays, as a record of the control plane would. */
+  readonly #deleted = new Map<VolumeId, SimulatedVolume>();
+  readonly #options: VolumeOptions;
   readonly #observer: ClusterObserver;
   readonly #counts = new Map<string, number>();
 
+  /** Creates the first volume, and runs until the volume is open and no message is in flight. */
   constructor(options: ClusterOptions, observer: ClusterObserver) {
-    this.#options = options;
+    const { lal, hasQueues = false, mutate = (machine: Machine) => machine } = options;
+    const window = options.hasWindow && { keepFrom: NO_LSN };
+    this.#options = { lal, hasQueues, mutate };
     this.#observer = observer;
-    const volume = this.#addVolume(
-      placedGroups(options),
-      options.hasWindow ? { keepFrom: NO_LSN } : {},
-    );
-    for (const pg of volume.groups) {
-      for (const one of volume.membersOf(pg)) volume.addSegment(one, pg);
-    }
+    const volume = this.#addVolume();
+    volume.provision(placedGroups(options));
+    this.give(volume, VOLUME, { type: "create", plan: options.volume, ...window });
     observer.onEvent({ type: "create", volume });
+    this.fire(volume, VOLUME, "probe");
     volume.addInstance(FIRST_EPOCH);
-    volume.give(to("w1", "open"));
-    if (options.hasWindow) volume.give(to("w1", "keep", { point: NO_LSN }));
+    const start = { ...NEW_VOLUME, ...window };
+    this.give(volume, writerAddress(FIRST_EPOCH), { type: "open", start });
+    while (volume.inFlight.length > 0) this.deliver(volume.inFlight.shift()!);
   }
 
-  /** The next name with a prefix: `T1`, then `T2`. */
+  /** The next name with a prefix: `r1`, then `r2`. */
   #next(prefix: string, first = 1): string {
     const count = this.#counts.get(prefix) ?? first;
     this.#counts.set(prefix, count + 1);
     return `${prefix}${count}`;
   }
 
-  #addVolume(groups: Record<PgId, Group>, origin: object): SimulatedVolume {
-    const { lal, mutate = (machine) => machine, volume: plan, hasQueues = false } = this.#options;
-    const onStep = (step: ActorStep) => {
-      if (step.machine === "writer" && step.event.type === "ack") this.#noteCommits(volume, step);
-      const hasPhases = step.machine === "recovery" || step.machine === "membership";
-      if (hasPhases && step.before.value !== step.after.value) this.phases++;
-      this.#observer.onStep(volume, step);
-    };
-    const volume = new SimulatedVolume(this.#next("v"), { groups, lal, hasQueues, mutate, onStep });
+  #addVolume(): SimulatedVolume {
+    const onStep = (step: ActorStep) => this.#observer.onStep(volume, step);
+    const volume: SimulatedVolume = new SimulatedVolume(this.#next("v"), this.#options, onStep);
     this.volumes.set(volume.name, volume);
-    volume.give(to("volume", "create", { plan, ...origin }));
     return volume;
   }
 
-  /**
-   * Counts newly acknowledged commits, and adds them to the backtrack targets in `marks`. A commit
-   * by a writer that a backtrack has replaced may be undone, and so is not a target.
-   */
-  #noteCommits(volume: SimulatedVolume, { before, after }: ActorStep): void {
-    const { commitQueue, start, log }: WriterContext = before.context;
-    const done = commitQueue.slice(0, commitQueue.length - after.context.commitQueue.length);
-    const { keepFrom } = volume.context<VolumeContext>("volume");
-    this.commits += done.length;
-    if (keepFrom === undefined || volume.isRewoundSince(start.epoch)) return;
-    for (const { scn } of done) {
-      const end = log.find(({ lsn, cpl }) => cpl && lsn >= scn)?.lsn ?? scn;
-      if (end > (volume.marks.at(-1) ?? keepFrom)) volume.marks.push(end);
+  // The network and the timers.
+
+  /** Gives an event to an actor, and sends what the actor emits. False if the actor ignores it. */
+  give(volume: SimulatedVolume, actor: string, event: Event): boolean {
+    const sent = volume.actors.give(actor, event) as readonly Message[] | undefined;
+    if (sent === undefined) return false;
+    volume.timers.arm(actor, volume.actors.tagsOf(actor));
+    for (const { address, ...message } of sent) {
+      for (const to of address) this.#send(volume, actor, to, message);
     }
-  }
-
-  // Client operations.
-
-  /** Submits a transaction to a writer: one mini-transaction with a record for each page. */
-  commit(volume: SimulatedVolume, writer: string, pages: readonly PageId[]): boolean {
-    const mtr = pages.map((page) => ({ pg: groupOfPage(page), page }));
-    const commits = `T${this.records + pages.length}`;
-    return this.write(volume, writer, [...mtr.slice(0, -1), { ...mtr.at(-1)!, commits }]).length >
-      0;
-  }
-
-  /**
-   * A writer allocates and sends a mini-transaction. Returns the records, or none if the writer
-   * must wait.
-   */
-  write(volume: SimulatedVolume, writer: string, mtr: readonly WorkloadRecord[]): RedoRecord[] {
-    volume.give(to(writer, "submit", { mtr }));
-    return this.#allocate(volume, writer, "allocate");
-  }
-
-  /** A writer undoes one change of a transaction that recovery found unfinished. */
-  undo(volume: SimulatedVolume, writer: string): RedoRecord[] {
-    return this.#allocate(volume, writer, "undo");
-  }
-
-  #allocate(volume: SimulatedVolume, writer: string, type: "allocate" | "undo"): RedoRecord[] {
-    const before = volume.writer(writer)?.log;
-    if (before === undefined || !volume.give(to(writer, type))) return [];
-    const records = volume.writer(writer)!.log.slice(before.length);
-    this.records += records.length;
-    sendRecords(volume, writer, before.at(-1)?.lsn ?? NO_LSN);
-    return records;
-  }
-
-  /** A writer asks a segment for a page, or a replica answers from its cache or asks a segment. */
-  read(volume: SimulatedVolume, instance: string, page: PageId, segment: SegmentId): boolean {
-    const pg = groupOfPage(page);
-    if (!volume.isFull(segment)) return false;
-    if (volume.writer(instance)) {
-      return volume.give(to(instance, "tellRead", { page, pg }, { serve: segment }));
-    }
-    if (!volume.is(instance, "attached")) return false;
-    if (page in volume.context<ReplicaContext>(instance).pages) {
-      // A read view lasts for two reads, so that the second may find a page that has changed since.
-      const [open] = Object.keys(volume.context<ReplicaContext>(instance).views);
-      const view = open ?? this.#next("q");
-      const events = open === undefined ? ["openView", "read"] : ["read", "closeView"];
-      return events.every((type) => volume.give(to(instance, type, { view, page })));
-    }
-    volume.give(to(instance, "fetch", { page, pg }));
-    return page in volume.context<ReplicaContext>(instance).fetching &&
-      volume.give(to(instance, "tellRequest", { page }, { serve: segment, answer: instance }));
-  }
-
-  // Operator actions.
-
-  /** A new instance recovers the volume. Older instances keep running until they are killed. */
-  failOver(volume: SimulatedVolume): boolean {
-    return this.#startInstance(volume, "raiseEpoch", {});
-  }
-
-  /**
-   * Closes the replicas, and recovers the volume as of `target`, which must be in `volume.marks`.
-   */
-  backtrack(volume: SimulatedVolume, target: Lsn): boolean {
-    const { marks, formerMarks } = volume;
-    const hasBranched = !formerMarks.includes(marks.at(-1)!);
-    return marks.includes(target) &&
-      this.#rewind(volume, target, hasBranched ? marks : formerMarks);
-  }
-
-  /**
-   * Like {@link backtrack}, but to one of `volume.undoneMarks`. The commits since the volume left
-   * that branch are undone, and cannot be reached again.
-   */
-  forward(volume: SimulatedVolume, target: Lsn): boolean {
-    return volume.undoneMarks.includes(target) && this.#rewind(volume, target, volume.formerMarks);
-  }
-
-  #rewind(volume: SimulatedVolume, target: Lsn, branch: Lsn[]): boolean {
-    if (!volume.actors.local("volume")!.can({ type: "backtrack", target })) return false;
-    volume.formerMarks = branch;
-    volume.marks = branch.filter((mark) => mark <= target);
-    for (const replica of volume.replicas) this.#stop("close", volume, replica);
-    return this.#startInstance(volume, "backtrack", { target });
-  }
-
-  #startInstance(volume: SimulatedVolume, type: string, data: object): boolean {
-    const epoch = volume.context<VolumeContext>("volume").epoch + 1;
-    volume.addInstance(epoch);
-    volume.call(to("volume", type, data, { start: `recovery${epoch}` }));
-    for (const pg of volume.groups) {
-      volume.call(to(pg, "tellMembers", {}, { learn: `recovery${epoch}` }));
-    }
-    pursueRecovery(volume, `recovery${epoch}`);
     return true;
   }
 
-  /** Shrinks the backtrack window to the `kept` most recent targets in `volume.marks`. */
-  narrowWindow(volume: SimulatedVolume, writer: string, kept: number): boolean {
-    if (volume.marks.length <= kept) return false;
-    const routes = { narrowWindow: "volume", keep: writer };
-    const vdl = volume.marks.at(-kept);
-    if (!volume.give(to(writer, "tellWindow", { vdl }, routes))) return false;
-    volume.marks = volume.marks.slice(-kept);
-    // A branch that forks below the window is out of reach.
-    const start = volume.formerMarks.indexOf(vdl!);
-    volume.formerMarks = start < 0 ? [] : volume.formerMarks.slice(start);
-    return true;
+  #send(volume: SimulatedVolume, from: string, to: string, message: Event): void {
+    if (to === SELF) {
+      this.give(volume, from, message);
+    } else if (to === CLIENT) {
+      if (message.type === "committed") this.commits++;
+      volume.clients.hear(from, message);
+    } else if (to === HOST) {
+      this.#serve(volume, from, message);
+    } else if (to.includes("/")) {
+      this.#sendAcross(volume, inVolume(volume.name, from), to, message);
+    } else {
+      volume.post({ from, to: to === DISK ? from : to, volume, event: { ...message, from } });
+    }
   }
 
-  /** A replica opens the volume, and follows a writer. */
-  addReplica(volume: SimulatedVolume, writer: string): boolean {
-    const context = volume.writer(writer);
-    if (context === undefined || volume.isRewoundSince(context.start.epoch)) return false;
-    const name = this.#next("r");
-    volume.addReplica(name);
-    return volume.call(to(name, "open", {}, { join: writer, attach: name }));
+  /** A message to another volume travels with that volume's messages, unless that is deleted. */
+  #sendAcross(sender: SimulatedVolume, from: string, address: string, message: Event): void {
+    const [name, to] = address.split("/") as [VolumeId, string];
+    const volume = this.volumes.get(name) ?? this.#deleted.get(name)!;
+    const carrier = this.volumes.has(name) ? volume : sender;
+    carrier.post({ from, to, volume, event: { ...message, from } });
   }
 
-  /**
-   * Starts a clone at a writer's VDL, or at an earlier entry of `marks`. The clone uses the nodes
-   * of the members that the writer knows.
-   */
-  clone(source: SimulatedVolume, writer: string, mark?: Lsn): boolean {
-    const context = source.writer(writer);
-    if (context === undefined || context.vdl < (mark ?? NO_LSN)) return false;
-    const vdl = mark ?? context.vdl;
-    const [fork] = source.actors.give(to(writer, "tellFork", { vdl }, { fork: "" }))!;
-    const request: Event = fork!.event;
-    const groups = Object.fromEntries(source.groups.map((pg) => {
-      return [
-        pg,
-        oldGroup(
-          { groups: source.options.groups, placement: source.placement },
-          context.members,
-          pg,
-        ),
-      ];
-    }));
-    const window = this.#options.hasWindow && { keepFrom: vdl };
-    const volume = this.#addVolume(groups, { epoch: request["epoch"], ...window });
-    const waiting = new Set(volume.groups.flatMap((pg) => volume.membersOf(pg)));
-    volume.origin = { source, request, waiting };
-    this.#observer.onEvent({ type: "create", volume });
-    return true;
+  /** Delivers a message that has left the network. The first `start` of an epoch boots its instance. */
+  deliver({ volume, to, event }: Envelope): void {
+    const epoch = event["epoch"] as Epoch;
+    if (event.type === "start" && !volume.started.has(epoch)) volume.addInstance(epoch);
+    if (this.down.size > 0 && to in placement && this.#isDown(to)) return;
+    this.give(volume, to, event);
   }
 
-  /** The request for a clone reaches a node. A segment that cannot be cloned counts as lost. */
-  fork(volume: SimulatedVolume, segment: SegmentId): boolean {
-    const { source, request, waiting } = volume.origin ?? {};
-    if (!waiting?.has(segment) || source!.is(segment, "crashed")) return false;
-    waiting.delete(segment);
-    const [inherit] =
-      source!.actors.give({ to: segment, event: request!, routes: { inherit: segment } }) ?? [];
-    if (inherit === undefined) return true;
-    volume.addSegment(segment, source!.segments.get(segment)!);
-    return volume.give(inherit);
+  /** Can a message arrive now? */
+  isOpen({ from, to }: Envelope): boolean {
+    if (this.cuts.size === 0) return true;
+    const one = instanceOf(from);
+    const other = instanceOf(to);
+    return ![one, other, `${one}>${other}`].some((name) => this.cuts.has(name));
   }
 
-  /** Deletes a volume, unless it is the only volume or is being cloned. Clones keep shared data. */
-  delete(volume: SimulatedVolume): boolean {
-    const isBeingCloned = this.volumes.values()
-      .some(({ origin }) => origin?.source === volume && origin.waiting.size > 0);
-    if (this.volumes.size === 1 || isBeingCloned) return false;
-    for (const segment of volume.segments.keys()) volume.actors.remove(segment);
-    this.volumes.delete(volume.name);
-    this.#observer.onEvent({ type: "delete", volume });
-    return true;
+  /** Fires a timer of an actor, if the timer is armed. */
+  fire(volume: SimulatedVolume, actor: string, timer: string, data: object = {}): boolean {
+    return volume.timers.isArmed(actor, timer) &&
+      this.give(volume, actor, { ...data, type: timer });
   }
 
-  /** Creates an empty segment of a kind on an unused node of an AZ, and returns its name. */
-  addNewcomer(volume: SimulatedVolume, pg: PgId, place: Omit<Member, "segment">): SegmentId {
-    const newcomer = this.#next(place.az!.toLowerCase(), FIRST_SPARE);
-    if (volume.placement[newcomer]!.kind !== place.kind) return this.addNewcomer(volume, pg, place);
-    volume.addSegment(newcomer, pg);
-    if (this.#isDown(newcomer)) volume.give(to(newcomer, "crash"));
-    return newcomer;
+  // What machines ask of their host.
+
+  #serve(volume: SimulatedVolume, actor: string, request: Event): void {
+    if (request.type === "requestSpares") this.#provideSpares(volume, actor, request);
+    if (request.type === "provision") this.#provisionClone(volume, request);
+    if (request.type === "deprovision") this.#deprovision(volume);
+    if (request.type !== "exit") return;
+    if (volume.segments.delete(actor)) volume.stop(actor);
+    else this.#stop("close", volume, instanceOf(actor));
   }
 
   /** True if every AZ has enough unused nodes for the repairs that may be needed. */
@@ -339,37 +214,134 @@ export class SimulatedCluster {
     return ["a", "b", "c"].every((az) => (this.#counts.get(az) ?? 0) < NODES_PER_AZ - 20);
   }
 
-  /** Discards a segment that is no longer a member. */
-  discard(volume: SimulatedVolume, segment: SegmentId): boolean {
-    const pg = volume.segments.get(segment);
-    if (pg === undefined || !volume.call(to(pg, "discard", { segment }, { discard: segment }))) {
-      return false;
+  #provideSpares(volume: SimulatedVolume, actor: string, { pg, spares, request }: Event): void {
+    if (!this.hasSpares) return;
+    const newcomers = (spares as Spare[]).map(({ az, kind, replaces }) => {
+      let node = this.#next(az.toLowerCase(), FIRST_SPARE);
+      while (volume.placement[node]!.kind !== kind) node = this.#next(az.toLowerCase());
+      volume.addSegment(node, pg as PgId);
+      if (replaces !== undefined) volume.suspects.set(node, replaces);
+      return node;
+    });
+    this.give(volume, actor, { type: "spares", newcomers, request });
+  }
+
+  #provisionClone(volume: SimulatedVolume, request: Event): void {
+    const point = request["point"] as ForkPoint;
+    volume.origin = { source: this.volumes.get(request["source"] as VolumeId)!, point };
+    volume.provision(point.groups);
+    this.#observer.onEvent({ type: "create", volume });
+    for (const node of volume.segments.keys()) {
+      if (this.destroyed.has(node)) this.give(volume, node, { type: "destroy" });
     }
-    volume.segments.delete(segment);
-    volume.actors.remove(segment);
+  }
+
+  #deprovision(volume: SimulatedVolume): void {
+    for (const node of volume.segments.keys()) volume.stop(node);
+    this.volumes.delete(volume.name);
+    this.#deleted.set(volume.name, volume);
+    if (volume.groups.length > 0) this.#observer.onEvent({ type: "delete", volume });
+  }
+
+  // Clients and the operator.
+
+  /** Submits a transaction to a writer: one mini-transaction with a record for each page. */
+  commit(volume: SimulatedVolume, writer: string, pages: readonly PageId[]): boolean {
+    const changes = pages.map((page) => ({ pg: groupOfPage(page), page }));
+    const last = { ...changes.at(-1)!, commits: `T${this.records + pages.length}` };
+    return this.write(volume, writer, [...changes.slice(0, -1), last]).length > 0;
+  }
+
+  /** Submits a mini-transaction to a writer. Returns the records, or none if the writer must wait. */
+  write(
+    volume: SimulatedVolume,
+    writer: string,
+    mtr: readonly WorkloadRecord[],
+  ): readonly RedoRecord[] {
+    return this.#allocate(volume, writer, { type: "submit", mtr });
+  }
+
+  /** A writer undoes one change of a transaction that recovery found unfinished. */
+  undo(volume: SimulatedVolume, writer: string): readonly RedoRecord[] {
+    return this.#allocate(volume, writer, { type: "undo" });
+  }
+
+  #allocate(volume: SimulatedVolume, writer: string, event: Event): readonly RedoRecord[] {
+    const { clients } = volume;
+    clients.allocated = [];
+    if (this.give(volume, writer, event) && clients.allocated.length === 0) {
+      clients.busy.add(writer);
+    }
+    this.records += clients.allocated.length;
+    return clients.allocated;
+  }
+
+  /**
+   * A writer reads a page from storage. A replica fetches the page, or else reads it from its cache.
+   * Without `segment`, the instance chooses whom to ask.
+   */
+  read(volume: SimulatedVolume, instance: string, page: PageId, segment?: SegmentId): boolean {
+    const request = { page, pg: groupOfPage(page), ...segment && { segment } };
+    if (!volume.replicas.includes(instance)) {
+      return this.give(volume, instance, { type: "tellRead", ...request });
+    }
+    return this.give(volume, instance, { type: "fetch", ...request }) ||
+      this.#readInView(volume, instance, page);
+  }
+
+  /** A read view lasts for two reads, so that the second may find a page that has changed since. */
+  #readInView(volume: SimulatedVolume, replica: string, page: PageId): boolean {
+    const { views } = volume.clients;
+    const open = views.get(replica);
+    const view = open ?? `q${this.#counts.get("q") ?? 1}`;
+    const ask = (type: string) => this.give(volume, replica, { type, view, page });
+    if (open !== undefined) {
+      ask("read");
+      ask("closeView");
+      return views.delete(replica);
+    }
+    if (!ask("openView")) return false;
+    views.set(replica, this.#next("q"));
+    ask("read");
     return true;
   }
 
-  // Fault injection.
-
-  /** Kills an instance or a replica, and drops its in-flight messages. */
-  kill(volume: SimulatedVolume, instance: string): boolean {
-    return this.#stop("kill", volume, instance);
+  /** Starts a replica, which finds the writer by itself. */
+  addReplica(volume: SimulatedVolume): boolean {
+    if (volume.groups.length === 0) return false;
+    const name = this.#next("r");
+    volume.replicas.push(name);
+    volume.start(name, this.#options.mutate(replica));
+    return this.fire(volume, name, "resend");
   }
 
-  #stop(type: "kill" | "close", volume: SimulatedVolume, instance: string): boolean {
-    if (!/^[wr]\d/.test(instance) || volume.actors.local(instance) === undefined) return false;
-    if (volume.replicas.includes(instance)) {
-      const { epoch } = volume.context<ReplicaContext>(instance);
-      volume.give(to(`w${epoch}`, "miss", { replica: instance }));
-    }
-    for (const actor of [instance, instance.replace("w", "recovery")]) volume.actors.remove(actor);
-    volume.instances = volume.instances.filter((epoch) => `w${epoch}` !== instance);
-    volume.replicas = volume.replicas.filter((name) => name !== instance);
+  /** Begins a clone at the VDL of a volume, or at an earlier LSN in its backtrack window. */
+  clone(source: SimulatedVolume, at?: Lsn): SimulatedVolume {
+    const volume = this.#addVolume();
+    const order = { name: volume.name, source: source.name, ...at !== undefined && { at } };
+    volume.start(CLONER, this.#options.mutate(clone));
+    this.give(volume, CLONER, { type: "begin", order });
+    return volume;
+  }
+
+  // Faults.
+
+  /** Kills an instance or a replica, and drops the messages that it has in flight. */
+  kill(volume: SimulatedVolume, instance: string): boolean {
+    if (!volume.actors.has(instance)) return false;
     const others = volume.inFlight.filter(({ from }) => instanceOf(from) !== instance);
     volume.inFlight.splice(0, Infinity, ...others);
-    this.#observer.onEvent({ type, volume, instance });
+    this.#stop("kill", volume, instance);
     return true;
+  }
+
+  #stop(type: "kill" | "close", volume: SimulatedVolume, instance: string): void {
+    const epoch = volume.instances.find((one) => writerAddress(one) === instance);
+    volume.stop(instance);
+    if (epoch !== undefined) volume.stop(recoveryAddress(epoch));
+    volume.instances = volume.instances.filter((one) => one !== epoch);
+    volume.replicas = volume.replicas.filter((name) => name !== instance);
+    this.#observer.onEvent({ type, volume, instance });
   }
 
   #isDown(node: SegmentId): boolean {
@@ -388,7 +360,9 @@ export class SimulatedCluster {
     for (const volume of this.volumes.values()) {
       for (const node of volume.segments.keys()) {
         const isConcerned = node === name || placement[node]!.az === name;
-        if (isConcerned) volume.give(to(node, this.#isDown(node) ? "crash" : "restart"));
+        if (isConcerned) {
+          this.give(volume, node, { type: this.#isDown(node) ? "crash" : "restart" });
+        }
       }
     }
     return true;
@@ -400,17 +374,9 @@ export class SimulatedCluster {
     for (const node of fresh) {
       this.destroyed.add(node);
       this.down.delete(node);
-      for (const volume of this.volumes.values()) volume.give(to(node, "destroy"));
+      for (const volume of this.volumes.values()) this.give(volume, node, { type: "destroy" });
       this.#observer.onEvent({ type: "destroy", node });
     }
     return fresh.length > 0;
-  }
-
-  /** Can a message arrive now? */
-  isOpen({ from, to }: Envelope): boolean {
-    if (this.cuts.size === 0) return true;
-    const one = instanceOf(from);
-    const other = instanceOf(to);
-    return ![one, other, `${one}>${other}`].some((name) => this.cuts.has(name));
   }
 }

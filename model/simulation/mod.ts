@@ -3,6 +3,7 @@
  *
  * @module
  */
+export { inspect, type VolumeState } from "./actors.ts";
 export {
   type ClusterEvent,
   type ClusterObserver,
@@ -11,14 +12,17 @@ export {
   placedGroups,
   SimulatedCluster,
 } from "./cluster.ts";
-export { clusterOptionsOf, describePlan, type Fault, FAULTS, FULL, type Plan } from "./plan.ts";
-export { isHealthy, lostMembers } from "./control_plane.ts";
+export { placement, placementFor } from "./nodes.ts";
+export {
+  clusterOptionsOf,
+  describePlan,
+  type Fault,
+  FAULTS,
+  FULL,
+  pagesOf,
+  type Plan,
+} from "./plan.ts";
 export { Scheduler } from "./scheduler.ts";
 export { assertWellFormed, takeStep } from "./steps.ts";
-export {
-  type Envelope,
-  instanceOf,
-  placement,
-  placementFor,
-  type SimulatedVolume,
-} from "./volume.ts";
+export { survivesLossOf } from "./tolerance.ts";
+export { type Envelope, instanceOf, type SimulatedVolume } from "./volume.ts";

@@ -7,7 +7,8 @@
  */
 import { memoizeByName, type Random } from "../../checker/mod.ts";
 import type { AzId } from "../protocol/terms.ts";
-import { AZS, type Envelope, instanceOf, placement } from "./volume.ts";
+import { AZS, placement } from "./nodes.ts";
+import { type Envelope, instanceOf } from "./volume.ts";
 
 /** How uneven the speeds of a run are. */
 export interface Unevenness {
@@ -41,8 +42,8 @@ interface Lag extends Spell {
   readonly az?: AzId;
 }
 
-/** The most phases that a spell outlasts. A recovery or a change of members has about five. */
-const MAX_PHASES = 40;
+/** The most phases that a spell outlasts. Each new wave of messages begins a phase. */
+const MAX_PHASES = 120;
 
 /** Messages of one kind are a new wave after a pause of this length. Unit: as `spell`. */
 const PAUSE = 80;
@@ -73,17 +74,16 @@ export class Pace {
     this.#lag = this.#drawLag();
   }
 
-  /** Lets one unit of time pass. `phases` counts the phases of recoveries and changes so far. */
-  tick(phases: number): void {
+  /** Lets one unit of time pass. */
+  tick(): void {
     this.#time++;
-    this.#phases = phases;
     if (this.#isOver(this.#lag)) this.#lag = this.#drawLag();
   }
 
   /** The speed of a step that delivers nothing, from 0 to 1. */
   speedOfStep(step: string): number {
-    const [verb, , actor = ""] = step.split(" ");
-    return this.#speedIn(this.#spellsOfStep(verb!)(actor));
+    const [verb, , actor = "", timer] = step.split(" ");
+    return this.#speedIn(this.#spellsOfStep(verb === "fire" ? `fire ${timer}` : verb!)(actor));
   }
 
   /** The speed of a message, from 0 to 1. */
@@ -107,6 +107,7 @@ export class Pace {
   triggersFault({ to, event: { type } }: Envelope): boolean {
     const pause = this.#time - (this.#arrivals.get(type) ?? -PAUSE);
     this.#arrivals.set(type, this.#time);
+    if (pause >= PAUSE) this.#phases++;
     if (!this.#isAmong(this.#unevenness.risky * Math.min(1, pause / PAUSE))) return false;
     this.#lag = this.#drawLag(placement[to]?.az);
     return true;

@@ -4,6 +4,8 @@
  * @module
  */
 import { plural } from "../search/bounded_system.ts";
+import type { Timer } from "../protocol/messages.ts";
+import type { PageId, PgId } from "../protocol/terms.ts";
 import type { ClusterOptions } from "./cluster.ts";
 import type { Unevenness } from "./pace.ts";
 
@@ -42,7 +44,7 @@ export interface Plan {
   readonly recoveries?: number;
   /** Whether segments coalesce, stage and collect. */
   readonly gc: boolean;
-  /** The number of targets that a backtrack window keeps from garbage collection. Default: 6. */
+  /** The number of marks that the backtrack window keeps. Default: 6. */
   readonly window?: number;
   /** Whether clients read. */
   readonly reads: boolean;
@@ -53,8 +55,12 @@ export interface Plan {
    * Unit: steps.
    */
   readonly storm?: number | undefined;
-  /** The verbs of steps that are taken ten times less often, such as `gossip`. */
-  readonly slow?: readonly string[];
+  /** How many transactions clients submit, on average. Default: 0.5. Unit: transactions per tick. */
+  readonly load?: number;
+  /** Whether an operator replaces a dead writer or disk at once, before the machines notice. */
+  readonly watched?: boolean;
+  /** The timers that fire ten times less often, such as `poll`. */
+  readonly slow?: readonly Timer[];
   /** How long a crash or a partition lasts, on average. Unit: steps. */
   readonly outage: number;
   /** The rate at which each fault is attempted. Default: never. Unit: attempts per 10,000 steps. */
@@ -91,6 +97,11 @@ export const FULL: Plan = {
     clone: 2,
   },
 };
+
+/** The pages of a group that the clients of a plan use. */
+export function pagesOf({ pages = 4 }: Plan, pg: PgId): PageId[] {
+  return Array.from({ length: pages }, (_, nth) => `${pg}.${nth}`);
+}
 
 /** The cluster that a plan runs on. */
 export function clusterOptionsOf(plan: Plan): ClusterOptions {
@@ -132,6 +143,7 @@ export function describePlan(plan: Plan): string {
     faults.length === 0 ? "no faults" : `faults in 10,000 steps: ${faults.join(", ")}`,
     ...Object.entries(lossy).map(([type, percent]) => `${percent}% of ${type} lost`),
     ...slow.length > 0 ? [`rarely ${slow.join(", ")}`] : [],
+    ...plan.watched ? ["a watchful operator"] : [],
     ...trigger ? [`faults after ${trigger}`] : [],
     ...plan.pace ? ["uneven speeds"] : [],
   ].join("; ");

@@ -4,24 +4,21 @@
  * @module
  */
 import { Random } from "../../checker/mod.ts";
-import type { VolumeContext } from "../protocol/volume_state.ts";
-import type { ReplicaContext } from "../protocol/replica.ts";
-import type { SegmentContext } from "../protocol/segment_state.ts";
-import type { PgId, SegmentId } from "../protocol/terms.ts";
-import type { SimulatedCluster } from "./cluster.ts";
+import type { GroupStatus } from "../protocol/membership.ts";
 import {
-  type GroupAt,
-  isHealthy,
-  lostMembers,
-  membershipsOf,
-  neededProposal,
-  survivesLossOf,
-} from "./control_plane.ts";
+  controlPlaneAddress,
+  FAILOVER_MONITOR,
+  VOLUME,
+  writerAddress,
+} from "../protocol/messages.ts";
+import type { PgId, SegmentId } from "../protocol/terms.ts";
+import { groupOfPage, type SimulatedCluster } from "./cluster.ts";
+import { AZS, placement } from "./nodes.ts";
 import { Pace } from "./pace.ts";
-import { type Fault, FAULTS, type Plan } from "./plan.ts";
-import { newsFor } from "./retries.ts";
+import { type Fault, FAULTS, pagesOf, type Plan } from "./plan.ts";
 import { takeStep } from "./steps.ts";
-import { AZS, type Envelope, instanceOf, placement, type SimulatedVolume } from "./volume.ts";
+import { survivesLossOf } from "./tolerance.ts";
+import { type Envelope, instanceOf, type SimulatedVolume } from "./volume.ts";
 
 /** The probability that a step is a delivery, if any message can be delivered. */
 const DELIVERY_SHARE = 0.8;
@@ -35,29 +32,23 @@ const LULL = 80;
 /** The network drops a message whenever more than this many messages are in flight. */
 const MAX_IN_FLIGHT = 300;
 
-/** The number of targets kept in a backtrack window, unless the plan says otherwise. */
+/** The number of marks kept in a backtrack window, unless the plan says otherwise. */
 const WINDOW = 6;
 /** The maximum number of volumes, clones included. */
 const MAX_VOLUMES = 3;
 /** The maximum number of instances per volume. */
 const MAX_INSTANCES = 5;
-/** The maximum number of read views per replica. */
-const MAX_VIEWS = 32;
+/** The probability that a replica is restarted in a tick. Its memory grows with its read views. */
+const REPLICA_RESTARTS = 0.002;
 
 /** A proposed step, or a falsy value if there is nothing to propose. */
 type Proposal = string | false | undefined;
 
 type Routine = (volume: SimulatedVolume) => Proposal;
 
-/** Does a writer still reject the mini-transaction that a client has submitted last? */
-function isThrottled(volume: SimulatedVolume, writer: string): boolean {
-  const state = volume.actors.local(writer)!;
-  return state.context.batch.length > 0 && !state.can({ type: "allocate" });
-}
-
 /** Drives a cluster at random. The same seed and plan give the same steps. */
 export class Scheduler {
-  /** When true, no new faults begin, and ongoing faults end. */
+  /** When true, ongoing faults end, no new faults begin, and every message arrives within a tick. */
   isSettling = false;
   readonly #cluster: SimulatedCluster;
   readonly #plan: Plan;
@@ -67,8 +58,8 @@ export class Scheduler {
   readonly #lastingFaults: readonly Fault[];
   readonly #allows: (step: string) => boolean;
   readonly #uneven: Pace | undefined;
-  /** The routines to pick from. With drawn speeds, some are busy and are listed several times. */
-  readonly #mix: readonly Routine[];
+  /** What clients and the operator still do in the current tick of each volume. */
+  readonly #agenda = new Map<SimulatedVolume, Routine[]>();
   readonly #window: number;
   #steps = 0;
   #recoveries = 0;
@@ -87,9 +78,6 @@ export class Scheduler {
     this.#plan = plan;
     this.#random = new Random(seed);
     this.#uneven = plan.pace && new Pace(plan.pace, this.#random);
-    this.#mix = this.#routines.flatMap((routine) =>
-      Array<Routine>(plan.pace && this.#chance(0.3) ? 5 : 1).fill(routine)
-    );
     this.#window = plan.window ?? WINDOW;
     this.#lastingFaults = FAULTS.filter((fault) =>
       plan.rates[fault] && fault !== "loss" && fault !== "duplicate"
@@ -103,10 +91,10 @@ export class Scheduler {
    */
   step(tries = 2000): string | undefined {
     for (; tries > 0; tries--) {
-      this.#uneven?.tick(this.#cluster.phases);
+      this.#uneven?.tick();
       const step = this.#propose(this.#pick([...this.#cluster.volumes.values()])!);
       if (!step || !this.#allows(step) || !takeStep(this.#cluster, step)) continue;
-      if (/^(fail-over|backtrack|forward)/.test(step)) this.#recoveries++;
+      if (/^(fail-over|backtrack|kill)/.test(step)) this.#recoveries++;
       this.#steps++;
       return step;
     }
@@ -169,11 +157,12 @@ export class Scheduler {
     }
     const { inFlight, name } = volume;
     if (inFlight.length > MAX_IN_FLIGHT) return `drop ${name} ${this.#pick(inFlight)!.name}`;
-    const message = this.#chance(DELIVERY_SHARE) && this.#nextMessage(volume);
+    const message = (this.isSettling || this.#chance(DELIVERY_SHARE)) && this.#nextMessage(volume);
     if (message) return this.#arrival(volume, message);
-    const routine = this.#pick(this.#mix)!(volume);
-    const isSlow = routine && !this.#isCalm && this.#plan.slow?.includes(routine.split(" ")[0]!);
-    return (!isSlow || this.#chance(0.1)) && this.#atItsSpeed(routine);
+    const routine = this.#agenda.get(volume)?.pop();
+    return this.#atItsSpeed(
+      routine ? routine(volume) : this.#isQuiet(volume) && this.#timer(volume),
+    );
   }
 
   /** Proposes the fault that a message has triggered. Often its sender dies in mid-broadcast. */
@@ -181,7 +170,7 @@ export class Scheduler {
     const { volume, sender } = this.#trigger!;
     this.#trigger = undefined;
     const fault = !this.#isCalm && this.#pick(this.#lastingFaults);
-    const isAimed = fault && this.#plan.rates.kill && this.#mayRecover && sender.startsWith("w");
+    const isAimed = fault && this.#plan.rates.kill && this.#mayRecover && /^w\d/.test(sender);
     if (isAimed && this.#chance(0.6)) return `kill ${volume.name} ${sender}`;
     return fault && this.#fault(volume, fault);
   }
@@ -224,230 +213,189 @@ export class Scheduler {
     return "loss";
   }
 
-  /**
-   * The actions of clients, timers and the control plane. An entry listed twice is twice as likely.
-   */
-  readonly #routines: readonly Routine[] = [
-    (volume) => this.#commit(volume),
-    (volume) => this.#commit(volume),
-    (volume) => this.#chance(0.5) && this.#read(volume),
-    (volume) => this.#isQuiet(volume) && this.#onWriter(volume, "resend"),
-    (volume) => this.#recover(volume),
-    (volume) => this.#askMembers(volume),
-    (volume) => this.#gossip(volume),
-    (volume) => this.#gossip(volume),
-    (volume) => this.#background(volume),
-    (volume) => this.#background(volume),
-    (volume) => this.#repairGroup(volume, this.#pick(volume.groups)!),
-    (volume) => this.#follow(volume),
-    (volume) => this.#finishClone(volume),
-  ];
-
-  /** Timeouts usually fire only after the in-flight messages have had time to arrive. */
-  #isQuiet({ inFlight }: SimulatedVolume): boolean {
+  /** Time mostly passes only after the messages in flight have had a chance to arrive. */
+  #isQuiet(volume: SimulatedVolume): boolean {
     const pace = this.#pace;
-    const moving = pace ? inFlight.filter((one) => pace.speedOf(one) === 1) : inFlight;
-    return this.#chance(moving.length < 8 ? 0.7 : 0.15);
+    const open = this.#openMessages(volume);
+    if (open.length < 8 || this.#chance(0.2)) return true;
+    return pace !== undefined && open.filter((one) => pace.speedOf(one) === 1).length < 8;
   }
 
-  #writer({ writers }: SimulatedVolume): string | undefined {
-    return this.#chance(0.75) ? writers.at(-1) : this.#pick(writers);
+  /** Proposes a timer that is due. If none is, a tick passes, in which clients and operator may act. */
+  #timer(volume: SimulatedVolume): Proposal {
+    const due = volume.timers.next();
+    if (due === undefined) {
+      this.#agenda.set(volume, this.#routinesOfTick());
+      return undefined;
+    }
+    const { gc, slow = [] } = this.#plan;
+    if (due.timer === "compact" && !gc) return false;
+    const isSkipped = !this.#isCalm && slow.includes(due.timer) && this.#chance(0.9);
+    return !isSkipped && `fire ${volume.name} ${due.actor} ${due.timer}`;
   }
 
-  #onWriter(volume: SimulatedVolume, verb: string, rest = ""): Proposal {
-    const writer = this.#writer(volume);
-    return writer && `${verb} ${volume.name} ${writer}${rest && ` ${rest}`}`;
+  #routinesOfTick(): Routine[] {
+    const { load = 0.5, reads, replicas, watched, rates } = this.#plan;
+    const routines: Routine[] = [];
+    for (let left = load; this.#chance(left); left--) {
+      routines.push((volume) => this.#commit(volume));
+    }
+    if (reads && this.#chance(0.3)) routines.push((volume) => this.#read(volume));
+    if (replicas > 0) routines.push((volume) => this.#keepReplicas(volume));
+    if (rates.backtrack && this.#chance(0.2)) routines.push((volume) => this.#keepMarks(volume));
+    if (watched && this.#chance(0.3)) routines.push((volume) => this.#replaceDead(volume));
+    routines.push((volume) => this.#stopOldest(volume));
+    return routines;
+  }
+
+  /** Clients mostly use the newest instance, and sometimes one that may have been replaced. */
+  #writer({ instances }: SimulatedVolume): string | undefined {
+    const epoch = this.#chance(0.75) ? instances.at(-1) : this.#pick(instances);
+    return epoch === undefined ? undefined : writerAddress(epoch);
   }
 
   #page(volume: SimulatedVolume): string {
-    const { pages = 4 } = this.#plan;
-    return `${this.#pick(volume.groups)}.${Math.floor(this.#random.fraction() * pages)}`;
+    return this.#pick(pagesOf(this.#plan, this.#pick(volume.groups)!))!;
   }
 
   #commit(volume: SimulatedVolume): Proposal {
     const { records = Infinity, lal } = this.#plan;
-    const left = this.isSettling ? 1 : Math.min(records - this.#cluster.records, lal, 3);
-    // Changes of members finish in fewer steps under a light load.
-    const isLight = this.isSettling && !this.#cluster.volumes.values().every(isHealthy);
-    if (left <= 0 || isLight && this.#chance(0.9)) return false;
-    const length = 1 + Math.floor(this.#random.fraction() ** 2 * left);
+    const left = Math.min(records - this.#cluster.records, lal, 3);
     const writer = this.#writer(volume);
-    if (writer === undefined || isThrottled(volume, writer)) return false;
+    if (left <= 0 || writer === undefined) return false;
+    if (volume.clients.busy.has(writer) && this.#chance(0.9)) return false;
+    const length = 1 + Math.floor(this.#random.fraction() ** 2 * left);
     const pages = Array.from({ length }, () => this.#page(volume));
     return `commit ${volume.name} ${writer} ${pages}`;
   }
 
   #read(volume: SimulatedVolume): Proposal {
-    const instance = this.#plan.reads && this.#pick([...volume.writers, ...volume.replicas]);
-    if (!instance) return false;
-    const isReplica = volume.replicas.includes(instance);
-    if (isReplica && this.#chance(0.3)) {
-      return `evict ${volume.name} ${instance} ${this.#page(volume)}`;
+    const instance = this.#pick([this.#writer(volume), ...volume.replicas, ...volume.replicas]);
+    if (instance === undefined) return false;
+    const page = this.#page(volume);
+    if (volume.replicas.includes(instance) && this.#chance(0.3)) {
+      return `evict ${volume.name} ${instance} ${page}`;
     }
-    const [awaited] = Object.keys(volume.context<Partial<ReplicaContext>>(instance).fetching ?? {});
-    const page = awaited ?? this.#page(volume);
-    const segment = this.#pick(volume.membersOf(page.split(".")[0]!));
+    const segment = this.#pick(["any", ...volume.clients.membersOf(groupOfPage(page))]);
     return `read ${volume.name} ${instance} ${page} ${segment}`;
   }
 
-  /**
-   * Advances a recovery, starts a recovery if no instance has the latest epoch, or stops an old
-   * instance.
-   */
-  #recover(volume: SimulatedVolume): Proposal {
-    const { name, instances } = volume;
-    const { epoch } = volume.context<VolumeContext>("volume");
-    if (!instances.includes(epoch)) return `fail-over ${name}`;
-    const chosen = this.#chance(0.7) ? epoch : this.#pick(instances)!;
+  #keepReplicas({ name, replicas }: SimulatedVolume): Proposal {
+    if (replicas.length < this.#plan.replicas) return `add-replica ${name}`;
+    return !this.isSettling && this.#chance(REPLICA_RESTARTS) && `kill ${name} ${replicas[0]}`;
+  }
+
+  /** The operator sets a mark, or drops the marks that the window no longer holds. */
+  #keepMarks(volume: SimulatedVolume): Proposal {
+    const { name, clients: { marks } } = volume;
+    const writer = this.#writer(volume);
+    if (writer === undefined) return false;
+    return marks.length > this.#window
+      ? `narrow-window ${name} ${writer} ${marks.at(-this.#window)}`
+      : `mark ${name} ${writer}`;
+  }
+
+  /** An operator who has seen the newest instance or a disk die asks for its replacement. */
+  #replaceDead({ name, groups, instances, started, clients }: SimulatedVolume): Proposal {
+    const isDown = started.size > 0 && instances.at(-1) !== Math.max(...started);
+    if (isDown && this.#chance(0.5)) return `fail-over ${name}`;
+    const pg = this.#pick(groups);
+    const next = pg && clients.statusOf(pg)?.configuration.memberships.at(-1);
+    const dead = Object.keys(next || {}).filter((one) => this.#cluster.destroyed.has(one));
+    return dead.length > 0 && `replace ${name} ${pg} ${dead}`;
+  }
+
+  /** An instance that no rejection has reached would run for ever. */
+  #stopOldest({ name, instances }: SimulatedVolume): Proposal {
     const isOver = instances.length > MAX_INSTANCES ||
-      this.#chance(4 / this.#plan.outage);
-    if (chosen < epoch && isOver) return `kill ${name} w${chosen}`;
-    return this.#isQuiet(volume) && `recover ${name} recovery${chosen}`;
-  }
-
-  #askMembers(volume: SimulatedVolume): Proposal {
-    const actor = volume.activeActor(this.#pick(volume.instances) ?? 0);
-    return `ask-members ${volume.name} ${actor} ${this.#pick(volume.groups)}`;
-  }
-
-  /**
-   * Half of the gossip goes to the member that lags most, so that a newcomer catches up. While the
-   * cluster settles, a member asks a peer that has news, or a repair could take very long.
-   */
-  #gossip(volume: SimulatedVolume): Proposal {
-    const members = volume.membersOf(this.#pick(volume.groups)!).filter((one) =>
-      volume.is(one, "online")
-    );
-    const sclOf = (one: SegmentId) => volume.context<SegmentContext>(one).scl;
-    const from = this.#pick(members);
-    const other = this.#pick(members);
-    if (other === undefined) return false;
-    if (this.isSettling) {
-      const source = this.#pick(members.filter((one) => newsFor(volume, one, other).length > 0));
-      return `gossip ${volume.name} ${source ?? from} ${other}`;
-    }
-    const last = members.reduce((a, b) => sclOf(b) < sclOf(a) ? b : a, other);
-    return `gossip ${volume.name} ${from} ${this.#chance(0.5) ? last : other}`;
-  }
-
-  #background(volume: SimulatedVolume): Proposal {
-    if (!this.#plan.gc) return false;
-    if (this.#chance(this.#plan.pace ? 0.25 : 0.05)) return this.#onWriter(volume, "collect");
-    if (this.#chance(0.1)) return this.#onWriter(volume, "narrow-window", `${this.#window}`);
-    return `coalesce ${volume.name} ${this.#pick([...volume.segments.keys()])}`;
-  }
-
-  /** The control plane replaces lost members, completes changes, and discards replaced segments. */
-  #repairGroup(volume: SimulatedVolume, pg: PgId): Proposal {
-    const { name } = volume;
-    const needed = neededProposal({ cluster: this.#cluster, volume, pg });
-    if (needed) return needed;
-    if (!volume.is(pg, "stable") || this.#chance(0.5)) {
-      // Without drawn speeds, the joint phase is stretched, so that faults can hit it.
-      const isPrompt = volume.is(pg, "sealing") || this.isSettling || this.#pace !== undefined;
-      return (isPrompt || this.#chance(0.3)) && this.#isQuiet(volume) &&
-        `reconfigure ${name} ${pg}`;
-    }
-    const members = volume.membersOf(pg);
-    const left = [...volume.segments].find(([one, of]) => of === pg && !members.includes(one));
-    return left && this.#chance(0.1) && `discard ${name} ${left[0]}`;
-  }
-
-  /** A replica follows its writer, or restarts after the writer is replaced. */
-  #follow(volume: SimulatedVolume): Proposal {
-    const replica = this.#pick(volume.replicas);
-    const writer = volume.writers.at(-1);
-    if (volume.replicas.length < this.#plan.replicas) {
-      return writer && `add-replica ${volume.name} ${writer}`;
-    }
-    if (replica === undefined) return false;
-    const { epoch, closed } = volume.context<ReplicaContext>(replica);
-    const isOld = `w${epoch}` !== writer && this.#chance(0.2) || closed.length > MAX_VIEWS;
-    return `${isOld ? "kill" : "stream"} ${volume.name} ${replica}`;
-  }
-
-  #finishClone(volume: SimulatedVolume): Proposal {
-    const segment = this.#pick([...volume.origin?.waiting ?? []]);
-    return segment && `fork ${volume.name} ${segment}`;
+      instances.length > 1 && this.#chance(1 / this.#plan.outage);
+    return isOver && `kill ${name} ${writerAddress(instances[0]!)}`;
   }
 
   #fault(volume: SimulatedVolume, fault: Fault): Proposal {
-    const { name, inFlight, instances } = volume;
-    const pg = this.#pick(volume.groups)!;
-    const members = volume.membersOf(pg);
-    const segment = this.#pick(members)!;
-    const instance = `w${this.#pick(instances) ?? 0}`;
-    const mayRecover = this.#mayRecover;
+    const { name, inFlight, instances, clients } = volume;
+    if (fault === "loss" || fault === "duplicate") {
+      const verb = fault === "loss" ? "drop" : fault;
+      return inFlight.length > 0 && `${verb} ${name} ${this.#pick(inFlight)!.name}`;
+    }
+    const pg = this.#pick(volume.groups);
+    const status = pg && clients.statusOf(pg);
+    if (!status) return false;
+    const segment = this.#pick(clients.membersOf(pg))!;
+    const instance = writerAddress(this.#pick(instances) ?? 0);
     const { down, volumes } = this.#cluster;
     switch (fault) {
-      case "loss":
-        return inFlight.length > 0 && `drop ${name} ${this.#pick(inFlight)!.name}`;
-      case "duplicate":
-        return inFlight.length > 0 && `duplicate ${name} ${this.#pick(inFlight)!.name}`;
       case "crash":
         return ![...down].some((one) => one in placement) && `crash ${segment}`;
       case "az":
         return [...down].every((one) => one in placement) && `crash ${placement[segment]!.az}`;
-      case "partition": {
-        const one = this.#pick([instance, instance, pg, this.#pick(members)]);
-        const toSegment = `${one}>${segment}`;
-        return `cut ${this.#pick([toSegment, toSegment, `${segment}>${one}`, segment, one])}`;
-      }
+      case "partition":
+        return this.#partition(volume, pg, instance, segment);
       case "disk":
         return this.#destruction(volume, pg);
       case "failover":
-        return mayRecover && `fail-over ${name}`;
+        return this.#mayRecover && `fail-over ${name}`;
       case "kill":
-        return mayRecover && `kill ${name} ${instance}`;
+        return this.#mayRecover && `kill ${name} ${instance}`;
       case "replacement":
-        return this.#change({ cluster: this.#cluster, volume, pg }, segment);
+        return this.#change(`${name} ${pg}`, status, segment);
       case "resize":
-        if (volume.origin?.waiting.size) return false;
-        return members.length === 4
-          ? `take-az-back ${name} ${pg}`
-          : `give-up-az ${name} ${pg} ${this.#pick(AZS)}`;
+        return this.#resize(`${name} ${pg}`, clients.membersOf(pg));
       case "backtrack":
-        return mayRecover && this.#backtrack(volume);
+        return this.#mayRecover && this.#backtrack(volume);
       case "clone":
-        return volumes.size < MAX_VOLUMES
-          ? this.#onWriter(volume, "clone")
-          : this.#deletion(volume);
+        return volumes.size < MAX_VOLUMES ? `clone ${name}` : this.#deletion(volume);
     }
   }
 
-  /** Proposes a backtrack. Where a backtrack can go forward, most do. */
-  #backtrack({ name, marks, undoneMarks }: SimulatedVolume): Proposal {
-    const forward = undoneMarks.length > 0 && this.#chance(0.7) &&
-      `forward ${name} ${this.#pick(undoneMarks)}`;
-    if (forward && this.#allows(forward)) return forward;
-    return marks.length > 0 && `backtrack ${name} ${this.#pick(marks.slice(-this.#window))}`;
+  #partition(
+    { clients }: SimulatedVolume,
+    pg: PgId,
+    instance: string,
+    segment: SegmentId,
+  ): Proposal {
+    const service = this.#pick([pg, pg, controlPlaneAddress(pg), VOLUME, FAILOVER_MONITOR]);
+    const one = this.#pick([instance, instance, service, this.#pick(clients.membersOf(pg))]);
+    const toSegment = `${one}>${segment}`;
+    return `cut ${this.#pick([toSegment, toSegment, `${segment}>${one}`, segment, one])}`;
+  }
+
+  /** The operator goes back, goes forward, or asks for any mark that the volume has ever had. */
+  #backtrack({ name, clients: { marks, undoneMarks, everMarked } }: SimulatedVolume): Proposal {
+    const targets = this.#pick([marks, undoneMarks, undoneMarks, [...everMarked]])!;
+    const target = this.#pick(targets) ?? this.#pick(marks);
+    return target !== undefined && `backtrack ${name} ${target}`;
   }
 
   /** Proposes to replace a member that may be healthy, or to interfere with a change. */
-  #change(group: GroupAt, segment: SegmentId): Proposal {
-    const { volume, pg } = group;
-    if (volume.origin?.waiting.size || neededProposal(group)) return false;
-    const where = `${volume.name} ${pg}`;
-    const members = volume.membersOf(pg);
-    const lost = lostMembers(volume, pg);
-    const replace = (suspects: SegmentId[]) =>
-      `replace ${where} ${[...new Set([...lost, ...suspects])]}`;
-    const { length } = membershipsOf(group);
-    if (length === 1) {
+  #change(
+    group: string,
+    { configuration: { memberships } }: GroupStatus,
+    segment: SegmentId,
+  ): Proposal {
+    const members = Object.keys(memberships[0]!);
+    if (memberships.length === 1) {
       const isRepair = members.length === 6 && this.#chance(0.2);
-      return replace(isRepair ? this.#azPlusOne(members) : [segment]);
+      return `replace ${group} ${isRepair ? this.#azPlusOne(members) : segment}`;
     }
-    if (length > 2 && this.#chance(0.8)) return `complete ${where} ${segment}`;
+    if (memberships.length > 2 && this.#chance(0.8)) return `complete ${group} ${segment}`;
     // Most changes are left to finish.
     if (this.#chance(0.7)) return false;
-    const second = length === 2 && replace([segment]);
-    return this.#pick([second, second, second, `reverse ${where}`, `reseal ${where}`]);
+    const second = memberships.length === 2 && `replace ${group} ${segment}`;
+    return this.#pick([second, second, second, `reverse ${group}`, `reseal ${group}`]);
   }
 
-  /** Proposes deleting a volume, but only if another volume is healthy. */
+  /** Proposes to give up an AZ, or to take back the AZ that has no member. */
+  #resize(group: string, members: readonly SegmentId[]): Proposal {
+    const absent = AZS.find((az) => !members.some((one) => placement[one]!.az === az));
+    return absent ? `take-az-back ${group} ${absent}` : `give-up-az ${group} ${this.#pick(AZS)}`;
+  }
+
+  /** Proposes deleting a volume, but only if another volume has acknowledged a commit. */
   #deletion(volume: SimulatedVolume): Proposal {
-    const others = [...this.#cluster.volumes.values()].filter((other) => other !== volume);
-    return others.some(isHealthy) && `delete ${volume.name}`;
+    const volumes = this.#cluster.volumes.values();
+    return volumes.some((other) => other !== volume && other.clients.commits > 0) &&
+      `delete ${volume.name}`;
   }
 
   /** Picks the nodes of a random AZ, plus one more node. */
@@ -459,7 +407,7 @@ export class Scheduler {
 
   /**
    * Proposes destroying one disk of a group, the disks of an AZ, or those and one more. Newcomers
-   * and former members can be hit too, at any time, as long as every volume keeps a read quorum.
+   * and former members can be hit too, at any time, within the limit on faults.
    */
   #destruction(volume: SimulatedVolume, pg: PgId): Proposal {
     const { hasSpares, destroyed } = this.#cluster;

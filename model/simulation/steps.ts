@@ -4,21 +4,11 @@
  *
  * @module
  */
-import { to } from "../search/bounded_system.ts";
+import type { Change } from "../protocol/changes.ts";
+import { controlPlaneAddress, FAILOVER_MONITOR, TIMERS, VOLUME } from "../protocol/messages.ts";
 import { groupOfPage, type SimulatedCluster } from "./cluster.ts";
-import { complete, giveUpAz, replace, reseal, reverse, takeAzBack } from "./control_plane.ts";
-import {
-  arrive,
-  askForMembers,
-  coalesce,
-  collect,
-  gossip,
-  pursueChange,
-  retryRecovery,
-  sendRecords,
-  stream,
-} from "./retries.ts";
-import { type Envelope, placement, type SimulatedVolume } from "./volume.ts";
+import { placement } from "./nodes.ts";
+import type { Envelope, SimulatedVolume } from "./volume.ts";
 
 type Verb<Subject> = (subject: Subject, ...words: string[]) => boolean;
 
@@ -45,11 +35,16 @@ function taken({ inFlight }: SimulatedVolume, name: string): Envelope | undefine
   return index < 0 ? undefined : inFlight.splice(index, 1)[0];
 }
 
+/** The operator asks the control plane of a group for a change of members. */
+function change({ cluster, volume }: InVolume, pg: string, change: Change): boolean {
+  return cluster.give(volume, controlPlaneAddress(pg), { type: "change", change });
+}
+
 /** The verbs whose first argument is a volume. */
 const VOLUME_VERBS: Readonly<Record<string, Verb<InVolume>>> = {
-  deliver({ volume }, name) {
+  deliver({ cluster, volume }, name) {
     const message = taken(volume, name);
-    if (message !== undefined) arrive(volume, message);
+    if (message !== undefined) cluster.deliver(message);
     return message !== undefined;
   },
   drop: ({ volume }, name) => taken(volume, name) !== undefined,
@@ -58,35 +53,35 @@ const VOLUME_VERBS: Readonly<Record<string, Verb<InVolume>>> = {
     if (message !== undefined) inFlight.push(message);
     return message !== undefined;
   },
+  fire: ({ cluster, volume }, actor, timer) => cluster.fire(volume, actor, timer),
+  poll: ({ cluster, volume }, segment, peer) =>
+    segment !== peer && cluster.fire(volume, segment, "poll", { peer }),
   commit: ({ cluster, volume }, writer, pages) => cluster.commit(volume, writer, pages.split(",")),
   read: ({ cluster, volume }, instance, page, segment) =>
-    cluster.read(volume, instance, page, segment),
-  evict: ({ volume }, replica, page) => volume.give(to(replica, "evict", { page })),
-  resend: ({ volume }, writer) => sendRecords(volume, writer),
-  "ask-members": ({ volume }, actor, pg) => askForMembers(volume, actor, pg),
-  "fail-over": ({ cluster, volume }) => cluster.failOver(volume),
-  backtrack: ({ cluster, volume }, target) => cluster.backtrack(volume, BigInt(target)),
-  forward: ({ cluster, volume }, target) => cluster.forward(volume, BigInt(target)),
-  "narrow-window": ({ cluster, volume }, writer, kept) =>
-    cluster.narrowWindow(volume, writer, Number(kept)),
-  recover: ({ volume }, actor) => retryRecovery(volume, actor),
+    cluster.read(volume, instance, page, segment === "any" ? undefined : segment),
+  evict: ({ cluster, volume }, replica, page) =>
+    cluster.give(volume, replica, { type: "evict", page }),
+  "add-replica": ({ cluster, volume }) => cluster.addReplica(volume),
   kill: ({ cluster, volume }, instance) => cluster.kill(volume, instance),
-  gossip: ({ volume }, from, peer) => gossip(volume, from, peer),
-  coalesce: ({ volume }, segment) => coalesce(volume, segment),
-  collect: ({ volume }, writer) => collect(volume, writer),
-  replace: (place, pg, suspects) => replace({ ...place, pg }, suspects.split(",")),
-  reverse: (place, pg) => reverse({ ...place, pg }),
-  complete: (place, pg, newcomer) => complete({ ...place, pg }, newcomer),
-  reseal: (place, pg) => reseal({ ...place, pg }),
-  "give-up-az": (place, pg, az) => giveUpAz({ ...place, pg }, az),
-  "take-az-back": (place, pg) => takeAzBack({ ...place, pg }),
-  reconfigure: ({ volume }, pg) => pursueChange(volume, pg),
-  discard: ({ cluster, volume }, segment) => cluster.discard(volume, segment),
-  "add-replica": ({ cluster, volume }, writer) => cluster.addReplica(volume, writer),
-  stream: ({ volume }, replica) => stream(volume, replica),
-  clone: ({ cluster, volume }, writer) => cluster.clone(volume, writer),
-  fork: ({ cluster, volume }, segment) => cluster.fork(volume, segment),
-  delete: ({ cluster, volume }) => cluster.delete(volume),
+  "fail-over": ({ cluster, volume }) =>
+    cluster.give(volume, FAILOVER_MONITOR, { type: "failOver" }),
+  mark: ({ cluster, volume }, writer) => cluster.give(volume, writer, { type: "tellMark" }),
+  "narrow-window": ({ cluster, volume }, writer, start) =>
+    cluster.give(volume, writer, { type: "tellWindow", vdl: BigInt(start) }),
+  backtrack: ({ cluster, volume }, target) =>
+    cluster.give(volume, VOLUME, { type: "backtrack", target: BigInt(target) }),
+  replace: (place, pg, suspects) =>
+    change(place, pg, { kind: "replace", suspects: suspects.split(",") }),
+  complete: (place, pg, newcomer) => change(place, pg, { kind: "complete", newcomer }),
+  reverse: (place, pg) => change(place, pg, { kind: "reverse" }),
+  reseal: (place, pg) => change(place, pg, { kind: "reseal" }),
+  "give-up-az": (place, pg, az) => change(place, pg, { kind: "giveUpAz", az }),
+  "take-az-back": (place, pg, az) => change(place, pg, { kind: "takeAzBack", az }),
+  clone({ cluster, volume }) {
+    cluster.clone(volume);
+    return true;
+  },
+  delete: ({ cluster, volume }) => cluster.give(volume, VOLUME, { type: "delete" }),
 };
 
 /** Executes a well-formed step. Returns false if the step is not possible now. */
@@ -103,33 +98,32 @@ const FORMS: readonly (readonly [verbs: string, words: string])[] = [
   ["destroy", "NODES"],
   ["cut heal", "LINK"],
   ["deliver drop duplicate", "VOLUME MESSAGE"],
+  ["fire", "VOLUME ACTOR TIMER"],
+  ["poll", "VOLUME NODE NODE"],
   ["commit", "VOLUME INSTANCE PAGES"],
-  ["read", "VOLUME INSTANCE PAGE NODE"],
+  ["read", "VOLUME INSTANCE PAGE SOURCE"],
   ["evict", "VOLUME INSTANCE PAGE"],
-  ["resend kill collect add-replica stream clone", "VOLUME INSTANCE"],
-  ["ask-members", "VOLUME ACTOR GROUP"],
-  ["fail-over delete", "VOLUME"],
-  ["backtrack forward", "VOLUME LSN"],
-  ["narrow-window", "VOLUME INSTANCE COUNT"],
-  ["recover", "VOLUME RECOVERY"],
-  ["gossip", "VOLUME NODE NODE"],
-  ["coalesce discard fork", "VOLUME NODE"],
+  ["kill mark", "VOLUME INSTANCE"],
+  ["fail-over add-replica clone delete", "VOLUME"],
+  ["backtrack", "VOLUME LSN"],
+  ["narrow-window", "VOLUME INSTANCE LSN"],
   ["replace", "VOLUME GROUP NODES"],
   ["complete", "VOLUME GROUP NODE"],
-  ["give-up-az", "VOLUME GROUP AZ"],
-  ["reverse reseal take-az-back reconfigure", "VOLUME GROUP"],
+  ["give-up-az take-az-back", "VOLUME GROUP AZ"],
+  ["reverse reseal", "VOLUME GROUP"],
 ];
+
+const HOST = /([abcpwr]\d+|p\d+-control|volume|failover|clone)/.source;
 
 const PATTERNS: Readonly<Record<string, RegExp>> = {
   VOLUME: /^v\d+$/,
   AZ: /^[ABC]$/,
   INSTANCE: /^[wr]\d+$/,
-  RECOVERY: /^recovery\d+$/,
-  ACTOR: /^(w|recovery)\d+$/,
-  LINK: /^([abcpwr]\d+>)?[abcpwr]\d+$/,
+  ACTOR: new RegExp(`^(${HOST}|recovery\\d+)$`),
+  TIMER: new RegExp(`^(${TIMERS.join("|")})$`),
+  LINK: new RegExp(`^(${HOST}>)?${HOST}$`),
   MESSAGE: /^\S+$/,
   LSN: /^\d+$/,
-  COUNT: /^[1-9]\d*$/,
 };
 
 function isOfKind(word: string, kind: string, groups: readonly string[]): boolean {
@@ -137,23 +131,23 @@ function isOfKind(word: string, kind: string, groups: readonly string[]): boolea
     return word.split(",").every((one) => isOfKind(one, kind.slice(0, -1), groups));
   }
   if (kind === "PLACE") return isOfKind(word, "AZ", groups) || isOfKind(word, "NODE", groups);
+  if (kind === "SOURCE") return word === "any" || isOfKind(word, "NODE", groups);
   if (kind === "NODE") return Object.hasOwn(placement, word);
   if (kind === "PAGE") return /^\w+\.\d+$/.test(word) && groups.includes(groupOfPage(word));
   return kind === "GROUP" ? groups.includes(word) : PATTERNS[kind]!.test(word);
 }
 
 /**
- * Validates the syntax of a user-supplied step.
+ * Validates the syntax of a user-supplied step, for volumes with the given groups.
  *
  * @throws {RangeError} If the verb is unknown, or an argument is missing, extra or of the wrong
  * kind.
  */
-export function assertWellFormed(cluster: SimulatedCluster, step: string): void {
+export function assertWellFormed(step: string, groups: readonly string[]): void {
   const [verb = "", ...words] = step.split(" ");
   const form = FORMS.find(([verbs]) => verbs.split(" ").includes(verb))?.[1];
   if (form === undefined) throw new RangeError(`"${step}" is not a step of the simulated cluster`);
   const kinds = form.split(" ");
-  const { groups } = cluster.volumes.values().next().value!;
   const wrong = words.find((word, nth) => !kinds[nth] || !isOfKind(word, kinds[nth], groups));
   if (wrong === undefined && words.length === kinds.length) return;
   const found = wrong === undefined ? "" : `, and "${wrong}" does not fit`;

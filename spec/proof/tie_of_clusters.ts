@@ -4,23 +4,43 @@
  * @module
  */
 import type { ActorStep } from "../../checker/mod.ts";
-import type { SegmentEvent } from "../../model/basics.ts";
-import type { ClusterEvent, ClusterObserver, SimulatedVolume } from "../../model/simulation/mod.ts";
+import {
+  type ClusterEvent,
+  type ClusterObserver,
+  inspect,
+  type SimulatedVolume,
+} from "../../model/simulation/mod.ts";
 import { getOrAdd } from "../monitor/collections.ts";
 import { type BrokenRule, checkStart, checkStep, COUNTED, type StepResult } from "./tie.ts";
 import { VolumeHistory } from "./volume_history.ts";
 
-const settingOf = ({ options, placement }: SimulatedVolume) => ({ ...options, placement });
+const settingOf = ({ options: { lal }, firstGroups: groups, placement }: SimulatedVolume) => (
+  { lal, groups, placement }
+);
 
-/** Checks the steps of a simulated cluster against the rules, separately for each volume. */
+/** The machines that hold none of the proof's facts: they only ask the others for something. */
+const WITHOUT_FACTS: ReadonlySet<string> = new Set(["clone", "controlPlane", "failover"]);
+
+function goesForward({ machine, event, before }: ActorStep): boolean {
+  return machine === "volume" && event.type === "backtrack" &&
+    !before.context.marks.includes(event["target"]);
+}
+
+/**
+ * Checks the steps of a simulated cluster against the rules, separately for each volume. The proof
+ * does not cover a forward backtrack, so the checks of a volume and its later clones end there.
+ */
 export class ClusterTie implements ClusterObserver {
   /** For each rule, the number of steps of actors that have triggered it. */
   readonly checks = Object.fromEntries(COUNTED.map((name) => [name, 0]));
   /** The first rule that was broken. */
   broken: BrokenRule | undefined;
   readonly #histories = new WeakMap<SimulatedVolume, VolumeHistory>();
+  readonly #uncovered = new WeakSet<SimulatedVolume>();
 
   onStep(volume: SimulatedVolume, step: ActorStep): void {
+    if (goesForward(step)) this.#uncovered.add(volume);
+    if (WITHOUT_FACTS.has(step.machine) || this.#uncovered.has(volume)) return;
     const history = getOrAdd(this.#histories, volume, () => new VolumeHistory(settingOf(volume)));
     this.#count(checkStep(history, step), volume);
   }
@@ -34,15 +54,18 @@ export class ClusterTie implements ClusterObserver {
    * proves to be a valid initial state.
    */
   #start(volume: SimulatedVolume): void {
+    if (volume.origin && this.#uncovered.has(volume.origin.source)) {
+      this.#uncovered.add(volume);
+      return;
+    }
     if (volume.origin) {
-      const { source, request } = volume.origin;
-      const { at, epoch, ranges } = request as unknown as Extract<SegmentEvent, { type: "fork" }>;
+      const { source, point: { at, epoch, ranges } } = volume.origin;
       const history = this.#histories.get(source)!.forkAt(at, { epoch, ranges }, settingOf(volume));
       this.#histories.set(volume, history);
       return;
     }
     const segments = [...volume.segments.keys()]
-      .map((actor) => ({ actor, machine: "segment", state: volume.actors.local(actor)! }));
+      .map((actor) => ({ actor, machine: "segment", state: inspect(volume).local(actor)! }));
     this.#count(checkStart(this.#histories.get(volume)!, segments), volume);
   }
 

@@ -49,6 +49,8 @@ const plans: fc.Arbitrary<Plan> = fc.record({
   records: oneOf(undefined, undefined, undefined, 3, 10),
   reads: fc.boolean(),
   replicas: oneOf(0, 0, 1, 2),
+  load: oneOf(0.2, 0.5, 1, 2),
+  watched: fc.boolean(),
   storm: oneOf(undefined, undefined, 300),
   outage: oneOf(30, 120, 500),
   rates,

@@ -4,6 +4,7 @@
  * @module
  */
 export { type Draw } from "./draws.ts";
+export { WHOLE_PAGES } from "./page_check.ts";
 export { Recorder } from "./recorder.ts";
 export { CheckedRun, type Failure, mutating, type RunOptions, STALLED } from "./run.ts";
 export {

@@ -8,7 +8,6 @@ import type { ActorStep, LocalState } from "../../checker/mod.ts";
 import {
   type FinishedRecovery,
   FIRST_EPOCH,
-  type Lsn,
   NO_LSN,
   type Placement,
   type RecoveryContext,
@@ -16,6 +15,7 @@ import {
 import {
   type ClusterEvent,
   type ClusterObserver,
+  inspect,
   instanceOf,
   type SimulatedVolume,
 } from "../../model/simulation/mod.ts";
@@ -57,6 +57,7 @@ export class Recorder implements ClusterObserver {
   }
 
   onStep(volume: SimulatedVolume, step: ActorStep): void {
+    if (volume.groups.length === 0) return;
     const recorded = getOrAdd(this.#volumes, volume, () => new RecordedSimulation(volume));
     for (const line of recorded.linesOf(step)) {
       if (line.kind === "group" || DECLARED.has(line.kind)) {
@@ -113,7 +114,7 @@ class RecordedSimulation implements RecordedVolume {
   *#withoutNewcomers(lines: Iterable<TraceEvent>): Iterable<TraceEvent> {
     for (const line of lines) {
       const seg = line.kind === "membership-epoch" ? line.seg : undefined;
-      if (seg && !hasBeenMember(seg, this.#volume.context(this.groupOf(seg)))) {
+      if (seg && !hasBeenMember(seg, inspect(this.#volume).context(this.groupOf(seg)))) {
         this.#heldBack.set(seg, line);
         continue;
       }
@@ -131,7 +132,7 @@ class RecordedSimulation implements RecordedVolume {
   }
 
   part<T>(actor: string, of: (state: LocalState) => T): T {
-    return of(this.#volume.actors.local(actor)!);
+    return of(inspect(this.#volume).local(actor)!);
   }
 }
 
@@ -156,13 +157,15 @@ function clusterLines(event: ClusterEvent): TraceEvent[] {
   }
 }
 
-function creationLines({ name: volume, origin, options }: SimulatedVolume): TraceEvent[] {
+function creationLines(
+  { name: volume, origin, options, firstGroups }: SimulatedVolume,
+): TraceEvent[] {
   return [
     origin === undefined
       ? { kind: "initial", lsn: NO_LSN, volume }
-      : { kind: "clone", of: origin.source.name, as: volume, at: origin.request["at"] as Lsn },
+      : { kind: "clone", of: origin.source.name, as: volume, at: origin.point.at },
     { kind: "lal", records: options.lal, volume },
-    ...Object.entries(options.groups).flatMap(([pg, group]): TraceEvent[] => [
+    ...Object.entries(firstGroups).flatMap(([pg, group]): TraceEvent[] => [
       { kind: "membership-epoch", pg, mepoch: FIRST_EPOCH, volume },
       { kind: "group", pg, ...group, volume },
     ]),

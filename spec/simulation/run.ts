@@ -4,12 +4,7 @@
  * @module
  */
 import { enqueueActions } from "xstate";
-import {
-  type ChartCoverage,
-  coverageOfTransitions,
-  type Machine,
-  mergeCoverage,
-} from "../../checker/mod.ts";
+import { type ChartCoverage, type Machine, mergeCoverage } from "../../checker/mod.ts";
 import {
   type Bounds,
   FIRST_EPOCH,
@@ -17,12 +12,11 @@ import {
   withLsns,
   type WriterContext,
 } from "../../model/basics.ts";
-import type { VolumeContext } from "../../model/mod.ts";
 import {
   assertWellFormed,
   type ClusterObserver,
   clusterOptionsOf,
-  isHealthy,
+  inspect,
   type Plan,
   Scheduler,
   SimulatedCluster,
@@ -32,8 +26,10 @@ import {
 import { print, type TraceEvent } from "../../traces/mod.ts";
 import { invariants as allOfStorage } from "../invariants/catalogue.ts";
 import { type Invariant, Monitor, type Verdict } from "../monitor/mod.ts";
-import { type Mutant, withMutant } from "../mutants/mutant.ts";
+import { type Mutant, type Rule, withMutant } from "../mutants/mutant.ts";
 import { ClusterTie } from "../proof/tie_of_clusters.ts";
+import { Audit } from "./audit.ts";
+import { PageCheck, WHOLE_PAGES } from "./page_check.ts";
 import { Recorder } from "./recorder.ts";
 
 /** How a run is checked. */
@@ -42,10 +38,7 @@ export interface RunOptions {
   readonly mutant?: Mutant | undefined;
   /** The invariants to check. Default: all invariants of a store. */
   readonly invariants?: readonly Invariant[] | undefined;
-  /**
-   * If true, steps are checked against the rules of the proof instead of the invariants. The proof
-   * does not cover forward backtracks, so such a run takes none.
-   */
+  /** Whether steps are checked against the rules of the proof too. Default: true. */
   readonly rules?: boolean | undefined;
   /** An additional observer that is notified of every step. */
   readonly observer?: ClusterObserver;
@@ -55,28 +48,31 @@ export interface RunOptions {
 
 /** What went wrong in a run. */
 export interface Failure {
-  /** The code of the violated invariant, the name of a rule of the proof, or {@link STALLED}. */
+  /**
+   * The code of the violated invariant, the name of a rule of the proof,
+   * {@link WHOLE_PAGES} or {@link STALLED}.
+   */
   readonly property: string;
   /** What is wrong, in one sentence. */
   readonly why: string;
 }
 
-/** The property that fails if a volume takes no more commits although all faults have ended. */
+/** The property that fails if a volume cannot be used although all faults have ended. */
 export const STALLED = "progress";
 
-/** How many steps a cluster gets to commit again once the faults have ended. */
+/** How many steps a cluster gets for each goal of the audit. */
 const SETTLING_STEPS = 20_000;
 
 /** The machines that the simulated cluster runs. Mutants of other machines have no effect. */
 export const SIMULATED_MACHINES =
-  /^(volume|writer|newWriter|recovery|segment|membership|replica)\./;
+  /^(volume|writer|newWriter|recovery|segment|membership|replica|clone|controlPlane)\./;
 
 /**
  * Returns a function that applies a mutant to the machine that it targets, and leaves other
  * machines unchanged. `newWriter` mutants target `writer`, the one machine of all writers.
  */
 export function mutating(
-  mutant: Mutant,
+  mutant: Rule,
   { volume, lal }: Pick<Bounds, "volume" | "lal">,
 ): (machine: Machine) => Machine {
   const bounds = { ...storageScopes["tiny"]!.bounds, volume, lal };
@@ -94,7 +90,7 @@ export function mutating(
  * Adapts a mutant of `cutBatch`, which expects a fixed workload, to mini-transactions that clients
  * submit: the mutant gets a workload whose next mini-transaction is the submitted one.
  */
-function onSubmission({ replacementFor, ...mutant }: Mutant, bounds: Bounds): Mutant {
+function onSubmission({ replacementFor, ...mutant }: Rule, bounds: Bounds): Rule {
   const replacement = enqueueActions(({ context, event, enqueue }) => {
     const { log, start } = context as WriterContext;
     const { mtr } = event as never;
@@ -107,37 +103,41 @@ function onSubmission({ replacementFor, ...mutant }: Mutant, bounds: Bounds): Mu
   return { ...mutant, rule: "writer.takeBatch", replacement };
 }
 
-/** A simulated cluster with a monitor. Steps are taken by name, by method call, or at random. */
+/**
+ * A simulated cluster with the monitor, the rules of the proof, and a check of every page that is
+ * read. Steps are taken by name, by method call, or at random.
+ */
 export class CheckedRun {
-  /** The simulated cluster, with methods to commit, read, crash, backtrack and clone. */
+  /** The simulated cluster, with methods to commit, read, crash and clone. */
   readonly cluster: SimulatedCluster;
-  /** The steps that {@link take} and {@link walk} have taken. */
+  /** The steps that {@link take}, {@link walk} and {@link settle} have taken. */
   readonly path: string[] = [];
   readonly #plan: Plan;
+  readonly #groups: readonly string[];
   readonly #monitor: Monitor;
   /** Every volume of the run, also the deleted ones. */
   readonly #volumes: SimulatedVolume[] = [];
-  readonly #tie: ClusterTie | undefined;
-  readonly #allows = (step: string) => !this.#tie || !step.startsWith("forward ");
+  readonly #tie = new ClusterTie();
+  readonly #pages = new PageCheck();
   #scheduler: Scheduler | undefined;
   #stall: Failure | undefined;
 
   constructor(plan: Plan, run: RunOptions = {}) {
-    const { mutant, rules, invariants = allOfStorage, observer, onLine } = run;
-    this.#monitor = new Monitor(rules ? [] : invariants);
+    const { mutant, rules = true, invariants = allOfStorage, observer, onLine } = run;
+    this.#monitor = new Monitor(invariants);
     let line = 0;
-    const record = (event: TraceEvent) => {
+    const recorder = new Recorder((event) => {
       onLine?.(event);
       line++;
       this.#monitor.take(new PrintedOnDemand(event, line));
-    };
-    // The rules of the proof are checked on the steps themselves, and need no trace.
-    const recorder = rules && !onLine ? undefined : new Recorder(record);
+    });
     const options = clusterOptionsOf(plan);
     const mutate = mutant && mutating(mutant, options);
     this.#plan = plan;
-    this.#tie = rules ? new ClusterTie() : undefined;
-    const observers = [recorder, this.#tie, observer].filter((one) => one !== undefined);
+    this.#groups = Object.keys(options.volume.groups);
+    const observers: ClusterObserver[] = [recorder, this.#pages];
+    if (rules) observers.push(this.#tie);
+    if (observer) observers.push(observer);
     this.cluster = new SimulatedCluster({ ...options, ...mutate && { mutate } }, {
       onStep: (volume, step) => observers.forEach((one) => one.onStep(volume, step)),
       onEvent: (event) => {
@@ -147,24 +147,37 @@ export class CheckedRun {
     });
   }
 
-  /** The first violation, if there is one. */
+  /** The first violated invariant, or else the failure that no trace shows. */
   get failure(): Failure | undefined {
     const [first] = this.#monitor.violations;
-    if (first) return { property: first.invariant.code, why: first.violation.why };
-    return this.#tie?.broken ?? this.#stall;
+    return first ? { property: first.invariant.code, why: first.violation.why } : this.otherFailure;
   }
 
-  /** How often each invariant, or each rule of the proof, was triggered. */
+  /** A failure that no trace shows: a broken rule of the proof, a wrong page, or a stall. */
+  get otherFailure(): Failure | undefined {
+    return this.#tie.broken ?? this.#pages.wrong ?? this.#stall;
+  }
+
+  /** How often each invariant was triggered, by its code. */
   checks(): Readonly<Record<string, number>> {
-    return this.#tie?.checks ??
-      Object.fromEntries(this.verdicts().map(({ invariant, checks }) => [invariant.code, checks]));
+    return Object.fromEntries(
+      this.verdicts().map(({ invariant, checks }) => [invariant.code, checks]),
+    );
+  }
+
+  /** How often each rule of the proof was triggered, by its name. */
+  get ruleChecks(): Readonly<Record<string, number>> {
+    return this.#tie.checks;
+  }
+
+  /** How many pages were read and compared with the log. */
+  get pagesRead(): number {
+    return this.#pages.count;
   }
 
   /** The states and transitions of the charts that the run has exercised so far. */
   charts(): ChartCoverage[] {
-    return mergeCoverage(
-      this.#volumes.map(({ actors }) => coverageOfTransitions(actors.machines, actors.taken)),
-    );
+    return mergeCoverage(this.#volumes.map((volume) => inspect(volume).charts));
   }
 
   /** The verdicts so far. */
@@ -178,8 +191,8 @@ export class CheckedRun {
    * @throws {RangeError} If the step is malformed, or names a node or a group that does not exist.
    */
   take(step: string): boolean {
-    assertWellFormed(this.cluster, step);
-    if (!this.#allows(step) || !takeStep(this.cluster, step)) return false;
+    assertWellFormed(step, this.#groups);
+    if (!takeStep(this.cluster, step)) return false;
     this.path.push(step);
     return true;
   }
@@ -189,37 +202,58 @@ export class CheckedRun {
    * the seed of the first call is used.
    */
   walk(seed: number, keepGoing: () => boolean): void {
-    this.#scheduler ??= new Scheduler(this.cluster, this.#plan, seed, this.#allows);
-    while (this.#monitor.violations.length === 0 && !this.#tie?.broken) {
-      if (!keepGoing()) return;
-      const step = this.#scheduler.step();
+    this.#scheduler ??= new Scheduler(this.cluster, this.#plan, seed);
+    this.#walkWith(this.#scheduler, keepGoing);
+  }
+
+  #walkWith(scheduler: Scheduler, keepGoing: () => boolean): void {
+    while (this.#monitor.violations.length === 0 && !this.otherFailure && keepGoing()) {
+      const step = scheduler.step();
       if (step === undefined) return;
       this.path.push(step);
     }
   }
 
   /**
-   * Ends all faults, and runs until every volume has its segments, has finished its changes of
-   * members, and has then acknowledged a commit by its latest writer. If that takes more than
-   * `SETTLING_STEPS`, the run fails as {@link STALLED}.
+   * Ends all faults, and runs until every volume has finished its changes of members, has
+   * acknowledged a commit, and has served every page from every full segment and replica. A goal
+   * that takes more than `SETTLING_STEPS` fails the run as {@link STALLED}.
    */
   settle(): void {
-    const limit = this.path.length + SETTLING_STEPS;
-    const volumes = () => this.cluster.volumes.values();
-    const latest = (volume: SimulatedVolume) =>
-      volume.writer(`w${volume.context<VolumeContext>("volume").epoch}`)?.acknowledged.length ?? 0;
-    this.#scheduler ??= new Scheduler(this.cluster, this.#plan, 0, this.#allows);
-    this.#scheduler.isSettling = true;
-    const awaitAll = (what: string, isDone: (volume: SimulatedVolume) => boolean) => {
-      this.walk(0, () => this.path.length < limit && !volumes().every(isDone));
-      const stalled = volumes().find((volume) => !isDone(volume));
-      if (stalled === undefined) return;
-      const why = `${stalled.name} ${what} in ${SETTLING_STEPS} steps without a fault`;
-      this.#stall ??= { property: STALLED, why };
-    };
-    awaitAll("does not finish its changes of members", isHealthy);
-    const before = new Map(volumes().map((volume) => [volume, latest(volume)]));
-    awaitAll("acknowledges no commit", (volume) => latest(volume) > before.get(volume)!);
+    this.#audit().checkService();
+  }
+
+  /** Like {@link settle}, and then takes every volume to each of its marks, and reads it there. */
+  audit(): void {
+    const audit = this.#audit();
+    audit.checkService();
+    audit.checkMarks();
+  }
+
+  /** An audit depends only on the path so far, so that a replay ends as its run did. */
+  #audit(): Audit {
+    const idle = { ...this.#plan, load: 0, reads: false, watched: false, rates: {} };
+    const scheduler = new Scheduler(this.cluster, idle, 0);
+    scheduler.isSettling = true;
+    for (const { timers } of this.cluster.volumes.values()) timers.restart();
+    return new Audit(this.cluster, this.#plan, this.#pages, {
+      take: (step) => this.failure === undefined && this.take(step),
+      runUntil: (goal, isOver) => {
+        const limit = this.path.length + SETTLING_STEPS;
+        let isReached = false;
+        this.#walkWith(scheduler, () => {
+          isReached = isOver();
+          return !isReached && this.path.length < limit;
+        });
+        if (this.failure === undefined && !isReached) {
+          this.#stall = {
+            property: STALLED,
+            why: `${goal} in ${SETTLING_STEPS} steps without a fault`,
+          };
+        }
+        return this.failure === undefined;
+      },
+    });
   }
 }
 

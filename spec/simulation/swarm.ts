@@ -30,6 +30,10 @@ export interface Outcome {
   readonly charts: readonly ChartCoverage[];
   /** How often each invariant was triggered, by its code. */
   readonly checks: Readonly<Record<string, number>>;
+  /** How often each rule of the proof was triggered, by its name. */
+  readonly ruleChecks: Readonly<Record<string, number>>;
+  /** How many pages were read and compared with the log. */
+  readonly pagesRead: number;
   readonly failure?: Failure & { readonly path: readonly string[] };
 }
 
@@ -56,7 +60,7 @@ export function hasMachineOf(draw: Draw, { rule }: Mutant): boolean {
   return rule.split(".")[0]! in cloneMachines(draw.family);
 }
 
-/** Takes random steps in a plan's cluster, then checks that it commits once the faults end. */
+/** Takes random steps in a plan's cluster, then ends the faults and audits the cluster. */
 export function runPlan(
   plan: Plan,
   seed: number,
@@ -66,7 +70,7 @@ export function runPlan(
   const run = new CheckedRun(plan, options);
   run.walk(seed, () => keepGoing(run));
   const walked = run.path.length;
-  if (run.failure === undefined) run.settle();
+  if (run.failure === undefined) run.audit();
   const { failure, path } = run;
   const kept = failure?.property === STALLED ? path.slice(0, walked) : path;
   return {
@@ -76,6 +80,8 @@ export function runPlan(
     verbs: countVerbs(path),
     charts: run.charts(),
     checks: run.checks(),
+    ruleChecks: run.ruleChecks,
+    pagesRead: run.pagesRead,
     ...failure && { failure: { ...failure, path: kept } },
   };
 }
@@ -110,7 +116,7 @@ function runFamily(
   });
   const failure = violation &&
     { property: violation.property, why: violation.why, path: violation.path };
-  const ofTheCluster = { commits: 0, verbs: {}, charts: [] };
+  const ofTheCluster = { commits: 0, verbs: {}, charts: [], ruleChecks: {}, pagesRead: 0 };
   return { draw: { family }, steps, checks, ...ofTheCluster, ...failure && { failure } };
 }
 
@@ -119,9 +125,9 @@ function runDraw(draw: Draw, seed: number, options: RunOptions): Outcome {
   return runPlan(draw.plan, seed, ({ path }) => path.length < STEPS, options);
 }
 
-/** Does a system have the mutant's machine and, if `rules` is set, is it a simulated cluster? */
-function canRun(draw: Draw, { mutant, rules }: RunOptions): boolean {
-  return (!mutant || hasMachineOf(draw, mutant)) && (!rules || "plan" in draw);
+/** Does a system have the machine of the mutant, if there is one? */
+function canRun(draw: Draw, { mutant }: RunOptions): boolean {
+  return !mutant || hasMachineOf(draw, mutant);
 }
 
 /**
@@ -171,8 +177,8 @@ export function shrinkPath(outcome: Outcome, options: RunOptions = {}): Outcome 
 }
 
 /**
- * Replays a path and returns the lines of its trace. `failure` is set only if a rule of the proof
- * is broken, or if the cluster then stalls; a monitor must find other violations in the lines.
+ * Replays a path and returns the lines of its trace. `failure` is set only for a broken rule of
+ * the proof, a wrong page or a stall; a monitor must find other violations in the lines.
  *
  * A step that cannot happen is skipped, because a fix of the machines rules out steps of a failed
  * run. `skipped` has the numbers of these steps, from 1.
@@ -182,16 +188,16 @@ export function shrinkPath(outcome: Outcome, options: RunOptions = {}): Outcome 
 export function replayDraw(
   draw: Draw,
   path: readonly string[],
-  { mutant, rules }: Pick<RunOptions, "mutant" | "rules"> = {},
+  { mutant }: Pick<RunOptions, "mutant"> = {},
 ): { lines: TraceEvent[]; skipped: number[]; failure?: Failure } {
   if ("family" in draw) {
     const system = buildSystem(cloneKind, "swarm", draw.family, mutant);
     return { lines: traceOfPath(system, path), skipped: [] };
   }
   const lines: TraceEvent[] = [];
-  const run = new CheckedRun(draw.plan, { mutant, rules, onLine: (line) => lines.push(line) });
+  const run = new CheckedRun(draw.plan, { mutant, onLine: (line) => lines.push(line) });
   const skipped = path.flatMap((step, nth) => run.take(step) ? [] : [nth + 1]);
-  if (run.failure === undefined) run.settle();
-  const { failure } = run;
-  return { lines, skipped, ...failure && (rules || failure.property === STALLED) && { failure } };
+  if (run.failure === undefined) run.audit();
+  const failure = run.otherFailure;
+  return { lines, skipped, ...failure && { failure } };
 }

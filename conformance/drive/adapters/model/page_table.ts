@@ -25,7 +25,7 @@ export class PageTable {
   }
 
   #send(event: PagesEvent): void {
-    this.#actors.give({ to: "pages", event });
+    this.#actors.give("pages", event);
   }
 
   get #context(): PagesContext {

@@ -1,0 +1,59 @@
+/**
+ * What the clients and the operator of a volume know: only what the machines have told them.
+ *
+ * @module
+ */
+import type { Event } from "../../checker/mod.ts";
+import { allMembers } from "../protocol/configuration.ts";
+import type { GroupStatus } from "../protocol/membership.ts";
+import type { InstanceId, Lsn, PgId, RedoRecord, SegmentId } from "../protocol/terms.ts";
+
+/** The clients and the operator of one volume. */
+export class Clients {
+  /** How many commits were acknowledged. */
+  commits = 0;
+  /** The records that a writer has allocated last. */
+  allocated: readonly RedoRecord[] = [];
+  /** The writers that have rejected a transaction, and have acknowledged none since. */
+  readonly busy = new Set<InstanceId>();
+  /** The targets of a backtrack, oldest first. */
+  marks: readonly Lsn[] = [];
+  /** The targets of a forward backtrack, oldest first. */
+  undoneMarks: readonly Lsn[] = [];
+  /** Every mark that the volume has ever had. */
+  readonly everMarked = new Set<Lsn>();
+  /** The read view that is open on each replica. */
+  readonly views = new Map<InstanceId, string>();
+  readonly #statuses = new Map<PgId, GroupStatus>();
+  readonly #members = new Map<PgId, readonly SegmentId[]>();
+
+  /** Takes a message of an actor. */
+  hear(from: string, message: Event): void {
+    if (message.type === "allocated") this.allocated = message["records"] as RedoRecord[];
+    if (message.type === "status") this.#noteStatus(from, message["status"] as GroupStatus);
+    if (message.type === "committed") {
+      this.commits++;
+      this.busy.delete(from);
+    }
+    if (message.type === "marks") {
+      this.marks = message["marks"] as Lsn[];
+      this.undoneMarks = message["undoneMarks"] as Lsn[];
+      for (const mark of this.marks) this.everMarked.add(mark);
+    }
+  }
+
+  #noteStatus(pg: PgId, status: GroupStatus): void {
+    this.#statuses.set(pg, status);
+    this.#members.set(pg, Object.keys(allMembers(status.configuration)));
+  }
+
+  /** What a group has said last about its members. Absent until the group has started. */
+  statusOf(pg: PgId): GroupStatus | undefined {
+    return this.#statuses.get(pg);
+  }
+
+  /** The members of a group. Empty until the group has started. */
+  membersOf(pg: PgId): readonly SegmentId[] {
+    return this.#members.get(pg) ?? [];
+  }
+}

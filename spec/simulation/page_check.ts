@@ -1,0 +1,94 @@
+/**
+ * Compares every page that an instance returns with the log. A trace has only the LSN of a page's
+ * last record, so only this check sees a page that lacks an earlier record.
+ *
+ * @module
+ */
+import type { ActorStep, Event } from "../../checker/mod.ts";
+import {
+  type Block,
+  type Lsn,
+  maxLsn,
+  NO_LSN,
+  type PageId,
+  type RedoRecord,
+  type WriterContext,
+} from "../../model/basics.ts";
+import type { ClusterEvent, ClusterObserver, SimulatedVolume } from "../../model/simulation/mod.ts";
+
+/** The property that fails if a page is not made of exactly the records before its read point. */
+export const WHOLE_PAGES = "whole-pages";
+
+/** A record in the tree of a volume's log. */
+interface Node {
+  readonly record: RedoRecord;
+  readonly parent: Node | undefined;
+}
+
+/** A page that an instance has returned. */
+interface PageRead {
+  readonly volume: SimulatedVolume;
+  /** The segment that has served the page to a writer, or the replica that had the page cached. */
+  readonly source: string;
+  readonly page: PageId;
+  readonly at: Lsn;
+}
+
+/** Keeps the tree of each volume's log, and checks pages against it. */
+export class PageCheck implements ClusterObserver {
+  /** The first wrong page. */
+  wrong: { readonly property: string; readonly why: string } | undefined;
+  /** How many pages were checked. */
+  count = 0;
+  /** Called for each page that an instance returns. */
+  onRead: (read: PageRead) => void = () => {};
+  readonly #trees = new WeakMap<SimulatedVolume, Map<Lsn, Node>>();
+
+  onEvent(event: ClusterEvent): void {
+    if (event.type !== "create") return;
+    const { volume, volume: { origin } } = event;
+    const shared = origin ? this.#ancestors(origin.source, origin.point.at) : [];
+    this.#trees.set(volume, new Map(shared.map((node) => [node.record.lsn, node])));
+  }
+
+  onStep(volume: SimulatedVolume, step: ActorStep): void {
+    for (const message of step.sent) {
+      if (message.type === "allocated") this.#append(volume, step.before.context, message);
+      if (message.type === "page") this.#check(volume, step, message);
+    }
+  }
+
+  #append(volume: SimulatedVolume, { log, start }: WriterContext, { records }: Event): void {
+    const tree = this.#trees.get(volume)!;
+    let parent = tree.get(maxLsn(log.at(-1)?.lsn ?? NO_LSN, start.vdl));
+    for (const record of records as RedoRecord[]) {
+      parent = { record, parent };
+      tree.set(record.lsn, parent);
+    }
+  }
+
+  /** The record at an LSN and all records before it, oldest first. */
+  #ancestors(volume: SimulatedVolume, lsn: Lsn): Node[] {
+    const nodes: Node[] = [];
+    for (let node = this.#trees.get(volume)!.get(lsn); node; node = node.parent) nodes.push(node);
+    return nodes.reverse();
+  }
+
+  /** Is an LSN the start of the log, or on the branch that leads to `tip`? */
+  isAncestor(volume: SimulatedVolume, lsn: Lsn, tip: Lsn): boolean {
+    return lsn === NO_LSN || this.#ancestors(volume, tip).some(({ record }) => record.lsn === lsn);
+  }
+
+  #check(volume: SimulatedVolume, { actor, event }: ActorStep, message: Event): void {
+    const { page, at, block } = message as Event & { page: PageId; at: Lsn; block: Block };
+    const source = event.type === "answer" ? event["from"] as string : actor;
+    const expected = this.#ancestors(volume, at).filter(({ record }) => record.page === page)
+      .map(({ record }) => record.lsn);
+    this.count++;
+    this.onRead({ volume, source, page, at });
+    if (block.join() === expected.join()) return;
+    const why = `in ${volume.name}, ${source} returns page ${page} as of LSN ${at} with the ` +
+      `records [${block.join(", ")}], but the log has [${expected.join(", ")}]`;
+    this.wrong ??= { property: WHOLE_PAGES, why };
+  }
+}
