@@ -61,6 +61,7 @@ export {
   membershipIn,
   placementOf,
 } from "./search/membership_moves.ts";
+export { hasBaselines } from "./search/member_network.ts";
 export * from "./neighbours/mod.ts";
 export { segmentIn, type WriterRole } from "./search/network.ts";
 export { type GroupLayout, groupOf, layoutOf, mapGroups } from "./protocol/layout.ts";

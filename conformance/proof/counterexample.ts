@@ -80,7 +80,7 @@ function segmentRow(state: State, n: Value): Record<string, string> {
     "in epoch": `${state.epochs("rejects", n).length + 1}`,
     "truncation of epoch": `${state.epochs("knowsAtMost", n)[0]}`,
     "LSNs on disk": ["destroyed", "discarded"].find((loss) => state.is(loss, n)) ??
-      list(state.lsns("holds", n)),
+      list(state.lsns("covers", n).filter((x) => !state.is("skips", n, x))),
   };
 }
 
@@ -100,7 +100,7 @@ function epochRow(state: State, e: Value): Record<string, string> {
 function* segmentFacts(state: State, n: Value, epochs: readonly Value[]): Iterable<string> {
   yield `${n} enters epoch ${state.epochs("rejects", n).length + 1}`;
   yield `${n} applies the truncation of epoch ${state.epochs("knowsAtMost", n)[0]}`;
-  for (const x of [1, 2, 3]) yield `${n} ${state.is("holds", n, x) ? "stores" : "drops"} LSN ${x}`;
+  for (const x of [1, 2, 3]) yield `${n} ${state.is("covers", n, x) ? "stores" : "drops"} LSN ${x}`;
   yield `${n} enters membership epoch ${state.memberships("left", n).length + 1}`;
   for (const c of state.memberships("caughtUp", "g", n)) {
     yield `${n} counts as caught up in membership epoch ${c}`;

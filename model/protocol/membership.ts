@@ -88,7 +88,7 @@ export const membership = (config: MembershipConfig) =>
           retiring: {
             tags: "resend",
             on: {
-              reported: { guard: "isCaughtUp", actions: "noteCaughtUp" },
+              reported: { guard: and(["isRecentReport", "isCaughtUp"]), actions: "noteCaughtUp" },
               resend: { actions: ["startDiscarding", "startAsking"] },
             },
             always: { guard: "hasNoLeavers", target: "settled", actions: "forgetReports" },
@@ -150,8 +150,10 @@ export const membership = (config: MembershipConfig) =>
         "A segment that was told to discard itself returns only once it would refuse that message (derived from S18 §4.1).",
       keepsOldMembers:
         "A proposal that is not adopted may be replaced by one without a handover (a choice of the model).",
+      isRecentReport:
+        "A report from before the handover does not show that the segment has lived to see it (derived from S18 §4.1).",
       isHeldByMembers:
-        "A former member is discarded only once a write quorum of the members has everything (derived from S18 §4.1).",
+        "A former member is discarded only once a write quorum of full members has everything (derived from S18 §4.1).",
       hasNoLeavers:
         "A change is over once all former members are discarded (a choice of the model).",
       isOneMembership: "The proposal leaves no change under way (a choice of the model).",
@@ -194,8 +196,8 @@ export interface MembershipContext {
   readonly arrived: SegmentSet;
   /** The former members that are not discarded yet. */
   readonly leavers: SegmentSet;
-  /** The former members to which a discard was sent. The message may still be on its way. */
-  readonly discarded: SegmentSet;
+  /** The epoch in which each segment was last sent a discard, which may still be on its way. */
+  readonly discarded: Readonly<Record<SegmentId, Epoch>>;
 }
 
 /** What a membership machine tells the control plane and the operator. */
@@ -242,9 +244,13 @@ const oldMembers = ({ configuration }: MembershipContext) => configuration.membe
 /** The members that take over when the proposal is adopted. */
 const successors = ({ proposal }: MembershipContext) => proposal!.configuration.memberships[0]!;
 
-/** The proposed members to which a discard was sent. */
-const returners = ({ proposal, discarded }: MembershipContext) =>
-  Object.keys(allMembers(proposal!.configuration)).filter((one) => discarded[one]);
+/** The segments to which a discard was sent, and that have not become members again. */
+const dismissed = ({ discarded, configuration }: MembershipContext) =>
+  Object.keys(discarded).filter((one) => !allMembers(configuration)[one]);
+
+/** The dismissed segments that the proposal takes back. */
+const returners = (context: MembershipContext) =>
+  dismissed(context).filter((one) => allMembers(context.proposal!.configuration)[one]);
 
 function rules({ pg, placement }: MembershipConfig) {
   const isQuorum = (quorum: "read" | "write", of: SegmentSet, segments: SegmentSet) => {
@@ -281,7 +287,12 @@ function rules({ pg, placement }: MembershipConfig) {
         returners(context).every((one) => context.arrived[one]),
       keepsOldMembers: ({ context, event }) =>
         event.type === "propose" && isSameSet(event.to[0]!, oldMembers(context)),
-      isHeldByMembers: ({ context }) => isQuorum("write", oldMembers(context), context.caughtUp),
+      isRecentReport: ({ context, event }) =>
+        event.type === "reported" && event.membership >= context.epoch,
+      isHeldByMembers: ({ context }) => {
+        const full = Object.keys(context.caughtUp).filter((one) => placement[one]!.kind === "full");
+        return isQuorum("write", oldMembers(context), segmentSet(full));
+      },
       hasNoLeavers: ({ context }) => Object.keys(context.leavers).length === 0,
       isOneMembership: ({ context }) => context.proposal?.configuration.memberships.length === 1,
       isCaughtUp: ({ context, event }) =>
@@ -318,18 +329,15 @@ function rules({ pg, placement }: MembershipConfig) {
         event.type === "reported" ? { caughtUp: withNames(context.caughtUp, event.from) } : {}
       ),
       raiseEpoch: assign(({ context }) => ({ epoch: context.proposal!.epoch })),
-      noteLeavers: assign(({ context: { configuration, proposal, leavers, discarded } }) => {
+      noteLeavers: assign(({ context: { configuration, proposal, leavers } }) => {
         const members = Object.keys(allMembers(proposal!.configuration));
-        return {
-          leavers: withoutNames({ ...leavers, ...allMembers(configuration) }, ...members),
-          discarded: withoutNames(discarded, ...members),
-        };
+        return { leavers: withoutNames({ ...leavers, ...allMembers(configuration) }, ...members) };
       }),
-      noteDiscarded: assign(({ context: { leavers, discarded }, event }) =>
+      noteDiscarded: assign(({ context: { leavers, discarded, epoch }, event }) =>
         event.type === "discard"
           ? {
             leavers: withoutNames(leavers, event.segment),
-            discarded: withNames(discarded, event.segment),
+            discarded: { ...discarded, [event.segment]: epoch },
           }
           : {}
       ),
@@ -373,9 +381,9 @@ function rules({ pg, placement }: MembershipConfig) {
       sendMembers: emit(({ context: { epoch, configuration }, event }) => (
         { type: "learn", pg, membership: epoch, configuration, address: senderOf(event) }
       )),
-      sendStatus: emit(({ context: { epoch, configuration, entered, ...context } }) => {
+      sendStatus: emit(({ context, context: { epoch, configuration, entered } }) => {
         const proposal = context.proposal?.configuration ?? null;
-        const former = { ...context.discarded, ...context.leavers };
+        const former = withNames(context.leavers, ...dismissed(context));
         const status = { epoch, configuration, proposal, entered, former };
         return { type: "status", status, address: [controlPlaneAddress(pg), CLIENT] };
       }),

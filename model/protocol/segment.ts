@@ -457,9 +457,12 @@ function rules() {
         replyTo(event, writtenBackReply(context, event))
       ),
       sendEntered: emit(({ context, event }) => replyTo(event, enteredReply(context, event))),
-      sendReport: emit(({ context, event }) => (
-        { type: "reported", report: reportOf(context), address: senderOf(event) }
-      )),
+      sendReport: emit(({ context, event }) => ({
+        type: "reported",
+        membership: context.membership,
+        report: reportOf(context),
+        address: senderOf(event),
+      })),
       sendTruncated: emit(({ context: { epoch }, event }) => (
         { type: "truncated", epoch, ...stampOf(event), address: senderOf(event) }
       )),

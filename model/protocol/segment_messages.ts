@@ -200,9 +200,12 @@ export function logReply(copy: SegmentContext, event: SegmentEvent): RecoveryRep
 }
 
 /** The report that a segment sends on entering a membership epoch, or on request. */
-export type SegmentReportReply =
-  | { readonly type: "entered"; readonly membership: Epoch; readonly report: SegmentReport }
-  | { readonly type: "reported"; readonly report: SegmentReport };
+export interface SegmentReportReply {
+  readonly type: "entered" | "reported";
+  /** The epoch that the segment was asked to enter, or else the epoch that it is in. */
+  readonly membership: Epoch;
+  readonly report: SegmentReport;
+}
 
 /** Reports the segment's contents to the group's membership machine. */
 export function reportOf(copy: SegmentContext): SegmentReport {

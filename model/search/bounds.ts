@@ -8,7 +8,7 @@ import type { ClusterConfig, CustomEndpoint } from "../protocol/failover_candida
 import type { FaultBudget } from "./faults.ts";
 import type { Replacement } from "../protocol/quorum.ts";
 import type { VolumeLayout } from "../protocol/layout.ts";
-import type { AzId, InstanceId, Lsn, PageId, PgId, SegmentId } from "../protocol/terms.ts";
+import type { AzId, Epoch, InstanceId, Lsn, PageId, PgId, SegmentId } from "../protocol/terms.ts";
 import type { WorkloadRecord } from "../protocol/writer_state.ts";
 
 export interface Bounds {
@@ -25,6 +25,11 @@ export interface Bounds {
    * Changes of members and recoveries begin only after the first list. Default: no disk is lost.
    */
   readonly destroyed?: readonly (readonly SegmentId[])[];
+  /**
+   * If set, changes of members wait for no loss, and disks are destroyed only before they enter this
+   * membership epoch. A later loss is one for the members of that epoch to tolerate.
+   */
+  readonly destroyedBefore?: Epoch;
   /** Segments that never respond, and so add no states. Default: none. */
   readonly silent?: readonly SegmentId[];
   /**
@@ -94,8 +99,13 @@ export interface MembershipBounds {
   readonly steps: "merged" | "apart";
   /** Whether a membership change may be reversed before completion. */
   readonly reversals: boolean;
-  /** Whether a segment that is not a member may be discarded. */
-  readonly discards: boolean;
+  /** Whether a reversal may also replace a proposal that is not yet adopted. Default: no. */
+  readonly revisions?: true;
+  /**
+   * Whether a segment that is not a member may be discarded. `late`: the request may reach the
+   * segment at any later moment.
+   */
+  readonly discards: boolean | "late";
 }
 
 /** Limits on recoveries. */
@@ -169,6 +179,7 @@ export function describeBounds(bounds: Bounds): string {
       ? "no faults"
       : `down at once: ${faults.azs} AZ and ${faults.copies} copy besides`,
     ...(destroyed ?? []).map((disks) => `the disks of ${disks.join(", ")} are destroyed`),
+    ...bounds.destroyedBefore ? [`only before they enter epoch ${bounds.destroyedBefore}`] : [],
     ...silent ? [`nothing is heard of ${silent.join(" and ")}`] : [],
     steps === "merged"
       ? "receive, persist and sort in one step"
@@ -230,16 +241,18 @@ function describeReplicas({ count, pages, views, crash }: ReplicaBounds): string
   return `${replicas}, ${opened} of page${pages.length === 1 ? "" : "s"} ${pages.join(" and ")}`;
 }
 
-function describeMembership(
-  { replacements, repairs = [], az, transitions, steps, reversals, discards }: MembershipBounds,
-): string {
+function describeMembership(bounds: MembershipBounds): string {
+  const { replacements, repairs = [], az, transitions, steps } = bounds;
+  const { reversals, revisions, discards } = bounds;
   return [
     ...replacements.map(({ suspect, newcomer }) => `${newcomer} may replace ${suspect}`),
     ...repairs.map((all) => `a repair may replace ${all.map((one) => one.suspect).join(" and ")}`),
     ...az ? [`AZ ${az} may be given up`] : [],
     `${transitions} transitions, each to ${steps === "merged" ? "all at once" : "one by one"}`,
     ...reversals ? ["each change may be taken back"] : [],
+    ...revisions ? ["even before it is adopted"] : [],
     ...discards ? ["replaced copies are discarded"] : [],
+    ...discards === "late" ? ["which they may learn late"] : [],
   ].join(", ");
 }
 

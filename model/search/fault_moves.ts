@@ -65,20 +65,26 @@ export function destroyedIn(state: GlobalState, { destroyed = [] }: Bounds): Seg
   return destroyed.flat().filter((segment) => state.part(segment, isDestroyed));
 }
 
-/** Has the first loss of disks in the bounds happened? True if the bounds name no disks. */
+/** Has the loss of disks happened that changes of members and recoveries wait for, if any? */
 export function hasLostDisks(
   state: GlobalState,
-  { destroyed: [first = []] = [] }: Bounds,
+  { destroyed: [first = []] = [], destroyedBefore }: Bounds,
 ): boolean {
-  return first.every((segment) => state.part(segment, isDestroyed));
+  return destroyedBefore !== undefined || first.every((one) => state.part(one, isDestroyed));
 }
 
 /** Permanently destroys the disks of some segments. */
-export function destroyDisks(segments: readonly SegmentId[]): StorageMove {
+export function destroyDisks(
+  segments: readonly SegmentId[],
+  { destroyedBefore = Infinity }: Bounds,
+): StorageMove {
+  const hasEntered = ({ context }: LocalState) => context.membership >= destroyedBefore;
   return fault(
     `disks.${segments.join(".")}.are.destroyed`,
     { action: "destroy", segments },
     (state) =>
-      state.part("volume", isAvailable) ? segments.map((one) => to(one, "destroy")) : undefined,
+      state.part("volume", isAvailable) && !segments.some((one) => state.part(one, hasEntered))
+        ? segments.map((one) => to(one, "destroy"))
+        : undefined,
   );
 }

@@ -125,20 +125,23 @@ function ackFromPastEpoch(epoch: Epoch, { segment, pg }: SegmentLocation, lsn: L
 // as of some LSN, and the log continues above that LSN. Source: S17 §2.2 (repair), S18 §4.2. The
 // choice of LSN is derived.
 
-/**
- * The moves that transfer baselines, in scopes with both membership changes and garbage collection.
- */
+/** Can a segment fall behind garbage collection for good, as a newcomer or a tail can? */
+export function hasBaselines({ background, membership, volume }: Bounds): boolean {
+  const hasTails = Object.values(volume.groups).includes("fullAndTail");
+  return background !== false && (membership !== undefined || hasTails);
+}
+
+/** The moves that transfer baselines within the first group. Only full segments can send one. */
 export function hydrationMoves(
   locations: readonly SegmentLocation[],
-  { workload }: Bounds,
+  { workload, membership }: Bounds,
 ): StorageMove[] {
-  const { pg } = locations[0]!;
+  const own = locations.filter(({ pg }) => pg === locations[0]!.pg);
   const lsns = workload.flat().map((_, index) => BigInt(index + 1));
-  // A baseline is made of blocks, which tail segments lack.
-  const full = locations.filter((location) => location.pg === pg && location.kind === "full");
-  return full.flatMap((location) =>
-    full.filter((peer) => peer !== location).flatMap(({ segment }) =>
-      lsns.map((lsn) => takeBaseline(location, segment, lsn))
+  return own.flatMap((location) =>
+    own.filter((peer) => peer !== location && peer.kind === "full").flatMap(({ segment: from }) =>
+      lsns.map((lsn) => takeBaseline(location, from, lsn))
+        .map((one) => membership ? onlyToMember(one, location.segment, from) : one)
     )
   );
 }
@@ -147,19 +150,10 @@ export function hydrationMoves(
  * A segment requests a baseline as of some LSN, and rejects a baseline that the peer cannot build.
  */
 function takeBaseline({ segment, pg }: SegmentLocation, from: SegmentId, upto: Lsn): StorageMove {
-  return {
-    name: `${segment}.takes.a.baseline.at.${upto}.from.${from}`,
-    label: { action: "hydrate", segment, from },
-    plan(state) {
-      const epoch = state.part(from, membershipEpochOf);
-      if (!state.part("membership", isMemberAt(`${segment} ${epoch}`))) return undefined;
-      const routes = {
-        fetchPgmrpl: "writer",
-        pgmrpl: segment,
-        fetchBaseline: from,
-        hydrate: segment,
-      };
-      return [to(segment, "askForBaseline", { upto, pg }, routes)];
-    },
-  };
+  const routes = { fetchPgmrpl: "writer", pgmrpl: segment, fetchBaseline: from, hydrate: segment };
+  return move(
+    `${segment}.takes.a.baseline.at.${upto}.from.${from}`,
+    { action: "hydrate", segment, from },
+    () => [to(segment, "askForBaseline", { upto, pg }, routes)],
+  );
 }

@@ -73,21 +73,33 @@ export function membershipMoves(
   const own = locations.filter(({ pg }) => pg === locations[0]!.pg);
   const all = new TransitionMoves(own, bounds, membership);
   const epochs = Array.from({ length: membership.transitions }, (_, nth) => FIRST_EPOCH + nth);
-  const named = membership.replacements.flatMap(({ suspect, newcomer }) => [suspect, newcomer]);
-  return [
-    ...epochs.flatMap((seenEpoch) => all.askedFor(seenEpoch)),
-    ...membership.steps === "apart"
-      ? own.flatMap(({ segment }) => epochs.map((epoch) => all.entering(segment, epoch + 1)))
-      : [],
-    ...membership.steps === "apart"
-      ? [
-        move("membership.adopts", { action: "propose" }, () => [ADOPT]),
-        ...learnersIn(bounds).map(learnMembers),
-      ]
-      : [],
-    ...membership.repairs && bounds.recovery ? own.map(({ segment }) => passOnFence(segment)) : [],
-    ...membership.discards ? [...new Set(named)].map(discardSegment) : [],
-  ];
+  const moves = epochs.flatMap((seenEpoch) => all.askedFor(seenEpoch));
+  if (membership.steps === "apart") {
+    for (const { segment } of own) {
+      moves.push(...epochs.map((epoch) => all.entering(segment, epoch + 1)));
+    }
+    moves.push(move("membership.adopts", { action: "propose" }, () => [ADOPT]));
+    moves.push(...learnersIn(bounds).map(learnMembers));
+  }
+  if (membership.repairs && bounds.recovery) {
+    moves.push(...own.map(({ segment }) => passOnFence(segment)));
+  }
+  for (const segment of mayLeave(own, membership)) {
+    if (membership.discards === true) moves.push(discardSegment(segment));
+    if (membership.discards === "late") moves.push(...discardSegmentLate(segment));
+  }
+  return moves;
+}
+
+/** The segments that a replacement or the loss of an AZ may leave outside their group. */
+function mayLeave(
+  locations: readonly SegmentLocation[],
+  { replacements, az }: MembershipBounds,
+): Set<SegmentId> {
+  return new Set([
+    ...replacements.flatMap(({ suspect, newcomer }) => [suspect, newcomer]),
+    ...locations.filter((location) => location.az === az).map(({ segment }) => segment),
+  ]);
 }
 
 /** Builds the moves for the membership transitions that the bounds allow. */
@@ -140,7 +152,8 @@ class TransitionMoves {
   ): Delivery[] | undefined {
     const group = membershipIn(state);
     if (!state.part("volume", isAvailable) || !hasLostDisks(state, this.#bounds)) return undefined;
-    if (group.epoch > this.#limits.transitions || group.proposal !== null) return undefined;
+    const mayPropose = group.proposal === null || this.#limits.revisions && type === "reverse";
+    if (group.epoch > this.#limits.transitions || !mayPropose) return undefined;
     const seen = seenEpoch > group.epoch ? undefined : quorumConfigAt(group, seenEpoch);
     const next = seen && to(seen.memberships);
     if (next === undefined || !this.#areThere(state, next)) return undefined;
@@ -214,15 +227,34 @@ function passOnFence(segment: SegmentId): StorageMove {
   );
 }
 
+/** The members report, and the group tells a segment to discard itself. */
+function release(state: GlobalState, segment: SegmentId, routes = {}): Delivery[] | undefined {
+  if (!state.part("volume", isAvailable)) return undefined;
+  const { memberships } = membershipIn(state).configuration;
+  return [reportsOf(state, memberships), to("membership", "discard", { segment }, routes)];
+}
+
 function discardSegment(segment: SegmentId): StorageMove {
-  return {
-    name: `${segment}.is.discarded`,
-    label: { action: "discard", segment },
-    plan: (state) =>
-      state.part("volume", isAvailable)
-        ? [to("membership", "discard", { segment }, { discard: segment })]
-        : undefined,
-  };
+  return move(
+    `${segment}.is.discarded`,
+    { action: "discard", segment },
+    (state) => release(state, segment, { discard: segment }),
+  );
+}
+
+/** The group sends a discard, which stays in the network and may arrive at any later moment. */
+function discardSegmentLate(segment: SegmentId): StorageMove[] {
+  return [
+    move(
+      `membership.releases.${segment}`,
+      { action: "propose" },
+      (state) => release(state, segment),
+    ),
+    move(`${segment}.is.discarded`, { action: "discard", segment }, (state) => {
+      const membership = membershipIn(state).discarded[segment];
+      return membership === undefined ? undefined : [to(segment, "discard", { membership })];
+    }),
+  ];
 }
 
 function isOldOrNewMember(group: MembershipContext, epoch: Epoch, segment: SegmentId): boolean {

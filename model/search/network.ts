@@ -8,10 +8,17 @@
  *
  * @module
  */
-import { createMachine } from "xstate";
-import { type Event, type GlobalState, type LocalState, memoizeByName } from "../../checker/mod.ts";
+import { type AnyStateMachine, createMachine } from "xstate";
+import {
+  type Event,
+  type GlobalState,
+  type LocalState,
+  type Machine,
+  memoizeByName,
+} from "../../checker/mod.ts";
 import {
   holds,
+  NEW_SEGMENT,
   type SegmentContext,
   type SentAck,
   type SentRecord,
@@ -32,6 +39,13 @@ export const runningSegment = createMachine(
 ).provide({
   guards: { isOutdated: () => false, isDuplicate: () => false },
 }) as unknown as typeof segment;
+
+/** A segment machine that knows from the start that it is a tail. */
+export function asTail(machine: Machine): Machine {
+  const { config, implementations } = machine as AnyStateMachine;
+  const context = { ...NEW_SEGMENT, home: { ...NEW_SEGMENT.home, kind: "tail" } };
+  return createMachine({ ...config, context } as never, implementations as never);
+}
 
 /** The state of a segment. */
 export function segmentIn(state: GlobalState, segment: SegmentId): SegmentContext {

@@ -19,9 +19,9 @@ import { type Bounds, replacementsIn } from "./bounds.ts";
 import { withCluster } from "./cluster_moves.ts";
 import { destroyDisks, faultMoves } from "./fault_moves.ts";
 import type { StorageMove } from "./labels.ts";
-import { hydrationMoves } from "./member_network.ts";
+import { hasBaselines, hydrationMoves } from "./member_network.ts";
 import { interchangeableSegments, membershipMoves, placementOf } from "./membership_moves.ts";
-import { runningSegment } from "./network.ts";
+import { asTail, runningSegment } from "./network.ts";
 import { readMoves, withReader } from "./reader_moves.ts";
 import { recoveryMoves } from "./recovery_moves.ts";
 import { replicaMoves, replicasOf } from "./replica_moves.ts";
@@ -103,8 +103,15 @@ export function storageMachines(bounds: Bounds): StorageMachines {
     ...bounds.cluster && { failover: failover(bounds.cluster) },
     ...bounds.replicas && { replica },
     ...bounds.reads && { reader },
-    ...bounds.membership && { membership: membership(membershipConfig(bounds)) },
+    ...bounds.membership && { membership: membershipMachine(bounds) },
   };
+}
+
+/** In a scope without discards, a group need not keep the reports that only a discard looks at. */
+function membershipMachine(bounds: Bounds): Machine {
+  const machine = membership(membershipConfig(bounds));
+  if (bounds.membership!.discards) return machine;
+  return machine.provide({ guards: { hasNoLeavers: () => true } });
 }
 
 /**
@@ -125,7 +132,8 @@ export function storageSystem(
   const locations = segmentLocations(bounds);
   const { segment: copy, replica, ...others } = machines;
   const actors: Record<string, Machine> = { ...others };
-  for (const { segment } of locations) actors[segment] = copy;
+  const byKind = { full: copy, tail: asTail(copy) };
+  for (const { segment, kind } of locations) actors[segment] = byKind[kind];
   if (replica) { for (const id of replicasOf(bounds)) actors[id] = replica; }
   return {
     name,
@@ -151,14 +159,14 @@ function storageMoves(locations: readonly SegmentLocation[], bounds: Bounds): St
     ...reachable.flatMap((location) => pipelineMoves(location, bounds)),
     ...background ? reachable.flatMap((location) => backgroundMoves(location, bounds)) : [],
     ...bounds.faults.azs + bounds.faults.copies > 0 ? faultMoves(reachable, bounds) : [],
-    ...(bounds.destroyed ?? []).map(destroyDisks),
+    ...(bounds.destroyed ?? []).map((disks) => destroyDisks(disks, bounds)),
     ...recovery ? recoveryMoves(reachable, bounds, recovery) : [],
     ...recovery ? newWriterMoves(reachable, bounds) : [],
     ...reads ? readMoves(reachable, bounds, reads) : [],
     ...damage ? scrubMoves(reachable, bounds, damage) : [],
     ...replicas ? replicaMoves(reachable, bounds, replicas) : [],
     ...membership ? membershipMoves(locations, bounds, membership) : [],
-    ...membership && background ? hydrationMoves(reachable, bounds) : [],
+    ...hasBaselines(bounds) ? hydrationMoves(reachable, bounds) : [],
   ].filter(({ name }) => !bounds.leftOut?.some((words) => `${name}.`.startsWith(`${words}.`)));
   const all = reads ? moves.map((move) => withReader(move, bounds, reads)) : moves;
   return cluster ? withCluster(all, bounds, cluster) : all;

@@ -31,31 +31,29 @@ import { hasComputed, type VolumeHistory } from "./volume_history.ts";
 /** The log of a segment, as stored or as reported. */
 type Log = Pick<SegmentReport, "collected" | "annulled">;
 
-/** The LSNs that a log holds. A garbage-collected record counts: it is in the blocks. */
-function heldIn({ collected, annulled }: Log, inLog: Bits): Bits {
-  return collected === NO_LSN ? inLog : inLog | bitsFromTo(1, collected) & ~bitsOfRanges(annulled);
+/** The LSNs that a log is past, by garbage collection or by a baseline. */
+function collectedIn({ collected, annulled }: Log): Bits {
+  return collected === NO_LSN ? 0n : bitsFromTo(1, collected) & ~bitsOfRanges(annulled);
 }
 
-/** The LSNs for which the `holds` relation of a segment is true. */
-export function heldBy(segment: SegmentContext): Bits {
-  return heldIn(segment, lsnsOf(durableRecords(segment)));
+/** The LSNs for which the `covers` relation of a segment is true. */
+export function coveredBy(segment: SegmentContext): Bits {
+  return collectedIn(segment) | lsnsOf(durableRecords(segment));
 }
+
+/** The LSNs for which the `skips` relation is true. A full segment keeps them in its blocks. */
+export function skippedBy(segment: SegmentContext, isFull: boolean): Bits {
+  return isFull ? 0n : collectedIn(segment);
+}
+
+/** The LSNs that a report covers. */
+const coveredIn = (report: SegmentReport): Bits => collectedIn(report) | bitsOf(report.lsns);
 
 /** The records that a segment stores or that a writer started with; none for other actors. */
 export function recordsIn(machine: string, context: LocalState["context"]): readonly RedoRecord[] {
   if (machine === "segment") return durableRecords(context);
   return machine === "writer" ? (context as WriterContext).start.records : [];
 }
-
-/**
- * An actor's state before a step. A clone's inherited data counts as initial state, not as a step.
- */
-export function stateBefore({ before, event }: ActorStep): ActorState {
-  if (event.type !== "inherit") return before;
-  return { context: { ...before.context, ...event["contents"]! }, matches: () => false };
-}
-
-type ActorState = Pick<LocalState, "context" | "matches">;
 
 /** The facts that one actor knows of at one moment. */
 export class ActorFacts extends FactSet {
@@ -67,11 +65,11 @@ export class ActorFacts extends FactSet {
   }
 
   /** Adds the facts in the state of an actor. */
-  noteState(machine: string, actor: string, state: ActorState): void {
+  noteState(machine: string, actor: string, state: LocalState): void {
     if (machine === "segment") this.#noteSegment(actor, state.context);
     if (machine === "writer") this.#noteWriter(state.context);
-    if (machine === "recovery") this.#noteRecovery(state as LocalState);
-    if (machine === "membership") this.#noteGroup(actor, state.context);
+    if (machine === "recovery") this.#noteRecovery(state);
+    if (machine === "membership") this.#noteGroup(actor, state);
   }
 
   /** Adds the facts in a message of a segment. */
@@ -82,33 +80,63 @@ export class ActorFacts extends FactSet {
     if (type === "fenced") this.add("confirmedFence", [n, c], bit(epoch));
     if (type === "truncated") this.add("truncated", [n, c], bit(epoch));
     if (type === "answer" && answer) this.#noteAnswer(n, c, epoch, answer);
-    if (type === "entered") this.#noteEntered(n, c, report, heldIn(report, bitsOf(report.lsns)));
+    if (type === "entered" || type === "reported") {
+      this.#noteEntered(n, c, report, coveredIn(report));
+    }
     if (type === "reported") this.#noteReport(n, report);
+  }
+
+  /** Adds the decisions of a writer or a group that a message to or from segment n passes on. */
+  noteOrder(n: SegmentId, { type, membership = FIRST_EPOCH, pgmrpl, contents }: Event): void {
+    if (type === "discard") this.add("released", [n], bit(membership as Epoch));
+    if (pgmrpl !== undefined) this.#noteGcPoint(n, pgmrpl as Lsn);
+    if (contents) this.#noteGcPoint(n, (contents as SegmentContext).collected);
+  }
+
+  /** In a group with tails, any GC point may become the baseline of a tail. */
+  #noteGcPoint(n: SegmentId, point: Lsn): void {
+    const history = this.#history;
+    if (history.hasTails(history.groupOfActor(n))) this.add("skippable", [], bitsFromTo(1, point));
   }
 
   /** Adds the facts that follow from a step as a whole, rather than from one state or message. */
   noteStep({ actor: n, machine, event, before, after, sent }: ActorStep): void {
     const history = this.#history;
-    if (machine === "writer") this.#noteWriterStep(before.context, after.context, event);
+    if (machine === "writer") {
+      this.#noteWriterStep(before.context, after.context, event);
+      this.#noteSkippable(before.context, after.context, event, sent);
+    }
+    if (machine === "segment") { for (const message of sent) this.noteOrder(n, message); }
+    for (const message of machine === "membership" ? sent : []) {
+      this.noteOrder(event["segment"] as SegmentId, message);
+    }
     if (event.type === "compute") {
       const { epoch, answers }: RecoveryContext = before.context;
       const latest = Math.max(...Object.values(answers).map((one) => one.truncationEpoch));
       const isFirst = before.matches("collecting") && !history.facts.has("decided", [epoch]);
       if (isFirst) this.add("buildsOn", [epoch], bit(latest));
     }
-    if (event.type === "inherit") {
-      const contents = event["contents"] as SegmentContext;
-      this.add("voted", [n, FIRST_EPOCH, contents.epoch], lsnsOf(durableRecords(contents)));
+    if (machine === "segment" && event.type === "inherit" && before.matches("empty")) {
+      const inherited: SegmentContext = after.context;
+      const votes = collectedIn(inherited) & history.countable(n, inherited.epoch);
+      this.add(
+        "voted",
+        [n, FIRST_EPOCH, inherited.epoch],
+        votes | lsnsOf(durableRecords(inherited)),
+      );
     }
-    for (const { contents } of event.type === "fork" ? sent : []) {
+    for (const message of event.type === "fork" ? sent : []) {
       const e = event["epoch"] as Epoch;
+      const contents = message["contents"] as SegmentContext;
       const fork = bitsFromTo(1, event["at"] as Lsn) & ~history.annulledIn(e);
-      this.add("leftOut", [n, e], fork & history.storedBy(n) & ~heldBy(contents as SegmentContext));
+      const copies = coveredBy(contents) & ~skippedBy(contents, history.isFull(n));
+      this.add("leftOut", [n, e], fork & history.storedBy(n) & ~copies);
     }
   }
 
   /** Adds the votes of each run of acks with equal stamps. */
-  #noteSegment(n: SegmentId, { sentAcks }: SegmentContext): void {
+  #noteSegment(n: SegmentId, { sentAcks, collected }: SegmentContext): void {
+    this.#noteGcPoint(n, collected);
     let first = 0;
     for (const [nth, { membership, epoch }] of sentAcks.entries()) {
       const next = sentAcks[nth + 1];
@@ -131,7 +159,7 @@ export class ActorFacts extends FactSet {
 
   #noteAnswer(n: SegmentId, c: Epoch, f: Epoch, answer: RecoveryAnswer): void {
     const lsns = lsnsOf(answer.records);
-    const lacking = this.#history.allLsns & ~heldIn(answer, lsns);
+    const lacking = this.#history.allLsns & ~(collectedIn(answer) | lsns);
     this.add("voted", [n, c, f], lsns);
     for (const t of this.#history.epochsFrom(answer.truncationEpoch)) {
       this.add("answered", [n, c, f], bit(t));
@@ -153,15 +181,20 @@ export class ActorFacts extends FactSet {
     const { firstEpoch, allLsns } = this.#history;
     const f = Math.max(firstEpoch, report.epoch);
     this.add("reported", [n, f], bit(Math.max(firstEpoch, report.truncationEpoch)));
-    this.add("had", [n, f], allLsns & heldIn(report, bitsOf(report.lsns)));
+    this.add("had", [n, f], allLsns & coveredIn(report));
   }
 
   /** A group keeps only the union of the reports, so it knows that no segment has reported more. */
-  #noteGroup(actor: string, context: MembershipContext): void {
-    const { epoch, proposal, entered, required, caughtUp } = context;
+  #noteGroup(actor: string, state: LocalState): void {
+    const { epoch, proposal, entered, arrived, required, caughtUp }: MembershipContext =
+      state.context;
     const held = bitsFromTo(1, required.requiredScl) | bitsOf(required.requiredLsns);
     const c = proposal?.epoch ?? epoch;
     for (const n of Object.keys(entered)) this.#noteEntered(n, c, required, held);
+    // Of these segments, the group remembers only that they are in the epoch.
+    const present = state.matches("stable") ? caughtUp : arrived;
+    const last = this.#history.epochsFrom(FIRST_EPOCH).at(-1)!;
+    for (const n of Object.keys(present)) this.add("entered", [n, c, last], bit(last));
     const g = this.#history.groupOfActor(actor);
     for (const n of Object.keys(caughtUp)) this.add("caughtUp", [g, n], bit(epoch));
   }
@@ -178,11 +211,10 @@ export class ActorFacts extends FactSet {
   #noteWriter({ start, log, pgcl, acks, members }: WriterContext): void {
     const complete = log.filter(({ lsn, pg }) => lsn > start.vdl && lsn <= pgcl[pg]!);
     this.add("complete", [start.epoch], lsnsOf(complete));
-    const own = ~bitsFromTo(0, start.vdl);
     for (const [n, lsns] of Object.entries(acks)) {
       const c = this.#stampFor(n, members);
       if (!this.#history.quorumsOf(this.#history.groupOfActor(n), c)?.members.includes(n)) continue;
-      this.add("voted", [n, c, start.epoch], bitsOf(lsns) & own);
+      this.add("voted", [n, c, start.epoch], bitsOf(lsns));
     }
   }
 
@@ -202,6 +234,25 @@ export class ActorFacts extends FactSet {
     const collected = history.lsns.filter((x) => x <= (start.collected[history.groupOf(x)] ?? 0));
     const inLog = (bitsOf(collected) | lsnsOf(log)) & bitsFromTo(0, vdl);
     this.add("omitted", [start.epoch], history.allLsns & ~inLog);
+  }
+
+  /**
+   * Adds the records that a writer lets tails skip: those up to a PGMRPL that it sends, and those
+   * that it prunes from its log, because it sends later PGMRPLs without looking at them again.
+   */
+  #noteSkippable(
+    before: WriterContext,
+    after: WriterContext,
+    event: Event,
+    sent: readonly Event[],
+  ): void {
+    const note = (records: readonly RedoRecord[]) =>
+      this.add("skippable", [], lsnsOf(records.filter(({ pg }) => this.#history.hasTails(pg))));
+    if (event.type === "trim") note(before.log.filter((record) => !after.log.includes(record)));
+    for (const { pgmrpl } of sent) {
+      if (pgmrpl === undefined) continue;
+      note(before.log.filter(({ pg, lsn }) => pg === event["pg"] && lsn <= (pgmrpl as Lsn)));
+    }
   }
 
   #noteRecovery(state: LocalState): void {

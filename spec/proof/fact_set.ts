@@ -36,6 +36,12 @@ export class FactSet {
     else this.#rows.push({ relation, first, last });
   }
 
+  /** Removes one fact for each of the last values. */
+  delete(relation: string, first: readonly Value[], last: Bits): void {
+    const row = this.#rowOf(relation, first);
+    if (row) row.last &= ~last;
+  }
+
   addAll(other: FactSet): void {
     for (const { relation, first, last } of other.#rows) this.add(relation, first, last);
   }

@@ -37,11 +37,17 @@ export class QuorumSets {
   /** The memberships, as text. */
   readonly name: string;
   readonly table: QuorumTable;
+  /** The members that keep only the log. */
+  readonly tails: readonly SegmentId[];
+  readonly #memberSet: ReadonlySet<SegmentId>;
   readonly #least = new Map<QuorumKind, ReadonlySet<SegmentId>[]>();
 
   constructor(memberships: readonly Group[]) {
     const names = memberships.map(({ members }) => members.map(({ segment }) => segment).sort());
-    this.members = [...new Set(names.flat())];
+    this.#memberSet = new Set(names.flat());
+    this.members = [...this.#memberSet];
+    this.tails = memberships.flatMap(({ members }) => members)
+      .filter(({ kind }) => kind === "tail").map(({ segment }) => segment);
     this.name = names.map((one) => `{${one.join(" ")}}`).join(" and ");
     const shape = memberships.map(({ members, write, read }) => ({
       members: members.map(({ segment, kind }) => `${this.members.indexOf(segment)} ${kind}`),
@@ -51,8 +57,9 @@ export class QuorumSets {
     this.table = getOrAdd(tables, JSON.stringify(shape), () => tableOf(memberships, this.members));
   }
 
-  /** Does a set of segments contain a quorum? */
+  /** Is a set of segments a quorum? Only `oldWrites` allows segments that are no members. */
   has(kind: QuorumKind, segments: ReadonlySet<SegmentId>): boolean {
+    if (kind !== "oldWrites" && !segments.isSubsetOf(this.#memberSet)) return false;
     const mask = this.members.reduce((mask, one, bit) => mask | +segments.has(one) << bit, 0);
     return this.table[kind][mask]!;
   }

@@ -141,6 +141,7 @@ export function worldWithout(dropped: string | undefined): SmallWorld {
 const NATURAL = `
   reserves(e, x) and needs(x, y) -> reserves(e, y);
   rewinds(b, y) and needs(x, y) -> rewinds(b, x);
+  skips(n, x) -> covers(n, x);
   rejects(n, e) and f <= e -> rejects(n, f);
   knowsAtMost(n, t) and t <= u -> knowsAtMost(n, u);
   rejects(n, t) or knowsAtMost(n, t);

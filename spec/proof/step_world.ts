@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { ActorStep } from "../../checker/mod.ts";
+import type { ActorStep, LocalState } from "../../checker/mod.ts";
 import {
   type Epoch,
   FIRST_EPOCH,
@@ -12,7 +12,7 @@ import {
   type SegmentContext,
   type SegmentId,
 } from "../../model/mod.ts";
-import { heldBy } from "./actor_facts.ts";
+import { coveredBy, skippedBy } from "./actor_facts.ts";
 import { type Bits, hasBit } from "./bits.ts";
 import type { Value, World } from "./evaluate.ts";
 import type { FactSet } from "./fact_set.ts";
@@ -82,6 +82,12 @@ const isQuorum =
 const FIXED_RELATIONS = new Map<string, (setting: Setting, ...values: never[]) => boolean>([
   ["in", ({ quorums }, n: SegmentId, w: number) => quorums[w]!.has(n)],
   ["inGroup", ({ history }, n: SegmentId, g: PgId) => history.groupOfActor(n) === g],
+  [
+    "member",
+    ({ history }, g: PgId, c: Epoch, n: SegmentId) =>
+      history.quorumsOf(g, c)?.members.includes(n) ?? false,
+  ],
+  ["full", ({ history }, n: SegmentId) => history.isFull(n)],
   ["stores", ({ history }, g: PgId, x: number) => history.groupOf(x) === g],
   ["writes", isQuorum("writes")],
   ["oldWrites", isQuorum("oldWrites")],
@@ -97,14 +103,28 @@ const FIXED_RELATIONS = new Map<string, (setting: Setting, ...values: never[]) =
 /** A segment at one moment. */
 export interface SegmentState
   extends Pick<SegmentContext, "epoch" | "truncationEpoch" | "membership"> {
-  readonly held: Bits;
-  readonly isLost: boolean;
+  readonly covered: Bits;
+  readonly skipped: Bits;
+  readonly isDestroyed: boolean;
+  readonly isDiscarded: boolean;
 }
 
-/** All that the rules can read of the context of a segment. */
-export function segmentState(context: SegmentContext, isLost: boolean): SegmentState {
-  const { epoch, truncationEpoch, membership } = context;
-  return { epoch, truncationEpoch, membership, held: heldBy(context), isLost };
+/** All that the rules can read of a segment. */
+export function segmentState(
+  { context, value }: LocalState,
+  isFull: boolean,
+  isDestroyed = value === "destroyed",
+): SegmentState {
+  const { epoch, truncationEpoch, membership }: SegmentContext = context;
+  return {
+    epoch,
+    truncationEpoch,
+    membership,
+    covered: coveredBy(context),
+    skipped: skippedBy(context, isFull),
+    isDestroyed,
+    isDiscarded: value === "retired",
+  };
 }
 
 /**
@@ -114,8 +134,10 @@ export function segmentState(context: SegmentContext, isLost: boolean): SegmentS
 const STATE_RELATIONS = new Map<string, (segment: SegmentState, value: number) => boolean>([
   ["rejects", ({ epoch }, e) => epoch > e],
   ["knowsAtMost", ({ truncationEpoch }, t) => truncationEpoch <= t],
-  ["holds", ({ held }, x) => hasBit(held, x)],
-  ["lost", ({ isLost }) => isLost],
+  ["covers", ({ covered }, x) => hasBit(covered, x)],
+  ["skips", ({ skipped }, x) => hasBit(skipped, x)],
+  ["destroyed", ({ isDestroyed }) => isDestroyed],
+  ["discarded", ({ isDiscarded }) => isDiscarded],
   ["left", ({ membership }, c) => membership > c],
 ]);
 

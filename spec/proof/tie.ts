@@ -11,7 +11,7 @@
 import type { ActorStep, LocalState } from "../../checker/mod.ts";
 import { FIRST_EPOCH, type PgId, type SegmentId, type VolumeContext } from "../../model/mod.ts";
 import { getOrAdd } from "../monitor/collections.ts";
-import { ActorFacts, recordsIn, stateBefore } from "./actor_facts.ts";
+import { ActorFacts, recordsIn } from "./actor_facts.ts";
 import { bit } from "./bits.ts";
 import { type Binding, evaluatorOf, type World } from "./evaluate.ts";
 import { FactSet } from "./fact_set.ts";
@@ -58,10 +58,6 @@ export const PRESUPPOSITIONS = {
   backtrack: {
     name: "backtrack-only-on-request",
     says: "A volume notes a backtrack, with its epoch and target, only as an operator asks for it.",
-  },
-  discard: {
-    name: "discard-only-former-members",
-    says: "A group discards only a segment that is no member. Its disk then counts as lost.",
   },
 } as const;
 
@@ -148,16 +144,6 @@ function strayBacktrack({ machine, event, before, after }: ActorStep): BrokenRul
   return noted === asked ? undefined : { property: PRESUPPOSITIONS.backtrack.name, why };
 }
 
-/** Detects a group that discards a member of its latest membership epoch. */
-function discardedMember(step: ActorStep, history: VolumeHistory): BrokenRule | undefined {
-  if (step.machine !== "membership" || step.event.type !== "discard") return undefined;
-  const segment = step.event["segment"] as SegmentId;
-  const g = history.groupOfActor(step.actor);
-  return history.quorumsOf(g, history.latestMembership(g))!.members.includes(segment)
-    ? { property: PRESUPPOSITIONS.discard.name, why: `${segment} is a member` }
-    : undefined;
-}
-
 /** Caches the quorum axiom, which depends only on the shape of the memberships. */
 const quorumResults = new WeakMap<QuorumTable, StepResult>();
 
@@ -174,8 +160,11 @@ function checkQuorums(history: VolumeHistory, g: PgId): StepResult {
 }
 
 /** The groups whose members a step chooses. */
-function groupsPlacedBy({ actor, event }: ActorStep, history: VolumeHistory): readonly PgId[] {
-  if (event.type === "create") return history.groups;
+function groupsPlacedBy(
+  { actor, machine, event }: ActorStep,
+  history: VolumeHistory,
+): readonly PgId[] {
+  if (machine === "volume") return ["create", "inherit"].includes(event.type) ? history.groups : [];
   return event.type === "propose" ? [history.groupOfActor(actor)] : [];
 }
 
@@ -188,28 +177,28 @@ function factsMadeBy(step: ActorStep, history: VolumeHistory): ActorFacts {
 }
 
 /** The acting segment before and after a step; no segments for the step of another actor. */
-function segmentsOf(step: ActorStep): Record<SegmentId, SegmentState>[] {
+function segmentsOf(step: ActorStep, history: VolumeHistory): Record<SegmentId, SegmentState>[] {
   const { actor, machine, event, before, after } = step;
   if (machine !== "segment") return [{}, {}];
-  const wasLost = before.value === "destroyed" || before.value === "retired";
-  // Only these events may lose a disk. If a segment is emptied on another event, its records count
-  // as dropped.
-  const isLost = wasLost || event.type === "destroy" || event.type === "discard";
+  const isFull = history.isFull(actor);
+  // Only a fault destroys a disk. If a segment is emptied otherwise, its records count as dropped.
+  const isDestroyed = before.value === "destroyed" || event.type === "destroy";
   return [
-    { [actor]: segmentState(stateBefore(step).context, wasLost) },
-    { [actor]: segmentState(after.context, isLost) },
+    { [actor]: segmentState(before, isFull) },
+    { [actor]: segmentState(after, isFull, isDestroyed) },
   ];
 }
 
 function changeOf(step: ActorStep, history: VolumeHistory, decided: FactSet): Change {
   const { actor, machine, event } = step;
   const known = new ActorFacts(history);
-  known.noteState(machine, actor, stateBefore(step));
+  known.noteState(machine, actor, step.before);
+  if (machine === "segment") known.noteOrder(actor, event);
   known.noteMessage((event["segment"] ?? event["from"]) as SegmentId, event);
   const facts = factsMadeBy(step, history);
   facts.noteState(machine, actor, step.after);
   facts.addAll(decided);
-  const [before, after] = segmentsOf(step);
+  const [before, after] = segmentsOf(step, history);
   return {
     before: { segments: before!, facts: known },
     after: { segments: after!, facts },
@@ -240,6 +229,9 @@ function noteDecisions(history: VolumeHistory, step: ActorStep): FactSet {
     history.noteBacktrack(before.context.epoch + 1, event["target"] as bigint);
   }
   if (event.type === "compute") history.forgetUnsent(before.context.epoch);
+  if (event.type === "propose" && after.context.proposal !== before.context.proposal) {
+    history.forgetUnadopted(history.groupOfActor(actor));
+  }
   const decided = new FactSet();
   history.note(DECISIONS_OF[machine]?.(after) ?? {}, decided, actor);
   history.compare(recordsIn(machine, after.context));
@@ -269,7 +261,7 @@ export function checkStep(history: VolumeHistory, step: ActorStep): StepResult {
   const isIdle = step.after === step.before && factsMadeBy(step, history).isEmpty;
   const result: StepResult = isIdle ? { triggered: ON_EVERY_STEP } : checkChange(step, history);
   const { conflict } = history;
-  const broken = strayBacktrack(step) ?? discardedMember(step, history) ?? result.broken ??
+  const broken = strayBacktrack(step) ?? result.broken ??
     (conflict && { property: PRESUPPOSITIONS[conflict.of].name, why: conflict.why });
   if (broken === undefined) return result;
   const why = `${step.actor} takes "${step.event.type}": ${broken.why}`;
@@ -283,19 +275,32 @@ export interface FirstState {
   readonly state: LocalState;
 }
 
-/** Checks the first state of a new volume. */
-export function checkStart(history: VolumeHistory, actors: readonly FirstState[]): StepResult {
+/**
+ * Checks the first state of a volume.
+ *
+ * @param inherited For a clone, the facts of the steps in which its segments took their contents.
+ */
+export function checkStart(
+  history: VolumeHistory,
+  actors: readonly FirstState[],
+  inherited = new FactSet(),
+): StepResult {
   const facts = new ActorFacts(history);
+  facts.addAll(inherited);
   const segments: Record<SegmentId, SegmentState> = {};
   for (const { actor, machine, state } of actors) {
     history.note(DECISIONS_OF[machine]?.(state) ?? {}, history.facts, actor);
     facts.noteState(machine, actor, state);
     if (machine !== "segment") continue;
-    segments[actor] = segmentState(state.context, false);
+    segments[actor] = segmentState(state, history.isFull(actor));
     facts.add("truncated", [actor, FIRST_EPOCH], bit(state.context.truncationEpoch));
   }
   const { groups } = history;
-  const { quorums } = quorumsIn(groups.map((g) => history.quorumsOf(g, FIRST_EPOCH)), "writes");
+  const { quorums } = quorumsIn(
+    groups.map((g) => history.quorumsOf(g, FIRST_EPOCH)),
+    "writes",
+    "reads",
+  );
   const memberships = [FIRST_EPOCH, FIRST_EPOCH + 1];
   const horizon = { groups, memberships, quorums, segments: Object.keys(segments) };
   return evaluateAll([START], worldOf(history, horizon, standstill({ segments, facts })), horizon);

@@ -48,11 +48,11 @@ export const FIXED: readonly Word[] = [
 export const STATE: readonly Word[] = [
   { head: "rejects(n, e)", says: "Segment n is in a later epoch than e." },
   { head: "knowsAtMost(n, t)", says: "Segment n knows no truncation of a later epoch than t." },
-  { head: "holds(n, x)", says: "Segment n has record x on disk, in its log or in its blocks." },
   {
-    head: "skips(n, x)",
-    says: "Segment n has no copy of record x, but its GC point or its baseline is past x.",
+    head: "covers(n, x)",
+    says: "Segment n has record x in its log, or its GC point or its baseline is past x.",
   },
+  { head: "skips(n, x)", says: "Segment n is past record x, and has no blocks that contain x." },
   { head: "destroyed(n)", says: "A fault has destroyed the disk of segment n." },
   { head: "discarded(n)", says: "Segment n has erased its own disk." },
   { head: "left(n, c)", says: "Segment n is in a later membership epoch than c." },
@@ -115,9 +115,9 @@ export const DECISIONS: readonly Word[] = [
 /** Abbreviations. Each definition uses only earlier definitions. */
 export const DEFINITIONS: readonly Word[] = [
   {
-    head: "covers(n, x)",
-    says: "Segment n counts record x as complete: it has a copy, or has skipped x.",
-    formula: "holds(n, x) or skips(n, x)",
+    head: "holds(n, x)",
+    says: "Segment n has a copy of record x, in its log or in its blocks.",
+    formula: "covers(n, x) and not skips(n, x)",
   },
   {
     head: "lost(n)",

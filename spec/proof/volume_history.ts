@@ -41,6 +41,10 @@ export interface Decisions {
   readonly epoch?: Epoch;
   /** The memberships in effect in each past, current or proposed epoch of the actor's group. */
   readonly configurations?: readonly { epoch: Epoch; memberships: readonly SegmentSet[] }[];
+  /** The membership epoch that the actor's group has put into effect. */
+  readonly adopted?: Epoch;
+  /** The last membership epoch in which the actor's group has released each segment. */
+  readonly released?: MembershipContext["discarded"];
   /** For each opened epoch, the records that its writer has written, and its VDL. */
   readonly logs?: readonly { epoch: Epoch; records: readonly RedoRecord[]; vdl: Lsn }[];
   /** The members with which an epoch has opened. */
@@ -87,7 +91,7 @@ function decisionsOfRecovery(recovery: LocalState): Decisions {
 }
 
 function decisionsOfGroup({ context }: LocalState): Decisions {
-  const { epoch, past, configuration, proposal }: MembershipContext = context;
+  const { epoch, past, configuration, proposal, discarded }: MembershipContext = context;
   const all = [
     ...past.map((configuration, nth) => ({ epoch: FIRST_EPOCH + nth, configuration })),
     { epoch, configuration },
@@ -98,6 +102,8 @@ function decisionsOfGroup({ context }: LocalState): Decisions {
       epoch,
       memberships,
     })),
+    adopted: epoch,
+    released: discarded,
   };
 }
 
@@ -130,7 +136,7 @@ export interface Conflict {
 
 /** All decisions made so far about one volume, as relations of the proof. */
 export class VolumeHistory {
-  /** The facts `proposed`, `decided`, `opened`, `openedUnder`, `wrote` and `durable`. */
+  /** The facts of the {@link Decisions} that have been noted. */
   readonly facts = new FactSet();
   /** LSN Allocation Limit. Unit: records. */
   readonly lal: Lsn;
@@ -140,6 +146,7 @@ export class VolumeHistory {
   /** For each group, the quorums of each membership epoch, at the index of the epoch. */
   readonly #quorums = new Map<PgId, QuorumSets[]>();
   readonly #groupOfSegment = new Map<SegmentId, PgId>();
+  readonly #tails = new Set<SegmentId>();
   #epochs: [first: Epoch, last: Epoch];
   #highestLsn = 0;
   readonly #records = new Map<number, RedoRecord>();
@@ -163,6 +170,7 @@ export class VolumeHistory {
     for (const [g, group] of Object.entries(groups)) {
       const quorums = getOrAdd(quorumSets, group, () => new QuorumSets([group]));
       this.#noteQuorums(g, FIRST_EPOCH, quorums, this.facts);
+      this.facts.add("adopted", [g], bit(FIRST_EPOCH));
     }
     const logs = [{ epoch: first.epoch, records: [], vdl: NO_LSN }];
     const opening = { epoch: first.epoch, members: {} };
@@ -192,14 +200,27 @@ export class VolumeHistory {
     if (!this.facts.has("decided", [epoch])) this.#ranges.delete(epoch);
   }
 
+  /**
+   * Forgets the last proposal of a group, unless the group has adopted it. Nobody uses the members of
+   * a proposal before then, so a proposal that replaces it counts as if it had been the first.
+   */
+  forgetUnadopted(g: PgId): void {
+    const c = this.latestMembership(g);
+    if (this.facts.has("adopted", [g, c])) return;
+    this.#quorums.get(g)!.pop();
+    this.facts.delete("proposed", [g], bit(c));
+  }
+
   /** Adds the decisions of an actor to the history, and the corresponding facts to a set. */
   note(decisions: Decisions, facts: FactSet, actor = ""): void {
-    const { epoch = 0, configurations = [], opening, recovered } = decisions;
-    const { truncations = [], logs = [] } = decisions;
+    const { epoch = 0, configurations = [], adopted, opening, recovered } = decisions;
+    const { truncations = [], logs = [], released = {} } = decisions;
     this.#epochs[1] = Math.max(this.#epochs[1], epoch);
     for (const { epoch, memberships } of configurations) {
       this.#noteQuorums(this.groupOfActor(actor), epoch, this.#quorumsFor(memberships), facts);
     }
+    if (adopted) facts.add("adopted", [this.groupOfActor(actor)], bitsFromTo(FIRST_EPOCH, adopted));
+    for (const [n, c] of Object.entries(released)) facts.add("released", [n], bit(c));
     for (const g of opening ? this.groups : []) {
       facts.add("openedUnder", [g, knownEpoch(opening!.members, g)], bit(opening!.epoch));
     }
@@ -235,6 +256,7 @@ export class VolumeHistory {
     if (known === undefined) {
       epochs[c] = quorums;
       for (const n of quorums.members) this.#groupOfSegment.set(n, g);
+      for (const n of quorums.tails) this.#tails.add(n);
       facts.add("proposed", [g], bit(c));
     } else if (known.name !== quorums.name) {
       const why = `membership epoch ${c} has first ${known.name}, and then ${quorums.name}`;
@@ -313,6 +335,15 @@ export class VolumeHistory {
 
   latestMembership(g: PgId): Epoch {
     return this.#quorums.get(g)!.length - 1;
+  }
+
+  /** Does a segment have blocks? The group says so, whatever the segment believes. */
+  isFull(n: SegmentId): boolean {
+    return !this.#tails.has(n);
+  }
+
+  hasTails(g: PgId): boolean {
+    return this.quorumsOf(g, FIRST_EPOCH)!.tails.length > 0;
   }
 
   /** The LSNs of the group of a segment. */

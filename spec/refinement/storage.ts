@@ -4,7 +4,7 @@
  * @module
  */
 import { type Bounds, describeBounds, type StorageMove } from "../../model/basics.ts";
-import { type StorageSystem } from "../../model/mod.ts";
+import { hasBaselines, type StorageSystem } from "../../model/mod.ts";
 import type { EventKind } from "../../traces/mod.ts";
 import type { ObservableSystem } from "./observable_system.ts";
 import { withBacktrack } from "./backtrack.ts";
@@ -51,7 +51,7 @@ function storageEventKinds(bounds: Bounds): EventKind[] {
     store: true,
     ack: true,
     gossip: true,
-    baseline: membership && background,
+    baseline: hasBaselines(bounds),
     coalesce: background,
     stage: background,
     collect: background,

@@ -177,6 +177,30 @@ export const membershipWitnesses: readonly WitnessDefinition[] = [
       some(recordsOfGroup(facts), (record) => facts.disk(seg).holds(record)),
   },
   {
+    id: "handover-withdrawn",
+    summary: "A group keeps its AZ, because the segments that were to go on alone are destroyed.",
+    scopes: ["az-given-up-too-late"],
+    on: "group",
+    seen: (facts, event) =>
+      isChange(facts) && event.members.length === 6 && !GroupConfig.of(event).isJoint &&
+      facts.faults.isCrashed("a1"),
+  },
+  {
+    id: "az-discarded",
+    summary: "A segment of an AZ that the group has given up is discarded.",
+    scopes: ["az-taken-back-late"],
+    on: "discard",
+    seen: (facts) => groupOf(facts).members.length === 4,
+  },
+  {
+    id: "tail-skips-a-record",
+    summary: "A tail takes a baseline in place of a record that it has never stored.",
+    scopes: ["tails-skip"],
+    on: "baseline",
+    seen: (facts, { seg }) =>
+      facts.groups.isTail(seg) && not(facts.disk(seg).held(facts.line.position!)),
+  },
+  {
     id: "writer-learns-the-members",
     summary: "A writer that was rejected learns the new membership epoch before the newcomer does.",
     scopes: ["replacement-narrow"],

@@ -127,6 +127,52 @@ export const lossScopes: Scopes<Bounds> = {
       ],
     },
   },
+  "az-given-up-too-late": {
+    summary: "Three of the four segments that are to go on alone catch up, and are then destroyed.",
+    bounds: {
+      ...six,
+      destroyed: [["a1", "a2", "b1"]],
+      destroyedBefore: 3,
+      membership: { ...ONE_CHANGE, az: "C", steps: "apart", reversals: true, revisions: true },
+      leftOut: [
+        // The commit is on a1, a2, b1 and c1.
+        ...movesOf("b2 c2", "stores"),
+        ...movesOf("a1 a2 b1 b2 c1 c2", "learns", "acks.1.of.membership.2"),
+        "writer.learns",
+        // The first three segments begin the change, and the others or a1 end it.
+        ...movesOf("b2 c1 c2", "enters.membership.2"),
+        ...movesOf("a2 b1", "enters.membership.3"),
+      ],
+    },
+  },
+  "az-taken-back-late": {
+    summary: "An empty volume takes back an AZ whose segments have a discard on its way to them.",
+    bounds: {
+      ...six,
+      workload: [],
+      faults: { azs: 0, copies: 1 },
+      membership: { ...ONE_CHANGE, az: "C", transitions: 4, discards: "late" },
+      leftOut: movesOf("a1 a2 b1 b2", "crashes"),
+    },
+  },
+  "tails-skip": {
+    summary: "Tails skip to a baseline, while two of the three full segments may lack a record.",
+    bounds: {
+      ...tiny,
+      volume: { groups: { p1: "fullAndTail" } },
+      background: "merged",
+      leftOut: [
+        // The first record goes to a1 and the tails, and the second to the full segments.
+        ...movesOf("b1 c1", "stores.1", "learns.2", "collects", "takes"),
+        ...movesOf("a2 b2 c2", "stores.2", "learns", "stages", "takes.a.baseline.at.1"),
+        ...movesOf("a1", "learns", "takes"),
+        // The full segments get the first record from c2, and the tails a baseline from a1.
+        ...movesOf("b1 c1", ...movesOf("learns.1.from", "a1", "a2", "b1", "b2", "c1")),
+        ...movesOf("a2 b2 c2", ...movesOf("takes.a.baseline.at.2.from", "b1", "c1")),
+        "c2.takes",
+      ],
+    },
+  },
   "repair-by-halves": {
     summary: "A partition leaves two read quorums, and each tries to repair the group.",
     bounds: {
