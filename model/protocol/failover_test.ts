@@ -1,18 +1,21 @@
 import { assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import { play } from "../search/testing/machines.ts";
-import { cluster, type ClusterEvent } from "./failover.ts";
+import { answers, mail, play } from "../search/testing/machines.ts";
+import { failover, type FailoverEvent } from "./failover.ts";
 import { type ClusterConfig, readerWithManagedCache } from "./failover_candidates.ts";
 
 const shape = (tier: number, size: number) => ({ az: "A", tier, size });
 
-/** A cluster machine with writer `w` and the given readers. */
+/** A failover machine with writer `w` and the given readers. */
 function clusterOf(readers: ClusterConfig["instances"]) {
   return failover({ instances: { w: shape(1, 2), ...readers }, writer: "w" });
 }
 
 /** The failover candidates after these events and the loss of the writer. */
-function inLine(readers: ClusterConfig["instances"], ...before: readonly ClusterEvent[]): string[] {
+function inLine(
+  readers: ClusterConfig["instances"],
+  ...before: readonly FailoverEvent[]
+): string[] {
   const machine = clusterOf(readers);
   const gone = play(machine, { type: "create" }, ...before, { type: "lose", instance: "w" });
   return Object.keys(readers).filter((instance) => gone.can({ type: "choose", instance }));
@@ -35,13 +38,13 @@ describe("failover promotes a reachable read replica by priority and then size, 
 
   it("failover does not promote an unreachable reader", () => {
     const readers = { r1: shape(0, 2), r2: shape(1, 2) };
-    const lost: ClusterEvent = { type: "lose", instance: "r1" };
+    const lost: FailoverEvent = { type: "lose", instance: "r1" };
     assertEquals(inLine(readers, lost), ["r2"]);
     assertEquals(inLine(readers, lost, { type: "attach", instance: "r1" }), ["r1"]);
   });
 
   it("failover recreates the writer instance only if there is no reader", () => {
-    const recreate: ClusterEvent = { type: "recreate", instance: "w" };
+    const recreate: FailoverEvent = { type: "recreate", instance: "w" };
     const alone = play(clusterOf({}), { type: "create" }, { type: "lose", instance: "w" });
     assertEquals(alone.can(recreate), true);
     const readers = clusterOf({ r1: shape(0, 2) });
@@ -61,7 +64,7 @@ describe("failover promotes a reachable read replica by priority and then size, 
 });
 
 describe("a cluster mirrors the writer's cache to at most one read replica, chosen by failover priority", () => {
-  const follows = (instances: ClusterConfig["instances"], ...events: readonly ClusterEvent[]) => {
+  const follows = (instances: ClusterConfig["instances"], ...events: readonly FailoverEvent[]) => {
     const config = { instances, writer: "w" };
     return readerWithManagedCache(
       play(failover(config), { type: "create" }, ...events).context,
@@ -106,7 +109,7 @@ describe("a cluster's writer and endpoints change only through a completed failo
   it("a failover ends only when the chosen read replica is promoted with a higher epoch number", () => {
     const chosen = play(machine, ...failedOver.slice(0, 3));
     assertEquals([chosen.value, chosen.can({ type: "promote", epoch: 1 })], [
-      "failing-over",
+      "promoting",
       false,
     ]);
     const { value, context } = play(machine, ...failedOver);
@@ -114,7 +117,7 @@ describe("a cluster's writer and endpoints change only through a completed failo
   });
 
   it("after a failover the endpoints follow the new roles, and reads go to the writer if no reader is left", () => {
-    const endpoints = (...events: readonly ClusterEvent[]) => {
+    const endpoints = (...events: readonly FailoverEvent[]) => {
       const { context } = play(machine, ...failedOver, ...events);
       return [context.writerEndpoint, context.readerEndpoint];
     };
@@ -137,15 +140,15 @@ describe("custom and instance endpoints keep pointing to the right instances acr
     writer: "w",
     custom,
   });
-  const endpoints = (...events: readonly ClusterEvent[]) =>
+  const endpoints = (...events: readonly FailoverEvent[]) =>
     play(
       machine,
       { type: "create" },
       ...events,
       ...Object.keys(custom).map((endpoint) => ({ type: "pointCustom", endpoint }) as const),
     ).context.customEndpoints;
-  const lose = (instance: string): ClusterEvent => ({ type: "lose", instance });
-  const failover: readonly ClusterEvent[] = [
+  const lose = (instance: string): FailoverEvent => ({ type: "lose", instance });
+  const takeover: readonly FailoverEvent[] = [
     lose("w"),
     { type: "choose", instance: "r1" },
     { type: "promote", epoch: 2 },
@@ -157,8 +160,8 @@ describe("custom and instance endpoints keep pointing to the right instances acr
   });
 
   it("after a failover, a custom endpoint keeps its list and follows the instances' new roles", () => {
-    assertEquals(endpoints(...failover), { one: [], rest: ["r2"], any: ["r2"] });
-    const back = endpoints(...failover, { type: "attach", instance: "w" });
+    assertEquals(endpoints(...takeover), { one: [], rest: ["r2"], any: ["r2"] });
+    const back = endpoints(...takeover, { type: "attach", instance: "w" });
     assertEquals(back, { one: [], rest: ["r2", "w"], any: ["r2", "w"] });
   });
 
@@ -171,7 +174,48 @@ describe("custom and instance endpoints keep pointing to the right instances acr
   });
 
   it("each instance endpoint still points to its own instance after a failover", () => {
-    const { instanceEndpoints } = play(machine, { type: "create" }, ...failover).context;
+    const { instanceEndpoints } = play(machine, { type: "create" }, ...takeover).context;
     assertEquals(instanceEndpoints, { w: ["w"], r1: ["r1"], r2: ["r2"] });
+  });
+});
+
+describe("a failover begins when the writer has been silent for two timeouts", () => {
+  const machine = clusterOf({ r1: shape(0, 2), r2: shape(1, 2) });
+  const timeout = { type: "timeout" } as const;
+  const heartbeat = (epoch: number, isOpen = true) =>
+    ({ type: "heartbeat", epoch, isOpen }) as const;
+  const suspecting: FailoverEvent[] = [{ type: "create" }, timeout, timeout];
+  const promoting: FailoverEvent[] = [...suspecting, timeout, { type: "choose", instance: "r1" }];
+  const stateAfter = (...events: FailoverEvent[]) => play(machine, ...events).value;
+
+  it("a writer is suspected after a whole timeout without a heartbeat, until its next heartbeat", () => {
+    assertEquals(stateAfter({ type: "create" }, timeout, heartbeat(1), timeout), "available");
+    assertEquals(stateAfter(...suspecting), "suspecting");
+    assertEquals(stateAfter(...suspecting, heartbeat(1)), "available");
+  });
+
+  it("the heartbeat of a replaced writer does not end a suspicion", () => {
+    assertEquals(
+      stateAfter(...suspecting, { type: "raised", epoch: 2 }, heartbeat(1)),
+      "suspecting",
+    );
+  });
+
+  it("the choice of a reader asks the metadata service for a new epoch", () => {
+    const choose = { type: "choose", instance: "r1" };
+    assertEquals(mail(machine, [...suspecting, timeout], choose), ["raiseEpoch to volume"]);
+  });
+
+  it("a failover gives up a silent reader, and waits for a reader that still recovers", () => {
+    const targetsAfter = (...events: FailoverEvent[]) =>
+      play(machine, ...promoting, timeout, ...events, timeout).context.targets;
+    assertEquals(targetsAfter(), []);
+    assertEquals(targetsAfter(heartbeat(1)), []);
+    assertEquals(targetsAfter(heartbeat(2, false)), ["r1"]);
+  });
+
+  it("the heartbeat of the new writer completes a failover whose last message was lost", () => {
+    assertEquals(answers(machine, promoting, heartbeat(2)), [{ type: "promote", epoch: 2 }]);
+    assertEquals(answers(machine, promoting, heartbeat(2, false)), []);
   });
 });

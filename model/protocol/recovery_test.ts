@@ -3,7 +3,7 @@ import { describe, it } from "@std/testing/bdd";
 import { completeUpto } from "./log_points.ts";
 import { storageScopes } from "../search/scopes/scopes.ts";
 import type { RecoveryAnswer } from "./segment_messages.ts";
-import { segment } from "./segment.ts";
+import { runningSegment as segment } from "../search/network.ts";
 import { holds, type SegmentEvent } from "./segment_state.ts";
 import type { Bounds } from "../search/bounds.ts";
 import { storageSystem } from "../search/system.ts";

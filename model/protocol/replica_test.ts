@@ -16,6 +16,7 @@ const attach = (vdl = 0n, groupEnds = {}, more = {}): ReplicaEvent => ({
   vdl,
   groupEnds,
   members: {},
+  firstMembers: {},
   epoch: 1,
   prev: vdl,
   records: [],
@@ -106,8 +107,8 @@ describe("a read replica shows only whole, durable write batches, and updates on
       ...[stream(record(3n, "x")), learn(3n), openView("q2")],
     ];
     const read = (view: string) => answers(replica, events, { type: "read", view, page: "x" });
-    assertEquals(read("q1"), [{ type: "page", page: "x", lsn: 1n }]);
-    assertEquals(read("q2"), [{ type: "page", page: "x", lsn: 3n }]);
+    assertEquals(read("q1"), [{ type: "page", page: "x", at: 2n, lsn: 1n, block: [1n] }]);
+    assertEquals(read("q2"), [{ type: "page", page: "x", at: 3n, lsn: 3n, block: [1n, 3n] }]);
   });
 
   it("a crashed read replica loses its cache and snapshots, and reattaches at the writer's durable LSN", () => {

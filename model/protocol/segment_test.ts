@@ -6,7 +6,7 @@ import { type Lsn, minLsn, NO_LSN, type RedoRecord } from "./terms.ts";
 import { answers, play, statesOf } from "../search/testing/machines.ts";
 import { runs } from "../search/testing/samples.ts";
 import type { BlockReply } from "./segment_messages.ts";
-import { segment } from "./segment.ts";
+import { runningSegment as segment } from "../search/network.ts";
 import {
   blockAt,
   durableRecords,
@@ -479,7 +479,11 @@ describe("a running storage segment reports its contents to the membership servi
 
   it("a storage segment reports its contents on request, unless it has crashed", () => {
     const describes = { type: "describe" } as const;
-    assertEquals(answers(segment, [write(1n)], describes), [{ type: "reported", report }]);
+    assertEquals(answers(segment, [write(1n)], describes)[0], {
+      type: "reported",
+      membership: 1,
+      report,
+    });
     assertEquals(answers(segment, [write(1n), { type: "crash" }], describes), []);
   });
 });

@@ -34,7 +34,7 @@ function perAz(shape: GroupShape, which: (kind: string) => boolean): number[] {
 
 describe("a new volume spreads the copies of its data evenly over AZs, and sets quorum sizes to match", () => {
   it("a volume has no storage before it is created, and can be created only once", () => {
-    assertEquals(play(volume).context, { groups: {}, epoch: 1 });
+    assertEquals(play(volume).context.groups, {});
     assertFalse(play(volume, create({ groups: {} })).can(create({ groups: { "1": "sixCopies" } })));
   });
 

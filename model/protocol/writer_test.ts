@@ -3,7 +3,8 @@ import { assert, assertEquals, assertFalse } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { completeUpto } from "./log_points.ts";
 import { fourOfSix } from "./quorum.ts";
-import { segment } from "./segment.ts";
+import type { Message } from "./messages.ts";
+import { runningSegment as segment } from "../search/network.ts";
 import type { Lsn, PgId, RedoRecord } from "./terms.ts";
 import type { LogChunk } from "./replica.ts";
 import { answers, play, statesOf } from "../search/testing/machines.ts";
@@ -211,7 +212,9 @@ describe("the writer streams its log to read replicas, and announces only LSNs a
 
   it("the writer attaches up to 15 read replicas, each starting at the current durable LSN", () => {
     const fifteen = Array.from({ length: 15 }, (_, nth) => join(nth));
-    assertEquals(answers(machine, written, join(1)), [{
+    const [{ firstMembers, ...start }] = answers(machine, written, join(1)) as [Message];
+    assertEquals(Object.keys(firstMembers as object), ["1", "2"]);
+    assertEquals(start as object, {
       type: "attach",
       vdl: 2n,
       groupEnds: { "1": 2n },
@@ -219,7 +222,7 @@ describe("the writer streams its log to read replicas, and announces only LSNs a
       epoch: 1,
       prev: 2n,
       records: [],
-    }]);
+    });
     assert(play(machine, open, ...fifteen.slice(1)).can(join(0)));
     assertFalse(play(machine, open, ...fifteen).can(join(15)));
   });

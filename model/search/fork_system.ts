@@ -161,7 +161,7 @@ const isAvailable = (volume: LocalState): boolean => volume.matches("available")
 function cloneMoves(locations: readonly SegmentLocation[], bounds: ForkBounds): Move[] {
   const lsns = newWriterLsns(bounds, () => true);
   return [
-    always("clone.starts", to(CLONER, "resend", {}, { inherit: "volume", start: "recovery" })),
+    always("clone.starts", to(CLONER, "resend", {}, { forked: "volume", start: "recovery" })),
     ...requestMoves(locations, bounds, bounds.recovery!),
     always("recovery.computes", to("recovery", "compute")),
     always(

@@ -7,6 +7,8 @@ import { node } from "../service/backup/node.ts";
 import { clock } from "../service/clock.ts";
 import { branch } from "../service/clones/branch.ts";
 import { pages } from "../service/clones/pages.ts";
+import { clone } from "../protocol/clone.ts";
+import { controlPlane } from "../protocol/control_plane.ts";
 import { failover } from "../protocol/failover.ts";
 import { faults } from "./faults.ts";
 import { engine } from "../service/growth/engine.ts";
@@ -14,12 +16,13 @@ import { geometry } from "../service/growth/geometry.ts";
 import { instance } from "../service/lifecycle/instance.ts";
 import { CLUSTER_TASKS, lifecycle } from "../service/lifecycle/lifecycle.ts";
 import { store } from "../service/lifecycle/store.ts";
-import { membership } from "../protocol/membership.ts";
+import { firstStatus, membership } from "../protocol/membership.ts";
 import { volume } from "../protocol/volume.ts";
 import { reader } from "../protocol/reader.ts";
 import { recovery } from "../protocol/recovery.ts";
 import { replica } from "../protocol/replica.ts";
 import { segment } from "../protocol/segment.ts";
+import { runningSegment } from "./network.ts";
 import { deadParts, eventsOf, machineLaws, play } from "./testing/machines.ts";
 import { configOf, EIGHT_SEGMENTS } from "./testing/small_volumes.ts";
 import { writer } from "../protocol/writer.ts";
@@ -39,12 +42,21 @@ describe("the state machines that model a storage volume are deterministic and h
     configuration: [{ memberships: [{ a1: true, b1: true }], writes: "every" }],
   };
 
+  const { groups } = configOf([]);
+  const point = { at: 1n, epoch: 1, ranges: [], groupEnds: {}, groups, hasWindow: true };
+  const known = { scl: 1n, lsns: [1n], hidden: [], collected: 0n, annulled: [] };
+  const report = { ...known, epoch: 1, truncationEpoch: 1 };
+
   machineLaws(
     "writer",
     writer({ ...configOf(workload), placement: EIGHT_SEGMENTS }),
-    eventsOf("open allocate undo depose trim"),
+    eventsOf("open allocate undo depose trim resend compact probe timeout"),
+    eventsOf("hold release tellMark", { clone: ["v2"], at: [0n, 1n] }),
+    eventsOf("rejected", { pg: ["1"], epoch: [1, 2], membership: [1, 2] }),
+    eventsOf("poll", { from: ["r1"], received: [0n], visible: [0n] }),
+    eventsOf("answer", { page: ["x"], at: [0n], block: [[]] }),
     eventsOf("submit keep", { mtr: workload, point: lsns }),
-    eventsOf("tellRead tellWindow tellFork", { page: ["x"], pg: ["1"], vdl: [0n, 1n] }),
+    eventsOf("tellRead tellWindow", { page: ["x"], pg: ["1"], vdl: [0n, 1n] }),
     eventsOf("learn", members),
     eventsOf("join miss hear", { replica: ["r1"], from: ["r1"], readPoint: [1n] }),
     eventsOf("tellRecord tellPgmrpl fetchPgmrpl", {
@@ -61,7 +73,8 @@ describe("the state machines that model a storage volume are deterministic and h
   machineLaws(
     "recovery",
     recovery({ ...configOf(workload), placement: EIGHT_SEGMENTS }),
-    eventsOf("compute open crash"),
+    eventsOf("compute open crash resend probe"),
+    eventsOf("rejected", { pg: ["1"], epoch: [2, 3], membership: [2] }),
     eventsOf("start tellFence tellTruncation", { epoch: [2], pg: ["1"] }),
     eventsOf("learn", members),
     eventsOf("fenced truncated", { from: ["a1", "b1"], epoch: [2] }),
@@ -81,7 +94,19 @@ describe("the state machines that model a storage volume are deterministic and h
       plan: [{ groups: { "1": "sixCopies" } }, { groups: {} }],
       keepFrom: [0n],
     }),
-    eventsOf("raiseEpoch backtrack narrowWindow", { target: lsns, point: lsns, epoch: [1, 2] }),
+    eventsOf("raiseEpoch backtrack", { target: lsns }),
+    eventsOf("mark narrowWindow opened", { point: lsns, epoch: [1, 2] }),
+    eventsOf("forked pin held unpin", { source: ["v0"], clone: ["v2"], point: [point] }),
+    eventsOf("locate delete resend probe", { from: ["r1"] }),
+  );
+
+  machineLaws(
+    "clone",
+    clone,
+    eventsOf("begin", { order: [{ name: "v2", source: "v1" }] }),
+    eventsOf("pinned", { point: [point] }),
+    eventsOf("forked", { from: ["a1", "a2", "b1", "b2"] }),
+    eventsOf("opened resend timeout"),
   );
 
   const baseline = { applied: [[1n]], blocks: [{ x: [1n] }], inBlocks: [[]], pgmrpl: [1n] };
@@ -102,22 +127,42 @@ describe("the state machines that model a storage volume are deterministic and h
       upto: lsns,
     }),
     eventsOf("fence report enter discard", { epoch: [1, 2], pg: ["1"], membership: [2] }),
+    eventsOf("probe", {
+      home: [{ name: "a1", pg: "1", kind: "full" }, { name: "a1", pg: "1", kind: "tail" }],
+      members: [{ a1: true, b1: true }],
+    }),
+    eventsOf("digest", { from: ["b1"], report: [report] }),
     eventsOf("truncate fork", {
+      clone: ["v2"],
+      needs: [1n],
+      members: [{}],
       at: lsns,
       epoch: [2],
       ranges: [[{ from: 1n, to: 3n, hidden: true }]],
     }),
-    eventsOf("tellUndone hide", { lsn: [2n], record: records.slice(1) }),
-    eventsOf("persist sort coalesce stage crash restart describe"),
-    eventsOf("destroy expire tellTruncation tellBaseline inherit", { contents: [{ epoch: 2 }] }),
+    eventsOf("hide", { record: records.slice(1) }),
+    eventsOf("persist sort coalesce stage crash restart describe poll compact"),
+    eventsOf("destroy expire tellTruncation inherit", { contents: [{ epoch: 2 }] }),
     eventsOf("collect pgmrpl fetchBaseline askForBaseline", { pgmrpl: [1n], upto: lsns }),
     eventsOf("serve fetchBlock", { page: ["x"], at: [1n], needs: [1n], epoch: [1] }),
     eventsOf("damage scrub repair askForBlock", { page: ["x"], block: [[1n]], isGood: [true] }),
   );
 
+  const group = { pg: "1", members: ["a1", "b1", "c1"], placement: EIGHT_SEGMENTS };
+  const change = { kind: "replace", suspects: ["c1"] };
+  const status = firstStatus(group);
+  machineLaws(
+    "controlPlane",
+    controlPlane(group),
+    eventsOf("raised probe timeout"),
+    eventsOf("heartbeat exit", { from: group.members }),
+    eventsOf("status change", { status: [status], change: [change] }),
+    eventsOf("spares", { newcomers: [["c2"]], request: [{ status, change, lost: {} }] }),
+  );
+
   machineLaws(
     "membership",
-    membership({ pg: "1", members: ["a1", "b1", "c1"], placement: EIGHT_SEGMENTS }),
+    membership(group),
     eventsOf("propose", {
       seenEpoch: [1, 2, 3],
       to: [
@@ -131,18 +176,10 @@ describe("the state machines that model a storage volume are deterministic and h
     eventsOf("entered reported", {
       from: ["a1", "b1", "c1", "c2"],
       membership: [2, 3],
-      report: [{
-        scl: 1n,
-        lsns: [1n],
-        hidden: [],
-        collected: 0n,
-        annulled: [],
-        epoch: 1,
-        truncationEpoch: 1,
-      }],
+      report: [report],
     }),
     eventsOf("discard tellEpoch", { segment: ["c1", "c2"], membership: [2] }),
-    eventsOf("adopt tellMembers askForReport"),
+    eventsOf("adopt tellMembers tellStatus askForReport resend"),
   );
 
   machineLaws(
@@ -154,7 +191,7 @@ describe("the state machines that model a storage volume are deterministic and h
   );
 
   it("the test harness throws when a state machine's action mutates the previous state in place", () => {
-    const careless = segment.provide({
+    const careless = runningSegment.provide({
       actions: {
         applyNext: assign(({ context }) => {
           (context.applied as bigint[]).push(1n);
@@ -184,7 +221,13 @@ describe("the state machines of instances and clusters are deterministic and cov
   machineLaws(
     "replica",
     replica,
-    eventsOf("attach", { vdl: [0n, 1n], groupEnds: [{}], members: [{}], ...chunks }),
+    eventsOf("attach", {
+      vdl: [0n, 1n],
+      groupEnds: [{}],
+      members: [{}],
+      firstMembers: [{}],
+      ...chunks,
+    }),
     eventsOf("stream promote", { ...chunks, records: lists }),
     eventsOf("learn", { vdl: lsns, epoch: [1, 2] }),
     eventsOf("note", { scn: lsns, epoch: [1, 2] }),
@@ -194,11 +237,12 @@ describe("the state machines of instances and clusters are deterministic and cov
       block: [[]],
     }),
     eventsOf("openView closeView read", { view: ["q1"], page: ["1-block"] }),
-    eventsOf("open report crash"),
+    eventsOf("located rejected", { epoch: [1, 2] }),
+    eventsOf("open report crash close resend poll probe timeout"),
   );
 
   machineLaws(
-    "cluster",
+    "failover",
     failover({
       instances: {
         w: { az: "A", tier: 1, size: 2 },
@@ -210,8 +254,8 @@ describe("the state machines of instances and clusters are deterministic and cov
     }),
     eventsOf("lose attach choose recreate", { instance: ["w", "r1", "r2"] }),
     eventsOf("retier", { instance: ["w", "r1", "r2"], tier: [0, 1] }),
-    eventsOf("promote", { epoch: [1, 2] }),
-    eventsOf("create abandon pointWriter pointReader"),
+    eventsOf("promote raised heartbeat", { epoch: [1, 2], isOpen: [true, false] }),
+    eventsOf("create abandon pointWriter pointReader failOver timeout"),
     eventsOf("pointCustom", { endpoint: ["one", "rest"] }),
   );
 

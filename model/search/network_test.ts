@@ -2,12 +2,11 @@ import { assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import type { AnyMachineSnapshot } from "xstate";
 import { globalStateOf } from "../../checker/system/system.ts";
-import { segment } from "../protocol/segment.ts";
 import type { SegmentEvent } from "../protocol/segment_state.ts";
 import { answers, play } from "./testing/machines.ts";
 import { three } from "./testing/small_systems.ts";
 import { writer } from "../protocol/writer.ts";
-import { deliverAck, deliverGossip, deliverRecord } from "./network.ts";
+import { deliverAck, deliverGossip, deliverRecord, runningSegment as segment } from "./network.ts";
 import { segmentLocations } from "./segment_locations.ts";
 import { writerConfig } from "./system.ts";
 

@@ -91,6 +91,8 @@ export const recoveryMutants: readonly StorageMutant[] = [
     caughtBy: "R4",
     rule: "recovery.enterEpoch",
     replacement: assign(() => ({ epoch: NEXT_EPOCH, lastEpochAsked: NEXT_EPOCH })),
+    // A correct writer takes a second `open` of its epoch for a repetition.
+    also: { rule: "newWriter.isRecovered", replacement: () => true },
   },
   {
     name: "recovery-not-told-of-members",

@@ -6,7 +6,7 @@
  */
 import { type AnyStateMachine, enqueueActions } from "xstate";
 import type { System } from "../../../checker/mod.ts";
-import { segment } from "../../protocol/segment.ts";
+import { runningSegment } from "../network.ts";
 import { type SegmentLocation, segmentLocations } from "../segment_locations.ts";
 import { durableRecords, type SegmentContext } from "../../protocol/segment_state.ts";
 import { type StorageSystem, writerConfig } from "../system.ts";
@@ -47,7 +47,7 @@ function sendingSegment(
   { segment: name, pg, peers }: SegmentLocation,
   heard: readonly SegmentId[],
 ): AnyStateMachine {
-  const machine: AnyStateMachine = segment;
+  const machine: AnyStateMachine = runningSegment;
   const { persistIncoming, advanceScl } = machine.implementations.actions;
   const messagesOf = (copy: SegmentContext) => [
     ...durableRecords(copy).map(({ lsn }) => ({

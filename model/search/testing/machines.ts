@@ -37,15 +37,25 @@ export function play(machine: AnyStateMachine, ...events: AnyEventObject[]): Any
 }
 
 /**
- * The messages that a machine emits for an event after a given history. Empty if the event is
- * rejected.
+ * The messages that a machine emits for an event after a given history, without their addresses.
+ * Empty if no transition takes the event.
  */
 export function answers(
   machine: AnyStateMachine,
   events: readonly AnyEventObject[],
   event: AnyEventObject,
 ): unknown[] {
-  return emittedBy(play(machine, ...events), event);
+  return emittedBy(play(machine, ...events), event).map(({ address: _, ...message }) => message);
+}
+
+/** The type and the receivers of each message that a machine emits, as in `"store to a1 b1"`. */
+export function mail(
+  machine: AnyStateMachine,
+  events: readonly AnyEventObject[],
+  event: AnyEventObject,
+): string[] {
+  return emittedBy(play(machine, ...events), event)
+    .map(({ type, address }) => `${type} to ${(address as string[]).join(" ")}`);
 }
 
 function frozen(snapshot: AnyMachineSnapshot): AnyMachineSnapshot {
@@ -109,13 +119,14 @@ function actionsIn(node: AnyStateNode): unknown[] {
   ];
 }
 
-/** Is an action an `emit`, or an `assign` that sets a field or computes from its argument? */
+/** Does an action emit, or is it an `assign` that sets a field or computes from its argument? */
 function hasEffect(action: unknown): boolean {
   const { type, assignment = {} } = (action ?? {}) as { type?: string; assignment?: object };
   if (typeof assignment === "function") {
     return assignment.length > 0 || Object.keys(assignment()).length > 0;
   }
-  return type === "xstate.emit" || Object.keys(assignment).length > 0;
+  const emits = type === "xstate.emit" || type === "xstate.enqueueActions";
+  return emits || Object.keys(assignment).length > 0;
 }
 
 /** Finds the events that no state of a machine handles, and the actions that have no effect. */
@@ -129,6 +140,9 @@ export function deadParts(
     actions: [...new Set(actionsIn(root).map(String))].filter((name) => !hasEffect(actions[name])),
   };
 }
+
+/** Replies of a segment that a machine may get without waiting for them, and so only ignores. */
+const UNAWAITED_REPLIES = ["fenced", "truncated", "rejected"];
 
 /** Defines the property tests of one machine, given a generator of its events. */
 export function machineLaws(
@@ -146,7 +160,8 @@ export function machineLaws(
   });
 
   it(`the model's "${name}" state machine has no unused event and no action without effect`, () => {
-    assertEquals(deadParts(machine), { events: [], actions: [] });
+    const { events, actions } = deadParts(machine);
+    assertEquals([...events.filter((type) => !UNAWAITED_REPLIES.includes(type)), ...actions], []);
   });
 
   // Contexts and events are frozen, and `keyOf` takes plain values only.

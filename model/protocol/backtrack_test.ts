@@ -2,11 +2,11 @@ import { assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { groupOf, layoutOf } from "./layout.ts";
 import { volume } from "./volume.ts";
-import type { RecoveryAnswer } from "./segment_messages.ts";
-import { segment } from "./segment.ts";
+import { type RecoveryAnswer, reportOf } from "./segment_messages.ts";
+import { runningSegment as segment } from "../search/network.ts";
 import type { SegmentContext, SegmentEvent } from "./segment_state.ts";
 import type { Annulment, Lsn, RedoRecord } from "./terms.ts";
-import { answers, play } from "../search/testing/machines.ts";
+import { answers, mail, play } from "../search/testing/machines.ts";
 import { acks, commit, configOf } from "../search/testing/small_volumes.ts";
 import { writer } from "./writer.ts";
 import { NEW_VOLUME, type WriterContext } from "./writer_state.ts";
@@ -21,26 +21,81 @@ const record = (lsn: Lsn, prev = lsn - 1n): RedoRecord => ({
   page: "x",
 });
 
-describe("the metadata service allows a rewind only within the retention window, and remembers it for recovery", () => {
-  const create = { type: "create", plan: { groups: { "1": "threeCopies" } }, keepFrom: 1n };
-  const backtrack = (target: Lsn) => ({ type: "backtrack", target });
+const create = { type: "create", plan: { groups: { "1": "threeCopies" } }, keepFrom: 1n };
+const mark = (point: Lsn, epoch = 1) => ({ type: "mark", point, epoch });
+const backtrack = (target: Lsn) => ({ type: "backtrack", target });
+const opened = (epoch: number) => ({ type: "opened", epoch });
+const narrowWindow = (point: Lsn, epoch: number) => ({ type: "narrowWindow", point, epoch });
 
-  it("the metadata service starts a rewind (backtrack) only to an LSN within the retention window", () => {
-    assertEquals(answers(volume, [create], backtrack(0n)), []);
-    assertEquals(answers(volume, [create], backtrack(1n)).length, 1);
+/** A volume with the marks 0 to 3, whose window starts at LSN 1. */
+const MARKED = [create, ...[0n, 1n, 2n, 3n].map((point) => mark(point))];
+/** That volume after a backtrack to LSN 1. Its next writer has made a mark at LSN 8. */
+const BRANCHED = [...MARKED, backtrack(1n), opened(2), mark(8n, 2)];
+
+/** The LSNs that a volume accepts as the target of a backtrack. */
+function targets(...events: { type: string }[]): Lsn[] {
+  const state = play(volume, ...events);
+  return [0n, 1n, 2n, 3n, 4n, 8n].filter((target) => state.can(backtrack(target)));
+}
+
+describe("the metadata service starts a backtrack only to a mark that it can reach", () => {
+  it("a backtrack goes only to a mark within the backtrack window", () => {
+    assertEquals(targets(...MARKED), [1n, 2n, 3n]);
+    assertEquals(targets(...MARKED, narrowWindow(3n, 1)), [3n]);
   });
 
-  it("the metadata service tells a later crash recovery about the last rewind (backtrack)", () => {
-    assertEquals(answers(volume, [create, backtrack(1n)], { type: "raiseEpoch" }), [
-      { type: "start", epoch: 3, keepFrom: 1n, rewind: { epoch: 2, target: 1n } },
+  it("a backtrack closes the sessions of replicas, and starts a recovery in a new epoch", () => {
+    assertEquals(mail(volume, [...MARKED, { type: "locate", from: "r1" }], backtrack(1n)), [
+      "close to r1",
+      "start to recovery2",
+      "raised to failover",
+      "marks to client",
     ]);
   });
 
-  it("only the current writer can move the oldest LSN to which the database can be rewound", () => {
+  it("a second backtrack waits until a recovery since the first has opened the volume", () => {
+    const rewinding = [...MARKED, backtrack(2n)];
+    assertEquals(targets(...rewinding, opened(1)), []);
+    assertEquals(targets(...rewinding, { type: "raiseEpoch" }, opened(3)), [1n, 2n, 3n]);
+  });
+
+  it("the metadata service tells a later crash recovery about the last backtrack", () => {
+    const [start] = answers(volume, [...MARKED, backtrack(1n)], { type: "raiseEpoch" });
+    const rewind = { epoch: 2, target: 1n };
+    assertEquals(start, { type: "start", epoch: 3, keepFrom: 1n, rewind });
+  });
+
+  it("only the current writer can move the start of the backtrack window", () => {
     const windowAfter = (epoch: number) =>
-      play(volume, create, backtrack(1n), { type: "narrowWindow", point: 2n, epoch }).context
-        .keepFrom;
+      play(volume, ...MARKED, backtrack(1n), narrowWindow(2n, epoch)).context.keepFrom;
     assertEquals([windowAfter(1), windowAfter(2)], [1n, 2n]);
+  });
+
+  it("a late mark of the writer that a backtrack has replaced is no target", () => {
+    assertEquals(targets(...MARKED, backtrack(1n), opened(2), mark(4n, 1)), [1n, 2n, 3n]);
+  });
+
+  it("a backtrack goes forward to the undone marks, also after a mark on the new branch", () => {
+    assertEquals(targets(...BRANCHED), [1n, 2n, 3n, 8n]);
+  });
+
+  it("a backtrack along the new branch gives up the marks of the older branch", () => {
+    assertEquals(targets(...BRANCHED, backtrack(1n), opened(3)), [1n, 8n]);
+  });
+
+  it("a forward backtrack gives up the marks that were made since the backtrack", () => {
+    assertEquals(targets(...BRANCHED, backtrack(2n), opened(3)), [1n, 2n, 3n]);
+  });
+
+  it("a volume is live again once the backtrack window has passed the undone marks", () => {
+    assertEquals(play(volume, ...BRANCHED).value, { available: "rewound" });
+    assertEquals(play(volume, ...BRANCHED, narrowWindow(8n, 2)).value, { available: "live" });
+  });
+
+  it("while a clone is being made, a backtrack neither undoes its fork point nor goes forward", () => {
+    const held = (at: Lsn, epoch: number) => ({ type: "held", clone: "v2", point: { at, epoch } });
+    assertEquals(targets(...MARKED, held(2n, 1)), [2n, 3n]);
+    assertEquals(targets(...BRANCHED, held(1n, 2)), [1n, 8n]);
   });
 });
 
@@ -146,30 +201,10 @@ describe("a storage segment hides the records that a backtrack undoes", () => {
   });
 
   it("a storage segment fetches a hidden record from a peer, and keeps it out of its log", () => {
-    const ask = { type: "tellUndone", lsn: 2n };
-    const [hide] = answers(segment, [...stores, truncate(2, UNDONE)], ask) as SegmentEvent[];
-    assertEquals(after(stores[0]!, truncate(2, UNDONE), hide!), [1n, [record(2n)]]);
-  });
-});
-
-describe("a storage segment can be cloned only at an LSN that it still holds, and passes on its data up to there", () => {
-  const written = [1n, 2n].flatMap((lsn): SegmentEvent[] => [
-    { type: "store", record: record(lsn), epoch: 1 },
-    { type: "coalesce" },
-  ]);
-  const fork = { type: "fork", at: 1n, epoch: 1, ranges: [] };
-
-  it("a cloned storage segment inherits its source's data up to the clone's LSN, but no acknowledgements", () => {
-    const [inherit] = answers(segment, written, fork) as SegmentEvent[];
-    const { hotLog, scl, blocks, sentAcks }: SegmentContext = play(segment, inherit!).context;
-    assertEquals([hotLog, scl, blocks, sentAcks], [[record(1n)], 1n, { x: [1n] }, []]);
-  });
-
-  it("a storage segment refuses to be cloned at an LSN that was garbage-collected or discarded by a rewind", () => {
-    const collects = [{ type: "stage" }, { type: "collect", pgmrpl: 2n }];
-    const rewinds = { type: "truncate", epoch: 2, ranges: [{ from: 0n, to: 4n }] };
-    assertEquals(answers(segment, [...written, ...collects], fork), []);
-    assertEquals(answers(segment, [...written, rewinds], fork), []);
+    const lacking = [stores[0]!, truncate(2, UNDONE)];
+    const digest = { type: "digest", report: reportOf(play(segment, ...lacking).context) };
+    const replies = answers(segment, [...stores, truncate(2, UNDONE)], digest) as SegmentEvent[];
+    assertEquals(after(...lacking, ...replies), [1n, [record(2n)]]);
   });
 });
 
