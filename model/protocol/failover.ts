@@ -23,7 +23,7 @@ import {
 
 const GIVE_UP_WRITER = {
   target: "promoting",
-  actions: ["noteWriterMissing", "startChoice", "noteHeard"],
+  actions: ["noteWriterMissing", "giveUpEpoch", "startChoice"],
 } as const;
 
 /** What the machine does while the writer is believed to work. */
@@ -42,7 +42,7 @@ const SERVING = {
 } as const;
 
 const HEARD = ["noteEpoch", "noteOpenWriter", "noteHeard"] as const;
-const CHOOSE_AGAIN = ["loseTargets", "startChoice", "noteHeard"] as const;
+const CHOOSE_AGAIN = ["loseTargets", "giveUpEpoch", "startChoice"] as const;
 
 /** The failover machine of a cluster. */
 export const failover = (config: ClusterConfig) =>
@@ -56,6 +56,7 @@ export const failover = (config: ClusterConfig) =>
       writer: "",
       epoch: FIRST_EPOCH,
       latestEpoch: FIRST_EPOCH,
+      givenUp: FIRST_EPOCH,
       isHeard: true,
       readers: {},
       missing: {},
@@ -67,7 +68,7 @@ export const failover = (config: ClusterConfig) =>
     },
     on: ignoring(
       "create lose attach retier choose recreate promote abandon",
-      "pointWriter pointReader pointCustom failOver raised heartbeat timeout",
+      "pointWriter pointReader pointCustom failOver raised heartbeat resend timeout",
     ),
     states: {
       creating: {
@@ -97,8 +98,9 @@ export const failover = (config: ClusterConfig) =>
         },
       },
       promoting: {
-        tags: "timeout",
+        tags: ["resend", "timeout"],
         on: {
+          resend: { actions: "requestEpoch" },
           choose: {
             guard: and(["isUnchosen", "isReader", "isLowestTier", "isLargest"]),
             actions: ["noteTarget", "requestEpoch"],
@@ -158,7 +160,7 @@ export const failover = (config: ClusterConfig) =>
 export type FailoverEvent =
   /** `failOver`: the operator asks for another writer. */
   | { readonly type: "create" | "pointWriter" | "pointReader" | "abandon" | "failOver" }
-  | TimerEvent<"timeout">
+  | TimerEvent<"resend" | "timeout">
   /** The metadata service names the latest volume epoch. */
   | { readonly type: "raised"; readonly epoch: Epoch }
   /** The instance of an epoch is alive. It still recovers the volume, or it is an open writer. */
@@ -238,6 +240,8 @@ function rules(config: ClusterConfig) {
           ? [toSelf("promote", { epoch: event.epoch })]
           : []
       ),
+      // The next instance gets a whole timeout for its first heartbeat.
+      giveUpEpoch: assign(({ context }) => ({ givenUp: context.latestEpoch, isHeard: true })),
       noteHeard: assign({ isHeard: true }),
       expectHeartbeat: assign({ isHeard: false }),
       startCreation: emit(toSelf("create")),
@@ -246,7 +250,7 @@ function rules(config: ClusterConfig) {
         ...candidates(context).map((instance) => toSelf("choose", { instance })),
         toSelf("recreate", { instance: context.writer }),
       ]),
-      requestEpoch: emit(({ context: { latestEpoch: seenEpoch } }) => (
+      requestEpoch: emit(({ context: { givenUp: seenEpoch } }) => (
         { type: "raiseEpoch", seenEpoch, address: [VOLUME] }
       )),
       startPointing: emitAll(() => [

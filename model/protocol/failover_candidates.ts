@@ -49,6 +49,8 @@ export interface ClusterContext {
   readonly epoch: Epoch;
   /** The latest volume epoch that is known to have begun. */
   readonly latestEpoch: Epoch;
+  /** The volume epoch whose instance was given up last. */
+  readonly givenUp: Epoch;
   /** Whether the instance of the latest epoch has been heard since the last timeout. */
   readonly isHeard: boolean;
   readonly readers: NameSet;

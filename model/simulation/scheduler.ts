@@ -90,9 +90,11 @@ export class Scheduler {
    * attempts.
    */
   step(tries = 2000): string | undefined {
-    for (; tries > 0; tries--) {
+    const volumes = [...this.#cluster.volumes.values()];
+    for (let tried = 0; tried < tries; tried++) {
       this.#uneven?.tick();
-      const step = this.#propose(this.#pick([...this.#cluster.volumes.values()])!);
+      const volume = this.#pick(volumes)!;
+      const step = tried === 0 && this.#newFault(volume) || this.#propose(volume);
       if (!step || !this.#allows(step) || !takeStep(this.#cluster, step)) continue;
       if (/^(fail-over|backtrack|kill)/.test(step)) this.#recoveries++;
       this.#steps++;
@@ -139,14 +141,14 @@ export class Scheduler {
     return items[Math.floor(this.#random.fraction() * items.length)];
   }
 
+  #newFault(volume: SimulatedVolume): Proposal {
+    if (this.#trigger && this.#chance(0.8)) return this.#interruption();
+    return !this.#isCalm && this.#chance(this.#faultShare) &&
+      this.#fault(volume, this.#drawFault());
+  }
+
   #propose(volume: SimulatedVolume): Proposal {
     const { down, cuts } = this.#cluster;
-    const interruption = this.#trigger && this.#chance(0.8) &&
-      this.#interruption();
-    if (interruption) return interruption;
-    if (!this.#isCalm && this.#chance(this.#faultShare)) {
-      return this.#fault(volume, this.#drawFault());
-    }
     if (
       down.size + cuts.size > 0 &&
       this.#chance(this.#isCalm ? 1 : (down.size + cuts.size) / this.#plan.outage)
@@ -240,10 +242,10 @@ export class Scheduler {
     for (let left = load; this.#chance(left); left--) {
       routines.push((volume) => this.#commit(volume));
     }
-    if (reads && this.#chance(0.3)) routines.push((volume) => this.#read(volume));
+    if (reads && this.#chance(0.2)) routines.push((volume) => this.#read(volume));
     if (replicas > 0) routines.push((volume) => this.#keepReplicas(volume));
-    if (rates.backtrack && this.#chance(0.2)) routines.push((volume) => this.#keepMarks(volume));
-    if (watched && this.#chance(0.3)) routines.push((volume) => this.#replaceDead(volume));
+    if (rates.backtrack && this.#chance(0.1)) routines.push((volume) => this.#keepMarks(volume));
+    if (watched && this.#chance(0.2)) routines.push((volume) => this.#replaceDead(volume));
     routines.push((volume) => this.#stopOldest(volume));
     return routines;
   }
@@ -298,7 +300,7 @@ export class Scheduler {
   /** An operator who has seen the newest instance or a disk die asks for its replacement. */
   #replaceDead({ name, groups, instances, started, clients }: SimulatedVolume): Proposal {
     const isDown = started.size > 0 && instances.at(-1) !== Math.max(...started);
-    if (isDown && this.#chance(0.5)) return `fail-over ${name}`;
+    if (isDown) return `fail-over ${name}`;
     const pg = this.#pick(groups);
     const next = pg && clients.statusOf(pg)?.configuration.memberships.at(-1);
     const dead = Object.keys(next || {}).filter((one) => this.#cluster.destroyed.has(one));

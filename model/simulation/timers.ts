@@ -8,11 +8,14 @@ import { type Timer, TIMERS } from "../protocol/messages.ts";
 /** The period of each timer. Unit: ticks. */
 const PERIODS: Readonly<Record<Timer, number>> = {
   resend: 4,
-  poll: 12,
-  compact: 12,
-  probe: 20,
-  timeout: 48,
+  poll: 48,
+  compact: 20,
+  probe: 80,
+  timeout: 176,
 };
+
+/** A `resend` timer doubles its period each time, up to this limit. Unit: ticks. */
+const LONGEST_RESEND = 32;
 
 /** A timer that runs. */
 export interface ArmedTimer {
@@ -20,6 +23,7 @@ export interface ArmedTimer {
   readonly timer: Timer;
   /** When the timer fires next. Unit: ticks. */
   due: number;
+  period: number;
 }
 
 /** Keeps a timer for each tag of each actor's active states. */
@@ -36,7 +40,7 @@ export class Timers {
     this.#byActor.set(actor, wanted.join());
     this.#armed = this.#armed.filter((one) => one.actor !== actor || tags.has(one.timer));
     for (const timer of wanted.filter((timer) => !this.isArmed(actor, timer))) {
-      this.#armed.push({ actor, timer, due: this.#now + PERIODS[timer] });
+      this.#armed.push({ actor, timer, due: this.#now + PERIODS[timer], period: PERIODS[timer] });
     }
   }
 
@@ -52,13 +56,20 @@ export class Timers {
   /** Returns a timer that is due, and starts its next period. If none is due, a tick passes. */
   next(): ArmedTimer | undefined {
     const due = this.#armed.find((one) => one.due <= this.#now);
-    if (due === undefined) this.#now++;
-    else due.due = this.#now + PERIODS[due.timer];
+    if (due === undefined) {
+      this.#now++;
+      return undefined;
+    }
+    if (due.timer === "resend") due.period = Math.min(2 * due.period, LONGEST_RESEND);
+    due.due = this.#now + due.period;
     return due;
   }
 
   /** Starts every period anew, so that what follows does not depend on the ticks so far. */
   restart(): void {
-    for (const one of this.#armed) one.due = this.#now + PERIODS[one.timer];
+    for (const one of this.#armed) {
+      one.period = PERIODS[one.timer];
+      one.due = this.#now + one.period;
+    }
   }
 }

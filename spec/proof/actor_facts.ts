@@ -107,7 +107,7 @@ export class ActorFacts extends FactSet {
       this.#noteSkippable(before.context, after.context, event, sent);
     }
     if (machine === "segment") { for (const message of sent) this.noteOrder(n, message); }
-    for (const message of machine === "membership" ? sent : []) {
+    for (const message of machine === "membership" && event.type === "discard" ? sent : []) {
       this.noteOrder(event["segment"] as SegmentId, message);
     }
     if (event.type === "compute") {

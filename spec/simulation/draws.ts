@@ -32,7 +32,7 @@ const paces = fc.record({
   slow: oneOf(0, 0, 15),
   lossy: oneOf(0, 0, 8),
   behind: oneOf(0, 70, 100),
-  risky: oneOf(0, 5, 20),
+  risky: oneOf(0, 2, 8),
   spell: oneOf(100, 100, 400, 1500),
 }, { noNullPrototype: true });
 
@@ -49,8 +49,8 @@ const plans: fc.Arbitrary<Plan> = fc.record({
   records: oneOf(undefined, undefined, undefined, 3, 10),
   reads: fc.boolean(),
   replicas: oneOf(0, 0, 1, 2),
-  load: oneOf(0.2, 0.5, 1, 2),
-  watched: fc.boolean(),
+  load: oneOf(0.3, 1, 2, 4),
+  watched: oneOf(true, true, false),
   storm: oneOf(undefined, undefined, 300),
   outage: oneOf(30, 120, 500),
   rates,
