@@ -69,6 +69,7 @@ export {
 } from "./protocol/recovery_state.ts";
 export { storageScopes } from "./search/scopes/scopes.ts";
 export {
+  ackMessage,
   blockReply,
   logReply,
   type RecoveryAnswer,

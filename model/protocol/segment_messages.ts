@@ -87,11 +87,15 @@ export function withLatestOffers(copy: SegmentContext): Pick<SegmentContext, "se
 
 /** The acknowledgements that a write request or a finished write to the disk has caused. */
 export function acksFor(copy: SegmentContext, event: SegmentEvent): Message[] {
-  const { name: segment, pg } = copy.home;
   return ("record" in event ? [event.record] : copy.updateQueue).flatMap(({ lsn }) => {
     const ack = copy.sentAcks.findLast((sent) => sent.lsn === lsn);
-    return ack ? [{ type: "ack", segment, pg, ...ack, address: [writerAddress(ack.epoch)] }] : [];
+    return ack ? [ackMessage(copy, ack)] : [];
   });
+}
+
+/** An acknowledgement as a message to the writer of its epoch. */
+export function ackMessage({ home: { name: segment, pg } }: SegmentContext, ack: SentAck): Message {
+  return { type: "ack", segment, pg, ...ack, address: [writerAddress(ack.epoch)] };
 }
 
 /** The records that a peer lacks, by its digest: those of the log, and those to keep hidden. */

@@ -4,8 +4,9 @@
  *
  * @module
  */
-import { assign, emit } from "xstate";
+import { assign, emit, enqueueActions } from "xstate";
 import {
+  ackMessage,
   blockAt,
   blockReply,
   durableRecords,
@@ -17,6 +18,8 @@ import {
   nextToApply,
   NO_LSN,
   replyTo,
+  type SegmentContext,
+  type SegmentEvent,
   sortedByLsn,
   withGcPoint,
   withGossiped,
@@ -24,7 +27,24 @@ import {
   withoutAnnulled,
   withoutCollected,
 } from "../../model/basics.ts";
-import type { StorageMutant } from "./mutant.ts";
+import type { Replacement, StorageMutant } from "./mutant.ts";
+
+/**
+ * Like `assign`, for a change that puts acks of missing records in a segment's outbox. A search
+ * takes acks from the outbox, but the simulator carries only messages, so the acks are emitted too.
+ */
+function withFalseAcks(
+  change: (step: { context: SegmentContext; event: SegmentEvent }) => Partial<SegmentContext>,
+): Replacement<StorageMutant, "segment.sendAcks"> {
+  return enqueueActions(({ context, event, enqueue }) => {
+    const changed = { ...context, ...change({ context, event }) };
+    enqueue.assign(changed);
+    for (const ack of changed.sentAcks) {
+      const isFalse = !context.sentAcks.includes(ack) && !holds(changed, ack.lsn);
+      if (isFalse) enqueue.emit(ackMessage(changed, ack));
+    }
+  });
+}
 
 const keepsQueuedWrites: StorageMutant = {
   name: "fence-keeps-queued-writes",
@@ -57,7 +77,7 @@ export const segmentMutants: readonly StorageMutant[] = [
     scope: "pipeline",
     caughtBy: "L3",
     rule: "segment.enqueue",
-    replacement: assign(({ context, event }) => {
+    replacement: withFalseAcks(({ context, event }) => {
       if (event.type !== "receive" && event.type !== "store") return {};
       const incoming = sortedByLsn([...context.incoming, event.record]);
       const queued = { incoming, sender: event.epoch };
@@ -83,7 +103,7 @@ export const segmentMutants: readonly StorageMutant[] = [
     scope: "tiny",
     caughtBy: "L9",
     rule: "segment.sendAcks",
-    replacement: assign(({ context }) => {
+    replacement: withFalseAcks(({ context }) => {
       const { sentAcks, sender } = withLatestAcks(context);
       const before = durableRecords(context).filter(({ prev }) =>
         prev > NO_LSN && !sentAcks.some(({ lsn }) => lsn === prev)
@@ -359,7 +379,7 @@ export const segmentMutants: readonly StorageMutant[] = [
     scope: "recovery-collected",
     caughtBy: "R1",
     rule: "segment.dropCollected",
-    replacement: assign(({ context }) => {
+    replacement: withFalseAcks(({ context }) => {
       const upto = Array.from({ length: Number(context.collected) }, (_, n) => BigInt(n + 1));
       const all = upto.flatMap((collected) => withLatestAcks({ ...context, collected }).sentAcks);
       const acks = [...context.sentAcks, ...all];
