@@ -7,14 +7,14 @@
  * @module
  */
 import { and } from "xstate";
-import { BACKTRACK as meta } from "./chart.ts";
-import { CLIENT, senderOf } from "./messages.ts";
+import { BACKTRACK as meta, ignoring } from "./chart.ts";
+import { CLIENT, HOST, senderOf } from "./messages.ts";
 import { type Lsn, NO_LSN } from "./terms.ts";
 import { send, update, type VolumeContext, type VolumeStep } from "./volume_state.ts";
 
 const REWIND = {
-  target: "rewinding",
-  actions: ["raiseEpoch", "noteRewind", "switchBranch", "closeSessions", "sendEpoch", "sendMarks"],
+  target: "closing",
+  actions: ["raiseEpoch", "noteRewind", "switchBranch", "closeSessions", "sendMarks"],
   meta,
 } as const;
 
@@ -33,6 +33,16 @@ export const backtrack = {
   },
   states: {
     live: { on: { backtrack: BACK } },
+    // A replica that has not heard of the backtrack would go on serving undone records.
+    closing: {
+      tags: ["resend", "timeout"],
+      on: {
+        ...ignoring("locate raiseEpoch forked"),
+        resend: { actions: "closeSessions" },
+        timeout: { actions: "terminateSessions" },
+      },
+      always: { guard: "hasNoSessions", target: "rewinding", actions: "sendEpoch", meta },
+    },
     // Any later recovery finishes the backtrack, so a failover changes nothing here.
     rewinding: {
       tags: "resend",
@@ -55,6 +65,7 @@ export const BACKTRACK_GUARDS = {
     "A backtrack goes forward only to the branch that was left last: any other would merge two branches (a choice of the model).",
   isInWindow: "A backtrack stays within the window (User Guide: Backtracking).",
   keepsPins: "A backtrack does not undo the fork point of a clone (a choice of the model).",
+  hasNoSessions: "A backtrack first closes all connections (User Guide: Backtracking).",
   isSinceRewind:
     "Every recovery since a backtrack has cut the log at its target (a choice of the model).",
   hasNoUndoneMarks:
@@ -74,6 +85,7 @@ export const backtrackGuards = {
   isInWindow: (step: VolumeStep) => targetOf(step) >= (step.context.keepFrom ?? Infinity),
   keepsPins: (step: VolumeStep) =>
     Object.values(step.context.pins).every(({ at }) => at <= targetOf(step)),
+  hasNoSessions: ({ context }: VolumeStep) => Object.keys(context.sessions).length === 0,
   isSinceRewind: ({ context, event }: VolumeStep) =>
     event.type === "opened" && event.epoch >= context.rewind!.epoch,
   hasNoUndoneMarks: ({ context }: VolumeStep) => context.undoneMarks.length === 0,
@@ -100,6 +112,9 @@ export const backtrackActions = {
     };
   }),
   closeSessions: send(({ context }) => [{ type: "close", address: Object.keys(context.sessions) }]),
+  terminateSessions: send(({ context }) => [
+    { type: "terminate", instances: Object.keys(context.sessions), address: [HOST] },
+  ]),
   moveWindow: update(({ context: { marks, undoneMarks }, event }) => {
     if (event.type !== "narrowWindow") return {};
     const isKept = (mark: Lsn) => mark >= event.point;

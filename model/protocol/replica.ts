@@ -66,6 +66,7 @@ const DETACHED = {
   on: {
     resend: { actions: "locateWriter" },
     located: { actions: "sendJoin" },
+    close: { actions: "exit" },
     open: { actions: "sendJoin" },
     attach: { target: "attached", actions: "startAtVdl" },
   },
@@ -391,7 +392,7 @@ function rules() {
         return { type: "serve", page, at, needs, epoch, ...stamp, address };
       }),
       abandonFetch: assign({ fetching: {} }),
-      exit: emit({ type: "exit", address: [HOST] }),
+      exit: emit({ type: "exit", address: [VOLUME, HOST] }),
       keepPage: assign(({ context: { pages }, event }) =>
         event.type === "answer" ? { pages: { ...pages, [event.page]: event.block } } : {}
       ),

@@ -21,7 +21,7 @@ import {
   writerAddress,
 } from "./messages.ts";
 import type { Group } from "./quorum.ts";
-import { FIRST_EPOCH, omit, withNames } from "./terms.ts";
+import { FIRST_EPOCH, omit, withNames, withoutNames } from "./terms.ts";
 import { send, update, type VolumeContext, type VolumeEvent } from "./volume_state.ts";
 
 /** The volume machine. */
@@ -31,7 +31,7 @@ export const volume = rules().createMachine({
   context: { groups: {}, epoch: FIRST_EPOCH, marks: [], undoneMarks: [], pins: {}, sessions: {} },
   on: ignoring(
     "create forked raiseEpoch opened locate backtrack mark narrowWindow",
-    "pin held unpin delete resend probe",
+    "pin held unpin delete exit resend probe timeout",
   ),
   states: {
     absent: {
@@ -56,6 +56,7 @@ export const volume = rules().createMachine({
         opened: { guard: "isClone", actions: "tellCloner" },
         probe: { actions: ["announceEpoch", "sendPinned"] },
         locate: { actions: ["noteSession", "sendLocated"] },
+        exit: { actions: "dropSession" },
         pin: [{ guard: "isPinned", actions: "sendPinned" }, { actions: "requestHold" }],
         held: { guard: "isCurrentWriter", actions: ["notePin", "sendPinned"] },
         unpin: { actions: ["dropPin", "sendRelease"] },
@@ -118,6 +119,9 @@ function rules() {
       tellCloner: send(() => [{ type: "opened", address: [CLONER] }]),
       noteSession: update(({ context, event }) => ({
         sessions: withNames(context.sessions, ...senderOf(event)),
+      })),
+      dropSession: update(({ context, event }) => ({
+        sessions: withoutNames(context.sessions, ...senderOf(event)),
       })),
       sendLocated: send(({ context: { epoch }, event }) => [
         { type: "located", epoch, address: senderOf(event) },

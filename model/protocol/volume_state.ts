@@ -27,7 +27,7 @@ export interface VolumeContext {
   readonly undoneMarks: readonly Lsn[];
   /** The fork point of each clone that is being made. */
   readonly pins: Readonly<Record<VolumeId, ForkPoint>>;
-  /** The replicas that have asked for the writer since the last backtrack. */
+  /** The replicas that have asked for the writer, and are not known to have stopped. */
   readonly sessions: NameSet;
 }
 
@@ -50,7 +50,8 @@ export type VolumeEvent =
   /** A new instance is to recover the volume. A request from an older `seenEpoch` is a repetition. */
   | { readonly type: "raiseEpoch"; readonly seenEpoch?: Epoch }
   | { readonly type: "opened"; readonly epoch: Epoch }
-  | { readonly type: "locate"; readonly from: InstanceId }
+  /** A replica asks for the writer, or has stopped. */
+  | { readonly type: "locate" | "exit"; readonly from: InstanceId }
   | { readonly type: "backtrack"; readonly target: Lsn }
   /** The writer of an epoch names a durable point: a new mark, or the start of the window. */
   | { readonly type: "mark" | "narrowWindow"; readonly point: Lsn; readonly epoch: Epoch }
@@ -60,7 +61,7 @@ export type VolumeEvent =
   | { readonly type: "held"; readonly clone: VolumeId; readonly point: ForkPoint }
   | { readonly type: "unpin"; readonly clone: VolumeId }
   | { readonly type: "delete" }
-  | TimerEvent<"resend" | "probe">;
+  | TimerEvent<"resend" | "probe" | "timeout">;
 
 /** The argument of a volume's guard. */
 export interface VolumeStep {

@@ -204,9 +204,20 @@ export class SimulatedCluster {
     if (request.type === "requestSpares") this.#provideSpares(volume, actor, request);
     if (request.type === "provision") this.#provisionClone(volume, request);
     if (request.type === "deprovision") this.#deprovision(volume);
+    if (request.type === "terminate") {
+      this.#terminate(volume, actor, request["instances"] as string[]);
+    }
     if (request.type !== "exit") return;
     if (volume.segments.delete(actor)) volume.stop(actor);
     else this.#stop("close", volume, instanceOf(actor));
+  }
+
+  /** Stops instances that may still run, and confirms for each that it has stopped. */
+  #terminate(volume: SimulatedVolume, actor: string, instances: readonly string[]): void {
+    for (const instance of instances) {
+      this.kill(volume, instance);
+      this.give(volume, actor, { type: "exit", from: instance });
+    }
   }
 
   /** True if every AZ has enough unused nodes for the repairs that may be needed. */
