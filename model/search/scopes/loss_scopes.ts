@@ -137,11 +137,9 @@ export const lossScopes: Scopes<Bounds> = {
       leftOut: [
         // The commit is on a1, a2, b1 and c1.
         ...movesOf("b2 c2", "stores"),
-        ...movesOf("a1 a2 b1 b2 c1 c2", "learns", "acks.1.of.membership.2"),
-        "writer.learns",
-        // The first three segments begin the change, and the others or a1 end it.
+        ...movesOf("a1 a2 b1 b2 c1 c2", "learns", "acks.1.of"),
+        // The segments that will be destroyed begin the change.
         ...movesOf("b2 c1 c2", "enters.membership.2"),
-        ...movesOf("a2 b1", "enters.membership.3"),
       ],
     },
   },
