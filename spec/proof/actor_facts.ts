@@ -106,9 +106,9 @@ export class ActorFacts extends FactSet {
       this.#noteWriterStep(before.context, after.context, event);
       this.#noteSkippable(before.context, after.context, event, sent);
     }
-    if (machine === "segment") { for (const message of sent) this.noteOrder(n, message); }
-    for (const message of machine === "membership" ? sent : []) {
-      this.noteOrder(event["segment"] as SegmentId, message);
+    for (const message of sent) {
+      if (machine === "segment") this.noteOrder(n, message);
+      else if (event.type === "discard") this.noteOrder(event["segment"] as SegmentId, message);
     }
     if (event.type === "compute") {
       const { epoch, answers }: RecoveryContext = before.context;

@@ -169,7 +169,7 @@ function groupsPlacedBy(
 }
 
 /** The facts that a step sends or creates, apart from those in the actor's next state. */
-function factsMadeBy(step: ActorStep, history: VolumeHistory): ActorFacts {
+export function factsMadeBy(step: ActorStep, history: VolumeHistory): ActorFacts {
   const facts = new ActorFacts(history);
   for (const message of step.sent) facts.noteMessage(step.actor, message);
   facts.noteStep(step);
@@ -295,6 +295,8 @@ export function checkStart(
     segments[actor] = segmentState(state, history.isFull(actor));
     facts.add("truncated", [actor, FIRST_EPOCH], bit(state.context.truncationEpoch));
   }
+  // A GC point is also past the annulled LSNs below it, which are not records.
+  facts.delete("skippable", [], history.annulledIn(history.firstEpoch));
   const { groups } = history;
   const { quorums } = quorumsIn(
     groups.map((g) => history.quorumsOf(g, FIRST_EPOCH)),

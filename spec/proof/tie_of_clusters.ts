@@ -11,7 +11,15 @@ import {
   type SimulatedVolume,
 } from "../../model/simulation/mod.ts";
 import { getOrAdd } from "../monitor/collections.ts";
-import { type BrokenRule, checkStart, checkStep, COUNTED, type StepResult } from "./tie.ts";
+import { FactSet } from "./fact_set.ts";
+import {
+  type BrokenRule,
+  checkStart,
+  checkStep,
+  COUNTED,
+  factsMadeBy,
+  type StepResult,
+} from "./tie.ts";
 import { VolumeHistory } from "./volume_history.ts";
 
 const settingOf = ({ options: { lal }, firstGroups: groups, placement }: SimulatedVolume) => (
@@ -36,12 +44,23 @@ export class ClusterTie implements ClusterObserver {
   /** The first rule that was broken. */
   broken: BrokenRule | undefined;
   readonly #histories = new WeakMap<SimulatedVolume, VolumeHistory>();
+  /** For each clone that has not started, the votes of its segments for what they inherited. */
+  readonly #inherited = new WeakMap<SimulatedVolume, FactSet>();
   readonly #uncovered = new WeakSet<SimulatedVolume>();
 
   onStep(volume: SimulatedVolume, step: ActorStep): void {
     if (goesForward(step)) this.#uncovered.add(volume);
     if (WITHOUT_FACTS.has(step.machine) || this.#uncovered.has(volume)) return;
     const history = getOrAdd(this.#histories, volume, () => new VolumeHistory(settingOf(volume)));
+    const inherited = this.#inherited.get(volume);
+    if (inherited && step.machine === "segment") {
+      if (step.event.type === "inherit") inherited.addAll(factsMadeBy(step, history));
+      return;
+    }
+    if (inherited && step.machine === "volume") {
+      this.#checkStart(volume, inherited);
+      this.#inherited.delete(volume);
+    }
     this.#count(checkStep(history, step), volume);
   }
 
@@ -49,24 +68,23 @@ export class ClusterTie implements ClusterObserver {
     if (event.type === "create") this.#start(event.volume);
   }
 
-  /**
-   * Starts checking a volume. A clone starts at its fork point, which the theorem about clones
-   * proves to be a valid initial state.
-   */
+  /** Starts checking a volume. The first state of a clone is the one in which its volume starts. */
   #start(volume: SimulatedVolume): void {
-    if (volume.origin && this.#uncovered.has(volume.origin.source)) {
+    if (volume.origin === undefined) return this.#checkStart(volume);
+    const { source, point: { at, epoch, ranges } } = volume.origin;
+    if (this.#uncovered.has(source)) {
       this.#uncovered.add(volume);
       return;
     }
-    if (volume.origin) {
-      const { source, point: { at, epoch, ranges } } = volume.origin;
-      const history = this.#histories.get(source)!.forkAt(at, { epoch, ranges }, settingOf(volume));
-      this.#histories.set(volume, history);
-      return;
-    }
+    const history = this.#histories.get(source)!.forkAt(at, { epoch, ranges }, settingOf(volume));
+    this.#histories.set(volume, history);
+    this.#inherited.set(volume, new FactSet());
+  }
+
+  #checkStart(volume: SimulatedVolume, inherited?: FactSet): void {
     const segments = [...volume.segments.keys()]
       .map((actor) => ({ actor, machine: "segment", state: inspect(volume).local(actor)! }));
-    this.#count(checkStart(this.#histories.get(volume)!, segments), volume);
+    this.#count(checkStart(this.#histories.get(volume)!, segments, inherited), volume);
   }
 
   #count({ triggered, broken }: StepResult, { name }: SimulatedVolume): void {

@@ -55,7 +55,8 @@ export function readLine(
 }
 
 /** The lines for what a segment of a clone has got: a complete log, and any records behind a gap. */
-function inheritLines({ actor: seg, now }: SegmentStep): TraceEvent[] {
+function inheritLines({ actor: seg, old, now }: SegmentStep): TraceEvent[] {
+  if (now === old) return [];
   const { scl, collected } = now;
   const behindGap = onDisk(now).filter(({ lsn }) => lsn > scl);
   return [
