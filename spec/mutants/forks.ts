@@ -1,0 +1,43 @@
+/**
+ * Mutants of the making of a clone: bugs in the pin, and in the fork of a segment.
+ *
+ * @module
+ */
+import { assign, emit } from "xstate";
+import { fullMembers, pgmrplOf } from "../../model/basics.ts";
+import { configOf, type StorageMutant } from "./mutant.ts";
+
+export const forkMutants: readonly StorageMutant[] = [
+  {
+    name: "fork-point-is-collected",
+    summary:
+      "The writer leaves the pin of a clone out of PGMRPL, so segments collect the fork point.",
+    scope: "fork",
+    caughtBy: "K2b",
+    rule: "writer.sendPgmrpl",
+    replacementFor: (bounds) =>
+      emit(({ context, event }) => {
+        const { pg, readPoint } = event as Extract<typeof event, { type: "tellPgmrpl" }>;
+        const start = { ...context.start, pins: {} };
+        const pgmrpl = pgmrplOf({ ...context, start }, pg, readPoint);
+        const address = fullMembers(context, configOf(bounds), pg);
+        return { type: "collect", pgmrpl, epoch: start.epoch, address };
+      }),
+  },
+  {
+    name: "fork-without-the-log",
+    summary: "A segment is cloned although it lacks records up to the fork point.",
+    scope: "fork",
+    caughtBy: "K6",
+    rule: "segment.isCompleteToFork",
+    replacement: () => true,
+  },
+  {
+    name: "fork-taken-twice",
+    summary: "A fork that arrives again resets a running segment of the clone to the fork point.",
+    scope: "fork",
+    caughtBy: "D1c",
+    rule: "segment.repeatForked",
+    replacement: assign(({ event }) => event.type === "inherit" ? event.contents : {}),
+  },
+];
