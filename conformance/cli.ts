@@ -112,9 +112,9 @@ export const commands: readonly Command[] = [
   {
     name: "chart",
     group: "For designers",
-    summary: "Draws a machine of the model as a state chart.",
-    usage: "MACHINE [options]",
-    example: "chart segment --out segment.svg",
+    summary: "Draws one of the five mechanisms, or a whole machine, as a state chart.",
+    usage: "NAME [options]",
+    example: "chart quorum-write --out quorum-write.svg",
     load: () => import("./commands/chart.ts"),
   },
   {

@@ -4,10 +4,12 @@
  * @module
  */
 import type { AnyStateMachine, AnyTransitionDefinition, StateNode } from "xstate";
-import { guardText, ruleText } from "./rule_text.ts";
+import { type GuardParts, guardParts, guardText, ruleText } from "./rule_text.ts";
 
 /** A transition, with its guard and actions as text. */
 export interface ChartTransition {
+  /** Identifies the transition by its source, its event, and its rank among those for the event. */
+  readonly id: string;
   /** Id of the state that declares the transition. */
   readonly source: string;
   /** The trigger: an event, `always`, or `*` for any other event. */
@@ -16,6 +18,8 @@ export interface ChartTransition {
   readonly targets: readonly string[];
   /** The condition, such as `isNew and not isFull`. */
   readonly guard?: string;
+  /** The named guards in a condition that uses `and`, `or` or `not`. */
+  readonly guardParts?: GuardParts;
   /** The actions, in the order in which they run. */
   readonly actions: readonly string[];
   /** True for an eventless transition, which is taken as soon as its guard holds. */
@@ -31,6 +35,8 @@ export interface ChartTransition {
   readonly ignored: boolean;
   /** The transition's `description` in XState. */
   readonly description?: string;
+  /** The transition's `meta` in XState. */
+  readonly meta?: unknown;
 }
 
 /** A state and its descendants. */
@@ -47,6 +53,8 @@ export interface ChartState {
   readonly description?: string;
   /** The state's `meta` in XState. */
   readonly meta?: unknown;
+  /** The state's `tags` in XState. */
+  readonly tags: readonly string[];
   /** The actions that run when the state is entered. */
   readonly entry: readonly string[];
   /** The actions that run when the state is left. */
@@ -65,6 +73,8 @@ export interface Chart {
   readonly name: string;
   /** The root state, which contains all other states. */
   readonly root: ChartState;
+  /** True if drawings show a transition's description in place of its guard and actions. */
+  readonly isBrief?: true;
 }
 
 /** Lists a state and its descendants in document order, parents first. */
@@ -82,12 +92,6 @@ export function isInside(outer: ChartState, id: string): boolean {
  */
 function isSelfTransition(transition: ChartTransition): boolean {
   return transition.targets.every((target) => target === transition.source);
-}
-
-/** The chart as JSON text, indented by two spaces; a `bigint` in `meta` becomes a string. */
-export function chartToJson(chart: Chart): string {
-  const exact = (_key: string, value: unknown) => typeof value === "bigint" ? `${value}` : value;
-  return JSON.stringify(chart, exact, 2);
 }
 
 /**
@@ -134,6 +138,7 @@ function chartState(node: StateNode): ChartState {
     ...kind === "compound" && { initial: node.initial.target.map(({ id }) => id) },
     ...description !== undefined && { description },
     ...meta !== undefined && { meta },
+    tags: node.tags,
     entry: node.entry.map(ruleText),
     exit: node.exit.map(ruleText),
     transitions: transitionsOf(node).map(chartTransition),
@@ -141,62 +146,82 @@ function chartState(node: StateNode): ChartState {
   };
 }
 
+/** The id that a transition of a machine has in the machine's chart. */
+export function transitionId(transition: AnyTransitionDefinition): string {
+  const { source, eventType } = transition;
+  const rivals = transitionsOf(source).filter((other) => other.eventType === eventType);
+  return `${source.id} ${eventType || "always"} ${rivals.indexOf(transition) + 1}`;
+}
+
 function chartTransition(transition: AnyTransitionDefinition): ChartTransition {
-  const { source, eventType, target = [], guard, actions, reenter, description } = transition;
+  const { source, eventType, target = [], guard, actions, reenter, description, meta } = transition;
+  const parts = guardParts(guard);
   const ontoItself = source.type === "atomic" && target.every((node) => node === source);
   return {
+    id: transitionId(transition),
     source: source.id,
     event: eventType || "always",
     targets: target.map(({ id }) => id),
     ...guard !== undefined && { guard: guardText(guard) },
+    ...typeof parts !== "string" && { guardParts: parts },
     actions: actions.map(ruleText),
     always: eventType === "",
     internal: target.length === 0 || ontoItself && !reenter,
     ...reenter && { reenter },
-    ignored: target.length === 0 && actions.length === 0 && guard === undefined,
+    ignored: target.length === 0 && actions.length === 0 && guard === undefined &&
+      description === undefined,
     ...description !== undefined && { description },
+    ...meta !== undefined && { meta },
   };
 }
 
 // The text of transitions and state boxes, shared by all output formats.
 
-/** The event and its condition: `store [isNew]`. */
-export function triggerText({ event, guard }: ChartTransition): string {
-  return guard === undefined ? event : `${event} [${guard}]`;
-}
-
-/** One row in a state's box: a trigger and its actions. */
-export interface BoxRow {
-  /** An event, `entry`, `exit` or `ignores`. */
+/** The text for a transition, for entry or exit actions, or for the list of ignored events. */
+export interface Label {
+  /** The id of the transition, if the label stands for one transition. */
+  readonly transition?: string;
+  /** An event, `entry`, `exit` or `ignores`. Empty for an eventless transition in a brief chart. */
   readonly event: string;
   /** The guard of the transition. */
-  readonly guard?: string;
+  readonly guard?: string | undefined;
   /** The actions or, in an `ignores` row, the ignored events. */
   readonly actions: readonly string[];
+  /** The description of the transition. */
+  readonly description?: string | undefined;
   /** `again` exits and re-enters the state; `quiet` changes nothing. */
   readonly manner: "plain" | "again" | "quiet";
 }
 
-/** The rows of a state's box, in order: entry, exit, self-transitions, ignored events. */
-export function boxRows(state: ChartState): BoxRow[] {
-  const own = state.transitions;
-  const inside = own.filter((transition) => isSelfTransition(transition) && !transition.ignored);
-  const ignored = own.filter((transition) => transition.ignored).map(({ event }) => event);
-  return [
-    ...actionRow("entry", state.entry),
-    ...actionRow("exit", state.exit),
-    ...inside.map((transition): BoxRow => ({
-      event: transition.event,
-      ...transition.guard !== undefined && { guard: transition.guard },
-      actions: transition.actions,
-      manner: transition.internal ? "plain" : "again",
-    })),
-    ...ignored.length > 0 ? [{ event: "ignores", actions: ignored, manner: "quiet" as const }] : [],
-  ];
+/**
+ * The label of a transition. In a brief chart, a described transition shows only its description
+ * and its trigger: the event or, if the transition has no event, the guard.
+ */
+export function labelOf(transition: ChartTransition, { isBrief }: Chart): Label {
+  const { id, event, guard, actions, description, always, internal } = transition;
+  const manner = isSelfTransition(transition) && !internal ? "again" : "plain";
+  if (!isBrief || description === undefined) {
+    return { transition: id, event, guard, actions, manner };
+  }
+  const trigger = always ? { event: "", guard } : { event };
+  return { transition: id, ...trigger, actions: [], description, manner };
 }
 
-function actionRow(event: string, actions: readonly string[]): BoxRow[] {
-  return actions.length > 0 ? [{ event, actions, manner: "plain" }] : [];
+/** The rows of a state's box, in order: entry, exit, self-transitions, ignored events. */
+export function boxRows(state: ChartState, chart: Chart): Label[] {
+  const { entry, exit, transitions } = state;
+  const inside = transitions.filter((one) => isSelfTransition(one) && !one.ignored);
+  const ignored = transitions.filter((one) => one.ignored).map(({ event }) => event);
+  const rows: Label[] = [];
+  if (!chart.isBrief && entry.length > 0) {
+    rows.push({ event: "entry", actions: entry, manner: "plain" });
+  }
+  if (!chart.isBrief && exit.length > 0) {
+    rows.push({ event: "exit", actions: exit, manner: "plain" });
+  }
+  rows.push(...inside.map((transition) => labelOf(transition, chart)));
+  if (ignored.length > 0) rows.push({ event: "ignores", actions: ignored, manner: "quiet" });
+  return rows;
 }
 
 /** The transitions that lead to other states, which are drawn as arrows. */
@@ -207,33 +232,4 @@ export function outgoingArrows(state: ChartState): ChartTransition[] {
 /** Does the state have a transition to one of its own descendants? */
 export function leadsInside(state: ChartState): boolean {
   return outgoingArrows(state).some(({ targets }) => targets.some((to) => isInside(state, to)));
-}
-
-/** Unique identifiers for formats that allow only letters, digits and underscores. */
-export interface Identifiers {
-  /** Returns the identifier of a state: its path below the root, joined with underscores. */
-  of(id: string): string;
-  /** Returns an unused identifier derived from `text`. */
-  fresh(text: string): string;
-}
-
-/**
- * Creates the identifiers of a chart. Duplicates and matches of `reserved` get a numeric suffix.
- */
-export function identifiers({ root }: Chart, reserved?: RegExp): Identifiers {
-  const taken = new Set<string>();
-  const fresh = (text: string) => {
-    const wish = text.replace(/\W/g, "_").replace(/^(?=\d|$)/, "_");
-    let name = wish;
-    for (let n = 2; taken.has(name) || reserved?.test(name); n++) name = `${wish}_${n}`;
-    taken.add(name);
-    return name;
-  };
-  const below = (state: ChartState, path: string): [string, string][] =>
-    state.states.flatMap((child) => [
-      [child.id, fresh(path + child.key)],
-      ...below(child, `${path}${child.key}_`),
-    ]);
-  const names = new Map([...below(root, ""), [root.id, fresh(root.key)]]);
-  return { of: (id) => names.get(id)!, fresh };
 }

@@ -2,10 +2,9 @@ import { assert, assertEquals, assertThrows } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { and, createMachine, not, or, setup } from "xstate";
 import { awkward, copier } from "../testing/machines.ts";
-import { chartOf, type ChartState, chartToJson, statesWithin } from "./chart.ts";
+import { chartOf, type ChartState, statesWithin } from "./chart.ts";
 import { toMermaid } from "./mermaid.ts";
 import { guardText } from "./rule_text.ts";
-import { toScxml } from "./scxml.ts";
 
 const chart = chartOf(copier);
 
@@ -51,10 +50,12 @@ describe("a state chart lists the states, transitions, guards and actions of its
   it("a state chart gives the guard and the actions of each transition as text", () => {
     const [first, second] = state("copier.copying.reading").transitions;
     assertEquals(first, {
+      id: "copier.copying.reading block 1",
       source: "copier.copying.reading",
       event: "block",
       targets: ["copier.copying.writing"],
       guard: "isLast and not isPaused",
+      guardParts: { and: ["isLast", { not: "isPaused" }] },
       actions: ["keep"],
       always: false,
       internal: false,
@@ -100,13 +101,6 @@ describe("a state chart lists the states, transitions, guards and actions of its
   });
 });
 
-it("a state chart in JSON contains the whole chart, with each bigint as a string", () => {
-  const machine = setup({}).createMachine({ id: "one", meta: { lsn: 2n ** 63n } });
-  const { root, name } = JSON.parse(chartToJson(chartOf(machine)));
-  assertEquals([name, root.kind, root.meta], ["one", "atomic", { lsn: "9223372036854775808" }]);
-  assertEquals(JSON.parse(chartToJson(chart)), structuredClone(chart));
-});
-
 describe("a state chart shows each guard as readable text", () => {
   it("a state chart shows a guard by its name, and an unnamed function as (inline)", () => {
     assertEquals(guardText("isNew"), "isNew");
@@ -119,19 +113,6 @@ describe("a state chart shows each guard as readable text", () => {
     assertEquals(guardText(not(and(["a", "b"]))), "not (a and b)");
     assertEquals(guardText(or(["a"])), "a");
   });
-});
-
-describe("a state chart exported as SCXML reacts to the same events as the XState machine it came from", () => {
-  const states = { a: { on: { "*": "a", key: "b", "key.up": {}, "a b": {} } }, b: {} };
-  const text = toScxml(chartOf(createMachine({ initial: "a", states }))).replace(/\n */g, "");
-  const says = {
-    "keeps the event key from matching key.up": `event="key" cond="_event.name === 'key'"`,
-    "lists a wildcard transition last": '<transition event="*"/></state>',
-    "escapes a space in the name of an event": 'event="a_x20_b"',
-  };
-  for (const [behaviour, part] of Object.entries(says)) {
-    it(`a state chart in SCXML ${behaviour}`, () => assert(text.includes(part), text));
-  }
 });
 
 describe("a state chart exported as Mermaid shows its states and arrows in valid syntax", () => {

@@ -10,6 +10,7 @@ import {
   type ChartState,
   type ChartTransition,
   isInside,
+  labelOf,
   leadsInside,
   outgoingArrows,
   statesWithin,
@@ -210,6 +211,12 @@ type Direction = "DOWN" | "RIGHT";
 
 /** Room between a box's border and its text. Unit: pixels. */
 export const MARGIN = 10;
+/** The width at which the text in a state's box is wrapped. Unit: pixels. */
+const BOX_TEXT_WIDTH = 330;
+/** The width at which the description of a whole brief chart is wrapped. Unit: pixels. */
+const SUMMARY_WIDTH = 640;
+/** The width at which the label of an arrow is wrapped. Unit: pixels. */
+const LABEL_WIDTH = 180;
 const START_DOT = 12;
 /** The size of the box that represents any child of a state. Unit: pixels. */
 const ANY_STATE_BOX = { width: 68, height: 24 };
@@ -217,8 +224,11 @@ const ANY_STATE_BOX = { width: 68, height: 24 };
 /** The graph of a chart: one node for each state and mark; one edge for each bundle of arrows. */
 function elkGraph(chart: Chart, direction: Direction, spread: ExtraWidths): ElkChart {
   const states = statesWithin(chart.root);
-  const texts = new Map(states.map((state) => [state.id, boxLines(state, boxRows(state))]));
-  const graph = new GraphBuilder(texts, direction, spread);
+  const texts = new Map(states.map((state) => {
+    const limit = state === chart.root && chart.isBrief ? SUMMARY_WIDTH : BOX_TEXT_WIDTH;
+    return [state.id, boxLines(state, boxRows(state, chart), limit)];
+  }));
+  const graph = new GraphBuilder(chart, texts, direction, spread);
   const root = graph.node(chart.root);
   states.forEach((state) => graph.arrows(state));
   const elk = { ...root, children: root.children ?? [], edges: graph.edges };
@@ -252,6 +262,7 @@ class GraphBuilder {
   readonly meanings = new Map<string, EdgeMeaning>();
 
   constructor(
+    readonly chart: Chart,
     readonly texts: ReadonlyMap<string, readonly TextLine[]>,
     readonly direction: Direction,
     readonly spread: ExtraWidths,
@@ -291,7 +302,8 @@ class GraphBuilder {
       const [target, transitions] of Map.groupBy(outgoingArrows(state), (one) => one.targets[0]!)
     ) {
       const from = isInside(state, target) ? anyStateId(state.id) : state.id;
-      this.edge(from, target, { transitions, lines: arrowLines(transitions) });
+      const labels = transitions.map((transition) => labelOf(transition, this.chart));
+      this.edge(from, target, { transitions, lines: arrowLines(labels, LABEL_WIDTH) });
     }
   }
 

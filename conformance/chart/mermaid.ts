@@ -7,28 +7,26 @@
  * @module
  */
 import {
-  type BoxRow,
   boxRows,
   type Chart,
   type ChartState,
   type ChartTransition,
-  type Identifiers,
-  identifiers,
   isInside,
+  type Label,
+  labelOf,
   leadsInside,
   outgoingArrows,
   statesWithin,
-  triggerText,
 } from "./chart.ts";
 
 /** The chart as Mermaid text that ends with a newline: states first, then the arrows. */
 export function toMermaid(chart: Chart): string {
   const names = mermaidNames(chart);
   const arrows = statesWithin(chart.root).flatMap((source) =>
-    outgoingArrows(source).map((arrow) => arrowText(source, arrow, names))
+    outgoingArrows(source).map((arrow) => arrowText(source, arrow, chart, names))
   );
   // Mermaid supports regions only inside a state, so a parallel root needs its own box.
-  const states = (chart.root.kind === "compound" ? insideOf : stateText)(chart.root, names);
+  const states = (chart.root.kind === "compound" ? insideOf : stateText)(chart.root, chart, names);
   return [
     "---",
     `title: ${yamlText(chart.name)}`,
@@ -44,10 +42,10 @@ function indent(lines: readonly string[]): string[] {
   return lines.map((line) => `  ${line}`);
 }
 
-function insideOf(state: ChartState, names: MermaidNames): string[] {
+function insideOf(state: ChartState, chart: Chart, names: MermaidNames): string[] {
   const parts = [
-    wholeStateText(state, names),
-    ...state.states.map((child) => stateText(child, names)),
+    wholeStateText(state, chart, names),
+    ...state.states.map((child) => stateText(child, chart, names)),
   ]
     .filter((part) => part.length > 0);
   const start = (id: string) => `[*] --> ${names.of(id)}`;
@@ -64,57 +62,65 @@ function lacksDashes({ kind, states }: ChartState): boolean {
     states.some((child) => child.states.some((inner) => inner.states.length > 0));
 }
 
-function wholeStateText(state: ChartState, names: MermaidNames): string[] {
-  const rows = boxRows(state);
+function wholeStateText(state: ChartState, chart: Chart, names: MermaidNames): string[] {
+  const rows = boxRows(state, chart).map(rowText);
   if (rows.length === 0 && !leadsInside(state)) return [];
   return boxText(`all of ${state.key}`, names.allOf(state.id), rows);
 }
 
-function stateText(state: ChartState, names: MermaidNames): string[] {
+function stateText(state: ChartState, chart: Chart, names: MermaidNames): string[] {
   const name = names.of(state.id);
+  const notes = state.description === undefined ? [] : [state.description];
   if (state.states.length > 0) {
     const kind = lacksDashes(state) ? " (parallel)" : "";
     return [
       `state "${mermaidEscaped(state.key)}${kind}" as ${name} {`,
-      ...indent(insideOf(state, names)),
+      ...indent(insideOf(state, chart, names)),
       "}",
+      ...notes.map((note) => `note right of ${name} : ${mermaidEscaped(note)}`),
     ];
   }
-  return boxText(state.key, name, boxRows(state));
+  return boxText(state.key, name, [...notes, ...boxRows(state, chart).map(rowText)]);
 }
 
-function boxText(title: string, name: string, rows: readonly BoxRow[]): string[] {
+function boxText(title: string, name: string, rows: readonly string[]): string[] {
   return [
     `state "${mermaidEscaped(title)}" as ${name}`,
-    ...rows.map((row) => `${name} : ${mermaidEscaped(rowText(row))}`),
+    ...rows.map((row) => `${name} : ${mermaidEscaped(row)}`),
   ];
 }
 
-function rowText({ event, guard, actions, manner }: BoxRow): string {
-  if (manner === "quiet") return `${event} ${actions.join(", ")}`;
-  const trigger = guard === undefined ? event : `${event} [${guard}]`;
-  const words = actions.length > 0 ? `${trigger} ${actionsText(actions)}` : trigger;
-  return manner === "again" ? `${words} (enters again)` : words;
+function rowText(row: Label): string {
+  if (row.manner === "quiet") return `${row.event} ${row.actions.join(", ")}`;
+  const words = labelParts(row).join(row.description === undefined ? " " : " – ");
+  return row.manner === "again" ? `${words} (enters again)` : words;
 }
 
-function actionsText(actions: readonly string[]): string {
-  return `/ ${actions.join(", ")}`;
+/** The trigger, the actions and the description of a label, as far as the label has them. */
+function labelParts({ event, guard, actions, description = "" }: Label): string[] {
+  const trigger = guard === undefined ? event : `${event} [${guard}]`.trimStart();
+  const effect = actions.length > 0 ? `/ ${actions.join(", ")}` : "";
+  return [trigger, effect, description].filter((part) => part !== "");
 }
 
-function arrowText(source: ChartState, arrow: ChartTransition, names: MermaidNames): string {
+function arrowText(
+  source: ChartState,
+  arrow: ChartTransition,
+  chart: Chart,
+  names: MermaidNames,
+): string {
   const target = arrow.targets[0]!;
   const from = isInside(source, target) ? names.allOf(source.id) : names.of(source.id);
-  const words = [
-    triggerText(arrow),
-    ...arrow.actions.length > 0 ? [actionsText(arrow.actions)] : [],
-  ];
-  return `${from} --> ${names.of(target)} : ${words.map(mermaidEscaped).join("<br/>")}`;
+  const label = labelParts(labelOf(arrow, chart)).map(mermaidEscaped).join("<br/>");
+  return `${from} --> ${names.of(target)} : ${label}`;
 }
 
 // Escaping of names and text for Mermaid.
 
 /** The Mermaid identifiers of the states of one chart. */
-interface MermaidNames extends Identifiers {
+interface MermaidNames {
+  /** Returns the identifier of a state: its path below the root, joined with underscores. */
+  of(id: string): string;
   /** Returns the identifier of a state's "all of" box. */
   allOf(id: string): string;
 }
@@ -135,15 +141,28 @@ const RESERVED = new RegExp(
   "i",
 );
 
-function mermaidNames(chart: Chart): MermaidNames {
-  const names = identifiers(chart, RESERVED);
+/** Creates unique identifiers. A duplicate or a reserved word gets a numeric suffix. */
+function mermaidNames({ root }: Chart): MermaidNames {
+  const taken = new Set<string>();
+  const fresh = (text: string) => {
+    const wish = text.replace(/\W/g, "_").replace(/^(?=\d|$)/, "_");
+    let name = wish;
+    for (let n = 2; taken.has(name) || RESERVED.test(name); n++) name = `${wish}_${n}`;
+    taken.add(name);
+    return name;
+  };
+  const below = (state: ChartState, path: string): [string, string][] =>
+    state.states.flatMap((child) => [
+      [child.id, fresh(path + child.key)],
+      ...below(child, `${path}${child.key}_`),
+    ]);
+  const names = new Map([...below(root, ""), [root.id, fresh(root.key)]]);
   const all = new Map(
-    statesWithin(chart.root).map(({ id }) => [
-      id,
-      names.fresh(id === chart.root.id ? "all" : `${names.of(id)}_all`),
-    ]),
+    statesWithin(root).map((
+      { id },
+    ) => [id, fresh(id === root.id ? "all" : `${names.get(id)}_all`)]),
   );
-  return { ...names, allOf: (id) => all.get(id)! };
+  return { of: (id) => names.get(id)!, allOf: (id) => all.get(id)! };
 }
 
 function yamlText(text: string): string {

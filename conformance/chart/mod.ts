@@ -22,7 +22,7 @@
  */
 
 export { type Chart, chartOf, type ChartState, type ChartTransition } from "./chart.ts";
-export { toDot } from "./dot.ts";
+export { toJson } from "./json.ts";
 export { toMermaid } from "./mermaid.ts";
-export { toScxml } from "./scxml.ts";
+export type { GuardParts } from "./rule_text.ts";
 export { toSvg } from "./svg.ts";

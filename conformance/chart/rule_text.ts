@@ -14,6 +14,22 @@ export function guardText(guard: unknown): string {
   return operator === "not" ? `not ${texts[0]}` : texts.join(` ${operator} `);
 }
 
+/** A guard as data: its name, or an operator with its operands. */
+export type GuardParts =
+  | string
+  | { readonly and: readonly GuardParts[] }
+  | { readonly or: readonly GuardParts[] }
+  | { readonly not: GuardParts };
+
+/** Converts a guard to data, for example `{ and: ["isNew", { not: "isFull" }] }`. */
+export function guardParts(guard: unknown): GuardParts {
+  const { operator, parts } = partsOf(guard);
+  if (operator === undefined) return ruleText(guard);
+  const operands = parts.map(guardParts);
+  if (operator === "not") return { not: operands[0]! };
+  return operator === "and" ? { and: operands } : { or: operands };
+}
+
 type Operator = "and" | "or" | "not";
 
 /** XState's combined guards differ only in the name of their `check` function. */

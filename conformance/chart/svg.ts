@@ -13,7 +13,7 @@ import {
   type Point,
   type Wire,
 } from "./layout.ts";
-import { runsOf, type TextLine, type TextSpan } from "./text_layout.ts";
+import { runsOf, type TextLine, textSize, type TextSpan } from "./text_layout.ts";
 
 /** Lays out a chart and renders it as SVG. The output is deterministic. */
 export async function toSvg(chart: Chart): Promise<string> {
@@ -55,9 +55,8 @@ function holdsOthers({ state }: Box): boolean {
 }
 
 // Draws a parent state's text on top of the arrows that lead to its children.
-function headerOver({ state, lines, x, y }: Box): string {
-  const text = leftAligned(lines, x + MARGIN, y + MARGIN / 2);
-  return `<g class="over" data-from="${xmlEscaped(state.id)}">${text}</g>`;
+function headerOver({ lines, x, y }: Box): string {
+  return `<g class="over">${leftAligned(lines, x + MARGIN, y + MARGIN / 2)}</g>`;
 }
 
 function frame({ state, x, y, width, height, region, depth }: Box): string {
@@ -81,24 +80,52 @@ function markShape({ kind, x, y, width, height }: Mark): string {
     `<text class="quiet" text-anchor="middle" x="${x + width / 2}" y="${y + 16}">any state</text>`;
 }
 
-function labelShape({ label, transitions }: Wire): string {
+function labelShape({ label }: Wire): string {
   if (label === undefined) return "";
   const { x, y, width, height, lines } = label;
-  return `<g${transitionData(transitions)}>` +
-    `<rect class="paper" x="${x}" y="${y}" width="${width}" height="${height}" rx="3"/>` +
-    `${centred(lines, x + width / 2, y + 1)}</g>`;
+  return `<rect class="paper" x="${x}" y="${y}" width="${width}" height="${height}" rx="3"/>` +
+    centred(lines, x + width / 2, y + 1);
 }
 
 // Lines of text as SVG.
 
 /** Renders left-aligned lines, starting at (`left`, `top`). Unit: pixels. */
 function leftAligned(lines: readonly TextLine[], left: number, top: number): string {
-  return textLines(lines, top, (line) => `x="${left + line.indent}"`);
+  return textBlocks(lines, top, () => left, (line) => `x="${left + line.indent}"`);
 }
 
 /** Renders lines centred on `middle`, starting at `top`. Unit: pixels. */
 function centred(lines: readonly TextLine[], middle: number, top: number): string {
-  return textLines(lines, top, () => `text-anchor="middle" x="${middle}"`);
+  return textBlocks(
+    lines,
+    top,
+    (width) => middle - width / 2,
+    () => `text-anchor="middle" x="${middle}"`,
+  );
+}
+
+/**
+ * Groups the lines of each transition, on a plate without colour. The explorer uses the plate to
+ * highlight the transition, and as a button.
+ */
+function textBlocks(
+  lines: readonly TextLine[],
+  top: number,
+  leftOf: (width: number) => number,
+  place: (line: TextLine) => string,
+): string {
+  const blocks = Map.groupBy(lines, (line) => line.transition ?? line).values();
+  return [...blocks].map((block) => {
+    const y = top + textSize(lines.slice(0, lines.indexOf(block[0]!))).height;
+    const text = textLines(block, y, place);
+    const { transition } = block[0]!;
+    if (transition === undefined) return text;
+    const { width, height } = textSize(block);
+    return `<g data-transition="${xmlEscaped(transition)}"><rect class="plate" ` +
+      `x="${leftOf(width) - 3}" y="${y}" width="${
+        width + 6
+      }" height="${height}" rx="4"/>${text}</g>`;
+  }).join("");
 }
 
 function textLines(
@@ -140,13 +167,10 @@ function wireShapes({ points, transitions }: Wire): string {
   return `<g${transitionData(transitions)}><path class="wire" d="${pathData(points)}"/>${end}</g>`;
 }
 
-/** Returns the data attributes that the explorer uses to find a transition's arrow. */
+/** Lists the ids of an arrow's transitions, so that the explorer can highlight the arrow. */
 function transitionData(transitions: Wire["transitions"]): string {
-  const [first] = transitions;
-  if (first === undefined) return "";
-  const events = transitions.map(({ event }) => xmlEscaped(event)).join("&#10;");
-  const [from, to] = [first.source, first.targets[0]!].map(xmlEscaped);
-  return ` data-from="${from}" data-event="${events}" data-to="${to}"`;
+  if (transitions.length === 0) return "";
+  return ` data-arrow="${transitions.map(({ id }) => xmlEscaped(id)).join("&#10;")}"`;
 }
 
 function pathData(points: readonly Point[]): string {
@@ -207,7 +231,7 @@ export const LIGHT: Palette = {
   event: "#0a4c98",
   guard: "#8a4600",
   action: "#17663a",
-  quiet: "#68768a",
+  quiet: "#55637a",
 };
 
 const DARK: Palette = {
@@ -220,7 +244,7 @@ const DARK: Palette = {
   event: "#82bdff",
   guard: "#e8b45e",
   action: "#7fd8a0",
-  quiet: "#8d9cb0",
+  quiet: "#9fb0c4",
 };
 
 /**
@@ -232,6 +256,7 @@ export const CHART_STYLE: string = [
   ".chart .name{font-size:14px;font-weight:700}",
   ".chart .event{font-weight:700}",
   ".chart .note{font-style:italic}",
+  ".chart .plate{fill:none;stroke:none}",
   ".chart .region{stroke-dasharray:5 4}",
   ".chart .over{paint-order:stroke;stroke-width:5px;stroke-linejoin:round}",
   ".chart .wire{fill:none;stroke-width:1.25}",
@@ -250,7 +275,7 @@ function colourRules(palette: Palette): string[] {
     `.chart .rule{stroke:${rule}}`,
     `.chart .wire{stroke:${wire}}`,
     `.chart .solid{fill:${wire}}`,
-    `.chart .name{fill:${name}}`,
+    `.chart .name,.chart .prose{fill:${name}}`,
     `.chart .event{fill:${event}}`,
     `.chart .guard{fill:${guard}}`,
     `.chart .action{fill:${action}}`,

@@ -6,6 +6,7 @@ import { modelMachines } from "../commands/chart.ts";
 import { arbitraryMachine, awkward, copier } from "../testing/machines.ts";
 import { chartOf, statesWithin } from "./chart.ts";
 import { type Area, type Box, layoutChart, MARGIN, type Picture, type Wire } from "./layout.ts";
+import { mechanismCharts } from "./mechanisms.ts";
 import { toSvg, xmlEscaped } from "./svg.ts";
 import { textSize, textWidth } from "./text_layout.ts";
 
@@ -45,10 +46,7 @@ describe("a state chart drawn as SVG is well-formed and shows its whole machine"
 
   it("an SVG state chart lists ignored events in the state's box, and draws no arrow for them", () => {
     assert(textOf(copierSvg).includes("ignores block, pause"));
-    const from = [
-      ...copierSvg.matchAll(/data-from="copier.idle" data-event="([^"]*)"[^>]*><path/g),
-    ];
-    assertEquals(from.map(([, events]) => events), ["start"]);
+    assertEquals(copierSvg.match(/(?<=data-arrow="copier.idle )[^"]*/g), ["start 1"]);
   });
 
   it("an SVG state chart escapes the special characters of XML", async () => {
@@ -119,6 +117,12 @@ describe("the layout of a state chart places every state and arrow, and no text 
       assertEquals(faults(picture), []);
       // States that all lead back to one state are laid out side by side, so some charts are wider.
       assert(picture.width <= 880 || WIDE.has(name), `${picture.width} pixels wide`);
+    });
+  }
+
+  for (const [name, chart] of Object.entries(mechanismCharts())) {
+    it(`the chart of the mechanism ${name} has no overlapping text or boxes`, async () => {
+      assertEquals(faults(await layoutChart(chart)), []);
     });
   }
 

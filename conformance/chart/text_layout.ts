@@ -3,10 +3,10 @@
  *
  * @module
  */
-import type { BoxRow, ChartState, ChartTransition } from "./chart.ts";
+import type { ChartState, Label } from "./chart.ts";
 
 /** The role of a piece of text, which determines its colour and font weight. */
-export type TextRole = "name" | "event" | "guard" | "action" | "note" | "quiet";
+export type TextRole = "name" | "event" | "guard" | "action" | "prose" | "note" | "quiet";
 
 /** Words of one role. */
 export interface TextSpan {
@@ -19,6 +19,8 @@ export interface TextSpan {
 export interface TextLine {
   /** The spans of the line, which are drawn with a space between them. */
   readonly spans: readonly TextSpan[];
+  /** The id of the transition that the line describes, if any. */
+  readonly transition?: string | undefined;
   /** The offset from the left edge of the text block. */
   readonly indent: number;
   /** The width of the line, including `indent`. */
@@ -37,27 +39,30 @@ export function isBold(role: TextRole): boolean {
   return role === "name" || role === "event";
 }
 
-const ROW_LIMIT = 330;
-const LABEL_LIMIT = 180;
 const INDENT = 14;
 
 /** Lays out the text of a state's box: its name, its description and its rows. */
-export function boxLines(state: ChartState, rows: readonly BoxRow[]): TextLine[] {
-  const note = wordSpans("note", state.description ?? "");
+export function boxLines(state: ChartState, rows: readonly Label[], limit: number): TextLine[] {
   return [
     ...breakLines([{ role: "name", text: state.key }], Infinity),
-    ...breakLines(note, ROW_LIMIT),
-    ...rows.flatMap((row) => breakLines(rowSpans(row), ROW_LIMIT, INDENT)),
+    ...breakLines(wordSpans("note", state.description ?? ""), limit),
+    ...rows.flatMap((row) => linesFor(row, breakLines(rowSpans(row), limit, INDENT))),
   ];
 }
 
-/** Lays out the label of an arrow: the event, guard and actions of each transition. */
-export function arrowLines(transitions: readonly ChartTransition[]): TextLine[] {
-  return transitions.flatMap(({ event, guard, actions }) => [
-    ...breakLines([{ role: "event", text: event }], LABEL_LIMIT),
-    ...breakLines(guardSpans(guard), LABEL_LIMIT),
-    ...breakLines(actionSpans(actions), LABEL_LIMIT),
-  ]);
+/** Lays out the text on an arrow, which may stand for several transitions. */
+export function arrowLines(labels: readonly Label[], limit: number): TextLine[] {
+  return labels.flatMap((label) => {
+    const { event, guard, actions, description } = label;
+    const paragraphs = description === undefined
+      ? [eventSpans(event), guardSpans(guard), actionSpans(actions)]
+      : [rowSpans(label)];
+    return linesFor(label, paragraphs.flatMap((spans) => breakLines(spans, limit)));
+  });
+}
+
+function linesFor({ transition }: Label, lines: readonly TextLine[]): TextLine[] {
+  return lines.map((line) => ({ ...line, transition }));
 }
 
 /** Measures the bounding box of a block of lines. */
@@ -79,10 +84,20 @@ export function runsOf(spans: readonly TextSpan[]): TextSpan[] {
   return runs;
 }
 
-function rowSpans({ event, guard, actions, manner }: BoxRow): TextSpan[] {
+function rowSpans({ event, guard, actions, description = "", manner }: Label): TextSpan[] {
   if (manner === "quiet") return wordSpans("quiet", `${event} ${actions.join(", ")}`);
   const again: TextSpan[] = manner === "again" ? [{ role: "quiet", text: "↻" }] : [];
-  return [...again, { role: "event", text: event }, ...guardSpans(guard), ...actionSpans(actions)];
+  return [
+    ...again,
+    ...eventSpans(event),
+    ...guardSpans(guard),
+    ...actionSpans(actions),
+    ...wordSpans("prose", description),
+  ];
+}
+
+function eventSpans(event: string): TextSpan[] {
+  return event === "" ? [] : [{ role: "event", text: event }];
 }
 
 function guardSpans(guard: string | undefined): TextSpan[] {

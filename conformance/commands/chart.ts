@@ -1,5 +1,5 @@
 /**
- * `chart`: draws a machine of the model.
+ * `chart`: draws a mechanism or a machine of the model.
  *
  * @module
  */
@@ -28,8 +28,8 @@ import {
   writer,
 } from "../../model/mod.ts";
 import { scopes } from "../../spec/verification.ts";
-import { chartToJson } from "../chart/chart.ts";
-import { type Chart, chartOf, toDot, toMermaid, toScxml, toSvg } from "../chart/mod.ts";
+import { mechanismCharts } from "../chart/mechanisms.ts";
+import { type Chart, chartOf, toJson, toMermaid, toSvg } from "../chart/mod.ts";
 import {
   EXIT,
   type NamedArguments,
@@ -46,9 +46,7 @@ import { isStandardOutput, reportWritten, writeOutput } from "../runtime/files.t
 const WRITERS: Readonly<Record<string, (chart: Chart) => string | Promise<string>>> = {
   ".mmd": toMermaid,
   ".svg": toSvg,
-  ".dot": toDot,
-  ".scxml": toScxml,
-  ".json": (chart) => `${chartToJson(chart)}\n`,
+  ".json": toJson,
 };
 const EXTENSIONS = Object.keys(WRITERS).join(", ");
 
@@ -57,7 +55,11 @@ export const options = {
     type: "string",
     value: "FILE",
     summary:
-      `Writes to this file, in the format of its extension: ${EXTENSIONS}. Default: Mermaid on standard output`,
+      `Writes to this file, in the format of its extension: ${EXTENSIONS}. JSON is the format of XState. Default: Mermaid on standard output`,
+  },
+  machine: {
+    type: "boolean",
+    summary: "Draws the whole machine, if a mechanism has the same name",
   },
 } as const satisfies Options;
 
@@ -89,27 +91,32 @@ export const modelMachines: Readonly<Record<string, AnyStateMachine>> = {
   ),
 };
 
-/** The machines that the help lists. */
+const mechanisms: Readonly<Record<string, Chart>> = mechanismCharts();
+
+/** The mechanisms and the machines that the help lists. */
 export const names: NamedArguments = {
-  title: "Machines",
-  rows: Object.values(modelMachines)
-    .map(({ id, states }) => [id, Object.keys(states).join(", ") || "one state"]),
+  title: "Mechanisms",
+  rows: Object.values(mechanisms).map(({ name, root }) => [name, root.description!]),
+  more: `Any machine can be drawn whole${nameList("machine", Object.keys(modelMachines))}`,
 };
 
 /**
- * Draws one chart and returns the exit code. Throws a {@link UsageError} for an unknown machine or
+ * Draws one chart and returns the exit code. Throws a {@link UsageError} for an unknown name or
  * format, and for a file that cannot be written.
  */
 export async function run(args: string[], io: Io): Promise<number> {
-  const { values: { out = "-" }, positionals } = readArguments(args, options);
+  const { values: { out = "-", machine }, positionals } = readArguments(args, options);
   const draw = isStandardOutput(out) ? toMermaid : WRITERS[extname(out).toLowerCase()];
   if (!draw) throw new UsageError(`${out} has no known extension: use one of ${EXTENSIONS}`);
   const [name, other] = positionals;
-  const known = Object.keys(modelMachines);
-  if (name === undefined) throw new UsageError(`no machine is named${nameList("machine", known)}`);
-  if (other !== undefined) throw new UsageError(`one machine at a time, not ${name} and ${other}`);
-  if (!known.includes(name)) throw unknownName("machine", name, known);
-  await writeOutput(out, "state chart", await draw(chartOf(modelMachines[name]!)), io);
+  const offered = machine ? {} : mechanisms;
+  const known = Object.keys({ ...offered, ...modelMachines });
+  const noun = machine ? "machine" : "chart";
+  if (name === undefined) throw new UsageError(`no ${noun} is named${nameList(noun, known)}`);
+  if (other !== undefined) throw new UsageError(`one ${noun} at a time, not ${name} and ${other}`);
+  if (!known.includes(name)) throw unknownName(noun, name, known);
+  const chart = offered[name] ?? chartOf(modelMachines[name]!);
+  await writeOutput(out, "state chart", await draw(chart), io);
   reportWritten([out], io);
   return EXIT.holds;
 }

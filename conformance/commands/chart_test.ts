@@ -2,6 +2,8 @@ import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import type { Machine } from "../../checker/mod.ts";
 import { scopes } from "../../spec/verification.ts";
 import { chartOf } from "../chart/chart.ts";
+import { toJson } from "../chart/json.ts";
+import { mechanismCharts } from "../chart/mechanisms.ts";
 import { toMermaid } from "../chart/mermaid.ts";
 import { inTempFolder, runCli } from "../testing/commands.ts";
 import { modelMachines } from "./chart.ts";
@@ -12,9 +14,15 @@ Deno.test("`chart` prints the state chart of a machine as Mermaid text by defaul
   assertEquals(await runCli("chart", "segment"), { code: 0, out: toMermaid(chart), err: "" });
 });
 
+Deno.test("`chart` draws the mechanism of a name, and `chart --machine` the whole machine", async () => {
+  assertEquals((await runCli("chart", "clone")).out, toMermaid(mechanismCharts().clone));
+  const { out } = await runCli("chart", "clone", "--machine");
+  assertEquals(out, toMermaid(chartOf(modelMachines["clone"]!)));
+});
+
 Deno.test("`chart --out` picks the format by the file extension, and overwrites its own files", () =>
   inTempFolder(async (folder) => {
-    for (const extension of ["mmd", "svg", "dot", "scxml", "json"]) {
+    for (const extension of ["mmd", "svg", "json"]) {
       const file = `${folder}/segment.${extension}`;
       const expected = { code: 0, out: "", err: `Wrote ${file}\n` };
       assertEquals(await runCli("chart", "segment", "--out", file), expected);
@@ -23,16 +31,21 @@ Deno.test("`chart --out` picks the format by the file extension, and overwrites 
     const read = (extension: string) => Deno.readTextFileSync(`${folder}/segment.${extension}`);
     assertEquals(read("mmd"), toMermaid(chart));
     assertMatch(read("svg"), /^<svg /);
-    assertEquals(JSON.parse(read("json")), structuredClone(chart));
+    assertEquals(read("json"), toJson(chart));
   }));
 
-Deno.test("`chart` exits with 3 for an unknown machine, an unknown format or an unwritable file", async () => {
+Deno.test("`chart` exits with 3 for an unknown name, an unknown format or an unwritable file", async () => {
   for (
     const [line, message] of [
-      ["chart", "no machine is named; the machines are\n    volume, segment"],
-      ["chart segmant", "there is no machine segmant; did you mean segment?"],
-      ["chart toString", "there is no machine toString; the machines are"],
-      ["chart segment writer", "one machine at a time, not segment and writer"],
+      [
+        "chart",
+        "no chart is named; the charts are\n    quorum-write, ordered-commit, failover, backtrack, clone, ",
+      ],
+      ["chart backtrack --machine", "there is no machine backtrack"],
+      ["chart segment --out a.dot", "a.dot has no known extension"],
+      ["chart segmant", "there is no chart segmant; did you mean segment?"],
+      ["chart toString", "there is no chart toString; the charts are"],
+      ["chart segment writer", "one chart at a time, not segment and writer"],
       ["chart segment --out a.png", "a.png has no known extension: use one of .mmd, .svg"],
       ["chart segment --out a.svg/segment", "a.svg/segment has no known extension"],
       ["chart segment --out /dev/null/a.mmd", "cannot write /dev/null/a.mmd"],

@@ -1,5 +1,5 @@
 /**
- * Tests that Mermaid, Graphviz and libxml2 can parse the generated charts.
+ * Tests that Mermaid can parse the generated charts.
  *
  * @module
  */
@@ -7,13 +7,14 @@ import { spawnSync } from "node:child_process";
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import fc from "fast-check";
 import { createMachine } from "xstate";
-import { outgoingArrows, statesWithin, triggerText } from "../chart/chart.ts";
-import { chartOf, toDot, toMermaid, toScxml, toSvg } from "../chart/mod.ts";
+import { labelOf, outgoingArrows, statesWithin } from "../chart/chart.ts";
+import { chartOf, toMermaid } from "../chart/mod.ts";
+import { mechanismCharts } from "../chart/mechanisms.ts";
 import { modelMachines } from "../commands/chart.ts";
 import { arbitraryMachine, awkward, copier } from "../testing/machines.ts";
 
 const KEYWORDS = ("Default Note Class classDef State End Style Scale Click Href As Hide Root " +
-  "root_start accTitle accDescr stateDiagram Direction wind_direction Node Edge Graph Subgraph " +
+  "root_start accTitle accDescr stateDiagram Direction wind_direction " +
   "constructor guards True Null").split(" ").flatMap((
     word,
   ) => [word, word.toLowerCase(), word.toUpperCase()]);
@@ -43,7 +44,7 @@ function chartNamed(word: string) {
   const states = {
     first: { on: { [word]: "#word" } },
     btn: { on: { go: { target: "first", guard: word, actions: word } } },
-    [word]: { id: "word", entry: word, on: { back: "btn" } },
+    [word]: { id: "word", description: word, entry: word, on: { back: "btn" } },
   };
   return chartOf(createMachine({ initial: "first", states }), word);
 }
@@ -54,6 +55,7 @@ const word = fc.array(fc.constantFrom(...WORDS), { minLength: 1, maxLength: 2 })
 const random = fc.sample(arbitraryMachine(word), { seed: 17, numRuns: 100 });
 const charts = [
   ...WORDS.map(chartNamed),
+  ...Object.values(mechanismCharts()),
   ...[...Object.values(modelMachines), copier, awkward, createMachine({}), ...random].map((
     machine,
   ) => chartOf(machine)),
@@ -128,51 +130,13 @@ Deno.test("Mermaid parses every generated state chart, and finds all its states 
     for (const path of (root.kind === "compound" ? root.states : [root]).flatMap(expected)) {
       assert(paths.includes(path), `${path} in\n${text}`);
     }
-    for (const trigger of statesWithin(root).flatMap(outgoingArrows).map(triggerText)) {
+    for (const arrow of statesWithin(root).flatMap(outgoingArrows)) {
+      const { event, guard } = labelOf(arrow, chart);
+      const trigger = guard === undefined ? event : `${event} [${guard}]`;
       assert(
         edges.some(({ label }) => shown(label).startsWith(shown(trigger))),
         `${trigger} in\n${text}`,
       );
     }
   }
-});
-
-Deno.test("Graphviz draws every state and event of the generated state charts without a warning", () => {
-  for (const chart of charts) {
-    const text = toDot(chart);
-    const { stdout, stderr } = outputOf("dot", ["-Tsvg"], text);
-    assertEquals(stderr, "", text);
-    const drawn = shown(
-      outputOf(
-        "xmllint",
-        ["--nonet", "--xpath", "string(/)", "-"],
-        stdout.replace(/<title>.*/g, ""),
-      ).stdout,
-    );
-    const words = statesWithin(chart.root).flatMap((
-      { key, transitions },
-    ) => [key, ...transitions.map(({ event }) => event)]);
-    for (const [word, { length }] of Map.groupBy(words, shown)) {
-      assert(
-        word === "" || drawn.split(word).length > length,
-        `${length} times ${word} in\n${text}`,
-      );
-    }
-  }
-});
-
-Deno.test("state charts in SCXML are well-formed XML, with valid unique ids and existing targets", () => {
-  for (const text of charts.map(toScxml)) {
-    outputOf("xmllint", ["--noout", "-"], text);
-    const values = (names: string) =>
-      [...text.matchAll(new RegExp(` (?:${names})="([^"]*)"`, "g"))].map(([, value]) => value!);
-    const ids = values("id");
-    assertEquals(ids, [...new Set(ids)].filter((id) => /^[a-z_]\w*$/i.test(id)), text);
-    const targets = values("target|initial").flatMap((list) => list.split(" "));
-    assertEquals(targets.filter((id) => !ids.includes(id)), [], text);
-  }
-});
-
-Deno.test("state charts in SVG are well-formed XML, even if names contain special characters", async () => {
-  for (const word of ODD) outputOf("xmllint", ["--noout", "-"], await toSvg(chartNamed(word)));
 });

@@ -5,6 +5,7 @@
  * - `story=quorum&7`, `story=quorum&weakened&2`: a step of a story. A path replaces the number once
  *   the user leaves the story's steps.
  * - `live/12,crash%20a1,30`: the live cluster. A number means that many ticks.
+ * - `chart=failover`: the chart of a mechanism.
  * - `trace=NAME&EVENT`: an event of a trace.
  * - `compare`, `claims`, `claim=1-7`: the comparison, the claims, and one claim.
  * - `claim=1-7&1&PATH`: a walk that began at the evidence for the claim's first reading.
@@ -61,12 +62,18 @@ export interface TracePlace {
 }
 
 /** A location in the explorer. An empty `claim` means the top of the list of claims. */
-export type Place = WalkPlace | TracePlace | { readonly claim: string } | {
-  readonly compare: true;
-};
+export type Place =
+  | WalkPlace
+  | TracePlace
+  | { readonly claim: string }
+  | { readonly chart: string }
+  | {
+    readonly compare: true;
+  };
 
 export function addressOf(place: Place): string {
   if ("compare" in place) return "compare";
+  if ("chart" in place) return `chart=${place.chart}`;
   if ("claim" in place) return place.claim ? `claim=${place.claim}` : "claims";
   if ("trace" in place) {
     return `trace=${encodeURIComponent(place.trace)}${place.at ? `&${place.at}` : ""}`;
@@ -98,11 +105,12 @@ export function evidencePlace({ id, findings }: ClaimResult, nth: number): WalkP
 export function placeOf(address: string): Place {
   if (address === "compare") return { compare: true };
   if (address === "claims") return { claim: "" };
-  const [, kind, name = "", rest] = /^(story|trace|claim)=([^&]*)&?(.*)$/.exec(address) ?? [];
+  const [, kind, name = "", rest] = /^(story|chart|trace|claim)=([^&]*)&?(.*)$/.exec(address) ?? [];
   if (kind === undefined) {
     const trail = decodeTrail(address.replace(/^[\w-]+$/, "$&/"));
     return { trail: trail.system === LIVE ? withTicksWritten(trail) : trail };
   }
+  if (kind === "chart") return { chart: name };
   if (kind === "trace") {
     return { trace: decodeURIComponent(name), .../^\d+$/.test(rest!) && { at: Number(rest) } };
   }

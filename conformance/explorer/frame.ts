@@ -64,14 +64,8 @@ export interface ActorFrame {
   /** The ids of the actor's active states. `before` has the ids before the last step. */
   readonly active: readonly string[];
   readonly before: readonly string[];
-  /** The events that the actor received in the last step. */
-  readonly events: readonly string[];
-  /** Which of a state's targetless transitions the actor took for each event. */
-  readonly taken: readonly {
-    readonly state: string;
-    readonly event: string;
-    readonly nth: number;
-  }[];
+  /** The ids of the transitions that the actor took in the last step. */
+  readonly taken: readonly string[];
   readonly refusing: readonly RefusingGuard[];
   readonly context: Readonly<Record<string, string>>;
 }

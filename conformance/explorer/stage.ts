@@ -21,7 +21,12 @@ export interface Stage {
   readonly waiting: readonly Message[];
   /** What a client has just read, in words. */
   readonly read?: string | undefined;
+  /** For the model: who is in which state of the charts. */
+  readonly occupants?: Occupants;
 }
+
+/** The names of the actors, records or pages in each occupied state of a chart, by the state's id. */
+export type Occupants = Readonly<Record<string, readonly string[]>>;
 
 /** A record, wherever it is drawn. */
 export interface Tile {
@@ -100,6 +105,8 @@ export interface Message {
 /** One phase of an animation: messages that travel together, and the resulting picture. */
 export interface Beat {
   readonly messages: readonly Message[];
+  /** The ids of the transitions that the machines and the views took. */
+  readonly taken: readonly string[];
   readonly stage: Stage;
 }
 

@@ -4,6 +4,7 @@
  *
  * @module
  */
+import type { Mechanism } from "../../model/protocol/chart.ts";
 
 /** A step of a story: its moves, separated by semicolons, and its caption. */
 type Step = readonly [moves: string, sentence: string];
@@ -12,6 +13,8 @@ export interface Story {
   /** The story's name in an address. */
   readonly id: string;
   readonly title: string;
+  /** The mechanism whose chart stands beside the story. */
+  readonly mechanism: Mechanism;
   /** The steps of the story. The moves of the first step are setup and are not animated. */
   readonly steps: readonly Step[];
   /** The run with one rule weakened. */
@@ -72,6 +75,7 @@ export const stories: readonly Story[] = [
   {
     id: "quorum",
     title: "A commit",
+    mechanism: "quorum-write",
     steps: [
       ["", "Amazon Aurora keeps its log on six disks, two in each of three availability zones (AZs)."],
       [commit("w1"), "A client commits transaction T1. The writer sends its log record to all six."],
@@ -98,6 +102,7 @@ export const stories: readonly Story[] = [
   {
     id: "az-plus-one",
     title: "An AZ and one more disk",
+    mechanism: "quorum-write",
     steps: [
       [`${commit("w1")}; ${askOnly("w1", "a1,a2,b1,b2")}`, "T1 is committed on four of six disks. The messages to AZ C were lost."],
       ["destroy a1,a2", "A fire destroys AZ A."],
@@ -132,6 +137,7 @@ export const stories: readonly Story[] = [
   {
     id: "az",
     title: "An AZ goes down",
+    mechanism: "quorum-write",
     steps: [
       [`${commit("w1")}; ${ask("w1")}`, "T1 is committed, and on all six disks."],
       ["crash A", "AZ A loses power. Four disks are left: exactly a write quorum."],
@@ -158,6 +164,7 @@ export const stories: readonly Story[] = [
   {
     id: "gossip",
     title: "A hole in a log",
+    mechanism: "quorum-write",
     steps: [
       [`${commit("w1")}; ${askOnly("w1", "a1,a2,b1,b2")}`, "T1 is committed, and its messages to AZ C were lost."],
       [`${commit("w1")}; w1>a1,b1,c1,c2 & lose w1>*`,
@@ -183,6 +190,7 @@ export const stories: readonly Story[] = [
   {
     id: "order",
     title: "Commits in order",
+    mechanism: "ordered-commit",
     steps: [
       [`${commit("w1")}; ${askOnly("w1", "a1")}`, "T1 waits: its record has reached only one disk so far."],
       [commit("w1"), "The writer does not stop for it. T2 follows, and may build on what T1 changed."],
@@ -206,6 +214,7 @@ export const stories: readonly Story[] = [
   {
     id: "failover",
     title: "A failover",
+    mechanism: "failover",
     steps: [
       [`${commit("w1")}; ${askOnly("w1", "a1,a2,b1,b2")}`, "T1 is committed on four disks."],
       ["kill v1 w1", "The writer crashes. All that it knew is gone, but the log is on the disks."],
@@ -231,6 +240,7 @@ export const stories: readonly Story[] = [
   {
     id: "fence",
     title: "Two writers",
+    mechanism: "quorum-write",
     steps: [
       [`${commit("w1")}; ${ask("w1")}`, "The writer w1 has stopped answering. Nobody can tell whether it is dead or slow."],
       [`fail-over v1; ${askOnly("w2", "b1,b2,c1,c2")}`, "So w2 starts in epoch 2. Four disks note that number: they are fenced."],
@@ -257,6 +267,7 @@ export const stories: readonly Story[] = [
   {
     id: "crash",
     title: "Half a change",
+    mechanism: "failover",
     steps: [
       [`${commit("w1")}; ${ask("w1")}`, "T1 is committed. Some changes take several records, such as the split of a B-tree page."],
       ["commit v1 w1 p1.0,p1.1", "T3 is such a change. Its records T3a and T3b belong together."],
@@ -281,6 +292,7 @@ export const stories: readonly Story[] = [
   {
     id: "member",
     title: "A disk is replaced",
+    mechanism: "quorum-write",
     steps: [
       [`${commit("w1")}; ${askOnly("w1", "a1,a2,b1,c1")}`, "T1 is committed on four disks, and c1 seems to be failing."],
       [`replace v1 p1 c1 & ${RECONFIGURE}; ${ask("p1")}; p1>w1`,
@@ -307,6 +319,7 @@ export const stories: readonly Story[] = [
   {
     id: "backtrack",
     title: "A backtrack",
+    mechanism: "backtrack",
     steps: [
       [`${commit("w1")}; ${ask("w1")}`, "T1 is committed. The disks keep their recent log, so the volume can go back in time."],
       [`${commit("w1")}; ${ask("w1")}`, "T2 commits, and is a mistake: say a DELETE without WHERE."],
@@ -331,6 +344,7 @@ export const stories: readonly Story[] = [
   {
     id: "clone",
     title: "A clone",
+    mechanism: "clone",
     steps: [
       [`${commit("w1")}; ${ask("w1")}; ${commit("w1")}; ${ask("w1")}`, "Volume v1 has two commits. A developer wants a copy to test on."],
       [`clone v1 w1 & ${onEach("a1,a2,b1,b2,c1,c2", "fork v2 #")}`,

@@ -3,9 +3,10 @@
  *
  * @module
  */
-import type { AnyMachineSnapshot, AnyTransitionDefinition } from "xstate";
+import { type AnyMachineSnapshot, type AnyStateNode, getMicrosteps } from "xstate";
 import { type ActorStep, type LocalState } from "../../../checker/mod.ts";
 import type { Verdict } from "../../../spec/mod.ts";
+import { transitionId } from "../../chart/chart.ts";
 import type { ActorFrame, Lamp } from "../frame.ts";
 import { type RefusedEvent, refusingGuards } from "./guards.ts";
 
@@ -34,17 +35,24 @@ function textOf(value: unknown): string {
 }
 
 /** The ids of the active states. */
-function activeIn(state: unknown): string[] {
+export function activeIn(state: unknown): string[] {
   return (state as AnyMachineSnapshot)._nodes.map(({ id }) => id);
 }
 
-function takenIn({ before, event }: ActorStep): ActorFrame["taken"] {
-  const state = before as AnyMachineSnapshot;
-  return state.machine.getTransitionData(state, event).map((one: AnyTransitionDefinition) => ({
-    state: one.source.id,
-    event: event.type,
-    nth: one.source.transitions.get(one.eventType)!.filter(({ target }) => !target).indexOf(one),
-  }));
+/** The ids of the transitions of a step: those for its event, and then the eventless ones. */
+export function takenIn({ before, event }: ActorStep): string[] {
+  const start = before as AnyMachineSnapshot;
+  const states = getMicrosteps(start.machine, start, event).map(([state]) =>
+    state as AnyMachineSnapshot
+  );
+  const eventless = states.slice(1).flatMap(({ _nodes: now }, nth) => {
+    const old = states[nth]!._nodes;
+    const isEntered = (node: AnyStateNode) => now.includes(node) && !old.includes(node);
+    return old.flatMap(({ always = [] }) =>
+      always.find(({ target }) => target?.some(isEntered)) ?? []
+    );
+  });
+  return [...start.machine.getTransitionData(start, event), ...eventless].map(transitionId);
 }
 
 /** Describes an actor after its latest steps, including the events that it would now reject. */
@@ -60,7 +68,6 @@ export function actorFrameOf(
     chart: snapshot.machine.id,
     active: activeIn(now),
     before: activeIn(steps[0]?.before ?? now),
-    events: steps.map(({ event }) => event.type),
     taken: steps.flatMap(takenIn),
     refusing: refusingGuards(snapshot, refused),
     context: fieldsOf(now.context),

@@ -28,11 +28,14 @@ import {
   SHOWN,
   type Stage,
 } from "../stage.ts";
+import { ChartActivity } from "./chart_activity.ts";
 import { ancestorsOf, LogTree, type TreeRecord } from "./log_tree.ts";
 
 /** The actors of one volume. */
 export interface Cast {
   readonly volume: string;
+  /** The names of the actors whose states the charts show. */
+  readonly actors: readonly string[];
   /** The state of an actor; `undefined` if there is none of that name. */
   local(actor: string): LocalState | undefined;
   /** The segments, each with its group and with the actor that keeps the members of that group. */
@@ -130,6 +133,7 @@ function standingOf(cast: Cast, { name, membership, group }: Cast["segments"][nu
 /** Follows the steps of actors and builds the picture of their cluster. */
 export class ActorStage {
   readonly tree = new LogTree();
+  readonly charts = new ChartActivity();
   #messages: Message[] = [];
   #read: string | undefined;
 
@@ -166,7 +170,12 @@ export class ActorStage {
     for (const { record: { commits }, hue } of requested) {
       this.note({ id: `ask ${commits}`, from: CLIENTS, to: node, label: commits!, hue });
     }
-    for (const { record: { commits }, hue } of acknowledged) {
+    this.charts.follow(step, this.tree.recordsOf(volume));
+    if (event.type === "backtrack") {
+      this.charts.tellPages({ type: "rewind", from: volume, to: event["target"] as Lsn });
+    }
+    for (const { record: { commits, page = "", lsn }, hue } of acknowledged) {
+      this.charts.tellPages({ type: "apply", from: volume, page, lsn });
       this.note({ id: `tell ${commits}`, from: node, to: CLIENTS, label: `✓ ${commits}`, hue });
     }
     if (event.type !== "serve" || typeof sender !== "string") return;
@@ -191,7 +200,11 @@ export class ActorStage {
       const cast = casts.find(({ volume }) => volume === one.volume);
       return cast && one.record.commits ? [this.#commitOf(one, cast, lost, hasNames)] : [];
     });
+    const actors = casts.flatMap(({ volume, actors, local }) =>
+      actors.map((name) => [hasNames ? `${name} of ${volume}` : name, local(name)!] as const)
+    );
     return {
+      occupants: this.charts.occupants(new Map(actors), this.tree.recordsOf(casts[0]!.volume)),
       waiting,
       read,
       log: this.#log(casts, lost),

@@ -171,6 +171,7 @@ export class ClusterRun implements ClusterObserver {
       writers.every((one) => Number(one.slice(1)) < Number(stopped.slice(1)));
     return {
       volume: name,
+      actors: actorsOf(volume).map(([actor]) => actor),
       replicas,
       local: (actor) => volume.actors.local(actor),
       segments: [...segments].map(([name, group]) => ({ name, group, membership: group })),
@@ -190,7 +191,11 @@ export class ClusterRun implements ClusterObserver {
       move: `deliver ${volume} ${name}`,
     }));
     const stage = picture.stage(this.volumes.map((volume) => this.#castOf(volume)), waiting);
-    this.beats.push({ messages: picture.takeMessages(), stage });
+    this.beats.push({
+      messages: picture.takeMessages(),
+      taken: picture.charts.takeTransitions(),
+      stage,
+    });
     if (this.steps.length > KEPT_MOVES) this.steps[this.steps.length - KEPT_MOVES - 1] = [];
   }
 

@@ -16,6 +16,7 @@ import {
 } from "../../../spec/trial.ts";
 import { allInvariants, type Mutant } from "../../../spec/mod.ts";
 import { mutants, scopes, verify } from "../../../spec/verification.ts";
+import { mechanismCharts } from "../../chart/mechanisms.ts";
 import type { Chart } from "../../chart/mod.ts";
 import { comparisonSvg, figureText } from "../../reports/comparison_chart.ts";
 import { CLUSTER, LIVE } from "../address.ts";
@@ -83,6 +84,8 @@ export class Engine {
     );
     return end < 0 ? path : path.slice(0, end);
   }
+
+  readonly mechanisms = mechanismCharts;
 
   chart(variant: Variant, key: string): Chart {
     return this.#walked(variant).chart(key);

@@ -184,6 +184,7 @@ function castOf({ actors, locations }: StorageSystem, state: GlobalState): Cast 
   const second = "newWriter" in actors ? [{ writer: "newWriter", recovery: "recovery" }] : [];
   return {
     volume: "",
+    actors: Object.keys(actors).filter((name) => name !== OBSERVER),
     local: (actor) => actor in actors ? state.local(actor) : undefined,
     segments: locations.map(({ segment, pg }) => ({
       name: segment,
@@ -202,9 +203,10 @@ function beatsOf(system: StorageSystem, { start, transitions }: Replay): Beat[] 
   for (const [nth, transition] of [undefined, ...transitions].entries()) {
     for (const step of transition ? actorStepsOf(transition) : []) picture.follow("", step);
     const messages = picture.takeMessages();
+    const taken = picture.charts.takeTransitions();
     if (nth < transitions.length - 1) continue;
     const stage = picture.stage([castOf(system, transition?.after ?? start)], []);
-    beats.push({ messages: beats.length > 0 ? messages : [], stage });
+    beats.push({ messages: beats.length > 0 ? messages : [], taken, stage });
   }
   return beats;
 }

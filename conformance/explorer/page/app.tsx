@@ -9,12 +9,14 @@ import { ClaimAtStake, Claims } from "./claims.tsx";
 import { Compare } from "./compare.tsx";
 import { useTraces } from "./files.tsx";
 import { engine, opening, useAddress, useAnswer } from "./hooks.ts";
+import { Mechanisms } from "./mechanisms.tsx";
 import { Problem, showTips } from "./parts.tsx";
 import { TraceView } from "./trace.tsx";
 import { Walk } from "./walk.tsx";
 
 const VIEWS = {
   Stories: "story=",
+  Charts: "chart=quorum-write",
   Live: LIVE,
   Model: "small/volume.creates",
   Traces: "trace=",
@@ -48,6 +50,7 @@ function App() {
           </Problem>
         )}
         {"trace" in place && <TraceView place={place} traces={traces} open={open} />}
+        {"chart" in place && <Mechanisms name={place.chart} />}
         {"compare" in place && <Compare />}
         {"claim" in place && <Claims claim={place.claim} />}
         {"evidenceOf" in place && <ClaimAtStake {...place} />}
@@ -60,6 +63,7 @@ function App() {
 function viewOf(place: Place | { problem: string }): string {
   if ("trace" in place) return "Traces";
   if ("claim" in place || "evidenceOf" in place) return "Claims";
+  if ("chart" in place) return "Charts";
   if ("compare" in place) return "Compare";
   if ("trail" in place && place.trail.system === LIVE) return "Live";
   return "story" in place ? "Stories" : "Model";

@@ -8,7 +8,7 @@ import { addressOf, CLUSTER, LIVE, type WalkPlace } from "../address.ts";
 import type { CatalogueEntry } from "../engine/engine.ts";
 import type { Frame } from "../frame.ts";
 import { storyOf } from "../stories.ts";
-import { Charts } from "./charts.tsx";
+import { type ChartChoice, ChartChooser, MachineChart, MechanismChart } from "./charts.tsx";
 import { Choices, Steps } from "./choices.tsx";
 import { engine, useAnswer, useKeptFocus, useStepKeys } from "./hooks.ts";
 import { Lamps, violatedOf } from "./lamps.tsx";
@@ -26,7 +26,7 @@ const LETTER = 45;
 
 const SPEEDS = { "½×": 0.5, "1×": 1, "2×": 2 };
 
-const TABS = ["Invariants", "Next moves", "Search", "State charts"] as const;
+const TABS = ["State chart", "Invariants", "Next moves", "Search"] as const;
 type Tab = typeof TABS[number] | "";
 
 /** A frame, with the state of the walk when the frame was requested. */
@@ -109,12 +109,37 @@ function usePlayer(walker: Walker, shown: Shown | undefined) {
 }
 
 /**
- * Returns the default tab. That is none in a story step or the live cluster; otherwise the
+ * Returns the default tab. That is the chart in a story step or the live cluster; otherwise the
  * invariants if one is violated outside a story, else the next moves.
  */
 function usualTab(walker: Walker, frame: Frame | undefined): Tab {
-  if (walker.told > 0 || walker.trail.system === LIVE) return "";
+  if (walker.told > 0 || walker.trail.system === LIVE) return "State chart";
   return violatedOf(frame?.lamps ?? []).length > 0 && !walker.story ? "Invariants" : "Next moves";
+}
+
+/** The mechanism that an operation of the live cluster starts, by the first word of its move. */
+const MECHANISM_OF_MOVE: Readonly<Record<string, ChartChoice>> = {
+  "fail-over": "failover",
+  kill: "failover",
+  backtrack: "backtrack",
+  forward: "backtrack",
+  clone: "clone",
+};
+
+/** The chart of a story's mechanism, or of the latest operation on the live cluster. */
+function usualChart(place: WalkPlace): ChartChoice {
+  if (place.story) return place.story.mechanism;
+  if (!isSimulated(place)) return "machines";
+  const started = place.trail.path.flatMap((move) => MECHANISM_OF_MOVE[move.split(" ")[0]!] ?? []);
+  return started.at(-1) ?? "quorum-write";
+}
+
+/** Keeps the chart that the user has chosen, until the walk turns to another mechanism. */
+function useChartChoice(place: WalkPlace) {
+  const usual = usualChart(place);
+  const [chosen, choose] = useState<ChartChoice>();
+  useLayoutEffect(() => choose(undefined), [usual, place.story]);
+  return { chosen: chosen ?? usual, choose };
 }
 
 export function Walk(
@@ -123,7 +148,8 @@ export function Walk(
   const walker = useWalker(place);
   const [chosen, choose] = useState<Tab>();
   useLayoutEffect(() => choose(undefined), [place.trail.system]);
-  const { value: shown, error } = useShown(walker, chosen === "State charts");
+  const chart = useChartChoice(place);
+  const { value: shown, error } = useShown(walker, chart.chosen === "machines");
   // Keep the old picture until the new one arrives, but disable it: a click would navigate back.
   const isStale = shown !== undefined && subjectOf(shown) !== subjectOf(place);
   const frame = isStale ? undefined : shown?.frame;
@@ -139,7 +165,7 @@ export function Walk(
   }
   const tab = chosen ?? usualTab(walker, frame);
   const tabs = TABS.filter((one) =>
-    one === "Search" ? !isSimulated(place) : one !== "State charts" || player.shot
+    one === "Search" ? !isSimulated(place) : one !== "State chart" || player.shot
   );
   return (
     <div class="walk" data-moving={player.isMoving}>
@@ -153,7 +179,7 @@ export function Walk(
         />
       </section>
       <div class="scene" inert={isStale}>
-        {shown && <Scene shown={shown} walker={walker} player={player} tab={tab} />}
+        {shown && <Scene shown={shown} walker={walker} player={player} tab={tab} chart={chart} />}
       </div>
       <div class="controls">
         <Controls walker={walker} player={player} />
@@ -212,19 +238,29 @@ function useTake(walker: Walker, shown: Shown): (move: string) => void {
   return want;
 }
 
-/** The stage or a chart, and beside it the panel that is open. */
+interface SceneProps extends Played {
+  readonly shown: Shown;
+  readonly tab: Tab;
+  readonly chart: ReturnType<typeof useChartChoice>;
+}
+
+/** The stage, and beside it the panel that is open. A system without a stage shows its charts. */
 function Scene(
-  { shown, walker, player: { shot, speed }, tab }: Played & { shown: Shown; tab: Tab },
+  { shown, walker, player: { shot, speed }, tab, chart }: SceneProps,
 ) {
-  const { frame: { choices, actors, lamps, steps, example }, trail, show } = shown;
+  const { frame: { choices, actors, lamps, steps, example, beats = [] }, trail, show } = shown;
   const isLive = trail.system === LIVE;
   const take = useTake(walker, shown);
   const operations = isLive ? choices.filter(({ who }) => who.startsWith("operator")) : [];
   const goTo = (at: number) => show(trail.path.slice(0, at));
+  const chooser = shot && <ChartChooser {...chart} />;
+  const machineChart = actors.length > 0 && (
+    <MachineChart variant={trail} actors={actors} choices={choices} take={take} chooser={chooser} />
+  );
   return (
     <>
       <div class="picture">
-        {shot && tab !== "State charts"
+        {shot
           ? (
             <StageView
               key={subjectOf(shown)}
@@ -236,9 +272,7 @@ function Scene(
               isWeakened={!!trail.variant}
             />
           )
-          : actors.length > 0 && (
-            <Charts variant={trail} actors={actors} choices={choices} take={take} />
-          )}
+          : machineChart}
         {isLive && (
           <div class="operations" role="group" aria-label="Operator">
             {operations.map(({ move, who, what, on }) => (
@@ -252,7 +286,21 @@ function Scene(
           </div>
         )}
       </div>
-      <div class="drawer" hidden={tab === "" || tab === "State charts"}>
+      {shot && tab === "State chart" && (
+        <div class="beside">
+          {chart.chosen === "machines" ? machineChart : (
+            <MechanismChart
+              mechanism={chart.chosen}
+              occupants={shot.stage.occupants ?? {}}
+              taken={beats.slice(1).flatMap(({ taken }) => taken)}
+              choices={choices}
+              take={take}
+              chooser={chooser}
+            />
+          )}
+        </div>
+      )}
+      <div class="drawer" hidden={tab === "" || tab === "State chart"}>
         {tab === "Invariants" && (
           <Lamps lamps={lamps} featured={storyOf(trail.variant)?.weakening?.violates} goTo={goTo} />
         )}

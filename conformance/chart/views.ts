@@ -1,0 +1,106 @@
+/**
+ * The views: charts of things that have no machine of their own. The state of a view is computed
+ * from the context of a machine, and decides nothing. A test checks that the arrows of a view are
+ * exactly the changes that the machine makes.
+ *
+ * @module
+ */
+import { createMachine } from "xstate";
+import { holds, type SegmentContext } from "../../model/protocol/segment_state.ts";
+import { isAnnulled, type Lsn, type PhysicalId } from "../../model/protocol/terms.ts";
+import { type PageTable, volumesPointingAt } from "../../model/service/clones/pages.ts";
+import { chartOf, type ChartState, type ChartTransition } from "./chart.ts";
+
+/** A chart of one item in the context of a machine. */
+export interface View<Context, Item> {
+  /** The states of the item, and the events of the machine that move the item between them. */
+  readonly root: ChartState;
+  /** The id of an item's state; undefined if the context says nothing about the item. */
+  stateOf(context: Context, item: Item): string | undefined;
+}
+
+const record = createMachine({
+  id: "record",
+  description: "Computed from the context of a segment.",
+  meta: { isView: true },
+  initial: "visible",
+  states: {
+    visible: {
+      description: "In the log. Reads see it.",
+      on: {
+        truncate: [
+          { target: "hidden", description: "a backtrack to a point before it undoes it" },
+          { target: "erased", description: "a failover drops it: no client was told" },
+        ],
+      },
+    },
+    hidden: {
+      description: "Undone, but kept on disk. No read sees it.",
+      on: {
+        truncate: [
+          { target: "visible", description: "a backtrack goes forward again" },
+          { target: "erased", description: "going forward is no longer possible" },
+        ],
+      },
+    },
+    erased: { description: "Gone for good." },
+  },
+});
+
+/** The life of one record on one segment. */
+export const recordView: View<SegmentContext, Lsn> = {
+  root: chartOf(record, "one record (a view)").root,
+  stateOf(segment, lsn) {
+    if (holds(segment, lsn)) return "record.visible";
+    if (segment.hidden.some((one) => one.lsn === lsn)) return "record.hidden";
+    return isAnnulled(segment.annulled, lsn) ? "record.erased" : undefined;
+  },
+};
+
+const page = createMachine({
+  id: "page",
+  description: "Computed from the context of pages.",
+  meta: { isView: true },
+  initial: "owned",
+  states: {
+    owned: {
+      description: "One volume uses it, and writes it in place.",
+      on: {
+        clone: { target: "shared", description: "nothing is copied" },
+        delete: { target: "freed", description: "its volume is deleted" },
+      },
+    },
+    shared: {
+      description: "Never changed. A volume that writes it first gets its own copy.",
+      on: {
+        apply: { target: "owned", description: "one of two volumes writes: the page is copied" },
+        rewind: { target: "owned", description: "one backtracks: the page is copied" },
+        delete: { target: "owned", description: "one is deleted" },
+      },
+    },
+    freed: { description: "No volume uses it." },
+  },
+});
+
+/** The life of one physical page. */
+export const pageView: View<PageTable, PhysicalId> = {
+  root: chartOf(page, "one page (a view)").root,
+  stateOf(table, physical) {
+    if (table.contents[physical] === undefined) return undefined;
+    const { length } = volumesPointingAt(table, physical);
+    if (length === 0) return "page.freed";
+    return length === 1 ? "page.owned" : "page.shared";
+  },
+};
+
+/** Finds the arrow of a view for the change that an event has made to an item, if there is one. */
+export function arrowFor<Context, Item>(
+  view: View<Context, Item>,
+  item: Item,
+  { before, event, after }: { before: Context; event: string; after: Context },
+): ChartTransition | undefined {
+  const source = view.stateOf(before, item);
+  const target = view.stateOf(after, item);
+  return view.root.states.find(({ id }) => id === source)?.transitions
+    .find((arrow) => arrow.event === event && arrow.targets[0] === target);
+}

@@ -1,0 +1,93 @@
+/**
+ * Follows the steps of a cluster for the charts of the five mechanisms: who is in which state, and
+ * which transitions were taken.
+ *
+ * @module
+ */
+import { type AnyMachineSnapshot, initialTransition, transition } from "xstate";
+import type { ActorStep, LocalState } from "../../../checker/mod.ts";
+import type { SegmentContext } from "../../../model/mod.ts";
+import { pages, type PagesEvent, volumesPointingAt } from "../../../model/service/clones/pages.ts";
+import { arrowFor, pageView, recordView } from "../../chart/views.ts";
+import type { Occupants } from "../stage.ts";
+import { activeIn, takenIn } from "./actor_frame.ts";
+import type { TreeRecord } from "./log_tree.ts";
+
+/** The number of a volume's latest records that the view of a record shows. */
+const FOLLOWED_RECORDS = 3;
+
+/** The one page of each volume that the view of a page shows. */
+const FOLLOWED_PAGE = "p1.0";
+
+/** A state's id, and the name of an actor, a record or a page that is in that state. */
+type Occupant = readonly [state: string | undefined, name: string];
+
+export class ChartActivity {
+  readonly #taken = new Set<string>();
+  /**
+   * The cluster has no `pages` machine, because its segments hold whole logs. This one is given the
+   * cluster's commits, backtracks, clones and deletions.
+   */
+  #pages = initialTransition(pages(Infinity))[0];
+
+  /** Notes the transitions of a step, and what the step did to the volume's `records`. */
+  follow(step: ActorStep, records: readonly TreeRecord[]): void {
+    for (const id of takenIn(step)) this.#taken.add(id);
+    if (step.machine !== "segment") return;
+    const { before, event, after } = step;
+    const change = { before: before.context, event: event.type, after: after.context };
+    for (const { record } of records.slice(-FOLLOWED_RECORDS)) {
+      const arrow = arrowFor(recordView, record.lsn, change);
+      if (arrow) this.#taken.add(arrow.id);
+    }
+  }
+
+  /** Tells the `pages` machine what a volume has done. */
+  tellPages(event: PagesEvent): void {
+    if (event.type === "apply" && event.page !== FOLLOWED_PAGE) return;
+    const { machine, context: before } = this.#pages;
+    this.#pages = transition(machine, this.#pages, event)[0];
+    const change = { before, event: event.type, after: this.#pages.context };
+    for (const physical of Object.keys(before.contents)) {
+      const arrow = arrowFor(pageView, physical, change);
+      if (arrow) this.#taken.add(arrow.id);
+    }
+  }
+
+  /** Returns and clears the ids of the transitions that were taken since the last call. */
+  takeTransitions(): string[] {
+    const taken = [...this.#taken];
+    this.#taken.clear();
+    return taken;
+  }
+
+  /** Lists who is in each state, given the actors by name and the records of the first volume. */
+  occupants(actors: ReadonlyMap<string, LocalState>, records: readonly TreeRecord[]): Occupants {
+    const table = this.#pages.context;
+    const all: Occupant[] = [
+      ...[...actors].flatMap(([name, state]) => activeIn(state).map((id) => [id, name] as const)),
+      ...records.slice(-FOLLOWED_RECORDS).map((one) => recordAmong([...actors.values()], one)),
+      ...Object.keys(table.contents).map((physical): Occupant => [
+        pageView.stateOf(table, physical),
+        volumesPointingAt(table, physical).join("+"),
+      ]),
+    ];
+    const occupants: Record<string, string[]> = {};
+    for (const [state, name] of all) {
+      if (state !== undefined) occupants[state] = [...occupants[state] ?? [], name];
+    }
+    return occupants;
+  }
+}
+
+/** The state of a record, by the segments that know the latest truncation. */
+function recordAmong(actors: readonly LocalState[], { record, label }: TreeRecord): Occupant {
+  const segments = (actors as AnyMachineSnapshot[]).filter(({ machine }) =>
+    machine.id === "segment"
+  )
+    .map(({ context }): SegmentContext => context);
+  const latest = Math.max(...segments.map(({ truncationEpoch }) => truncationEpoch));
+  const states = segments.filter(({ truncationEpoch }) => truncationEpoch === latest)
+    .map((segment) => recordView.stateOf(segment, record.lsn));
+  return [recordView.root.states.find(({ id }) => states.includes(id))?.id, label];
+}
