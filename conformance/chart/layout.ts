@@ -15,75 +15,39 @@ import {
   outgoingArrows,
   statesWithin,
 } from "./chart.ts";
+import { packed } from "./packing.ts";
+import {
+  type Area,
+  type Box,
+  MARGIN,
+  type Mark,
+  type Picture,
+  type Point,
+  type Wire,
+} from "./picture.ts";
 import { arrowLines, boxLines, type TextLine, textSize } from "./text_layout.ts";
-
-/** A rectangle. Unit: pixels, from the top left corner of the picture. */
-export interface Area {
-  /** The position of the left edge. */
-  readonly x: number;
-  /** The position of the top edge. The y axis points down. */
-  readonly y: number;
-  readonly width: number;
-  readonly height: number;
-}
-
-/** A state with its position. */
-export interface Box extends Area {
-  /** The state that the box represents. */
-  readonly state: ChartState;
-  /** The text at the top of the box. */
-  readonly lines: readonly TextLine[];
-  /** The number of ancestors of the state. */
-  readonly depth: number;
-  /** True if the state is a region of a parallel state. */
-  readonly region: boolean;
-}
-
-/** A pseudo-state: the start dot of a compound state, or an "any state" box. */
-export interface Mark extends Area {
-  readonly kind: "start" | "any";
-}
-
-/** A point of the picture, in pixels. */
-export interface Point {
-  readonly x: number;
-  readonly y: number;
-}
-
-/** An arrow: a polyline and its label. */
-export interface Wire {
-  /** The points from tail to tip. Each segment is horizontal or vertical. */
-  readonly points: readonly Point[];
-  /** The transitions that the arrow represents; empty if it leaves a start dot. */
-  readonly transitions: readonly ChartTransition[];
-  /** The label and its position. */
-  readonly label?: Area & { readonly lines: readonly TextLine[] };
-}
-
-/** A chart with its layout. Parent boxes are listed before their children. */
-export interface Picture extends Area {
-  /** The title of the chart. */
-  readonly name: string;
-  /** The boxes of all states, starting with the root. */
-  readonly boxes: readonly Box[];
-  /** Start dots and "any state" boxes. */
-  readonly marks: readonly Mark[];
-  readonly wires: readonly Wire[];
-}
 
 /** The width at which GitHub shows an image in a README. Unit: pixels. */
 const README_WIDTH = 880;
 
 /**
  * Lays out a chart top-down and left-to-right, and returns the layout that can be shown larger on a
- * page 880 pixels wide. On a tie, returns the shorter layout.
+ * page 880 pixels wide. On a tie, returns the shorter layout. The parts of a brief chart are laid
+ * out one by one, and then packed.
  */
 export async function layoutChart(chart: Chart): Promise<Picture> {
-  const down = await layoutInDirection(chart, "DOWN");
-  const right = await layoutInDirection(chart, "RIGHT");
+  if (chart.isBrief) {
+    const parts = chart.root.states.map((root) => bothLayouts({ ...chart, root }));
+    return packed(chart, await Promise.all(parts));
+  }
+  const [down, right] = await bothLayouts(chart);
   const shrink = ({ width }: Picture) => Math.max(1, width / README_WIDTH);
   const better = shrink(right) - shrink(down) || right.height - down.height;
   return better < 0 ? right : down;
+}
+
+async function bothLayouts(chart: Chart): Promise<[down: Picture, right: Picture]> {
+  return [await layoutInDirection(chart, "DOWN"), await layoutInDirection(chart, "RIGHT")];
 }
 
 async function layoutInDirection(chart: Chart, direction: Direction): Promise<Picture> {
@@ -115,6 +79,7 @@ function pictureOf(chart: Chart, graph: ElkChart, laidOut: ElkNode): Picture {
   const boxes = boxesIn(chart.root, nodesById(laidOut), graph, 0, false);
   return {
     name: chart.name,
+    heading: [],
     ...areaOf(laidOut),
     boxes,
     marks: marksIn(laidOut, graph),
@@ -209,14 +174,20 @@ type ExtraWidths = ReadonlyMap<string, number>;
 /** The main direction of the arrows. */
 type Direction = "DOWN" | "RIGHT";
 
-/** Room between a box's border and its text. Unit: pixels. */
-export const MARGIN = 10;
-/** The width at which the text in a state's box is wrapped. Unit: pixels. */
-const BOX_TEXT_WIDTH = 330;
-/** The width at which the description of a whole brief chart is wrapped. Unit: pixels. */
-const SUMMARY_WIDTH = 640;
-/** The width at which the label of an arrow is wrapped. Unit: pixels. */
-const LABEL_WIDTH = 180;
+/** The distances of a layout. Unit: pixels. */
+interface Spacing {
+  /** The width at which the text in a state's box is wrapped. */
+  readonly text: number;
+  /** The width at which the label of an arrow is wrapped. */
+  readonly label: number;
+  /** The room around the children of a state, and between a state and the next label. */
+  readonly gap: number;
+}
+
+function spacingOf({ isBrief }: Chart): Spacing {
+  return isBrief ? { text: 240, label: 160, gap: 10 } : { text: 330, label: 180, gap: 16 };
+}
+
 const START_DOT = 12;
 /** The size of the box that represents any child of a state. Unit: pixels. */
 const ANY_STATE_BOX = { width: 68, height: 24 };
@@ -224,10 +195,10 @@ const ANY_STATE_BOX = { width: 68, height: 24 };
 /** The graph of a chart: one node for each state and mark; one edge for each bundle of arrows. */
 function elkGraph(chart: Chart, direction: Direction, spread: ExtraWidths): ElkChart {
   const states = statesWithin(chart.root);
-  const texts = new Map(states.map((state) => {
-    const limit = state === chart.root && chart.isBrief ? SUMMARY_WIDTH : BOX_TEXT_WIDTH;
-    return [state.id, boxLines(state, boxRows(state, chart), limit)];
-  }));
+  const { text } = spacingOf(chart);
+  const texts = new Map(
+    states.map((state) => [state.id, boxLines(state, boxRows(state, chart), text)]),
+  );
   const graph = new GraphBuilder(chart, texts, direction, spread);
   const root = graph.node(chart.root);
   states.forEach((state) => graph.arrows(state));
@@ -236,7 +207,7 @@ function elkGraph(chart: Chart, direction: Direction, spread: ExtraWidths): ElkC
 }
 
 // The ELK options for one parent state. Nested graphs do not inherit options in ELK.
-function layoutOptions(direction: Direction): Record<string, string> {
+function layoutOptions(direction: Direction, gap: number): Record<string, string> {
   return {
     "elk.algorithm": "layered",
     "elk.direction": direction,
@@ -248,7 +219,7 @@ function layoutOptions(direction: Direction): Record<string, string> {
     "elk.spacing.edgeNode": "16",
     "elk.spacing.edgeEdge": "12",
     "elk.spacing.edgeLabel": "4",
-    "elk.layered.spacing.nodeNodeBetweenLayers": "16",
+    "elk.layered.spacing.nodeNodeBetweenLayers": `${gap}`,
     "elk.layered.spacing.edgeNodeBetweenLayers": "12",
     "elk.layered.spacing.edgeEdgeBetweenLayers": "10",
     // Break cycles depth-first, so that states appear in the order in which they are reached.
@@ -275,12 +246,13 @@ class GraphBuilder {
     if (state.states.length === 0) {
       return { id: state.id, width: Math.max(wide, 60), height: Math.max(high, 34) };
     }
-    const side = 16 + (this.spread.get(state.id) ?? 0) / 2;
+    const { gap } = spacingOf(this.chart);
+    const side = gap + (this.spread.get(state.id) ?? 0) / 2;
     return {
       id: state.id,
       layoutOptions: {
-        ...layoutOptions(this.direction),
-        "elk.padding": `[top=${high + 14},left=${side},bottom=16,right=${side}]`,
+        ...layoutOptions(this.direction, gap),
+        "elk.padding": `[top=${high + gap - 2},left=${side},bottom=${gap},right=${side}]`,
       },
       children: [...this.marks(state), ...state.states.map((child) => this.node(child))],
     };
@@ -303,7 +275,10 @@ class GraphBuilder {
     ) {
       const from = isInside(state, target) ? anyStateId(state.id) : state.id;
       const labels = transitions.map((transition) => labelOf(transition, this.chart));
-      this.edge(from, target, { transitions, lines: arrowLines(labels, LABEL_WIDTH) });
+      this.edge(from, target, {
+        transitions,
+        lines: arrowLines(labels, spacingOf(this.chart).label),
+      });
     }
   }
 

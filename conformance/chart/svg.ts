@@ -4,15 +4,8 @@
  * @module
  */
 import type { Chart } from "./chart.ts";
-import {
-  type Box,
-  layoutChart,
-  MARGIN,
-  type Mark,
-  type Picture,
-  type Point,
-  type Wire,
-} from "./layout.ts";
+import { layoutChart } from "./layout.ts";
+import { type Box, MARGIN, type Mark, type Picture, type Point, type Wire } from "./picture.ts";
 import { runsOf, type TextLine, textSize, type TextSpan } from "./text_layout.ts";
 
 /** Lays out a chart and renders it as SVG. The output is deterministic. */
@@ -22,7 +15,7 @@ export async function toSvg(chart: Chart): Promise<string> {
 
 /** Renders a layout as SVG. Each state is a group with its id, so that a page can highlight it. */
 function pictureToSvg(picture: Picture): string {
-  const { name, width, height, boxes, marks, wires } = picture;
+  const { name, width, height, heading, boxes, marks, wires } = picture;
   const title = xmlEscaped(`${name}: state chart`);
   return [
     `<svg xmlns="http://www.w3.org/2000/svg" class="chart" role="img" aria-label="${title}" ` +
@@ -30,6 +23,7 @@ function pictureToSvg(picture: Picture): string {
     `<title>${title}</title>`,
     `<style>${CHART_STYLE}</style>`,
     `<rect class="paper" width="${width}" height="${height}"/>`,
+    leftAligned(heading, MARGIN, MARGIN / 2),
     ...boxes.map(boxShape),
     ...marks.map(markShape),
     ...wires.map(wireShapes),
@@ -60,7 +54,8 @@ function headerOver({ lines, x, y }: Box): string {
 }
 
 function frame({ state, x, y, width, height, region, depth }: Box): string {
-  const look = `${state.states.length > 0 ? "outer" : "box"}${region ? " region" : ""}`;
+  const isDashed = region || Object(state.meta).isView;
+  const look = `${state.states.length > 0 ? "outer" : "box"}${isDashed ? " region" : ""}`;
   // Inset the root's border so that the edge of the image does not clip it.
   const inset = depth === 0 ? 0.5 : 0;
   return `<rect class="${look}" x="${x + inset}" y="${y + inset}" width="${width - 2 * inset}" ` +
@@ -255,7 +250,6 @@ export const CHART_STYLE: string = [
   ".chart{font-family:'Helvetica Neue',Helvetica,Arial,'Liberation Sans',sans-serif;font-size:12px}",
   ".chart .name{font-size:14px;font-weight:700}",
   ".chart .event{font-weight:700}",
-  ".chart .note{font-style:italic}",
   ".chart .plate{fill:none;stroke:none}",
   ".chart .region{stroke-dasharray:5 4}",
   ".chart .over{paint-order:stroke;stroke-width:5px;stroke-linejoin:round}",

@@ -5,8 +5,9 @@ import { setup } from "xstate";
 import { modelMachines } from "../commands/chart.ts";
 import { arbitraryMachine, awkward, copier } from "../testing/machines.ts";
 import { chartOf, statesWithin } from "./chart.ts";
-import { type Area, type Box, layoutChart, MARGIN, type Picture, type Wire } from "./layout.ts";
+import { layoutChart } from "./layout.ts";
 import { mechanismCharts } from "./mechanisms.ts";
+import { type Area, type Box, MARGIN, type Picture, type Wire } from "./picture.ts";
 import { toSvg, xmlEscaped } from "./svg.ts";
 import { textSize, textWidth } from "./text_layout.ts";
 

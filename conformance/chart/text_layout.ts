@@ -89,7 +89,7 @@ function rowSpans({ event, guard, actions, description = "", manner }: Label): T
   const again: TextSpan[] = manner === "again" ? [{ role: "quiet", text: "↻" }] : [];
   return [
     ...again,
-    ...eventSpans(event),
+    ...eventSpans(description === "" || event === "" ? event : `${event}:`),
     ...guardSpans(guard),
     ...actionSpans(actions),
     ...wordSpans("prose", description),

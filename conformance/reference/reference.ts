@@ -33,7 +33,9 @@ import {
 } from "../../spec/trial.ts";
 import { kindsTable } from "../../traces/mod.ts";
 import { toMermaid } from "../chart/mermaid.ts";
-import { chartOf } from "../chart/chart.ts";
+import { mechanismCharts } from "../chart/mechanisms.ts";
+import { toSvg } from "../chart/svg.ts";
+import { type Chart, chartOf } from "../chart/chart.ts";
 import { commands } from "../cli.ts";
 import { commandHelp, overviewHelp } from "../cli/command.ts";
 import { modelMachines } from "../commands/chart.ts";
@@ -67,6 +69,9 @@ const PAGES: Readonly<Record<string, () => string | Promise<string>>> = {
   "comparison.md": comparisonPage,
   "charts.md": chartsPage,
   "comparison.svg": () => comparisonSvg(compare()),
+  ...Object.fromEntries(
+    Object.values(mechanismCharts()).map((chart) => [imageOf(chart), () => toSvg(chart)]),
+  ),
 };
 
 /** Returns the text of every fully or partly generated page, by its path in the repository. */
@@ -297,14 +302,31 @@ function comparisonPage(): string {
   );
 }
 
+/** The name of the file in `docs/reference/` with the image of a mechanism's chart. */
+function imageOf({ name }: Chart): string {
+  return `${name.replaceAll("-", "_")}.svg`;
+}
+
 function chartsPage(): string {
-  const charts = Object.entries(modelMachines).map(([name, machine]) =>
-    `## ${name}\n\n\`\`\`mermaid\n${toMermaid(chartOf(machine)).trim()}\n\`\`\``
+  const mechanisms = Object.values(mechanismCharts()).map((chart) =>
+    `### ${chart.name}\n\n![${chart.root.description}](${imageOf(chart)})`
+  );
+  const machines = Object.entries(modelMachines).map(([name, machine]) =>
+    `### The machine ${name}\n\n\`\`\`mermaid\n${toMermaid(chartOf(machine)).trim()}\n\`\`\``
   );
   return page(
     "State charts",
-    "Every machine of the [model](../../model/README.md). `deno task chart NAME` draws one, as SVG, too.",
-    ...charts,
+    "`deno task chart NAME` prints a chart as Mermaid. With `--out` it writes SVG, or JSON that " +
+      "XState's `createMachine` loads.",
+    "## The five mechanisms",
+    "Each chart is cut out of the machines that run, and has only the transitions of its mechanism. " +
+      "An arrow names its event in bold, or its guard in brackets if it needs no event. A dashed " +
+      "frame is a view: its states are computed from the context of a machine, and decide nothing.",
+    ...mechanisms,
+    "## Whole machines",
+    "Every machine of the [model](../../model/README.md), with all its guards and actions. Add " +
+      "`--machine` to draw a machine that has the name of a mechanism.",
+    ...machines,
   );
 }
 

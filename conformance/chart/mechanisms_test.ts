@@ -1,0 +1,37 @@
+import { assert, assertEquals, assertStringIncludes } from "@std/assert";
+import { it } from "@std/testing/bdd";
+import { statesWithin } from "./chart.ts";
+import { layoutChart } from "./layout.ts";
+import { mechanismCharts } from "./mechanisms.ts";
+import { toMermaid } from "./mermaid.ts";
+import { PANEL } from "./packing.ts";
+import { toSvg } from "./svg.ts";
+
+const charts = mechanismCharts();
+
+for (const [name, chart] of Object.entries(charts)) {
+  const states = chart.root.states.flatMap((part) => part.states.flatMap(statesWithin));
+
+  it(`the chart ${name} has at most 12 states, and a summary of two sentences`, () => {
+    assert(states.length >= 4 && states.length <= 12, `${states.map(({ key }) => key)}`);
+    assertEquals(chart.root.description!.match(/\.( |$)/g)!.length, 2);
+  });
+
+  it(`every transition in the chart ${name} has a description`, () => {
+    const transitions = statesWithin(chart.root).flatMap((state) => state.transitions);
+    assertEquals(transitions.filter(({ description }) => !description).map(({ id }) => id), []);
+  });
+
+  it(`the chart ${name} fits the explorer's panel at nine tenths of its size`, async () => {
+    const { description: _, ...root } = chart.root;
+    const { width, height } = await layoutChart({ ...chart, root });
+    assert(0.9 * width <= PANEL.width && 0.9 * height <= PANEL.height, `${width} by ${height}`);
+  });
+}
+
+it("the charts of backtrack and clone label their views, as Mermaid and as SVG", async () => {
+  for (const draw of [toMermaid, toSvg]) {
+    assertStringIncludes(await draw(charts.backtrack), "one record (a view)");
+    assertStringIncludes(await draw(charts.clone), "one page (a view)");
+  }
+});
