@@ -27,6 +27,7 @@ import {
   visit,
 } from "./chromium.ts";
 import { COMMANDS, LOOKS } from "./accessibility.ts";
+import { CHARTED } from "./charts.ts";
 import { IMPATIENT } from "./impatience.ts";
 import { LEGIBLE } from "./legibility.ts";
 import { SEARCHES } from "./searches.ts";
@@ -106,7 +107,7 @@ const WALKS: Tests = {
     await tabTo(page, ".choices button");
     await press(page, "Enter", "Enter", "Enter", "k", "ArrowLeft", "j");
     assertEquals((await addressIn(page)).split(",").length, 3);
-    await tabTo(page, "nav a:nth-child(4)");
+    await tabTo(page, "nav a:nth-child(5)");
     await press(page, "Enter");
     await sees(page, LIT, `${PROMOTION}`);
     await tabTo(page, ".sources select");
@@ -154,10 +155,10 @@ const WALKS: Tests = {
     await click(page, "c2 stores LSN 1");
     await sees(page, ".changes", "c2 has record 1 on disk");
     await sees(page, "[data-node=c2] .stored", "T1");
-    await click(page, "State charts");
+    await click(page, "State chart");
     await sees(page, ".charts h2", "c2");
     await sees(page, ".sheet .refuses", "isNew");
-    assertEquals(await page.locator("tspan.taken").allTextContents(), ["store"]);
+    assertEquals(await page.locator(".taken .event").allTextContents(), ["store"]);
     await sees(page, ".refusing", /isNew.*stored once/);
   },
   async "arrow keys step through a tutorial in the web explorer while its menu has the focus"(
@@ -200,6 +201,7 @@ const WALKS: Tests = {
         "tiny/nowhere",
         "tiny/nowhere/",
         "story=nowhere",
+        "chart=nowhere",
         "trace=nowhere",
       ]
     ) {
@@ -439,6 +441,7 @@ Deno.test("the web explorer works in Chromium without errors or network requests
       ...WALKS,
       ...TRUE,
       ...STAGED,
+      ...CHARTED,
       ...IMPATIENT,
       ...LEGIBLE,
       ...TRACES,

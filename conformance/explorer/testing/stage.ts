@@ -28,14 +28,14 @@ async function hit(page: Page, part: string, what: string): Promise<void> {
 const animations = (page: Page) => page.evaluate(() => document.getAnimations().length);
 
 export const STAGED: Tests = {
-  async "the web explorer opens with a sentence about Aurora and a cluster that fills the window"(
+  async "the web explorer opens with a sentence about Aurora and a cluster beside a chart"(
     page,
   ) {
     await visit(page, "");
     await sees(page, ".sentence", "Aurora");
     const { width, height } = (await page.locator(".stage").boundingBox())!;
-    assert(width * height > 0.65 * 1440 * 900, `${width} by ${height}`);
-    assertEquals(await page.locator(".panel:visible").count(), 0);
+    assert(width * height > 0.3 * 1440 * 900, `${width} by ${height}`);
+    assertEquals(await page.locator(".panel:visible h2").allTextContents(), ["State chart"]);
   },
   async "presentation keys step through a web explorer tutorial, its buggy variant, and the next"(
     page,
@@ -154,7 +154,7 @@ export const STAGED: Tests = {
   async "a state chart in the web explorer can be fitted, zoomed, panned and clicked to take a step"(
     page,
   ) {
-    await VIEWS.charts!(page);
+    await VIEWS.machines!(page);
     const boxOf = async (selector: string) => (await page.locator(selector).boundingBox())!;
     await click(page, "Fit");
     const sheet = await boxOf(".sheet");
@@ -170,7 +170,7 @@ export const STAGED: Tests = {
     await page.getByLabel("Whose chart").selectOption("b1");
     await settled(page);
     await click(page, "Fit");
-    await page.locator(".sheet [data-move]", { hasText: /^crash$/ }).click();
+    await page.locator(".sheet [role=button]", { hasText: /^crash/ }).click();
     await sees(page, ".sheet .active[data-state$=crashed]", /^/);
   },
   async "the web explorer's timeline highlights and links the transactions of an isolation anomaly"(

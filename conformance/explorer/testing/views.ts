@@ -34,7 +34,12 @@ export const VIEWS: Readonly<Record<string, (page: Page) => Promise<void>>> = {
   question: (page) => visit(page, "story=quorum&8"),
   weakened: opened("story=az-plus-one&weakened&4", "Invariants"),
   next_moves: opened("story=fence&4", "Next moves"),
-  charts: opened("story=failover&4", "State charts"),
+  mechanisms: (page) => visit(page, "chart=ordered-commit"),
+  async machines(page) {
+    await visit(page, "story=failover&4");
+    await page.getByLabel("Chart", { exact: true }).selectOption("machines");
+    await settled(page);
+  },
   live: opened("live/20,clone%20v1%20w1,30", "b1"),
   live_loss: (page) => visit(page, LIVE_LOSS),
   walk_start: (page) => visit(page, "failover/"),
