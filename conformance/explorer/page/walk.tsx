@@ -179,7 +179,16 @@ export function Walk(
         />
       </section>
       <div class="scene" inert={isStale}>
-        {shown && <Scene shown={shown} walker={walker} player={player} tab={tab} chart={chart} />}
+        {shown && (
+          <Scene
+            shown={shown}
+            walker={walker}
+            player={player}
+            tab={tab}
+            openTab={choose}
+            chart={chart}
+          />
+        )}
       </div>
       <div class="controls">
         <Controls walker={walker} player={player} />
@@ -241,21 +250,33 @@ function useTake(walker: Walker, shown: Shown): (move: string) => void {
 interface SceneProps extends Played {
   readonly shown: Shown;
   readonly tab: Tab;
+  readonly openTab: (tab: Tab) => void;
   readonly chart: ReturnType<typeof useChartChoice>;
 }
 
 /** The stage, and beside it the panel that is open. A system without a stage shows its charts. */
 function Scene(
-  { shown, walker, player: { shot, speed }, tab, chart }: SceneProps,
+  { shown, walker, player: { shot, speed }, tab, openTab, chart }: SceneProps,
 ) {
   const { frame: { choices, actors, lamps, steps, example, beats = [] }, trail, show } = shown;
   const isLive = trail.system === LIVE;
   const take = useTake(walker, shown);
   const operations = isLive ? choices.filter(({ who }) => who.startsWith("operator")) : [];
   const goTo = (at: number) => show(trail.path.slice(0, at));
+  // A move that leaves a story would otherwise replace the chart by the next moves.
+  const takeInChart = (move: string) => {
+    if (shot) openTab("State chart");
+    take(move);
+  };
   const chooser = shot && <ChartChooser {...chart} />;
   const machineChart = actors.length > 0 && (
-    <MachineChart variant={trail} actors={actors} choices={choices} take={take} chooser={chooser} />
+    <MachineChart
+      variant={trail}
+      actors={actors}
+      choices={choices}
+      take={takeInChart}
+      chooser={chooser}
+    />
   );
   return (
     <>
@@ -294,7 +315,7 @@ function Scene(
               occupants={shot.stage.occupants ?? {}}
               taken={beats.slice(1).flatMap(({ taken }) => taken)}
               choices={choices}
-              take={take}
+              take={takeInChart}
               chooser={chooser}
             />
           )}
