@@ -8,7 +8,8 @@ import { type ChartState, type ChartTransition, statesWithin } from "./chart.ts"
 /**
  * Returns the machine with only the wanted transitions, and the states that they leave or enter.
  * Any other state is replaced by its remaining children, unless it keeps parallel regions apart.
- * The states keep their ids.
+ * The states keep their ids. If an initial state is left out, the first remaining state takes its
+ * place.
  */
 export function excerptOf(
   machine: ChartState,
@@ -31,12 +32,11 @@ export function excerptOf(
     const { initial: _, ...rest } = state;
     const states = childrenOf(state);
     const kind = hasRegions(state) ? "parallel" : states.length > 0 ? "compound" : "atomic";
-    const entered = enteredWith(state);
-    const initial = states.map(({ id }) => id).filter((id) => entered.includes(id));
+    const first = states.find(({ id }) => enteredWith(state).includes(id)) ?? states[0];
     return {
       ...rest,
       kind,
-      ...kind === "compound" && { initial },
+      ...kind === "compound" && { initial: [first!.id] },
       transitions: state.transitions.filter(isWanted),
       states,
     };

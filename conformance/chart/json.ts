@@ -38,9 +38,7 @@ function stateConfig(state: ChartState, paths: Paths): object {
     id: id === paths.get(id)!.join(".") ? undefined : id,
     description,
     type: kind === "parallel" ? kind : undefined,
-    initial: kind === "compound"
-      ? (states.find((child) => child.id === state.initial?.[0]) ?? states[0]!).key
-      : undefined,
+    initial: states.find((child) => state.initial?.includes(child.id))?.key,
     tags: listOrNothing(state.tags),
     entry: listOrNothing(state.entry),
     exit: listOrNothing(state.exit),

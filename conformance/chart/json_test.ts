@@ -9,9 +9,11 @@ import {
   createMachine,
   not,
 } from "xstate";
+import { modelMachines } from "../commands/chart.ts";
 import { arbitraryMachine, awkward, copier } from "../testing/machines.ts";
-import { chartOf } from "./chart.ts";
+import { chartOf, statesWithin } from "./chart.ts";
 import { toJson } from "./json.ts";
+import { mechanismCharts } from "./mechanisms.ts";
 import { guardText, ruleText } from "./rule_text.ts";
 
 const reloaded = (machine: AnyStateMachine) => createMachine(JSON.parse(toJson(chartOf(machine))));
@@ -38,9 +40,21 @@ function factsOf(node: AnyStateNode): object {
 it("createMachine loads the JSON of a chart with the same states, transitions, guards and actions", () => {
   const isSame = (machine: AnyStateMachine) =>
     assertEquals(factsOf(reloaded(machine).root), factsOf(machine.root));
-  isSame(copier);
-  isSame(awkward);
+  [copier, awkward, ...Object.values(modelMachines)].forEach(isSame);
   fc.assert(fc.property(arbitraryMachine(), isSame), { seed: 22, numRuns: 50 });
+});
+
+it("createMachine loads the JSON of each of the five charts, with its states and named guards", () => {
+  for (const chart of Object.values(mechanismCharts())) {
+    const machine = createMachine(JSON.parse(toJson(chart)));
+    const [loaded, drawn] = [chartOf(machine), chart].map(({ root }) =>
+      statesWithin(root).map(({ id, kind, initial, transitions }) => [
+        [id, kind, initial],
+        transitions.map(({ event, targets, guard, actions }) => [event, targets, guard, actions]),
+      ])
+    );
+    assertEquals(loaded, drawn);
+  }
 });
 
 it("a combined guard is one named guard in JSON, with its parts as params, and can be provided", () => {

@@ -30,6 +30,27 @@ import { arrowLines, boxLines, type TextLine, textSize } from "./text_layout.ts"
 /** The width at which GitHub shows an image in a README. Unit: pixels. */
 const README_WIDTH = 880;
 
+/** The choices that shape a layout. Unit: pixels. */
+interface Style {
+  /** The main direction of the arrows. */
+  readonly direction: "DOWN" | "RIGHT";
+  /** The width at which the text in a state's box is wrapped. */
+  readonly text: number;
+  /** The width at which the label of an arrow is wrapped. */
+  readonly label: number;
+  /** The room around the children of a state, and between a state and the next label. */
+  readonly gap: number;
+}
+
+const WHOLE: Style = { direction: "DOWN", text: 330, label: 180, gap: 16 };
+
+/** The styles that are tried for each part of a brief chart, from wide to narrow. */
+const BRIEF: readonly Style[] = [
+  { direction: "DOWN", text: 260, label: 200, gap: 10 },
+  { direction: "DOWN", text: 220, label: 140, gap: 10 },
+  { direction: "DOWN", text: 180, label: 104, gap: 10 },
+];
+
 /**
  * Lays out a chart top-down and left-to-right, and returns the layout that can be shown larger on a
  * page 880 pixels wide. On a tie, returns the shorter layout. The parts of a brief chart are laid
@@ -37,23 +58,21 @@ const README_WIDTH = 880;
  */
 export async function layoutChart(chart: Chart): Promise<Picture> {
   if (chart.isBrief) {
-    const parts = chart.root.states.map((root) => bothLayouts({ ...chart, root }));
-    return packed(chart, await Promise.all(parts));
+    const layoutsOf = (root: ChartState) =>
+      Promise.all(BRIEF.map((style) => layoutInStyle({ ...chart, root }, style)));
+    return packed(chart, await Promise.all(chart.root.states.map(layoutsOf)));
   }
-  const [down, right] = await bothLayouts(chart);
+  const down = await layoutInStyle(chart, WHOLE);
+  const right = await layoutInStyle(chart, { ...WHOLE, direction: "RIGHT" });
   const shrink = ({ width }: Picture) => Math.max(1, width / README_WIDTH);
   const better = shrink(right) - shrink(down) || right.height - down.height;
   return better < 0 ? right : down;
 }
 
-async function bothLayouts(chart: Chart): Promise<[down: Picture, right: Picture]> {
-  return [await layoutInDirection(chart, "DOWN"), await layoutInDirection(chart, "RIGHT")];
-}
-
-async function layoutInDirection(chart: Chart, direction: Direction): Promise<Picture> {
+async function layoutInStyle(chart: Chart, style: Style): Promise<Picture> {
   let spread: ExtraWidths = new Map();
   for (;;) {
-    const graph = elkGraph(chart, direction, spread);
+    const graph = elkGraph(chart, style, spread);
     const picture = pictureOf(chart, graph, await runElk(graph.elk));
     // ELK sizes a parent state by its children only, so its own text may need more width.
     const narrow = picture.boxes.filter((box) => missingWidth(box) > 0);
@@ -171,35 +190,17 @@ interface ElkChart {
 /** The extra width that each state needs for its own text, by state id. Unit: pixels. */
 type ExtraWidths = ReadonlyMap<string, number>;
 
-/** The main direction of the arrows. */
-type Direction = "DOWN" | "RIGHT";
-
-/** The distances of a layout. Unit: pixels. */
-interface Spacing {
-  /** The width at which the text in a state's box is wrapped. */
-  readonly text: number;
-  /** The width at which the label of an arrow is wrapped. */
-  readonly label: number;
-  /** The room around the children of a state, and between a state and the next label. */
-  readonly gap: number;
-}
-
-function spacingOf({ isBrief }: Chart): Spacing {
-  return isBrief ? { text: 240, label: 160, gap: 10 } : { text: 330, label: 180, gap: 16 };
-}
-
 const START_DOT = 12;
 /** The size of the box that represents any child of a state. Unit: pixels. */
 const ANY_STATE_BOX = { width: 68, height: 24 };
 
 /** The graph of a chart: one node for each state and mark; one edge for each bundle of arrows. */
-function elkGraph(chart: Chart, direction: Direction, spread: ExtraWidths): ElkChart {
+function elkGraph(chart: Chart, style: Style, spread: ExtraWidths): ElkChart {
   const states = statesWithin(chart.root);
-  const { text } = spacingOf(chart);
   const texts = new Map(
-    states.map((state) => [state.id, boxLines(state, boxRows(state, chart), text)]),
+    states.map((state) => [state.id, boxLines(state, boxRows(state, chart), style.text)]),
   );
-  const graph = new GraphBuilder(chart, texts, direction, spread);
+  const graph = new GraphBuilder(chart, texts, style, spread);
   const root = graph.node(chart.root);
   states.forEach((state) => graph.arrows(state));
   const elk = { ...root, children: root.children ?? [], edges: graph.edges };
@@ -207,7 +208,7 @@ function elkGraph(chart: Chart, direction: Direction, spread: ExtraWidths): ElkC
 }
 
 // The ELK options for one parent state. Nested graphs do not inherit options in ELK.
-function layoutOptions(direction: Direction, gap: number): Record<string, string> {
+function layoutOptions({ direction, gap }: Style): Record<string, string> {
   return {
     "elk.algorithm": "layered",
     "elk.direction": direction,
@@ -224,6 +225,7 @@ function layoutOptions(direction: Direction, gap: number): Record<string, string
     "elk.layered.spacing.edgeEdgeBetweenLayers": "10",
     // Break cycles depth-first, so that states appear in the order in which they are reached.
     "elk.layered.cycleBreaking.strategy": "DEPTH_FIRST",
+    "elk.layered.nodePlacement.strategy": "NETWORK_SIMPLEX",
     "elk.layered.thoroughness": "30",
   };
 }
@@ -235,7 +237,7 @@ class GraphBuilder {
   constructor(
     readonly chart: Chart,
     readonly texts: ReadonlyMap<string, readonly TextLine[]>,
-    readonly direction: Direction,
+    readonly style: Style,
     readonly spread: ExtraWidths,
   ) {}
 
@@ -246,12 +248,12 @@ class GraphBuilder {
     if (state.states.length === 0) {
       return { id: state.id, width: Math.max(wide, 60), height: Math.max(high, 34) };
     }
-    const { gap } = spacingOf(this.chart);
+    const { gap } = this.style;
     const side = gap + (this.spread.get(state.id) ?? 0) / 2;
     return {
       id: state.id,
       layoutOptions: {
-        ...layoutOptions(this.direction, gap),
+        ...layoutOptions(this.style),
         "elk.padding": `[top=${high + gap - 2},left=${side},bottom=${gap},right=${side}]`,
       },
       children: [...this.marks(state), ...state.states.map((child) => this.node(child))],
@@ -277,7 +279,7 @@ class GraphBuilder {
       const labels = transitions.map((transition) => labelOf(transition, this.chart));
       this.edge(from, target, {
         transitions,
-        lines: arrowLines(labels, spacingOf(this.chart).label),
+        lines: arrowLines(labels, this.style.label),
       });
     }
   }

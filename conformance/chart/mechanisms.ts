@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { cluster, recovery, segment, volume, writer } from "../../model/mod.ts";
+import { clone, failover, recovery, segment, volume, writer } from "../../model/mod.ts";
 import type { Mechanism } from "../../model/protocol/chart.ts";
 import { type Chart, chartOf, type ChartState } from "./chart.ts";
 import { excerptOf } from "./excerpt.ts";
@@ -35,18 +35,19 @@ export function mechanismCharts(): Readonly<Record<Mechanism, Chart>> {
     failover: chartFrom("failover", {
       summary: "A silent writer is replaced by an instance with a higher epoch. Its recovery " +
         "fences the segments against the old writer, reads their logs, and keeps what is durable.",
-      machines: [cluster({ instances: {}, writer: "" }), recovery({ groups: {}, lal: 0n })],
+      machines: [failover({ instances: {}, writer: "" }), recovery({ groups: {}, lal: 0n })],
     }),
     backtrack: chartFrom("backtrack", {
-      summary: "A backtrack is a recovery that cuts the log at an earlier point. The undone " +
-        "records are hidden, so that the volume can go forward again, and are erased later.",
+      summary: "A backtrack is a recovery that cuts the log at an earlier point, within a " +
+        "window of the recent past. The undone records are hidden, so that the volume can go " +
+        "forward again, and erased once the window has passed them.",
       machines: [volume],
       views: [recordView.root],
     }),
     clone: chartFrom("clone", {
       summary: "A clone shares the storage of its source up to one point of the log, so making " +
         "it copies nothing. A page is copied only when a volume changes it while it is shared.",
-      machines: [segment],
+      machines: [clone, segment],
       views: [pageView.root],
     }),
   };

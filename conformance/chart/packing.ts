@@ -8,14 +8,18 @@ import { type Area, MARGIN, type Picture, type Point } from "./picture.ts";
 import { boxLines, textSize } from "./text_layout.ts";
 
 /** The room that the explorer has for a chart on a laptop. Unit: pixels. */
-export const PANEL = { width: 710, height: 630 };
+export const PANEL = { width: 738, height: 630 };
 
 /** The distance between two parts. Unit: pixels. */
 const GAP = 10;
 
-/** Chooses one layout of each part, and the arrangement that can be shown largest in the panel. */
+/**
+ * Chooses one layout of each part, and the arrangement that must shrink least to fit the panel. On a
+ * tie, the earlier layouts win.
+ */
 export function packed({ name, root }: Chart, layouts: readonly (readonly Picture[])[]): Picture {
-  const shrink = ({ width, height }: Area) => Math.max(width / PANEL.width, height / PANEL.height);
+  const shrink = ({ width, height }: Area) =>
+    Math.max(1, width / PANEL.width, height / PANEL.height);
   const best = combinationsOf(layouts).flatMap(arrangementsOf)
     .reduce((one, other) => shrink(other) < shrink(one) ? other : one);
   if (root.description === undefined) return { ...best, name };

@@ -7,7 +7,7 @@
  */
 import { createMachine } from "xstate";
 import { holds, type SegmentContext } from "../../model/protocol/segment_state.ts";
-import { isAnnulled, type Lsn, type PhysicalId } from "../../model/protocol/terms.ts";
+import { isAnnulled, isHidden, type Lsn, type PhysicalId } from "../../model/protocol/terms.ts";
 import { type PageTable, volumesPointingAt } from "../../model/service/clones/pages.ts";
 import { chartOf, type ChartState, type ChartTransition } from "./chart.ts";
 
@@ -21,7 +21,7 @@ export interface View<Context, Item> {
 
 const record = createMachine({
   id: "record",
-  description: "Computed from the context of a segment.",
+  description: "Computed from a segment.",
   meta: { isView: true },
   initial: "visible",
   states: {
@@ -29,8 +29,8 @@ const record = createMachine({
       description: "In the log. Reads see it.",
       on: {
         truncate: [
-          { target: "hidden", description: "a backtrack to a point before it undoes it" },
-          { target: "erased", description: "a failover drops it: no client was told" },
+          { target: "hidden", description: "a backtrack undoes it" },
+          { target: "erased", description: "a failover drops it, if no client was told" },
         ],
       },
     },
@@ -39,7 +39,7 @@ const record = createMachine({
       on: {
         truncate: [
           { target: "visible", description: "a backtrack goes forward again" },
-          { target: "erased", description: "going forward is no longer possible" },
+          { target: "erased", description: "a recovery, once the window has passed it" },
         ],
       },
     },
@@ -51,15 +51,16 @@ const record = createMachine({
 export const recordView: View<SegmentContext, Lsn> = {
   root: chartOf(record, "one record (a view)").root,
   stateOf(segment, lsn) {
-    if (holds(segment, lsn)) return "record.visible";
-    if (segment.hidden.some((one) => one.lsn === lsn)) return "record.hidden";
-    return isAnnulled(segment.annulled, lsn) ? "record.erased" : undefined;
+    const { annulled, hidden } = segment;
+    if (!isAnnulled(annulled, lsn)) return holds(segment, lsn) ? "record.visible" : undefined;
+    if (!isHidden(annulled, lsn)) return "record.erased";
+    return hidden.some((one) => one.lsn === lsn) ? "record.hidden" : undefined;
   },
 };
 
 const page = createMachine({
   id: "page",
-  description: "Computed from the context of pages.",
+  description: "Computed from pages.",
   meta: { isView: true },
   initial: "owned",
   states: {
@@ -71,11 +72,11 @@ const page = createMachine({
       },
     },
     shared: {
-      description: "Never changed. A volume that writes it first gets its own copy.",
+      description: "Never changed. A volume that writes it gets a copy.",
       on: {
-        apply: { target: "owned", description: "one of two volumes writes: the page is copied" },
-        rewind: { target: "owned", description: "one backtracks: the page is copied" },
-        delete: { target: "owned", description: "one is deleted" },
+        apply: { target: "owned", description: "a write copies it" },
+        rewind: { target: "owned", description: "so does a backtrack" },
+        delete: { target: "owned", description: "one volume is left" },
       },
     },
     freed: { description: "No volume uses it." },

@@ -28,7 +28,7 @@ function activeWithin(
   const child =
     states.find((one) => target !== undefined && (one.id === target || isInside(one, target))) ??
       states.find((one) => kept.includes(one.id)) ??
-      states.find((one) => initial.includes(one.id)) ?? states[0];
+      states.find((one) => initial.includes(one.id));
   const children = states.filter((one) => kind === "parallel" || one === child);
   return [id, ...children.flatMap((one) => activeWithin(one, target, kept))];
 }

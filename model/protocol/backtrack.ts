@@ -18,8 +18,16 @@ const REWIND = {
   meta,
 } as const;
 
-const BACK = { guard: and(["isMarked", "isInWindow", "keepsPins"]), ...REWIND } as const;
-const FORWARD = { guard: and(["isUndoneMark", "isInWindow", "hasNoPins"]), ...REWIND } as const;
+const BACK = {
+  description: "go back, within the window",
+  guard: and(["isMarked", "isInWindow", "keepsPins"]),
+  ...REWIND,
+} as const;
+const FORWARD = {
+  description: "or go forward again",
+  guard: and(["isUndoneMark", "isInWindow", "hasNoPins"]),
+  ...REWIND,
+} as const;
 
 /** The states of an available volume, and the events that concern its marks. */
 export const backtrack = {
@@ -32,18 +40,33 @@ export const backtrack = {
     },
   },
   states: {
-    live: { on: { backtrack: BACK } },
+    live: {
+      description: "Nothing undone can come back.",
+      on: { backtrack: BACK },
+    },
     // Any later recovery finishes the backtrack, so a failover changes nothing here.
     rewinding: {
+      description: "The old writer is fenced. A recovery cuts the log at the target.",
       tags: "resend",
       on: {
         resend: { actions: "sendEpoch" },
-        opened: { guard: "isSinceRewind", target: "rewound", meta },
+        opened: {
+          description: "the recovery is done",
+          guard: "isSinceRewind",
+          target: "rewound",
+          meta,
+        },
       },
     },
     rewound: {
+      description: "Takes writes again. The undone records can still come back.",
       on: { backtrack: [BACK, FORWARD] },
-      always: { guard: "hasNoUndoneMarks", target: "live", meta },
+      always: {
+        description: "the window has passed them",
+        guard: "hasNoUndoneMarks",
+        target: "live",
+        meta,
+      },
     },
   },
 } as const;

@@ -22,7 +22,12 @@ import {
   withNames,
 } from "./terms.ts";
 
-const FAIL = { target: "failed", actions: ["sendUnpin", "deprovision"], meta } as const;
+const FAIL = {
+  description: "give up",
+  target: "failed",
+  actions: ["sendUnpin", "deprovision"],
+  meta,
+} as const;
 
 /** The source repeats `pinned` until it hears that the pin is no longer needed. */
 const UNPIN = { pinned: { actions: "sendUnpin" } } as const;
@@ -34,26 +39,56 @@ export const clone = rules().createMachine({
   context: { order: { name: "", source: "" }, point: null, forked: {} },
   on: ignoring("begin pinned forked opened resend timeout"),
   states: {
-    absent: { on: { begin: { target: "pinning", actions: ["noteOrder", "sendPin"], meta } } },
+    absent: {
+      on: {
+        begin: {
+          description: "ask for a fork point",
+          target: "pinning",
+          actions: ["noteOrder", "sendPin"],
+          meta,
+        },
+      },
+    },
     pinning: {
+      description: "The source holds its log.",
       tags: ["resend", "timeout"],
       on: {
-        pinned: { target: "forking", actions: ["notePoint", "provision", "sendForks"], meta },
+        pinned: {
+          description: "create segments",
+          target: "forking",
+          actions: ["notePoint", "provision", "sendForks"],
+          meta,
+        },
         resend: { actions: "sendPin" },
         timeout: FAIL,
       },
     },
     forking: {
+      description: "Segments share their data.",
       tags: ["resend", "timeout"],
       on: { forked: { actions: "noteForked" }, resend: { actions: "sendForks" }, timeout: FAIL },
       // The segments that have not forked start empty, and catch up from their peers.
-      always: { guard: "isForked", target: "opening", actions: ["sendUnpin", "startVolume"], meta },
+      always: {
+        description: "a write quorum has forked",
+        guard: "isForked",
+        target: "opening",
+        actions: ["sendUnpin", "startVolume"],
+        meta,
+      },
     },
     opening: {
+      description: "An ordinary recovery.",
       tags: "resend",
-      on: { ...UNPIN, resend: { actions: "startVolume" }, opened: { target: "sharing", meta } },
+      on: {
+        ...UNPIN,
+        resend: { actions: "startVolume" },
+        opened: { description: "take writes", target: "sharing", meta },
+      },
     },
-    sharing: { on: UNPIN },
+    sharing: {
+      description: "A volume of its own.",
+      on: UNPIN,
+    },
     failed: { on: UNPIN },
   },
   meta: guardsSay({

@@ -77,29 +77,42 @@ export const failover = (config: ClusterConfig) =>
         },
       },
       available: {
+        description: "One instance writes.",
         tags: "timeout",
         on: {
           ...SERVING,
-          failOver: { ...GIVE_UP_WRITER, meta },
+          failOver: { description: "on request", ...GIVE_UP_WRITER, meta },
           heartbeat: { guard: "isOfLatestEpoch", actions: HEARD },
-          timeout: [{ guard: "isSilent", target: "suspecting", meta }, {
-            actions: "expectHeartbeat",
-          }],
+          timeout: [
+            { description: "no heartbeat", guard: "isSilent", target: "suspecting", meta },
+            {
+              actions: "expectHeartbeat",
+            },
+          ],
         },
       },
       suspecting: {
+        description: "The writer is dead, or only slow.",
         tags: "timeout",
         on: {
           ...SERVING,
           failOver: GIVE_UP_WRITER,
-          heartbeat: { guard: "isOfLatestEpoch", target: "available", actions: HEARD, meta },
-          timeout: { ...GIVE_UP_WRITER, meta },
+          heartbeat: {
+            description: "it lives",
+            guard: "isOfLatestEpoch",
+            target: "available",
+            actions: HEARD,
+            meta,
+          },
+          timeout: { description: "still none", ...GIVE_UP_WRITER, meta },
         },
       },
       promoting: {
+        description: "Waits for the recovery.",
         tags: "timeout",
         on: {
           choose: {
+            description: "pick an instance, raise the epoch",
             guard: and(["isUnchosen", "isReader", "isLowestTier", "isLargest"]),
             actions: ["noteTarget", "requestEpoch"],
             meta,
@@ -115,12 +128,18 @@ export const failover = (config: ClusterConfig) =>
             actions: ["noteEpoch", "noteHeard", "startPromotion"],
           },
           promote: {
+            description: "move clients to the new writer",
             guard: "isFenced",
             target: "available",
             actions: ["takeOver", "pointInstanceEndpoints", "startPointing"],
             meta,
           },
-          timeout: [{ guard: "isSilent", actions: CHOOSE_AGAIN, meta }, {
+          timeout: [{
+            description: "it is silent too; pick again",
+            guard: "isSilent",
+            actions: CHOOSE_AGAIN,
+            meta,
+          }, {
             actions: "expectHeartbeat",
           }],
           failOver: { actions: CHOOSE_AGAIN },

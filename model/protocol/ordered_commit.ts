@@ -11,21 +11,55 @@ import { CLIENT } from "./messages.ts";
 import { send, update, type WriterStep } from "./writer_events.ts";
 import { hasQuorum, type WriterConfig } from "./writer_state.ts";
 
-const DURABLE = { guard: "isAtOrBelowVdl", target: "durable", meta } as const;
+const DURABLE = {
+  description: "every record up to it has four acks",
+  guard: "isAtOrBelowVdl",
+  target: "durable",
+  meta,
+} as const;
 
 /** The region `orderedCommit` of an open writer. */
 export const orderedCommit = {
   initial: "idle",
   states: {
-    idle: { always: { guard: "hasWaitingCommit", target: "lackingQuorum", meta } },
+    idle: {
+      description: "No commit waits.",
+      always: {
+        description: "take the oldest commit",
+        guard: "hasWaitingCommit",
+        target: "lackingQuorum",
+        meta,
+      },
+    },
     lackingQuorum: {
-      always: [DURABLE, { guard: "isOnWriteQuorum", target: "behindEarlier", meta }],
+      description: "The commit record has fewer than four acks.",
+      always: [DURABLE, {
+        description: "its own record has four acks",
+        guard: "isOnWriteQuorum",
+        target: "behindEarlier",
+        meta,
+      }],
     },
     behindEarlier: {
+      description:
+        "It has four acks, but an earlier record has not. A recovery would cut the log at that gap, so the commit waits.",
       // A writer that learns new members forgets its acknowledgements.
-      always: [DURABLE, { guard: not("isOnWriteQuorum"), target: "lackingQuorum", meta }],
+      always: [DURABLE, {
+        description: "new members: the acks no longer count",
+        guard: not("isOnWriteQuorum"),
+        target: "lackingQuorum",
+        meta,
+      }],
     },
-    durable: { always: { target: "idle", actions: ["tellClient", "acknowledgeCommit"], meta } },
+    durable: {
+      description: "The volume durable LSN (VDL) has reached the commit record.",
+      always: {
+        description: "tell the client that its commit is durable",
+        target: "idle",
+        actions: ["tellClient", "acknowledgeCommit"],
+        meta,
+      },
+    },
   },
 } as const;
 

@@ -25,6 +25,7 @@ import {
 } from "./writer_state.ts";
 
 const DEPOSED = {
+  description: "a newer epoch",
   guard: "isOfNewerEpoch",
   target: "#writer.deposed",
   actions: ["loseAcks", "exit"],
@@ -36,6 +37,7 @@ const LEARN = ["learnMembership", "forgetAcks", "sendUnacknowledged"] as const;
 /** What a writer does while it knows the members. */
 const WRITING = {
   allocate: {
+    description: "send a record to all six",
     guard: and(["hasBatch", "isWithinLal"]),
     target: "awaitingQuorum",
     actions: ["allocateBatch", "queueCommits", "sendBatch", "cutBatch"],
@@ -49,7 +51,13 @@ const WRITING = {
   learn: { guard: "isNewMembership", actions: LEARN },
   rejected: [
     DEPOSED,
-    { guard: "isOfNewerMembership", target: "learningMembers", actions: "requestMembers", meta },
+    {
+      description: "newer members",
+      guard: "isOfNewerMembership",
+      target: "learningMembers",
+      actions: "requestMembers",
+      meta,
+    },
   ],
 } as const;
 
@@ -58,22 +66,42 @@ export const quorumWrite = {
   initial: "idle",
   on: {
     ack: {
+      description: "count it for its record",
       guard: "isOfThisMembership",
       actions: ["countAck", "advancePgcl", "advanceVcl", "advanceVdl"],
       meta,
     },
   },
   states: {
-    idle: { on: WRITING },
-    awaitingQuorum: {
-      tags: "resend",
-      on: { ...WRITING, resend: { actions: "sendUnacknowledged", meta } },
-      always: { guard: "isAllOnQuorum", target: "idle", meta },
+    idle: {
+      description: "Every record is on four segments.",
+      on: WRITING,
     },
-    learningMembers: {
+    awaitingQuorum: {
+      description: "A record has fewer than four acks.",
       tags: "resend",
       on: {
-        learn: { guard: "isNewMembership", target: "awaitingQuorum", actions: LEARN, meta },
+        ...WRITING,
+        resend: { description: "ask the silent again", actions: "sendUnacknowledged", meta },
+      },
+      always: {
+        description: "four of six have every record",
+        guard: "isAllOnQuorum",
+        target: "idle",
+        meta,
+      },
+    },
+    learningMembers: {
+      description: "Asks who the members are.",
+      tags: "resend",
+      on: {
+        learn: {
+          description: "send again",
+          guard: "isNewMembership",
+          target: "awaitingQuorum",
+          actions: LEARN,
+          meta,
+        },
         rejected: DEPOSED,
         resend: { actions: "requestMembers" },
       },
@@ -111,9 +139,11 @@ const DUPLICATE = {
 /** The states of an online segment. `store` is `receive`, `persist` and `sort` in one step. */
 export const segmentFencing = {
   current: {
+    description: "Takes records from its epoch's writer.",
     on: {
       store: [
         {
+          description: "write it, and ack",
           guard: NEW_RECORD,
           actions: [
             "enterMembership",
@@ -128,7 +158,11 @@ export const segmentFencing = {
           meta,
         },
         DUPLICATE,
-        { ...REJECT, meta },
+        {
+          description: "reject an older epoch",
+          ...REJECT,
+          meta,
+        },
       ],
       receive: [
         { guard: NEW_RECORD, actions: ["enterMembership", "enqueue", "startDiskWork"] },
@@ -136,6 +170,7 @@ export const segmentFencing = {
         REJECT,
       ],
       fence: {
+        description: "a new writer's recovery raises the epoch",
         guard: and(["isNewerEpoch", "recoveryKnowsMembers"]),
         target: "fenced",
         actions: [...ENTER_EPOCH, "sendFenced"],
@@ -144,10 +179,20 @@ export const segmentFencing = {
     },
   },
   fenced: {
+    description: "Takes no records from any writer.",
     on: {
-      store: { ...REJECT, meta },
+      store: {
+        description: "reject it",
+        ...REJECT,
+        meta,
+      },
       receive: REJECT,
-      truncate: { ...TRUNCATE, target: "current", meta },
+      truncate: {
+        description: "that recovery opens the volume",
+        ...TRUNCATE,
+        target: "current",
+        meta,
+      },
     },
   },
 } as const;

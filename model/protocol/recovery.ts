@@ -74,6 +74,7 @@ export const recovery = (config: RecoveryConfig) =>
       closed: {
         on: {
           start: {
+            description: "with the new epoch",
             target: "fencing",
             actions: ["enterEpoch", "requestMembers", "startFencing"],
             meta,
@@ -81,15 +82,23 @@ export const recovery = (config: RecoveryConfig) =>
         },
       },
       fencing: {
+        description: "Tells segments the new epoch.",
         tags: WORKING,
         on: {
           ...UNTIL_OPEN,
           fenced: { guard: and(["isOfThisEpoch", "isOfThisMembership"]), actions: "noteFenced" },
           resend: { actions: "startFencing" },
         },
-        always: { guard: "isFenced", target: "collecting", actions: "startCollecting", meta },
+        always: {
+          description: "four reject the old writer: it gets no quorum",
+          guard: "isFenced",
+          target: "collecting",
+          actions: "startCollecting",
+          meta,
+        },
       },
       collecting: {
+        description: "Reads their logs.",
         tags: WORKING,
         on: {
           ...UNTIL_OPEN,
@@ -101,6 +110,7 @@ export const recovery = (config: RecoveryConfig) =>
           // The fenced quorum may have gone down, and only a fenced segment answers.
           resend: { actions: ["startFencing", "startCollecting"] },
           compute: {
+            description: "three have answered; find the durable end",
             guard: "hasReadQuorum",
             target: "repairing",
             actions: [
@@ -116,6 +126,7 @@ export const recovery = (config: RecoveryConfig) =>
         },
       },
       repairing: {
+        description: "Copies the records that it keeps.",
         tags: WORKING,
         on: {
           ...UNTIL_OPEN,
@@ -127,6 +138,7 @@ export const recovery = (config: RecoveryConfig) =>
           resend: { actions: ["startFencing", "startWritingBack"] },
         },
         always: {
+          description: "four have them",
           guard: "isWrittenBack",
           target: "truncating",
           actions: ["decideTruncation", "startTruncating"],
@@ -134,6 +146,7 @@ export const recovery = (config: RecoveryConfig) =>
         },
       },
       truncating: {
+        description: "Segments drop the rest.",
         tags: WORKING,
         on: {
           ...UNTIL_OPEN,
@@ -143,6 +156,7 @@ export const recovery = (config: RecoveryConfig) =>
           },
           resend: { actions: "startTruncating" },
           open: {
+            description: "four are done; start the writer",
             guard: "isTruncated",
             target: "open",
             actions: ["noteFinished", "openWriter", "promote", "sendOpened"],

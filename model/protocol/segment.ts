@@ -174,6 +174,7 @@ export const segment = rules().createMachine({
       on: {
         probe: { target: "online", actions: ["takeHome", "learnRoster", "sendHeartbeat"] },
         inherit: {
+          description: "share, not copy",
           target: "online",
           actions: ["takeShared", "offerToPeers", "sendForked"],
           meta: CLONE,
@@ -198,6 +199,7 @@ export const segment = rules().createMachine({
           actions: ["sortIntoHotLog", "advanceScl", "sendAcks", "offerToPeers"],
         },
         fork: {
+          description: "offer the log up to the fork point",
           guard: and(["hasForkPoint", "isCompleteToFork"]),
           actions: "sendShared",
           meta: CLONE,

@@ -124,7 +124,7 @@ export const writer = (config: WriterConfig) =>
         },
       },
       // The writer has died, or another writer has opened the volume.
-      deposed: {},
+      deposed: { description: "Stopped for good." },
     },
     meta: guardsSay({
       ...QUORUM_WRITE_GUARDS,
