@@ -13,7 +13,9 @@ import type { Chart, ChartState, ChartTransition } from "./chart.ts";
  */
 export function toJson({ root }: Chart): string {
   const paths = new Map(pathsWithin(root, [root.id]));
-  const config = { ...stateConfig(root, paths), id: root.id };
+  // XState ignores the comment. It lets `chart --out` recognize a file that it may replace.
+  const $comment = "A state chart by Redoubt, for XState's createMachine";
+  const config = { $comment, ...stateConfig(root, paths), id: root.id };
   const exact = (_key: string, value: unknown) => typeof value === "bigint" ? `${value}` : value;
   return `${JSON.stringify(config, exact, 2)}\n`;
 }

@@ -25,17 +25,30 @@ export function toMermaid(chart: Chart): string {
   const arrows = statesWithin(chart.root).flatMap((source) =>
     outgoingArrows(source).map((arrow) => arrowText(source, arrow, chart, names))
   );
-  // Mermaid supports regions only inside a state, so a parallel root needs its own box.
-  const states = (chart.root.kind === "compound" ? insideOf : stateText)(chart.root, chart, names);
   return [
     "---",
     `title: ${yamlText(chart.name)}`,
     "---",
     "stateDiagram-v2",
-    ...indent(states),
+    ...indent(rootText(chart, names)),
     ...indent(arrows),
     "",
   ].join("\n");
+}
+
+function rootText(chart: Chart, names: MermaidNames): string[] {
+  const { root, isBrief } = chart;
+  if (isBrief) {
+    const parts = root.states.flatMap((part) => stateText(part, chart, names));
+    return [...parts, ...noteText(names.of(root.states[0]!.id), root)];
+  }
+  // Mermaid supports regions only inside a state, so a parallel root needs its own box.
+  return (root.kind === "compound" ? insideOf : stateText)(root, chart, names);
+}
+
+/** A note with the description of a state, beside the box with this name. */
+function noteText(name: string, { description }: ChartState): string[] {
+  return description ? [`note right of ${name} : ${mermaidEscaped(description)}`] : [];
 }
 
 function indent(lines: readonly string[]): string[] {
@@ -70,16 +83,16 @@ function wholeStateText(state: ChartState, chart: Chart, names: MermaidNames): s
 
 function stateText(state: ChartState, chart: Chart, names: MermaidNames): string[] {
   const name = names.of(state.id);
-  const notes = state.description === undefined ? [] : [state.description];
   if (state.states.length > 0) {
     const kind = lacksDashes(state) ? " (parallel)" : "";
     return [
       `state "${mermaidEscaped(state.key)}${kind}" as ${name} {`,
       ...indent(insideOf(state, chart, names)),
       "}",
-      ...notes.map((note) => `note right of ${name} : ${mermaidEscaped(note)}`),
+      ...noteText(name, state),
     ];
   }
+  const notes = state.description ? [state.description] : [];
   return boxText(state.key, name, [...notes, ...boxRows(state, chart).map(rowText)]);
 }
 
@@ -145,7 +158,7 @@ const RESERVED = new RegExp(
 function mermaidNames({ root }: Chart): MermaidNames {
   const taken = new Set<string>();
   const fresh = (text: string) => {
-    const wish = text.replace(/\W/g, "_").replace(/^(?=\d|$)/, "_");
+    const wish = text.replace(/\W+$/, "").replace(/\W+/g, "_").replace(/^(?=\d|$)/, "_");
     let name = wish;
     for (let n = 2; taken.has(name) || RESERVED.test(name); n++) name = `${wish}_${n}`;
     taken.add(name);

@@ -109,14 +109,14 @@ function readXml(text: string): void {
 
 const drawn = { ...modelMachines, copier, awkward };
 
-const WIDE = new Set(["lifecycle", "instance", "primary", "membership"]);
+const WIDE = new Set(["lifecycle", "instance", "primary", "membership", "recovery", "writer"]);
 
 describe("the layout of a state chart places every state and arrow, and no text or boxes overlap", () => {
   for (const [name, machine] of Object.entries(drawn)) {
     it(`the state chart of the machine ${name} has no overlapping text or boxes`, async () => {
       const picture = await layoutChart(chartOf(machine));
       assertEquals(faults(picture), []);
-      // States that all lead back to one state are laid out side by side, so some charts are wider.
+      // States that all lead back to one state are laid out side by side, as are parallel regions, so some charts are wider.
       assert(picture.width <= 880 || WIDE.has(name), `${picture.width} pixels wide`);
     });
   }

@@ -75,7 +75,7 @@ export const modelMachines: Readonly<Record<string, AnyStateMachine>> = {
   failover: failover({ instances: {}, writer: "" }),
   clone,
   replica,
-  controlPlane,
+  controlPlane: controlPlane({ pg: "p1", members: [], placement: {} }),
   membership: membership({ pg: "p1", members: [], placement: {} }),
   faults: faults({ azs: 1, copies: 1 }),
   branch,

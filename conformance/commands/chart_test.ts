@@ -60,6 +60,10 @@ Deno.test("`chart` exits with 3 for an unknown name, an unknown format or an unw
 Deno.test("`chart` can draw every state machine that the model uses", () => {
   const systems = Object.values(scopes).map((scope) => scope.machines());
   const all: Record<string, Machine> = Object.assign({}, ...systems);
+  const simulatedOnly = ["clone", "controlPlane"];
   const { newWriter: _aWriterToo, ...drawn } = all;
-  assertEquals(Object.keys(modelMachines).sort(), Object.keys(drawn).sort());
+  assertEquals(
+    Object.keys(modelMachines).sort(),
+    [...new Set([...Object.keys(drawn), ...simulatedOnly])].sort(),
+  );
 });

@@ -127,7 +127,8 @@ Deno.test("Mermaid parses every generated state chart, and finds all its states 
     const { root } = chart;
     const expected = ({ key, states }: typeof root): string[] =>
       ["", ...states.flatMap(expected)].map((rest) => `/${shown(key)}${rest}`);
-    for (const path of (root.kind === "compound" ? root.states : [root]).flatMap(expected)) {
+    const outermost = root.kind === "compound" || chart.isBrief ? root.states : [root];
+    for (const path of outermost.flatMap(expected)) {
       assert(paths.includes(path), `${path} in\n${text}`);
     }
     for (const arrow of statesWithin(root).flatMap(outgoingArrows)) {

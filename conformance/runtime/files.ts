@@ -72,7 +72,7 @@ const BEGINNINGS = {
   "trace of the model": /^(\s|#[^\n]*\n)*(trace |\{"kind":"trace",).*system\W+the model/,
   diagram: /^---\ntitle: "scope .*\n---\nsequenceDiagram\n/,
   "state chart":
-    /^(---\ntitle: .*\n---\nstateDiagram-v2\n|<svg [^>]*: state chart"|(\/\/|<\?xml.*\n<!--) A state chart by Redoubt|\{\s*"name": .*\s*"root": \{\s*"id":)/,
+    /^(---\ntitle: .*\n---\nstateDiagram-v2\n|<svg [^>]*: state chart"|\{\s*"\$comment": "A state chart by Redoubt)/,
   "chart of the comparison": /^<svg [^>]* class="comparison"/,
   "page of the explorer": /^<!doctype html>[^]*?<title>Redoubt: /,
   "JUnit report": /^<\?xml[^>]*>\s*<testsuites name="redoubt"/,
