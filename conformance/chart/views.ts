@@ -75,7 +75,7 @@ const page = createMachine({
       description: "Never changed. A volume that writes it gets a copy.",
       on: {
         apply: { target: "owned", description: "a write copies it" },
-        rewind: { target: "owned", description: "so does a backtrack" },
+        rewind: { target: "owned", description: "a backtrack copies it" },
         delete: { target: "owned", description: "one volume is left" },
       },
     },

@@ -19,12 +19,12 @@ const REWIND = {
 } as const;
 
 const BACK = {
-  description: "go back, within the window",
+  description: "go back",
   guard: and(["isMarked", "isInWindow", "keepsPins"]),
   ...REWIND,
 } as const;
 const FORWARD = {
-  description: "or go forward again",
+  description: "go forward",
   guard: and(["isUndoneMark", "isInWindow", "hasNoPins"]),
   ...REWIND,
 } as const;
@@ -62,7 +62,7 @@ export const backtrack = {
       description: "Takes writes again. The undone records can still come back.",
       on: { backtrack: [BACK, FORWARD] },
       always: {
-        description: "the window has passed them",
+        description: "the window has passed the undone records",
         guard: "hasNoUndoneMarks",
         target: "live",
         meta,
