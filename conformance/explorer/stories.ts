@@ -66,9 +66,24 @@ const askOnly = (instance: string, disks: string) =>
 const onEach = (disks: string, move: string) =>
   disks.split(",").map((disk) => move.replace("#", disk)).join(" & ");
 
-const gossip = (from: string, to: string) => `${onEach(to, `gossip v1 ${from} #`)}; ${from}>${to}`;
+/** Some disks tell a peer what they have, and get the records that they lack. */
+const gossip = (from: string, to: string) =>
+  `${onEach(to, `poll v1 # ${from}`)}; ${to}>${from}; ${from}>${to}`;
 
-const RECONFIGURE = "reconfigure v1 p1";
+/** A writer notes its durable point as a target for backtracks. */
+const mark = (writer: string) => `mark v1 ${writer}; ${writer}>volume`;
+
+/** The operator asks for a failover, and an instance starts. */
+const failOver = (instance: string) => `fail-over v1; volume>${instance}`;
+
+/** The failure detector's timer runs out. */
+const TIMEOUT = "fire v1 failover timeout";
+
+/** The group repeats its requests to the disks, which answer and may poll each other. */
+const GROUP_ASKS = "fire v1 p1 resend; p1>*; *>*";
+
+/** The writer asks the group for its members. */
+const LEARN_MEMBERS = "fire v1 w1 probe; w1>failover,p1; p1>w1";
 
 // deno-fmt-ignore
 export const stories: readonly Story[] = [
@@ -109,16 +124,16 @@ export const stories: readonly Story[] = [
       ["destroy b1", "One more disk fails, as some disk always does in a large fleet. One copy of T1 is left."],
       [`${commit("w1")}; ${ask("w1")}`, "Writes stop: T2 needs four acknowledgements, and only three disks can answer. Two of them note a hole where T1 belongs."],
       [gossip("b2", "c1,c2"), "But nothing is lost: any three disks include one of the four that had T1. Here, b2 passes it on."],
-      [`replace v1 p1 a1,a2,b1 & ${RECONFIGURE}; ${ask("p1")}; p1>w1`,
+      [`replace v1 p1 a1,a2,b1; ${ask("p1-control")}; ${ask("p1")}; ${LEARN_MEMBERS}; ${ask("w1")}`,
         "The control plane adds three empty disks, two of them in a rebuilt AZ A. The writer must now hear from the disks again."],
-      [gossip("b2", "a5,a6,b5"), "The new disks copy the log from a survivor."],
-      [`${RECONFIGURE}; ${ask("p1")}; ${RECONFIGURE}; ${RECONFIGURE}; ${ask("p1")}; p1>w1`,
+      [`${GROUP_ASKS}; *>*; ${gossip("b2", "a5,a6,b5")}`, "The new disks copy the log from a survivor."],
+      [`${GROUP_ASKS}; ${GROUP_ASKS}; ${LEARN_MEMBERS}`,
         "Once the new disks have every record, they replace the destroyed ones."],
-      [`resend v1 w1; ${ask("w1")}`, "The writer sends T2 again, finds a write quorum, and T2 commits. The failure has cost time, and no data."],
-      [`kill v1 w1; fail-over v1; ${ask("w2")}; ${ask("w2")}`,
+      [ask("w1"), "The writer sends T2 again, finds a write quorum, and T2 commits. The failure has cost time, and no data."],
+      [`kill v1 w1; ${failOver("w2")}; ${ask("w2")}; ${ask("w2")}; ${ask("w2")}`,
         "Even if the writer now crashes, a new one learns the whole log from the disks."],
-      [`${ask("w2")}; ${ask("w2")}`, "It finishes its recovery, and opens the volume."],
-      ["read v1 w2 p1.0 a5; w2>a5", "It reads the page back from a disk that did not exist when the AZ burned."],
+      [`${ask("w2")}; ${ask("w2")}; w2>*`, "It finishes its recovery, and opens the volume."],
+      ["read v1 w2 p1.0 a5; w2>a5; a5>w2", "It reads the page back from a disk that did not exist when the AZ burned."],
     ],
     weakening: {
       question: "Three disks were still running. Why not commit on those?",
@@ -195,8 +210,11 @@ export const stories: readonly Story[] = [
       [`${commit("w1")}; ${askOnly("w1", "a1")}`, "T1 waits: its record has reached only one disk so far."],
       [commit("w1"), "The writer does not stop for it. T2 follows, and may build on what T1 changed."],
       [askOnly("w1", "b1,b2,c1,c2"), "T2 has its four acknowledgements, and T2 still waits for the record before it."],
-      ["resend v1 w1; w1>a2,b1,b2 & lose w1>*", "The writer sends again what is not acknowledged."],
+      ["fire v1 w1 resend; w1>a2,b1,b2 & lose w1>*", "The writer sends again what is not acknowledged."],
       ["*>w1", "Now the whole log is durable up to T2, and both commit at once."],
+      [`commit v1 w1 p1.0,p1.1; ${onEach("a1,a2,b1,b2", "deliver v1 w1>#:store4")}; *>w1`,
+        "T4 has two records. Its commit record T4b has four acknowledgements, but T4a has none, so T4 waits."],
+      [ask("w1"), "T4a arrives, the gap is closed, and T4 commits."],
     ],
     weakening: {
       question: "T2 had its four disks long before. Why not answer it then?",
@@ -217,11 +235,11 @@ export const stories: readonly Story[] = [
     mechanism: "failover",
     steps: [
       [`${commit("w1")}; ${askOnly("w1", "a1,a2,b1,b2")}`, "T1 is committed on four disks."],
-      ["kill v1 w1", "The writer crashes. All that it knew is gone, but the log is on the disks."],
-      [`fail-over v1; ${ask("w2")}`, "A new instance starts with a higher number, epoch 2, and tells every disk."],
+      [`kill v1 w1; ${TIMEOUT}; ${TIMEOUT}`, "The writer crashes, and its heartbeats stop. The log is safe on the disks."],
+      [`${TIMEOUT}; volume>w2; ${ask("w2")}`, "After another timeout, a new instance starts with a higher number, epoch 2, and tells every disk."],
       [askOnly("w2", "b2,c1,c2"), "It reads the logs of any three disks. One of them must have T1."],
       [ask("w2"), "It has seen T1 only once, so it copies the record until four disks confirm it."],
-      [ask("w2"), "It tells the disks where the old log ends, and opens the volume. No log is replayed."],
+      [`${ask("w2")}; w2>*`, "It tells the disks where the old log ends, and opens the volume. No log is replayed."],
       [`${commit("w2")}; ${ask("w2")}`, "Clients go on with the new writer, and T2 commits."],
     ],
     weakening: {
@@ -243,12 +261,13 @@ export const stories: readonly Story[] = [
     mechanism: "quorum-write",
     steps: [
       [`${commit("w1")}; ${ask("w1")}`, "The writer w1 has stopped answering. Nobody can tell whether it is dead or slow."],
-      [`fail-over v1; ${askOnly("w2", "b1,b2,c1,c2")}`, "So w2 starts in epoch 2. Four disks note that number: they are fenced."],
+      [`${failOver("w2")}; ${askOnly("w2", "b1,b2,c1,c2")}`, "So w2 starts in epoch 2. Four disks note that number: they are fenced."],
       [askOnly("w2", "b1,b2,c1,c2"), "Only then does w2 ask what they have."],
       [`${commit("w1")}; w1>*`, "w1 wakes up and sends T2, marked epoch 1. The fenced disks reject it."],
-      ["*>w1", "Two disks accept, but two are no quorum, so T2 still waits."],
-      [`${askOnly("w2", "b1,b2,c1,c2")}; ${ask("w2")}`,
+      ["a1,a2>w1", "Two disks accept, but two are no quorum, so T2 still waits."],
+      [`${askOnly("w2", "b1,b2,c1,c2")}; ${ask("w2")}; w2>*`,
         "w2 opens the volume. It has two writers now, and only one of them can commit."],
+      ["*>w1", "The rejections reach w1. They name a newer epoch, so w1 stops."],
       [`${commit("w2")}; ${ask("w2")}`, "T3 commits on a new branch of the log. Nobody has waited for a lease to run out."],
     ],
     weakening: {
@@ -273,9 +292,9 @@ export const stories: readonly Story[] = [
       ["commit v1 w1 p1.0,p1.1", "T3 is such a change. Its records T3a and T3b belong together."],
       [`${onEach("a1,a2,b1,b2,c1", "deliver v1 w1>#:store2")} & deliver v1 w1>c2:store3; kill v1 w1; lose *>w1`,
         "The writer crashes when five disks have the first half, and one has the second."],
-      [`fail-over v1; ${ask("w2")}; ${askOnly("w2", "a1,a2,b1,b2")}`,
+      [`${failOver("w2")}; ${ask("w2")}; ${askOnly("w2", "a1,a2,b1,b2")}`,
         "A recovery asks some disks. None has T3b, so T3 cannot have been acknowledged."],
-      [`${ask("w2")}; ${ask("w2")}`, "Half a change must not stay. The disks drop T3a, although five of them had it."],
+      [`${ask("w2")}; ${ask("w2")}; w2>*`, "Half a change must not stay. The disks drop T3a, although five of them had it."],
     ],
     weakening: {
       question: "T3a was durable. Why not keep it?",
@@ -295,11 +314,11 @@ export const stories: readonly Story[] = [
     mechanism: "quorum-write",
     steps: [
       [`${commit("w1")}; ${askOnly("w1", "a1,a2,b1,c1")}`, "T1 is committed on four disks, and c1 seems to be failing."],
-      [`replace v1 p1 c1 & ${RECONFIGURE}; ${ask("p1")}; p1>w1`,
+      [`replace v1 p1 c1; ${ask("p1-control")}; ${ask("p1")}; ${LEARN_MEMBERS}`,
         "The empty disk c5 joins at once. c1 stays too, so the change can still be taken back."],
       [`${commit("w1")}; ${ask("w1")}`, "Writes go on. T2 commits on four of the old six, and on four of the new six."],
-      [gossip("a1", "c5"), "c5 copies the older records from a peer."],
-      [`${RECONFIGURE}; ${ask("p1")}; ${RECONFIGURE}; ${RECONFIGURE}; ${ask("p1")}; p1>w1`,
+      [`${GROUP_ASKS}; *>*`, "c5 copies the older records from a peer."],
+      [`${GROUP_ASKS}; ${GROUP_ASKS}; ${LEARN_MEMBERS}`,
         "Only now is c1 dropped. T1 is on four members, as before."],
     ],
     weakening: {
@@ -310,7 +329,7 @@ export const stories: readonly Story[] = [
       after: 2,
       steps: [
         ["", "The same change: c5 has joined, and is still empty."],
-        [`${RECONFIGURE}; ${RECONFIGURE}; ${ask("p1")}; p1>w1; discard v1 c1`,
+        [`${GROUP_ASKS}; ${LEARN_MEMBERS}`,
           "c1 is dropped right away, so only three members have T1."],
         ["destroy a1,a2,b1", "AZ A and one more disk are destroyed, and T1 is lost."],
       ],
@@ -321,11 +340,11 @@ export const stories: readonly Story[] = [
     title: "A backtrack",
     mechanism: "backtrack",
     steps: [
-      [`${commit("w1")}; ${ask("w1")}`, "T1 is committed. The disks keep their recent log, so the volume can go back in time."],
-      [`${commit("w1")}; ${ask("w1")}`, "T2 commits, and is a mistake: say a DELETE without WHERE."],
-      [`kill v1 w1 & backtrack v1 1; ${ask("w2")}; ${ask("w2")}`,
+      [`${commit("w1")}; ${ask("w1")}; ${mark("w1")}`, "T1 is committed. The disks keep their recent log, so the volume can go back in time."],
+      [`${commit("w1")}; ${ask("w1")}; ${mark("w1")}`, "T2 commits, and is a mistake: say a DELETE without WHERE."],
+      [`kill v1 w1 & backtrack v1 1; volume>w2; ${ask("w2")}; ${ask("w2")}`,
         "The operator asks for the volume as of T1. That is a recovery: it fences the disks and reads them."],
-      [`${ask("w2")}; ${ask("w2")}`, "But it cuts the log at the target. T2 is undone, and no backup was restored."],
+      [`${ask("w2")}; ${ask("w2")}; w2>*`, "But it cuts the log at the target. T2 is undone: the disks hide it, and no backup was restored."],
       [`${commit("w2")}; ${ask("w2")}`, "T3 commits, and follows T1. The log has become a tree."],
     ],
     weakening: {
@@ -336,7 +355,7 @@ export const stories: readonly Story[] = [
       after: 5,
       steps: [
         ["", "The same run, with recoveries that do not check whether the backtrack is done."],
-        [`kill v1 w2; fail-over v1; ${ask("w3")}; ${ask("w3")}`, "The writer crashes, and the next recovery reads T1 and T3."],
+        [`kill v1 w2; ${failOver("w3")}; ${ask("w3")}; ${ask("w3")}`, "The writer crashes, and the next recovery reads T1 and T3."],
         [`${ask("w3")}; ${ask("w3")}`, "It cuts the log after T1 again. T3 is lost, though nobody asked to undo it."],
       ],
     },
@@ -347,13 +366,15 @@ export const stories: readonly Story[] = [
     mechanism: "clone",
     steps: [
       [`${commit("w1")}; ${ask("w1")}; ${commit("w1")}; ${ask("w1")}`, "Volume v1 has two commits. A developer wants a copy to test on."],
-      [`clone v1 w1 & ${onEach("a1,a2,b1,b2,c1,c2", "fork v2 #")}`,
+      ["clone v1; volume>w1", "First the source pins a fork point, so that it keeps its log up to there."],
+      ["w1>volume; clone>*",
         "The clone v2 is made without copying anything: on each disk it shares the records of v1."],
-      [`fail-over v2; ${ask("w2")}; ${ask("w2")}; ${ask("w2")}; ${ask("w2")}`,
+      [`*>clone; volume>w1,w2 & p1-control>*; *>p1-control; ${ask("w2")}`,
         "The clone gets a writer of its own, which starts with an ordinary recovery."],
-      [`${commit("w2", "v2")}; ${ask("w2")}`, "T3 commits in the clone, and v1 does not see it."],
+      [`${ask("w2")}; ${ask("w2")}; ${ask("w2")}; w2>*`, "The clone is open. Both volumes still share every page."],
+      [`${commit("w2", "v2")}; ${ask("w2")}`, "T3 commits in the clone. Only now is its page copied, and v1 does not see the change."],
       [`${commit("w1")}; ${ask("w1")}`, "T4 commits in v1, and the clone does not see it. The two logs are branches of one tree."],
-      ["read v2 w2 p1.0 b1; w2>b1", "The same page now differs: the clone reads it as T3 left it."],
+      ["read v2 w2 p1.0 b1; w2>b1; b1>w2", "The same page now differs: the clone reads it as T3 left it."],
       ["delete v1", "v1 is deleted, and the clone keeps all that they shared."],
     ],
   },

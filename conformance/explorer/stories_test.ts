@@ -71,12 +71,12 @@ Deno.test("the web tutorial on peer repair draws a gap in a replica's log until 
 });
 
 Deno.test("the web tutorial on cloning draws a clone that shares its source's records and branches the log", () => {
-  assertEquals(cellsOf("clone", { step: 4 }).map(({ isShared }) => isShared), [true, true, false]);
-  assertEquals(stageOf("clone", { step: 5 }).log.map(({ parent }) => parent), [-1, 0, 1, 1]);
+  assertEquals(cellsOf("clone", { step: 6 }).map(({ isShared }) => isShared), [true, true, false]);
+  assertEquals(stageOf("clone", { step: 7 }).log.map(({ parent }) => parent), [-1, 0, 1, 1]);
 });
 
 Deno.test("the web explorer shows the result of a read only in the step that performs the read", () => {
-  assertEquals([6, 7].map((step) => stageOf("clone", { step }).read), [
+  assertEquals([8, 9].map((step) => stageOf("clone", { step }).read), [
     "read from b1: T3",
     undefined,
   ]);
@@ -117,6 +117,6 @@ Deno.test("the web explorer does not offer cloning from a failed-over writer, or
     engine.frame({ system: LIVE, path: [...Array(12).fill(TICK), ...moves] }).choices.map((
       { move },
     ) => move);
-  assert(offered().includes("clone v1 w1") && !offered("fail-over v1").includes("clone v1 w1"));
-  assert(!offered("clone v1 w1", TICK).includes("delete v1"));
+  assert(offered().includes("clone v1") && !offered("fail-over v1").includes("clone v1"));
+  assert(!offered("clone v1", TICK).includes("delete v1"));
 });

@@ -47,6 +47,8 @@ export interface Cast {
 
 /** The node on which an actor runs. A node has a segment of each volume. */
 export function nodeOf(volume: string, actor: string): string {
+  // An actor of another volume has an address such as `v2/a1`.
+  if (actor.includes("/")) return nodeOf(...actor.split("/") as [string, string]);
   if (/^[a-e]\d+$/.test(actor)) return actor;
   const instance = actor.replace(/^recovery$/, "newWriter").replace("recovery", "w");
   return /^([wr]\d+|writer|newWriter)$/.test(instance) ? `${volume}:${instance}` : METADATA;
@@ -79,10 +81,18 @@ const LABELS: Readonly<Record<string, string>> = {
   stream: "log",
   hear: "read point",
   narrowWindow: "window",
+  tellMembers: "members?",
+  digest: "missing?",
+  promote: "opened",
+  hold: "pin",
+  held: "✓ pin",
+  forked: "✓",
 };
 
-/** The types of garbage-collection messages, which are sent continuously. */
-const ROUTINE = ["collect", "hear", "narrowWindow"];
+/** The types of the messages that are sent continuously, such as signs of life. */
+const ROUTINE = (
+  "collect hear mark narrowWindow keep probe heartbeat digest poll tellMembers learn locate located"
+).split(" ");
 
 const RECOVERY_NOTES = {
   fencing: "fences the disks",
@@ -143,7 +153,11 @@ export class ActorStage {
     const { label: name = `${record?.lsn ?? lsn}`, hue } =
       this.tree.find(volume, record?.lsn ?? lsn) ?? {};
     const isEpoch = type === "fence" || type === "start";
-    const label = isEpoch ? `epoch ${epoch}` : (LABELS[type] ?? type).replace("#", name);
+    const label = isEpoch
+      ? `epoch ${epoch}`
+      : "block" in event
+      ? "page"
+      : (LABELS[type] ?? type).replace("#", name);
     const from = nodeOf(volume, sender);
     const to = nodeOf(volume, receiver);
     return {
@@ -164,7 +178,10 @@ export class ActorStage {
   follow(volume: string, step: ActorStep): void {
     const { actor, event, sent } = step;
     const sender = event.type === "ack" ? event["segment"] : event["from"];
-    if (typeof sender === "string") this.note(this.messageOf(volume, sender, actor, event));
+    const fate = sent.some(({ type }) => type === "rejected") ? "refused" : undefined;
+    if (typeof sender === "string") {
+      this.note({ ...this.messageOf(volume, sender, actor, event), fate });
+    }
     const node = nodeOf(volume, actor);
     const { requested, acknowledged } = this.tree.follow(volume, step);
     for (const { record: { commits }, hue } of requested) {
@@ -178,11 +195,22 @@ export class ActorStage {
       this.charts.tellPages({ type: "apply", from: volume, page, lsn });
       this.note({ id: `tell ${commits}`, from: node, to: CLIENTS, label: `✓ ${commits}`, hue });
     }
-    if (event.type !== "serve" || typeof sender !== "string") return;
-    const { label, hue } = this.tree.find(volume, pageLsn(sent[0]!["block"] as Lsn[])) ?? {};
-    this.#read = `read from ${actor}: ${label ?? "an empty page"}`;
-    const to = nodeOf(volume, sender);
-    this.note({ id: `page ${node}`, from: node, to, label: label ?? "empty", hue });
+    const reply = event.type === "serve" ? { ...sent[0], from: actor } as Partial<Event> : event;
+    if (reply.type !== "answer" || !("block" in reply)) return;
+    const { label = "an empty page" } = this.tree.find(volume, pageLsn(reply["block"] as Lsn[])) ??
+      {};
+    this.#read = `read from ${reply["from"]}: ${label}`;
+  }
+
+  /** Notes that a clone shares the log of its source up to an LSN. */
+  fork(clone: string, source: string, at: Lsn): void {
+    this.tree.fork(clone, source, at);
+    this.charts.tellPages({ type: "clone", of: source, from: clone });
+  }
+
+  delete(volume: string): void {
+    this.tree.tips.delete(volume);
+    this.charts.tellPages({ type: "delete", from: volume });
   }
 
   /** Returns and clears the messages recorded since the last call. */
@@ -191,7 +219,9 @@ export class ActorStage {
   }
 
   /** Returns the current picture. A read appears in only one picture. */
-  stage(casts: readonly Cast[], waiting: readonly Message[]): Stage {
+  stage(all: readonly Cast[], waiting: readonly Message[]): Stage {
+    // A clone has nothing to draw until its fork point is pinned.
+    const casts = all.filter(({ segments }) => segments.length > 0);
     const hasNames = casts.length > 1;
     const lost = new Set(casts.flatMap((cast) => this.#lostIn(cast)));
     const read = this.#read;
@@ -200,11 +230,14 @@ export class ActorStage {
       const cast = casts.find(({ volume }) => volume === one.volume);
       return cast && one.record.commits ? [this.#commitOf(one, cast, lost, hasNames)] : [];
     });
-    const actors = casts.flatMap(({ volume, actors, local }) =>
-      actors.map((name) => [hasNames ? `${name} of ${volume}` : name, local(name)!] as const)
+    const actors = all.flatMap(({ volume, actors, local }) =>
+      actors.flatMap((name) => {
+        const state = local(name);
+        return state ? [[all.length > 1 ? `${name} of ${volume}` : name, state] as const] : [];
+      })
     );
     return {
-      occupants: this.charts.occupants(new Map(actors), this.tree.recordsOf(casts[0]!.volume)),
+      occupants: this.charts.occupants(new Map(actors), this.tree.recordsOf(all[0]!.volume)),
       waiting,
       read,
       log: this.#log(casts, lost),
@@ -218,11 +251,12 @@ export class ActorStage {
     return new Set(ancestorsOf(this.tree.tips.get(volume)?.record));
   }
 
-  /** The records that an acknowledged commit needs, and that are annulled or on no disk. */
+  /** The records that an acknowledged commit needs, and that are annulled or on no member. */
   #lostIn(cast: Cast): TreeRecord[] {
     const live = this.#liveIn(cast.volume);
+    const members = cast.segments.filter((segment) => standingOf(cast, segment) !== "replaced");
     const isStored = ({ record: { lsn, pg } }: TreeRecord) =>
-      cast.segments.some(({ name, group }) => group === pg && holds(contextOf(cast, name), lsn));
+      members.some(({ name, group }) => group === pg && holds(contextOf(cast, name), lsn));
     const promised = this.tree.records
       .filter((one) =>
         one.volume === cast.volume && one.isAcknowledged && !this.tree.isRewound(one)

@@ -3,8 +3,12 @@
  *
  * @module
  */
-import type { VolumeContext } from "../../../model/mod.ts";
-import type { SimulatedCluster, SimulatedVolume } from "../../../model/simulation/mod.ts";
+import {
+  inspect,
+  instanceOf,
+  type SimulatedCluster,
+  type SimulatedVolume,
+} from "../../../model/simulation/mod.ts";
 import type { Choice } from "../frame.ts";
 import type { Stage } from "../stage.ts";
 import { nodeOf } from "./actor_stage.ts";
@@ -45,28 +49,40 @@ function faultsIn({ down }: SimulatedCluster, { disks }: Stage): Choice[] {
 
 /** Returns the writer of the latest epoch, if that writer has opened the volume. */
 function currentWriterOf(volume: SimulatedVolume): string | undefined {
-  return volume.writers.find((one) => one === `w${volume.context<VolumeContext>("volume").epoch}`);
+  const state = inspect(volume);
+  return state.local("volume") && state.writer(state.latestWriter) && state.latestWriter;
 }
 
 function operationsOn(volume: SimulatedVolume, { volumes }: SimulatedCluster): Choice[] {
-  const { name, instances, marks, origin } = volume;
-  const writer = currentWriterOf(volume);
+  const { name, instances, clients: { marks, undoneMarks } } = volume;
+  const state = inspect(volume);
   const target = marks.at(-1 - UNDONE) ?? marks[0];
-  const undone = volume.undoneMarks.at(-1);
+  const undone = undoneMarks.at(-1);
   const who = volumes.size > 1 ? `operator of ${name}` : "operator";
-  const hasRoom = instances.length < MAX_INSTANCES && !origin?.waiting.size;
-  const hasHeir = volumes.values().some((one) =>
-    one !== volume && currentWriterOf(one) && !one.origin?.waiting.size
+  const hasRoom = instances.length < MAX_INSTANCES && state.is("failover", "available");
+  const isCloning = volumes.values().some((one) =>
+    one.origin === undefined ? one.groups.length === 0 : !inspect(one).is("clone", "sharing")
   );
-  const offers: [what: string, move: string | false | undefined, event?: string][] = [
-    ["Fail over", hasRoom && `fail-over ${name}`, "raiseEpoch"],
-    ["Backtrack", hasRoom && target !== undefined && `backtrack ${name} ${target}`, "backtrack"],
-    ["Go forward", hasRoom && undone !== undefined && `forward ${name} ${undone}`, "backtrack"],
-    ["Clone", volumes.size < MAX_VOLUMES && writer && `clone ${name} ${writer}`],
-    ["Delete", hasHeir && `delete ${name}`],
+  const mayRewind = hasRoom && !isCloning && !state.is("volume", { available: "rewinding" });
+  const offers: [
+    what: string,
+    move: string | false | undefined,
+    event?: Choice["events"][number],
+  ][] = [
+    ["Fail over", hasRoom && `fail-over ${name}`, ["failover", "failOver"]],
+    ["Backtrack", mayRewind && target !== undefined && `backtrack ${name} ${target}`, [
+      "volume",
+      "backtrack",
+    ]],
+    ["Go forward", mayRewind && undone !== undefined && `backtrack ${name} ${undone}`, [
+      "volume",
+      "backtrack",
+    ]],
+    ["Clone", volumes.size < MAX_VOLUMES && currentWriterOf(volume) && `clone ${name}`],
+    ["Delete", volumes.size > 1 && !isCloning && `delete ${name}`],
   ];
   return offers.flatMap(([what, move, event]) =>
-    move ? [{ move, who, what, on: name, events: event ? [["volume", event] as const] : [] }] : []
+    move ? [{ move, who, what, on: name, events: event ? [event] : [] }] : []
   );
 }
 
@@ -74,18 +90,29 @@ function movesOfInstances(volume: SimulatedVolume): Choice[] {
   const { name } = volume;
   return volume.instances.flatMap((epoch): Choice[] => {
     const who = `w${epoch}`;
-    const recovery = `recovery${epoch}`;
-    const work: Choice = volume.is(who, "open")
-      ? {
-        move: `commit ${name} ${who} p1.0`,
-        who,
-        what: "gets a transaction",
-        events: [[who, "allocate"]],
-      }
-      : { move: `recover ${name} ${recovery}`, who, what: "asks again", events: [] };
     const crash = { move: `kill ${name} ${who}`, who, what: "crashes", on: nodeOf(name, who) };
-    return [work, { ...crash, isFault: true, events: [] }];
+    const moves: Choice[] = [{ ...crash, isFault: true, events: [] }];
+    if (!inspect(volume).is(who, "open")) return moves;
+    const move = `commit ${name} ${who} p1.0`;
+    return [{ move, who, what: "gets a transaction", events: [[who, "allocate"]] }, ...moves];
   });
+}
+
+/** What it means that a timer fires, for the timers that the user can fire. */
+const TIMER_WORDS = { resend: "asks again", timeout: "times out" };
+
+function timersIn({ name, instances, groups, timers }: SimulatedVolume): Choice[] {
+  const askers = [...instances.flatMap((epoch) => [`w${epoch}`, `recovery${epoch}`]), ...groups];
+  const offered = [
+    ...[...askers, "volume", "clone"].map((actor) => [actor, "resend"] as const),
+    ...["failover", "clone"].map((actor) => [actor, "timeout"] as const),
+  ];
+  return offered.filter(([actor, timer]) => timers.isArmed(actor, timer)).map(([actor, timer]) => ({
+    move: `fire ${name} ${actor} ${timer}`,
+    who: instanceOf(actor),
+    what: TIMER_WORDS[timer],
+    events: [[actor, timer]],
+  }));
 }
 
 function arrivalsIn({ name, inFlight }: SimulatedVolume, { waiting }: Stage): Choice[] {
@@ -93,8 +120,8 @@ function arrivalsIn({ name, inFlight }: SimulatedVolume, { waiting }: Stage): Ch
     ({ from, to, event, name: message }) => {
       const move = `deliver ${name} ${message}`;
       const { label } = waiting.find((one) => one.move === move)!;
-      const who = to.replace("recovery", "w");
-      const what = `gets “${label}” from ${from.replace("recovery", "w")}`;
+      const who = instanceOf(to);
+      const what = `gets “${label}” from ${instanceOf(from)}`;
       return { move, who, what, events: [[to, event.type]] };
     },
   );
@@ -116,7 +143,12 @@ export function choicesIn(cluster: SimulatedCluster, stage: Stage): Choice[] {
   });
   return [
     ...volumes.flatMap((volume) =>
-      [...movesOfInstances(volume), ...arrivalsIn(volume, stage), ...operationsOn(volume, cluster)]
+      [
+        ...movesOfInstances(volume),
+        ...timersIn(volume),
+        ...arrivalsIn(volume, stage),
+        ...operationsOn(volume, cluster),
+      ]
         .map(within([volume.name]))
     ),
     ...faultsIn(cluster, stage).map(within([...cluster.volumes.keys()])),

@@ -3,7 +3,8 @@
  *
  * A move is a step of the simulation, such as `crash a1`; a wave of messages, such as `w1>a1,a2` or
  * `lose *>c2`, where `*` is any node; or `tick`, in which the cluster runs by itself. ` & ` joins
- * moves that happen at once.
+ * moves that happen at once. A message between two actors in one box of the picture, such as from a
+ * recovery to its writer, arrives within the move that sends it.
  *
  * @module
  */
@@ -12,9 +13,9 @@ import {
   type ClusterObserver,
   type Envelope,
   FULL,
+  inspect,
   instanceOf,
   type Plan,
-  Scheduler,
   type SimulatedVolume,
 } from "../../../model/simulation/mod.ts";
 import type { Mutant } from "../../../spec/mod.ts";
@@ -25,8 +26,9 @@ import { LIVE, TICK } from "../address.ts";
 import type { Frame } from "../frame.ts";
 import { type Beat, CLIENTS, type Message } from "../stage.ts";
 import { actorFrameOf, lampOf } from "./actor_frame.ts";
-import { ActorStage, type Cast } from "./actor_stage.ts";
+import { ActorStage, type Cast, nodeOf } from "./actor_stage.ts";
 import { actorName, choicesIn } from "./cluster_choices.ts";
+import { openWritersOf, stepsOfTick } from "./live_load.ts";
 
 /** Options for the contents of a frame. */
 export interface FrameRequest {
@@ -40,18 +42,13 @@ export interface FrameRequest {
 const LIVE_PLAN: Plan = { ...FULL, reads: false, rates: { backtrack: 1 } };
 const STORY_PLAN: Plan = { ...LIVE_PLAN, groups: 1, lal: 3 };
 
-/** Steps that the scheduler must not take, because the user's moves and `#tick` control them. */
-const OF_THE_PAGE = /^(deliver|drop|commit|restart|heal) /;
-
 /** The percentage of in-flight messages that arrive in one tick. */
 const PUNCTUAL = 85;
 
-/** The number of timers that fire per tick. */
-const TIMERS = 8;
-/** The number of ticks between commits. */
-const COMMIT_EVERY = 3;
+/** The number of moves for which a writer that has stopped by itself stays in the picture. */
+const DEPOSED_SHOWN = 12;
 
-const WAVE = /^(lose )?([\w,*]+)>([\w,*]+)$/;
+const WAVE = /^(lose )?([\w,*-]+)>([\w,*-]+)$/;
 
 /** A run of the simulated cluster along one path. */
 export class ClusterRun implements ClusterObserver {
@@ -65,36 +62,32 @@ export class ClusterRun implements ClusterObserver {
   readonly #moveOfLine: number[] = [0];
   readonly #picture = new ActorStage();
   readonly #random = seededRandom(1);
-  readonly #scheduler: Scheduler;
-  /** For each volume, the instance that was stopped last. */
-  readonly #stopped = new Map<string, string>();
+  /** For each volume, the instance that stopped last, and the number of that move. */
+  readonly #stopped = new Map<string, { readonly instance: string; readonly at: number }>();
+  /** For each volume, the last step in which a writer was deposed. The host then removes the actor. */
+  readonly #deposed = new Map<string, ActorStep>();
 
   constructor(system: string, mutant: Mutant | undefined) {
     const plan = system === LIVE ? LIVE_PLAN : STORY_PLAN;
     const onLine = () => this.#moveOfLine.push(this.moves.length);
     this.checked = new CheckedRun(plan, { mutant, onLine, observer: this });
-    const calm = { ...plan, rates: {} };
-    this.#scheduler = new Scheduler(
-      this.checked.cluster,
-      calm,
-      1,
-      (step) => !OF_THE_PAGE.test(step),
-    );
     this.#endBeat();
   }
 
   onStep({ name }: SimulatedVolume, step: ActorStep): void {
     this.steps.at(-1)!.push([name, step]);
     this.#picture.follow(name, step);
+    if (step.machine === "writer" && step.after.matches("deposed")) this.#deposed.set(name, step);
   }
 
   onEvent(event: Parameters<ClusterObserver["onEvent"]>[0]): void {
-    if (event.type === "kill" && event.instance.startsWith("w")) {
-      this.#stopped.set(event.volume.name, event.instance);
-    } else if (event.type === "delete") this.#picture.tree.tips.delete(event.volume.name);
+    if ("instance" in event && event.instance.startsWith("w")) {
+      this.#stopped.set(event.volume.name, { instance: event.instance, at: this.moves.length });
+    }
+    if (event.type === "delete") this.#picture.delete(event.volume.name);
     if (event.type !== "create" || !event.volume.origin) return;
-    const { name, origin: { source, request } } = event.volume;
-    this.#picture.tree.fork(name, source.name, request["at"] as bigint);
+    const { name, origin: { source, point } } = event.volume;
+    this.#picture.fork(name, source.name, point.at);
   }
 
   get volumes(): SimulatedVolume[] {
@@ -110,7 +103,16 @@ export class ClusterRun implements ClusterObserver {
       if (this.#takePart(part, before)) continue;
       throw new Error(`Step ${this.moves.length}, ${part}, cannot happen there`);
     }
+    this.#deliverWithinNodes();
     this.#endBeat();
+  }
+
+  #deliverWithinNodes(): void {
+    const local = this.#inFlight().filter(([, { volume: { name }, from, to }]) =>
+      nodeOf(name, from) === nodeOf(name, to)
+    );
+    for (const [volume, one] of local) this.#carry(volume, one, false);
+    if (local.length > 0) this.#deliverWithinNodes();
   }
 
   #inFlight(): [SimulatedVolume, Envelope][] {
@@ -133,50 +135,58 @@ export class ClusterRun implements ClusterObserver {
     return wave.length > 0 || !senders && this.checked.take(part);
   }
 
-  /** Delivers or drops a message. If no actor takes it, it was rejected or its receiver is down. */
-  #carry(volume: SimulatedVolume, envelope: Envelope, isLost: boolean): void {
-    const { from, to, name, event } = envelope;
+  /** Delivers or drops a message. The picture also notes a message that no actor takes. */
+  #carry(carrier: SimulatedVolume, envelope: Envelope, isLost: boolean): void {
+    const { volume, from, to, name, event } = envelope;
     const steps = this.steps.at(-1)!;
-    const { length } = this.steps.at(-1)!;
+    const { length } = steps;
     const message = this.#picture.messageOf(volume.name, from, to, event);
-    if (!this.checked.take(`${isLost ? "drop" : "deliver"} ${volume.name} ${name}`)) return;
+    if (!this.checked.take(`${isLost ? "drop" : "deliver"} ${carrier.name} ${name}`)) return;
     if (steps.length > length) return;
-    const isDown = !volume.actors.local(to) ||
-      ["crashed", "destroyed"].some((one) => volume.is(to, one));
-    const isStale = Number(event["epoch"]) < volume.actors.local(to)?.context.epoch &&
-      /^[a-e]/.test(to);
-    this.#picture.note({
-      ...message,
-      fate: isLost || isDown ? "lost" : isStale ? "refused" : undefined,
-    });
+    const receiver = inspect(volume).local(to);
+    const isDown = !receiver || receiver.matches("crashed") || receiver.matches("destroyed");
+    this.#picture.note({ ...message, fate: isLost || isDown ? "lost" : undefined });
   }
 
   #tick(inFlight: readonly [SimulatedVolume, Envelope][]): true {
     for (const [volume, one] of inFlight) {
       if (this.#random(100) < PUNCTUAL) this.#carry(volume, one, false);
     }
-    for (let timer = 0; timer < TIMERS; timer++) this.#scheduler.step(10);
-    if (this.moves.length % COMMIT_EVERY !== 1) return true;
-    for (const { name, writers, groups } of this.volumes) {
-      const page = `${groups[this.#random(groups.length)]}.${this.#random(4)}`;
-      if (writers.length > 0) this.checked.take(`commit ${name} ${writers.at(-1)} ${page}`);
+    for (const volume of this.volumes) {
+      for (const step of stepsOfTick(volume, this.moves.length, this.#random)) {
+        this.checked.take(step);
+      }
     }
     return true;
   }
 
+  /**
+   * The writer that stopped last, while the picture still shows it: until a later writer opens, and
+   * for some moves after it was deposed.
+   */
+  #stoppedIn(volume: SimulatedVolume): string[] {
+    const { instance, at = 0 } = this.#stopped.get(volume.name) ?? {};
+    if (instance === undefined) return [];
+    const isMissed = openWritersOf(volume).every((one) =>
+      Number(one.slice(1)) < Number(instance.slice(1))
+    );
+    const isJustDeposed = this.#deposed.get(volume.name)?.actor === instance &&
+      this.moves.length < at + DEPOSED_SHOWN;
+    return isMissed || isJustDeposed ? [instance] : [];
+  }
+
   #castOf(volume: SimulatedVolume): Cast {
-    const { name, instances, writers, replicas, segments } = volume;
-    const stopped = this.#stopped.get(name);
-    const isMissed = stopped &&
-      writers.every((one) => Number(one.slice(1)) < Number(stopped.slice(1)));
+    const { name, instances, replicas, segments } = volume;
+    const stopped = this.#stoppedIn(volume);
+    const deposed = this.#deposed.get(name);
     return {
       volume: name,
-      actors: actorsOf(volume).map(([actor]) => actor),
+      actors: [...stopped, ...actorsOf(volume).map(([actor]) => actor)],
       replicas,
-      local: (actor) => volume.actors.local(actor),
+      local: (actor) => actor === deposed?.actor ? deposed.after : inspect(volume).local(actor),
       segments: [...segments].map(([name, group]) => ({ name, group, membership: group })),
       instances: [
-        ...isMissed ? [{ writer: stopped }] : [],
+        ...stopped.map((writer) => ({ writer })),
         ...instances.map((epoch) => ({ writer: `w${epoch}`, recovery: `recovery${epoch}` })),
       ],
     };
@@ -185,10 +195,10 @@ export class ClusterRun implements ClusterObserver {
   #endBeat(): void {
     const picture = this.#picture;
     const waiting = this.#inFlight().map((
-      [{ name: volume }, { from, to, event, name }],
+      [carrier, { volume, from, to, event, name }],
     ): Message => ({
-      ...picture.messageOf(volume, from, to, event),
-      move: `deliver ${volume} ${name}`,
+      ...picture.messageOf(volume.name, from, to, event),
+      move: `deliver ${carrier.name} ${name}`,
     }));
     const stage = picture.stage(this.volumes.map((volume) => this.#castOf(volume)), waiting);
     this.beats.push({
@@ -227,8 +237,11 @@ function actorsOf(volume: SimulatedVolume): [string, LocalState][] {
   const servers = volume.instances.flatMap((epoch) =>
     epoch > 1 ? [`w${epoch}`, `recovery${epoch}`] : ["w1"]
   );
-  return [...servers, ...volume.segments.keys(), ...volume.replicas, ...volume.groups, "volume"]
-    .map((name) => [name, volume.actors.local(name)!]);
+  const groups = volume.groups.flatMap((pg) => [pg, `${pg}-control`]);
+  const services = ["volume", "failover", "clone"];
+  return [...servers, ...volume.segments.keys(), ...volume.replicas, ...groups, ...services]
+    .filter((name) => volume.actors.has(name))
+    .map((name) => [name, inspect(volume).local(name)!]);
 }
 
 export class ClusterSubject {

@@ -122,7 +122,6 @@ const MECHANISM_OF_MOVE: Readonly<Record<string, ChartChoice>> = {
   "fail-over": "failover",
   kill: "failover",
   backtrack: "backtrack",
-  forward: "backtrack",
   clone: "clone",
 };
 

@@ -52,8 +52,10 @@ export const CHARTED: Tests = {
     await press(page, "j");
     assertEquals(await activeStates(page), ["idle w1"]);
     await sees(page, ".sheet .taken", "client");
-    await press(page, "k");
-    assert(!(await activeStates(page)).includes("idle w1"));
+    await press(page, "j");
+    assertEquals(await activeStates(page), ["behindEarlier w1"]);
+    await press(page, "k", "k");
+    assertEquals(await activeStates(page), ["lackingQuorum w1"]);
   },
   async "the chart in the web explorer names the fenced segments, and can be switched"(page) {
     await visit(page, "story=fence&2");

@@ -122,7 +122,7 @@ export const STAGED: Tests = {
       queueMicrotask(() => one.click());
     });
     await sees(page, ".position", "After 13 steps");
-    assertEquals(await addressIn(page), "live/12,clone%20v1%20w1");
+    assertEquals(await addressIn(page), "live/12,clone%20v1");
     await click(page, "Fail over v1");
     await page.keyboard.press("Space");
     await click(page, "Pause");

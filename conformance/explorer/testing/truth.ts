@@ -6,9 +6,11 @@
  */
 import { assertEquals } from "@std/assert";
 import type { Page } from "playwright-core";
+import { inspect } from "../../../model/simulation/mod.ts";
 import { mutants } from "../../../spec/verification.ts";
 import { addressOf, CLUSTER, type WalkPlace } from "../address.ts";
 import { ClusterRun } from "../engine/cluster_subject.ts";
+import { openWritersOf } from "../engine/live_load.ts";
 import { CLIENTS, METADATA } from "../stage.ts";
 import { stepAt, storyPath, tellingOf } from "../stories.ts";
 import { sees, SIZES, type Tests, visit } from "./chromium.ts";
@@ -48,6 +50,7 @@ function factsIn(stage: Element): Facts {
 }
 
 function nodeOf(volume: string, actor: string): string {
+  if (actor.includes("/")) return nodeOf(...actor.split("/") as [string, string]);
   const [, epoch] = /^(?:w|recovery)(\d+)$/.exec(actor) ?? [];
   return epoch ? `${volume}:w${epoch}` : /^[abc]\d$/.test(actor) ? actor : METADATA;
 }
@@ -67,8 +70,8 @@ function factsOf({ story, trail: { variant, path } }: WalkPlace, drawn: readonly
   const connect = (volume: string, from: string, to: string) =>
     wires.push(`${nodeOf(volume, from)}>${nodeOf(volume, to)}`);
   const noteNetwork = () =>
-    run.volumes.forEach(({ name, inFlight }) =>
-      inFlight.forEach(({ from, to }) => connect(name, from, to))
+    run.volumes.forEach(({ inFlight }) =>
+      inFlight.forEach(({ volume, from, to }) => connect(volume.name, from, to))
     );
   for (const [nth, move] of path.entries()) {
     if (nth >= since) noteNetwork();
@@ -82,21 +85,20 @@ function factsOf({ story, trail: { variant, path } }: WalkPlace, drawn: readonly
       if (told.length > 0) wires.push(`${nodeOf(volume, actor)}>${CLIENTS}`);
       if (event.type === "allocate") wires.push(`${CLIENTS}>${nodeOf(volume, actor)}`);
       if (typeof event["from"] === "string") connect(volume, event["from"], actor);
-      if (event.type === "serve") connect(volume, actor, event["from"] as string);
     }
   }
   noteNetwork();
   // A disk that is destroyed or discarded leaves the stage once it is replaced.
   const hasLeft = (node: string) =>
     /^[abc]\d$/.test(node) && !drawn.includes(node) &&
-    run.volumes.every((one) =>
-      !one.segments.has(node) || one.is(node, "destroyed") || one.is(node, "retired")
-    );
+    run.volumes.every((one) => !one.segments.has(node) || inspect(one).is(node, "destroyed"));
   return {
     wires: wires.filter((wire) =>
       new Set(wire.split(">")).size > 1 && !wire.split(">").some(hasLeft)
     ),
-    writers: run.volumes.flatMap(({ name, writers }) => writers.map((one) => nodeOf(name, one))),
+    writers: run.volumes.flatMap((volume) =>
+      openWritersOf(volume).map((one) => nodeOf(volume.name, one))
+    ),
     acknowledged: acknowledged.flatMap(([volume, txn]) =>
       run.checked.cluster.volumes.has(volume) ? txn : []
     ),

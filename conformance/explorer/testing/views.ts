@@ -40,7 +40,7 @@ export const VIEWS: Readonly<Record<string, (page: Page) => Promise<void>>> = {
     await page.getByLabel("Chart", { exact: true }).selectOption("machines");
     await settled(page);
   },
-  live: opened("live/20,clone%20v1%20w1,30", "b1"),
+  live: opened("live/20,clone%20v1,30", "b1"),
   live_loss: (page) => visit(page, LIVE_LOSS),
   walk_start: (page) => visit(page, "failover/"),
   walk_busy: (page) => visit(page, "small/volume.creates,writer.allocates,a1.stores.1,a1.acks.1"),
