@@ -10,85 +10,69 @@ import {
   type ChartState,
   type ChartTransition,
   isInside,
+  labelOf,
   leadsInside,
   outgoingArrows,
   statesWithin,
 } from "./chart.ts";
+import { packed } from "./packing.ts";
+import {
+  type Area,
+  type Box,
+  MARGIN,
+  type Mark,
+  type Picture,
+  type Point,
+  type Wire,
+} from "./picture.ts";
 import { arrowLines, boxLines, type TextLine, textSize } from "./text_layout.ts";
-
-/** A rectangle. Unit: pixels, from the top left corner of the picture. */
-export interface Area {
-  /** The position of the left edge. */
-  readonly x: number;
-  /** The position of the top edge. The y axis points down. */
-  readonly y: number;
-  readonly width: number;
-  readonly height: number;
-}
-
-/** A state with its position. */
-export interface Box extends Area {
-  /** The state that the box represents. */
-  readonly state: ChartState;
-  /** The text at the top of the box. */
-  readonly lines: readonly TextLine[];
-  /** The number of ancestors of the state. */
-  readonly depth: number;
-  /** True if the state is a region of a parallel state. */
-  readonly region: boolean;
-}
-
-/** A pseudo-state: the start dot of a compound state, or an "any state" box. */
-export interface Mark extends Area {
-  readonly kind: "start" | "any";
-}
-
-/** A point of the picture, in pixels. */
-export interface Point {
-  readonly x: number;
-  readonly y: number;
-}
-
-/** An arrow: a polyline and its label. */
-export interface Wire {
-  /** The points from tail to tip. Each segment is horizontal or vertical. */
-  readonly points: readonly Point[];
-  /** The transitions that the arrow represents; empty if it leaves a start dot. */
-  readonly transitions: readonly ChartTransition[];
-  /** The label and its position. */
-  readonly label?: Area & { readonly lines: readonly TextLine[] };
-}
-
-/** A chart with its layout. Parent boxes are listed before their children. */
-export interface Picture extends Area {
-  /** The title of the chart. */
-  readonly name: string;
-  /** The boxes of all states, starting with the root. */
-  readonly boxes: readonly Box[];
-  /** Start dots and "any state" boxes. */
-  readonly marks: readonly Mark[];
-  readonly wires: readonly Wire[];
-}
 
 /** The width at which GitHub shows an image in a README. Unit: pixels. */
 const README_WIDTH = 880;
 
+/** The choices that shape a layout. Unit: pixels. */
+interface Style {
+  /** The main direction of the arrows. */
+  readonly direction: "DOWN" | "RIGHT";
+  /** The width at which the text in a state's box is wrapped. */
+  readonly text: number;
+  /** The width at which the label of an arrow is wrapped. */
+  readonly label: number;
+  /** The room around the children of a state, and between a state and the next label. */
+  readonly gap: number;
+}
+
+const WHOLE: Style = { direction: "DOWN", text: 330, label: 180, gap: 16 };
+
+/** The styles that are tried for each part of a brief chart, from wide to narrow. */
+const BRIEF: readonly Style[] = [
+  { direction: "DOWN", text: 260, label: 200, gap: 10 },
+  { direction: "DOWN", text: 220, label: 140, gap: 10 },
+  { direction: "DOWN", text: 180, label: 104, gap: 10 },
+];
+
 /**
  * Lays out a chart top-down and left-to-right, and returns the layout that can be shown larger on a
- * page 880 pixels wide. On a tie, returns the shorter layout.
+ * page 880 pixels wide. On a tie, returns the shorter layout. The parts of a brief chart are laid
+ * out one by one, and then packed.
  */
 export async function layoutChart(chart: Chart): Promise<Picture> {
-  const down = await layoutInDirection(chart, "DOWN");
-  const right = await layoutInDirection(chart, "RIGHT");
+  if (chart.isBrief) {
+    const layoutsOf = (root: ChartState) =>
+      Promise.all(BRIEF.map((style) => layoutInStyle({ ...chart, root }, style)));
+    return packed(chart, await Promise.all(chart.root.states.map(layoutsOf)));
+  }
+  const down = await layoutInStyle(chart, WHOLE);
+  const right = await layoutInStyle(chart, { ...WHOLE, direction: "RIGHT" });
   const shrink = ({ width }: Picture) => Math.max(1, width / README_WIDTH);
   const better = shrink(right) - shrink(down) || right.height - down.height;
   return better < 0 ? right : down;
 }
 
-async function layoutInDirection(chart: Chart, direction: Direction): Promise<Picture> {
+async function layoutInStyle(chart: Chart, style: Style): Promise<Picture> {
   let spread: ExtraWidths = new Map();
   for (;;) {
-    const graph = elkGraph(chart, direction, spread);
+    const graph = elkGraph(chart, style, spread);
     const picture = pictureOf(chart, graph, await runElk(graph.elk));
     // ELK sizes a parent state by its children only, so its own text may need more width.
     const narrow = picture.boxes.filter((box) => missingWidth(box) > 0);
@@ -114,6 +98,7 @@ function pictureOf(chart: Chart, graph: ElkChart, laidOut: ElkNode): Picture {
   const boxes = boxesIn(chart.root, nodesById(laidOut), graph, 0, false);
   return {
     name: chart.name,
+    heading: [],
     ...areaOf(laidOut),
     boxes,
     marks: marksIn(laidOut, graph),
@@ -205,20 +190,17 @@ interface ElkChart {
 /** The extra width that each state needs for its own text, by state id. Unit: pixels. */
 type ExtraWidths = ReadonlyMap<string, number>;
 
-/** The main direction of the arrows. */
-type Direction = "DOWN" | "RIGHT";
-
-/** Room between a box's border and its text. Unit: pixels. */
-export const MARGIN = 10;
 const START_DOT = 12;
 /** The size of the box that represents any child of a state. Unit: pixels. */
 const ANY_STATE_BOX = { width: 68, height: 24 };
 
 /** The graph of a chart: one node for each state and mark; one edge for each bundle of arrows. */
-function elkGraph(chart: Chart, direction: Direction, spread: ExtraWidths): ElkChart {
+function elkGraph(chart: Chart, style: Style, spread: ExtraWidths): ElkChart {
   const states = statesWithin(chart.root);
-  const texts = new Map(states.map((state) => [state.id, boxLines(state, boxRows(state))]));
-  const graph = new GraphBuilder(texts, direction, spread);
+  const texts = new Map(
+    states.map((state) => [state.id, boxLines(state, boxRows(state, chart), style.text)]),
+  );
+  const graph = new GraphBuilder(chart, texts, style, spread);
   const root = graph.node(chart.root);
   states.forEach((state) => graph.arrows(state));
   const elk = { ...root, children: root.children ?? [], edges: graph.edges };
@@ -226,7 +208,7 @@ function elkGraph(chart: Chart, direction: Direction, spread: ExtraWidths): ElkC
 }
 
 // The ELK options for one parent state. Nested graphs do not inherit options in ELK.
-function layoutOptions(direction: Direction): Record<string, string> {
+function layoutOptions({ direction, gap }: Style): Record<string, string> {
   return {
     "elk.algorithm": "layered",
     "elk.direction": direction,
@@ -238,11 +220,12 @@ function layoutOptions(direction: Direction): Record<string, string> {
     "elk.spacing.edgeNode": "16",
     "elk.spacing.edgeEdge": "12",
     "elk.spacing.edgeLabel": "4",
-    "elk.layered.spacing.nodeNodeBetweenLayers": "16",
+    "elk.layered.spacing.nodeNodeBetweenLayers": `${gap}`,
     "elk.layered.spacing.edgeNodeBetweenLayers": "12",
     "elk.layered.spacing.edgeEdgeBetweenLayers": "10",
     // Break cycles depth-first, so that states appear in the order in which they are reached.
     "elk.layered.cycleBreaking.strategy": "DEPTH_FIRST",
+    "elk.layered.nodePlacement.strategy": "NETWORK_SIMPLEX",
     "elk.layered.thoroughness": "30",
   };
 }
@@ -252,8 +235,9 @@ class GraphBuilder {
   readonly meanings = new Map<string, EdgeMeaning>();
 
   constructor(
+    readonly chart: Chart,
     readonly texts: ReadonlyMap<string, readonly TextLine[]>,
-    readonly direction: Direction,
+    readonly style: Style,
     readonly spread: ExtraWidths,
   ) {}
 
@@ -264,12 +248,13 @@ class GraphBuilder {
     if (state.states.length === 0) {
       return { id: state.id, width: Math.max(wide, 60), height: Math.max(high, 34) };
     }
-    const side = 16 + (this.spread.get(state.id) ?? 0) / 2;
+    const { gap } = this.style;
+    const side = gap + (this.spread.get(state.id) ?? 0) / 2;
     return {
       id: state.id,
       layoutOptions: {
-        ...layoutOptions(this.direction),
-        "elk.padding": `[top=${high + 14},left=${side},bottom=16,right=${side}]`,
+        ...layoutOptions(this.style),
+        "elk.padding": `[top=${high + gap - 2},left=${side},bottom=${gap},right=${side}]`,
       },
       children: [...this.marks(state), ...state.states.map((child) => this.node(child))],
     };
@@ -291,7 +276,11 @@ class GraphBuilder {
       const [target, transitions] of Map.groupBy(outgoingArrows(state), (one) => one.targets[0]!)
     ) {
       const from = isInside(state, target) ? anyStateId(state.id) : state.id;
-      this.edge(from, target, { transitions, lines: arrowLines(transitions) });
+      const labels = transitions.map((transition) => labelOf(transition, this.chart));
+      this.edge(from, target, {
+        transitions,
+        lines: arrowLines(labels, this.style.label),
+      });
     }
   }
 

@@ -5,7 +5,9 @@ import { setup } from "xstate";
 import { modelMachines } from "../commands/chart.ts";
 import { arbitraryMachine, awkward, copier } from "../testing/machines.ts";
 import { chartOf, statesWithin } from "./chart.ts";
-import { type Area, type Box, layoutChart, MARGIN, type Picture, type Wire } from "./layout.ts";
+import { layoutChart } from "./layout.ts";
+import { mechanismCharts } from "./mechanisms.ts";
+import { type Area, type Box, MARGIN, type Picture, type Wire } from "./picture.ts";
 import { toSvg, xmlEscaped } from "./svg.ts";
 import { textSize, textWidth } from "./text_layout.ts";
 
@@ -45,10 +47,7 @@ describe("a state chart drawn as SVG is well-formed and shows its whole machine"
 
   it("an SVG state chart lists ignored events in the state's box, and draws no arrow for them", () => {
     assert(textOf(copierSvg).includes("ignores block, pause"));
-    const from = [
-      ...copierSvg.matchAll(/data-from="copier.idle" data-event="([^"]*)"[^>]*><path/g),
-    ];
-    assertEquals(from.map(([, events]) => events), ["start"]);
+    assertEquals(copierSvg.match(/(?<=data-arrow="copier.idle )[^"]*/g), ["start 1"]);
   });
 
   it("an SVG state chart escapes the special characters of XML", async () => {
@@ -110,15 +109,21 @@ function readXml(text: string): void {
 
 const drawn = { ...modelMachines, copier, awkward };
 
-const WIDE = new Set(["lifecycle", "instance", "primary", "membership"]);
+const WIDE = new Set(["lifecycle", "instance", "primary", "membership", "recovery", "writer"]);
 
 describe("the layout of a state chart places every state and arrow, and no text or boxes overlap", () => {
   for (const [name, machine] of Object.entries(drawn)) {
     it(`the state chart of the machine ${name} has no overlapping text or boxes`, async () => {
       const picture = await layoutChart(chartOf(machine));
       assertEquals(faults(picture), []);
-      // States that all lead back to one state are laid out side by side, so some charts are wider.
+      // States that all lead back to one state are laid out side by side, as are parallel regions, so some charts are wider.
       assert(picture.width <= 880 || WIDE.has(name), `${picture.width} pixels wide`);
+    });
+  }
+
+  for (const [name, chart] of Object.entries(mechanismCharts())) {
+    it(`the chart of the mechanism ${name} has no overlapping text or boxes`, async () => {
+      assertEquals(faults(await layoutChart(chart)), []);
     });
   }
 

@@ -18,8 +18,16 @@ const REWIND = {
   meta,
 } as const;
 
-const BACK = { guard: and(["isMarked", "isInWindow", "keepsPins"]), ...REWIND } as const;
-const FORWARD = { guard: and(["isUndoneMark", "isInWindow", "hasNoPins"]), ...REWIND } as const;
+const BACK = {
+  description: "go back",
+  guard: and(["isMarked", "isInWindow", "keepsPins"]),
+  ...REWIND,
+} as const;
+const FORWARD = {
+  description: "go forward",
+  guard: and(["isUndoneMark", "isInWindow", "hasNoPins"]),
+  ...REWIND,
+} as const;
 
 /** The states of an available volume, and the events that concern its marks. */
 export const backtrack = {
@@ -32,28 +40,50 @@ export const backtrack = {
     },
   },
   states: {
-    live: { on: { backtrack: BACK } },
+    live: {
+      description: "Nothing undone can come back.",
+      on: { backtrack: BACK },
+    },
     // A replica that has not heard of the backtrack would go on serving undone records.
     closing: {
+      description: "Closes the replicas.",
       tags: ["resend", "timeout"],
       on: {
         ...ignoring("locate raiseEpoch forked"),
         resend: { actions: "closeSessions" },
         timeout: { actions: "terminateSessions" },
       },
-      always: { guard: "hasNoSessions", target: "rewinding", actions: "sendEpoch", meta },
+      always: {
+        description: "every replica has stopped",
+        guard: "hasNoSessions",
+        target: "rewinding",
+        actions: "sendEpoch",
+        meta,
+      },
     },
     // Any later recovery finishes the backtrack, so a failover changes nothing here.
     rewinding: {
+      description: "The old writer is fenced. A recovery cuts the log at the target.",
       tags: "resend",
       on: {
         resend: { actions: "sendEpoch" },
-        opened: { guard: "isSinceRewind", target: "rewound", meta },
+        opened: {
+          description: "the recovery is done",
+          guard: "isSinceRewind",
+          target: "rewound",
+          meta,
+        },
       },
     },
     rewound: {
+      description: "Takes writes again. The undone records can still come back.",
       on: { backtrack: [BACK, FORWARD] },
-      always: { guard: "hasNoUndoneMarks", target: "live", meta },
+      always: {
+        description: "the window has passed the undone records",
+        guard: "hasNoUndoneMarks",
+        target: "live",
+        meta,
+      },
     },
   },
 } as const;
