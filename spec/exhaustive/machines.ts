@@ -21,12 +21,11 @@ function earlyBacktrack(): System {
   return storageSystem("early", { ...bounds, recovery: { ...bounds.recovery!, backtrackTo: 0n } });
 }
 
-it("in the model, every message has a sender and a receiver, and nodes share data only by messages", () => {
+it("in the model, machines send every message, some machine handles it, and nodes share data only by messages", () => {
   const systems = [...SCOPES.split(" ").map((scope) => systemOfScope(scope)), earlyBacktrack()];
   assertEquals(messageFlawsIn(systems), {
     madeUpByAMove: [],
-    sentByNobody: [],
-    receivedByNobody: [],
+    handledByNobody: [],
     carriedByAMove: [],
   });
 });

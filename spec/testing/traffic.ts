@@ -4,8 +4,15 @@
  * @module
  */
 import type { AnyStateMachine } from "xstate";
-import { type Delivery, keyOf, type Move, randomWalk, type System } from "../../checker/mod.ts";
-import { ONLY_SIMULATED, unexercised } from "../../model/basics.ts";
+import {
+  type Delivery,
+  type Event,
+  keyOf,
+  type Move,
+  randomWalk,
+  type System,
+} from "../../checker/mod.ts";
+import { CLIENT, HOST } from "../../model/basics.ts";
 import { CLUSTER_TASKS } from "../../model/mod.ts";
 import { messagesOf } from "../refinement/observable_system.ts";
 
@@ -23,7 +30,7 @@ const ENVIRONMENT: Readonly<Record<string, string>> = {
   faults: "crash restart loseAz regainAz",
   reader: "open reopen close apply openView closeView ask look evict announce",
   replica: "open fetch evict openView read closeView report crash",
-  cluster: "create lose attach retier choose recreate promote abandon " +
+  failover: "create lose attach retier choose recreate promote abandon " +
     "pointWriter pointReader pointCustom",
   lifecycle: "make settle fail protect snapshot delete loseKey stop start sevenDays " +
     `add remove attend write takeOver halt run ${CLUSTER_TASKS.join(" ")}`,
@@ -38,10 +45,6 @@ const ENVIRONMENT: Readonly<Record<string, string>> = {
   engine: "write read crash",
 };
 
-/** The events that occur in no scope, because only the simulated cluster sends them. */
-const SIMULATED_ONLY = unexercised.filter(({ why }) => why === ONLY_SIMULATED)
-  .map(({ machine, part }) => `${machine}.${part.match(/--(\w+)/)![1]}`);
-
 /** The event fields that a move may read from the global state. All other fields are constants. */
 const READ_FROM_STATE = [
   // Memory that the machines of one instance share.
@@ -50,7 +53,7 @@ const READ_FROM_STATE = [
   /^(engine\.askForGroup\.seenEpoch|database\.write\.batch|branch\.allocate\.pages)$/,
   // The network: a queued message, or how much of a stream has arrived.
   /^(writer\.ack\.|segment\.gossip\.|writer\.tell(Mtr|Commit)\.after$|writer\.tellVdl\.)/,
-  // The failure monitor is not a machine: it requests a change based on the members that it saw.
+  // A scope has no control plane: a move requests a change based on the members that it sees.
   /^membership\.\w+\.(to|awaited)$/,
   // The time, and a history variable that only the spec reads.
   /^((database|archive)\.\w+\.now|archive\.restore\w+\.since)$/,
@@ -58,17 +61,16 @@ const READ_FROM_STATE = [
 
 /** The messages observed on random walks through the scopes. Events are named `machine.type`. */
 class Traffic {
-  readonly charted = new Set<string>();
+  readonly chartedTypes = new Set<string>();
   readonly given = new Set<string>();
-  readonly routed = new Set<string>();
   readonly sentTypes = new Set<string>();
   /** Fields to which one move gives different values in different states. */
   readonly varying = new Set<string>();
   readonly #lastValues = new Map<string, string>();
 
   walk(system: System): void {
-    for (const { id, events } of Object.values(system.actors) as AnyStateMachine[]) {
-      for (const type of events) this.charted.add(`${id}.${type}`);
+    for (const { events } of Object.values(system.actors) as AnyStateMachine[]) {
+      for (const type of events) this.chartedTypes.add(type);
     }
     // Also record the moves that a walk tries but does not take.
     const moves = system.moves.map(({ name, plan }): Move => ({
@@ -83,18 +85,17 @@ class Traffic {
     // A walk ends early once everything is deleted, so start new walks until the choices run out.
     for (let steps = 0; steps < choices.length;) {
       for (const step of randomWalk({ ...system, moves }, choices.slice(steps))) {
-        for (const { type } of messagesOf(step)) this.sentTypes.add(type);
+        for (const message of messagesOf(step)) {
+          if (!leavesTheMachines(message)) this.sentTypes.add(message.type);
+        }
         steps++;
       }
     }
   }
 
-  #note({ name, actors }: System, move: string, { to, event, routes = {} }: Delivery): void {
+  #note({ name, actors }: System, move: string, { to, event }: Delivery): void {
     const given = `${actors[to]!.id}.${event.type}`;
     this.given.add(given);
-    for (const [type, receivers] of Object.entries(routes)) {
-      for (const to of [receivers].flat()) this.routed.add(`${actors[to]!.id}.${type}`);
-    }
     for (const [field, value] of Object.entries(event)) {
       const place = `${name} ${move} ${given}.${field}`;
       const key = keyOf(value);
@@ -113,15 +114,15 @@ function isMessage(event: string): boolean {
 export function messageFlawsIn(systems: readonly System[]) {
   const traffic = new Traffic();
   for (const system of systems) traffic.walk(system);
-  const { charted, given, routed, sentTypes, varying } = traffic;
-  const routedTypes = new Set([...routed].map((event) => event.split(".")[1]));
+  const { chartedTypes, given, sentTypes, varying } = traffic;
   return {
     madeUpByAMove: [...given].filter(isMessage),
-    sentByNobody: [
-      ...charted.difference(given).difference(routed).difference(new Set(SIMULATED_ONLY)),
-    ],
-    // A `page` message answers a client, and clients are not modelled as machines.
-    receivedByNobody: [...sentTypes.difference(routedTypes)].filter((type) => type !== "page"),
+    handledByNobody: [...sentTypes.difference(chartedTypes)],
     carriedByAMove: [...varying].filter((field) => !READ_FROM_STATE.some((is) => is.test(field))),
   };
+}
+
+/** Is a message for a client or the host? Neither is modelled as a machine. */
+function leavesTheMachines({ type, address = [] }: Event): boolean {
+  return type === "page" || (address as string[]).some((to) => to === CLIENT || to === HOST);
 }

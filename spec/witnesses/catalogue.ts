@@ -7,6 +7,7 @@ import { backtrackWitnesses } from "./backtrack.ts";
 import { backupWitnesses, refutedAboutBackups } from "./backup.ts";
 import { cloneWitnesses, refutedAboutClones } from "./clones.ts";
 import { clusterWitnesses } from "./cluster.ts";
+import { forkWitnesses } from "./forks.ts";
 import { growthWitnesses, refutedAboutGrowth } from "./growth.ts";
 import { lifecycleWitnesses, refutedAboutLifecycle } from "./lifecycle.ts";
 import { membershipWitnesses, refutedAboutMembership } from "./membership.ts";
@@ -26,6 +27,7 @@ export const witnesses: readonly Witness[] = [
   ...membershipWitnesses,
   ...backupWitnesses,
   ...backtrackWitnesses,
+  ...forkWitnesses,
   ...cloneWitnesses,
   ...growthWitnesses,
   ...replicaWitnesses,
