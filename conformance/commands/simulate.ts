@@ -1,5 +1,6 @@
 /**
- * `simulate`: random runs of the simulated cluster, with every invariant checked on every step.
+ * `simulate`: random runs of the simulated cluster, with every invariant and every rule of the
+ * proof checked on every step.
  *
  * @module
  */
@@ -48,10 +49,6 @@ export const options = {
     value: "FILE",
     summary: "Also checks the invariants that this module exports",
   },
-  rules: {
-    type: "boolean",
-    summary: "Checks every step against the rules that `prove` assumes, instead of the invariants",
-  },
   out: {
     type: "string",
     value: "FILE",
@@ -67,7 +64,6 @@ export const options = {
       "seconds",
       "mutant",
       "invariants",
-      "rules",
       "out",
       "json",
       ...SHARDING,
@@ -79,7 +75,7 @@ export const options = {
     value: "FILE",
     summary:
       "Replays the saved file of a failed run of `full` or of a swarm, and writes its trace beside the file",
-    besides: ["json", "rules", "mutant", "invariants"],
+    besides: ["json", "mutant", "invariants"],
   },
   ...SHARD_OPTIONS,
   json: { type: "boolean", summary: "Prints one JSON document" },
@@ -92,11 +88,11 @@ const DEFAULT_RUNS = 600;
 export async function run(args: string[], io: Io): Promise<ExitCode> {
   const { values, positionals } = readArguments(args, options);
   assertConsistent(values, positionals);
-  const { seed = 1, seconds = Infinity, swarm = false, rules, json } = values;
+  const { seed = 1, seconds = Infinity, swarm = false, json } = values;
   const own = await loadOwnInvariants(values.invariants);
   if (values.replay !== undefined) return await replayFile(values.replay, own, values, io);
   const mutant = values.mutant === undefined ? undefined : mutantNamed(values.mutant);
-  const how = { mutant, rules, own };
+  const how = { mutant, own };
   assertIsSimulated(how, swarm);
   assertRepeatable(own.invariants);
 
@@ -139,9 +135,6 @@ function assertConsistent(values: SimulateValues, positionals: readonly string[]
   if (positionals.some((name) => name !== "full" || swarm || replay !== undefined)) {
     throw new UsageError("simulate takes one of `full`, --swarm and --replay");
   }
-  if (values.rules && values.invariants) {
-    throw new UsageError("--rules and --invariants cannot be given together");
-  }
   if (!swarm && (runs || shard)) throw new UsageError("--runs and --shard need --swarm");
   if (shard && seconds) throw new UsageError("--shard needs --runs, not --seconds");
   if (out !== undefined && !out.endsWith(".json")) {
@@ -153,11 +146,10 @@ function assertConsistent(values: SimulateValues, positionals: readonly string[]
 async function replayFile(
   path: string,
   { invariants }: OwnInvariants,
-  { json, rules, mutant }: SimulateValues,
+  { json, mutant }: SimulateValues,
   io: Io,
 ): Promise<ExitCode> {
-  const changes = { ...rules && { rules }, ...mutant && { mutant } };
-  const { saved, lines, skipped, failure } = await replaySavedRun(path, changes);
+  const { saved, lines, skipped, failure } = await replaySavedRun(path, mutant);
   const file = `${path.replace(/\.json$/, "")}.trace`;
   const text = textOf(lines.map((line) => print(line)));
   await writeOutput(file, "trace", text, io);

@@ -29,7 +29,7 @@ export function rulesSummaryText(runs: readonly RulesRun[], all: boolean, page: 
     : `${
       runs[0]!.mutant ? "Not caught: every" : "Every"
     } checked step obeys the rules of the proof.`;
-  const lines = obeyedLines(sumOfChecks(runs), "steps", all, page);
+  const lines = obeyedLines(sumOfChecks(runs), all, page);
   return textOf([...lines, "", ...wrap(conclusion, page.width)]);
 }
 
@@ -72,14 +72,19 @@ export function ruleNamed(name: string): InvariantStatement | undefined {
   return rule && { id: name, code: name, statement: rule.says, source: "a rule of the proof" };
 }
 
-/** Formats the summary when no rule is violated. With `all`, lists how often each was triggered. */
-export function obeyedLines(checks: Checks, noun: string, all: boolean, page: Page): string[] {
+/** Says how many rules of the proof were triggered, and names the others. */
+export function triggeredRules(checks: Checks): string {
   const idle = RULES.filter(({ name }) => !checks[name]).map(({ name }) => name);
   const triggered = `${RULES.length - idle.length} of ${RULES.length} applied to some step`;
+  return triggered + (idle.length > 0 ? `; not ${idle.join(", ")}` : "");
+}
+
+/** Formats the summary when no rule is violated. With `all`, lists how often each was triggered. */
+function obeyedLines(checks: Checks, all: boolean, page: Page): string[] {
   return [
     "",
-    ...labelled("Checked", `${formatCount(checks[COVERED] ?? 0)} ${noun}`, page),
-    ...labelled("Rules", triggered + (idle.length > 0 ? `; not ${idle.join(", ")}` : ""), page),
+    ...labelled("Checked", `${formatCount(checks[COVERED] ?? 0)} steps`, page),
+    ...labelled("Rules", triggeredRules(checks), page),
     ...(all ? CHECKED : []).map(({ name }) =>
       `${" ".repeat(12)}${name.padEnd(32)}${formatCount(checks[name] ?? 0).padStart(12)}`
     ),

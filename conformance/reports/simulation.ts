@@ -12,6 +12,7 @@ import {
   type Outcome,
   type RunOptions,
   STALLED,
+  WHOLE_PAGES,
 } from "../../spec/simulation/mod.ts";
 import { type FileReport, violatedIn } from "../check/report.ts";
 import {
@@ -32,7 +33,7 @@ import {
   type Undecided,
   unsettledLines,
 } from "./own_invariants.ts";
-import { obeyedLines, ruleNamed, sumOfChecks } from "./rules.ts";
+import { ruleNamed, sumOfChecks, triggeredRules } from "./rules.ts";
 import { checkRows } from "./safety.ts";
 import { invariantWithCode, titleLines } from "./scopes.ts";
 import { type InvariantRow, verdictLines } from "./text.ts";
@@ -47,7 +48,7 @@ export interface TriedSeed {
 }
 
 /** What is simulated, and what is checked beside the built-in invariants. */
-export interface SimulationOptions extends Pick<RunOptions, "mutant" | "rules"> {
+export interface SimulationOptions extends Pick<RunOptions, "mutant"> {
   readonly own: OwnInvariants;
 }
 
@@ -67,7 +68,6 @@ export interface Simulation extends SimulationOptions {
 export interface SavedRun {
   readonly simulation: Draw;
   readonly mutant?: string;
-  readonly rules?: true;
   readonly path: readonly string[];
 }
 
@@ -75,19 +75,23 @@ export interface SavedRun {
 const MAX_STEPS_SHOWN = 40;
 
 const FAULT_VERBS = `drop duplicate cut crash destroy kill fail-over replace reverse complete
-  give-up-az take-az-back backtrack forward clone delete`.split(/\s+/);
+  give-up-az take-az-back backtrack clone delete`.split(/\s+/);
 
-const PROGRESS: InvariantStatement = {
-  id: STALLED,
-  code: STALLED,
-  statement: "Once all faults have ended, every volume finishes its changes and commits again.",
-  source: "",
+/** What a run checks beside the invariants and the rules of the proof. */
+const OTHER_PROPERTIES: Readonly<Record<string, string>> = {
+  [STALLED]: "Once all faults have ended, every volume finishes its changes, commits again, " +
+    "serves every page and can go to every mark.",
+  [WHOLE_PAGES]: "A page that is read has exactly the records of the log up to its read point.",
 };
 
 const TITLES = {
   full: "Two groups of six, on which every mechanism and every fault may occur.",
   swarm: "Each seed draws a system, its features, its faults and its speeds.",
 };
+
+const PASSED = "No invariant and no rule of the proof was violated. Once the faults had ended, " +
+  "every volume healed, committed again, served every page from every full segment and replica, " +
+  "and went to each of its marks.";
 
 const NOT_CAUGHT = "The mutant was not caught: no run reached its fault. Try other seeds, or more.";
 
@@ -106,8 +110,12 @@ function ownRowsOf(simulation: Simulation): InvariantRow[] {
   return ownRows(simulation.own.invariants, sumOfChecks(outcomesOf(simulation)), undecided);
 }
 
-function totalOf(simulation: Simulation, count: "steps" | "commits"): number {
+function totalOf(simulation: Simulation, count: "steps" | "commits" | "pagesRead"): number {
   return outcomesOf(simulation).reduce((sum, outcome) => sum + outcome[count], 0);
+}
+
+function ruleChecksOf(simulation: Simulation): Readonly<Record<string, number>> {
+  return sumOfChecks(outcomesOf(simulation).map(({ ruleChecks }) => ({ checks: ruleChecks })));
 }
 
 /** How often each kind of fault or operator's request happened, by the verb of its step. */
@@ -161,28 +169,23 @@ function swarmRows(simulation: Simulation): Row[] {
   const text = `${seeds}, ${countOf(totalOf(simulation, "steps"), "step")}` +
     ` and ${countOf(totalOf(simulation, "commits"), "commit")}` +
     (skipped > 0
-      ? `; ${formatCount(skipped)} skipped, whose systems the ${
-        simulation.mutant ? "mutant does" : "rules do"
-      } not apply to`
+      ? `; ${formatCount(skipped)} skipped, whose systems lack the mutant's machine`
       : "");
   return [["Runs", text]];
 }
 
 function passedLines(simulation: Simulation, page: Page): string[] {
-  const { rules, mutant } = simulation;
   const checks = sumOfChecks(outcomesOf(simulation));
   const own = ownRowsOf(simulation);
-  const held = `No ${rules ? "rule of the proof" : "invariant"} was violated`;
-  const passed =
-    `${held}, and once the faults had ended, every volume finished its changes of members and committed again.`;
+  const pages = `${formatCount(totalOf(simulation, "pagesRead"))} read and compared with the log`;
   return [
     ...neverTakenLines(simulation, page),
-    ...rules
-      ? obeyedLines(checks, "events, each taken by one actor", false, page)
-      : verdictLines([...checkRows(checks), ...own], page, { held: "unbroken" }),
+    ...labelled("Rules", triggeredRules(ruleChecksOf(simulation)), page),
+    ...labelled("Pages", pages, page),
+    ...verdictLines([...checkRows(checks), ...own], page, { held: "unbroken" }),
     "",
     ...unsettledLines(own, page),
-    ...wrap(mutant ? NOT_CAUGHT : passed, page.width),
+    ...wrap(simulation.mutant ? NOT_CAUGHT : PASSED, page.width),
   ];
 }
 
@@ -198,8 +201,9 @@ function neverTakenLines({ charts }: Simulation, page: Page): string[] {
 }
 
 function violationOf({ property, why }: Failure, own?: OwnInvariants): Violation {
-  const invariant = property === STALLED
-    ? PROGRESS
+  const statement = OTHER_PROPERTIES[property];
+  const invariant: InvariantStatement = statement
+    ? { id: property, code: property, statement, source: "" }
     : ruleNamed(property) ?? invariantWithCode(property, own);
   return { invariant, argument: [["Why", why]] };
 }
@@ -222,6 +226,8 @@ export function simulationToJson(simulation: Simulation, replay: string | undefi
     faults: faultsOf(simulation),
     neverTaken: Object.fromEntries(simulation.charts.map(({ machine, never }) => [machine, never])),
     checks: sumOfChecks(outcomes),
+    ruleChecks: ruleChecksOf(simulation),
+    pagesRead: totalOf(simulation, "pagesRead"),
     own: shrunk ? undefined : ownToJson(ownRowsOf(simulation)),
     violation: shrunk &&
       { seed: tried.at(-1)!.seed, bounds: shrunk.draw, ...shrunk.failure, replay },
@@ -232,7 +238,7 @@ export function simulationToJson(simulation: Simulation, replay: string | undefi
  * Formats the replay of a saved run.
  *
  * @param checked The result of checking the run's trace.
- * @param failure A failure that no trace shows: a violated rule of the proof, or a stall.
+ * @param failure A failure that no trace shows: a broken rule of the proof, a wrong page or a stall.
  */
 export function savedRunText(
   saved: SavedRun,
@@ -241,11 +247,10 @@ export function savedRunText(
   page: Page,
 ): string {
   const [first, ...others] = violatedIn(checked);
-  const isRule = failure !== undefined && ruleNamed(failure.property) !== undefined;
-  const violation = first && !isRule
+  const violation = first
     ? violationInTrace(checked, first, others)
     : failure && violationOf(failure);
-  const passed = `No ${saved.rules ? "rule of the proof and no " : ""}invariant is violated ` +
+  const passed = "No invariant and no rule of the proof is violated " +
     `on this path, nor once the faults end: ${checked.verdict}.`;
   return textOf([
     ...labelled("Bounds", describeDraw(saved.simulation), page),

@@ -34,9 +34,9 @@ import { watchInvariants } from "./own_invariants.ts";
 import { runOnAllCores, runOptionsOf, type Seeds } from "./swarm_threads.ts";
 
 /** Throws a {@link UsageError} if the mutant changes a machine that the simulation does not run. */
-export function assertIsSimulated({ mutant, rules }: RunOptions, isSwarm: boolean): void {
+export function assertIsSimulated({ mutant }: RunOptions, isSwarm: boolean): void {
   const draws: Draw[] = [{ plan: FULL }];
-  if (isSwarm && !rules) draws.push({ family: { volumes: {}, sharing: 1 } });
+  if (isSwarm) draws.push({ family: { volumes: {}, sharing: 1 } });
   if (mutant === undefined || draws.some((draw) => hasMachineOf(draw, mutant))) return;
   const instead = redoubt(`verify --mutant ${mutant.name}`);
   throw new UsageError(
@@ -130,12 +130,11 @@ export async function saveFailedRun(
   out: string | undefined,
   io: Io,
 ): Promise<string> {
-  const { mutant, rules, own, tried, shrunk } = simulation;
+  const { mutant, own, tried, shrunk } = simulation;
   const file = out ?? `counterexamples/${simulationName(simulation)}-${tried.at(-1)!.seed}.json`;
   const saved: SavedRun = {
     simulation: shrunk!.draw,
     ...mutant && { mutant: mutant.name },
-    ...rules && { rules },
     path: shrunk!.failure!.path,
   };
   await writeOutput(file, "simulated run", resultsAsJson(saved), io);
@@ -144,30 +143,22 @@ export async function saveFailedRun(
 }
 
 /**
- * Reads a saved run and replays it. `changes` may add the rules of the proof, or set the mutant.
+ * Reads a saved run and replays it. `mutant` replaces the mutant that the file names.
  * Throws a {@link UsageError} if that is impossible.
  */
 export async function replaySavedRun(
   file: string,
-  changes: Pick<SavedRun, "mutant" | "rules">,
+  mutant: string | undefined,
 ): Promise<ReturnType<typeof replayDraw> & { saved: SavedRun }> {
   const text = await readable(file, readFile(file, "utf8"));
   try {
-    const saved: SavedRun = { ...JSON.parse(text), ...changes };
-    const { simulation, mutant, rules, path } = saved;
+    const saved: SavedRun = { ...JSON.parse(text), ...mutant && { mutant } };
+    const { simulation, path } = saved;
     if (!(simulation instanceof Object) || !Array.isArray(path)) {
       throw new TypeError("expected the file that a failed run has written");
     }
-    if (rules && !("plan" in simulation)) throw new TypeError("--rules needs a simulated cluster");
-    const forward = path.findIndex((step) => String(step).startsWith("forward "));
-    if (rules && forward >= 0) {
-      throw new TypeError(
-        `step ${forward + 1} is a forward backtrack, which the proof does not cover`,
-      );
-    }
-    const options = { mutant: mutant === undefined ? mutant : mutantNamed(mutant), rules };
-    const replay = replayDraw(simulation, path, options);
-    return { saved, ...replay };
+    const options = { mutant: saved.mutant === undefined ? undefined : mutantNamed(saved.mutant) };
+    return { saved, ...replayDraw(simulation, path, options) };
   } catch (cause) {
     throw new UsageError(`cannot replay ${file}: ${(cause as Error).message}`, { cause });
   }

@@ -27,7 +27,6 @@ export interface SwarmTask {
   /** One number in shared memory: how many seeds have been taken. Negative once the swarm ends. */
   readonly taken: Int32Array;
   readonly mutant: string | undefined;
-  readonly rules: boolean | undefined;
   /** The files of the user's own invariants, which each thread loads for itself. */
   readonly files: readonly string[];
 }
@@ -71,8 +70,8 @@ export async function runOnAllCores(
   keepGoing: () => boolean,
 ): Promise<void> {
   const taken = new Int32Array(new SharedArrayBuffer(4));
-  const { mutant, rules, own } = options;
-  const task: SwarmTask = { seeds, taken, mutant: mutant?.name, rules, files: own.files };
+  const { mutant, own } = options;
+  const task: SwarmTask = { seeds, taken, mutant: mutant?.name, files: own.files };
   const errors: unknown[] = [];
   let finished = 0;
   const note = (message: SwarmMessage) => {

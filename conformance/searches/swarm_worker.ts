@@ -15,7 +15,7 @@ const send = (message: SwarmMessage) => parentPort!.postMessage(message);
 try {
   const mutant = task.mutant === undefined ? undefined : mutantNamed(task.mutant);
   const own = await loadOwnInvariants(task.files);
-  for (const run of runsOf(task, { mutant, rules: task.rules, own })) send(run);
+  for (const run of runsOf(task, { mutant, own })) send(run);
 } catch (error) {
   send({ error, isUsageError: error instanceof UsageError });
 }

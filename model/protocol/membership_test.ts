@@ -5,7 +5,7 @@ import { recovery } from "./recovery.ts";
 import type { RecoveryContext, RecoveryEvent } from "./recovery_state.ts";
 import type { RecoveryAnswer } from "./segment_messages.ts";
 import type { SegmentReport } from "./segment_state.ts";
-import { placementFor } from "../simulation/volume.ts";
+import { placementFor } from "../simulation/nodes.ts";
 import type { SegmentSet } from "./terms.ts";
 import { play } from "../search/testing/machines.ts";
 import { EIGHT_SEGMENTS } from "../search/testing/small_volumes.ts";

@@ -144,8 +144,7 @@ export const NOT_PROVED: readonly { readonly name: string; readonly says: string
   },
   {
     name: "machines",
-    says:
-      "That the machines obey the rules at every size. `verify --rules` and `simulate --rules` " +
+    says: "That the machines obey the rules at every size. `verify --rules` and `simulate` " +
       "check that on every step that they reach.",
   },
 ];
