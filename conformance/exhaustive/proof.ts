@@ -121,7 +121,7 @@ function search(scope: string, mutant?: Mutant) {
 
 const swarm = (seeds: number, mutant?: Mutant) =>
   Array(seeds).keys().flatMap((nth) => {
-    const outcome = runSeed(nth + 1, { rules: true, mutant });
+    const outcome = runSeed(nth + 1, { mutant, invariants: [] });
     return outcome ? [outcome] : [];
   });
 
@@ -136,12 +136,13 @@ describe("the model obeys the protocol rules that the durability proof assumes",
   it("40 random simulations obey the rules that the durability proof assumes, and exercise each rule", () => {
     const outcomes = [...swarm(40)];
     assertEquals(outcomes.flatMap(({ failure }) => failure ?? []), []);
-    for (const { name } of CHECKED) assertGreater(sumOfChecks(outcomes)[name]!, 0, name);
+    const checks = sumOfChecks(outcomes.map(({ ruleChecks }) => ({ checks: ruleChecks })));
+    assertEquals(CHECKED.map(({ name }) => name).filter((name) => !checks[name]), []);
   });
 });
 
-/** The invariants whose violation means that a commit is lost. */
-const LOSSES = ["D1a", "D1b", "D1c", "D1e", "D2"];
+/** The invariants whose violation means that a commit is lost, or has too few copies. */
+const LOSSES = ["D1a", "D1b", "D1c", "D1e", "D2", "G6"];
 
 /** The invariants whose violation lets a change of members lose a commit later. */
 const UNSAFE_CHANGES = ["M1", "M2", "M3", "M5", "Q3", "R4", "R5", "R9"];

@@ -5,7 +5,8 @@
  * A read quorum of the old members enters the new membership epoch, and reports its volume epochs,
  * truncations and records. A segment that has the greatest of each is caught up. The new members
  * take over once the caught-up segments make up for the segments that leave. Until then, a recovery
- * reads the old members. Derived from S18 §4.1.
+ * reads the old members. The segments that leave are discarded only once the new members have shown
+ * in their own epoch that they are alive and caught up. Derived from S18 §4.1.
  *
  * @module
  */

@@ -5,7 +5,7 @@ import { recovery } from "./recovery.ts";
 import type { RecoveryContext, RecoveryEvent } from "./recovery_state.ts";
 import type { RecoveryAnswer } from "./segment_messages.ts";
 import type { SegmentReport } from "./segment_state.ts";
-import { placementFor } from "../simulation/volume.ts";
+import { placementFor } from "../simulation/nodes.ts";
 import type { SegmentSet } from "./terms.ts";
 import { play } from "../search/testing/machines.ts";
 import { EIGHT_SEGMENTS } from "../search/testing/small_volumes.ts";
@@ -126,11 +126,13 @@ describe("each change of a replica set's members takes a new epoch, which a read
     ),
     { type: "adopt" },
   ];
-  const reports = (from: string, report: SegmentReport) =>
-    ({ type: "reported", from, report }) as const;
+  const reports = (from: string, report: SegmentReport, membership = 2) =>
+    ({ type: "reported", from, membership, report }) as const;
+  const caughtUp = (names: string, membership: number) =>
+    names.split(" ").map((from) => reports(from, FIRST, membership));
   const after = (...events: readonly MembershipEvent[]) => {
     const { value, context } = play(machine, ...events);
-    return `${value} in epoch ${context.epoch}`;
+    return `${typeof value === "string" ? value : "stable"} in epoch ${context.epoch}`;
   };
   const begins = propose(1, SIX, REPLACED);
   const joint = [begins, ...enter(2, "a1 b1 c1")];
@@ -153,8 +155,10 @@ describe("each change of a replica set's members takes a new epoch, which a read
   });
 
   it("members that current writes need not reach cannot take over a replica set", () => {
-    const caughtUp = ["a1", "a2", "b1", "b2"].map((from) => reports(from, FIRST));
-    assertEquals(after(...joint, ...caughtUp, propose(2, FOUR)), "joint in epoch 2");
+    assertEquals(
+      after(...joint, ...caughtUp("a1 a2 b1 b2", 2), propose(2, FOUR)),
+      "joint in epoch 2",
+    );
   });
 
   it("a new storage copy must catch up again after a second fault has changed the plan", () => {
@@ -165,12 +169,57 @@ describe("each change of a replica set's members takes a new epoch, which a read
     );
   });
 
+  const shrinking = [
+    ...[propose(1, SIX, FOUR), ...enter(2, "a1 b1 c1")],
+    ...[...caughtUp("a1 a2 b1", 2), propose(2, FOUR)],
+  ];
+  const shrunk = [...shrinking, ...enter(3, "a1 a2 b1")];
+  const canDiscard = (segment: string, ...events: readonly MembershipEvent[]) =>
+    play(machine, ...events).can({ type: "discard", segment });
+
+  it("members take over a replica set only once a read quorum of them has entered the epoch", () => {
+    assertEquals(after(...shrinking, ...enter(3, "b2 c1 c2")), "sealing in epoch 2");
+    assertEquals(after(...shrinking, ...enter(3, "b1 b2 c1")), "stable in epoch 3");
+  });
+
+  it("a handover that is not adopted can be withdrawn, but not replaced by another handover", () => {
+    const stuck = [...shrinking, ...enter(3, "b2 c1 c2")];
+    assertEquals(after(...stuck, propose(2, SIX), { type: "adopt" }), "stable in epoch 3");
+    assert(!play(machine, ...stuck).can(propose(2, REPLACED)));
+  });
+
   it("a storage copy can be deleted only if it is outside its replica set and no change is under way", () => {
-    const can = (segment: string, ...events: readonly MembershipEvent[]) =>
-      play(machine, ...events).can({ type: "discard", segment });
-    assertEquals([can("c2"), can("c3", begins), can("c2", ...joint)], [false, false, false]);
-    const done = [...joint, reports("c3", FIRST), propose(2, REPLACED), ...enter(3, "a1 a2 b1")];
-    assertEquals([can("c2", ...done), can("c3", ...done)], [true, false]);
+    const held = [...shrunk, ...caughtUp("a1 a2 b1", 3)];
+    assertEquals([canDiscard("c1", ...held), canDiscard("a1", ...held)], [true, false]);
+    assert(!canDiscard("c1", ...shrinking.slice(0, -1)));
+  });
+
+  it("a former member is deleted only once a write quorum has reported from the new epoch", () => {
+    assert(!canDiscard("c1", ...shrunk, ...caughtUp("a1 a2", 3)));
+    assert(!canDiscard("c1", ...shrunk, ...caughtUp("a1 a2 b1", 2)));
+  });
+
+  it("tail segments do not count towards the write quorum that lets a former member be deleted", () => {
+    const placement = placementFor({ p1: groupOf(layoutOf("fullAndTail", 1)) });
+    const withTails = membership({ pg: "p1", members: Object.keys(SIX), placement });
+    const next = of("a1 a2 b1 b2 c2 c3");
+    const replaced = [
+      ...[propose(1, SIX, next), ...enter(2, "a1 b1 c1"), reports("c3", FIRST)],
+      ...[propose(2, next), ...enter(3, "a1 a2 b1")],
+    ];
+    const can = (names: string) =>
+      play(withTails, ...replaced, ...caughtUp(names, 3)).can({ type: "discard", segment: "c1" });
+    assertEquals([can("a1 a2 b1 b2 c2"), can("a1 b1 c3")], [false, true]);
+  });
+
+  it("a storage copy that was told to delete itself returns only once it has entered the new epoch", () => {
+    const returning: MembershipEvent[] = [
+      ...[...shrunk, ...caughtUp("a1 a2 b1", 3)],
+      { type: "discard", segment: "c1" },
+      propose(3, FOUR, SIX),
+    ];
+    assertEquals(after(...returning, ...enter(4, "a1 a2 c2")), "sealing in epoch 3");
+    assertEquals(after(...returning, ...enter(4, "a1 a2 c1")), "joint in epoch 4");
   });
 });
 

@@ -126,8 +126,14 @@ export const THEOREMS: readonly (Proposition & Statement)[] = [
 export const NOT_PROVED: readonly { readonly name: string; readonly says: string }[] = [
   {
     name: "pages",
-    says: "The contents of pages. The theorems are about records, and a garbage-collected record " +
-      "counts as held. Reads, replicas, undo and the sharing of pages by clones are not covered.",
+    says: "The contents of pages. The theorems are about records, and a full segment is taken to " +
+      "have in its blocks each record up to its GC point. Reads, replicas, undo and the sharing of " +
+      "pages by clones are not covered.",
+  },
+  {
+    name: "handover",
+    says: "That a group survives the faults that its old members tolerate, once the members that " +
+      "take over have begun to enter their epoch. From then on, a destroyed disk counts against them.",
   },
   {
     name: "disks",
@@ -137,15 +143,12 @@ export const NOT_PROVED: readonly { readonly name: string; readonly says: string
   { name: "forward", says: "A backtrack that goes forward, to a record that was annulled." },
   {
     name: "clones",
-    says:
-      "That the theorems hold for a clone, from its fork point on, is argued by hand. A segment " +
-      "that is never cloned counts as a lost disk of the clone. That a clone gets its fork point " +
-      "is not proved if the source has changed its members since.",
+    says: "That a clone begins in a first state, with its fork point on write quorums. The " +
+      "theorems hold for a clone that does, and `simulate` checks it for each clone that starts.",
   },
   {
     name: "machines",
-    says:
-      "That the machines obey the rules at every size. `verify --rules` and `simulate --rules` " +
+    says: "That the machines obey the rules at every size. `verify --rules` and `simulate` " +
       "check that on every step that they reach.",
   },
 ];

@@ -1,8 +1,9 @@
-import { assertEquals, assertGreater, assertMatch } from "@std/assert";
+import { assert, assertEquals, assertGreater } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import { assign, emit, enqueueActions, transition } from "xstate";
+import { assign, emit, transition } from "xstate";
 import { actorStepsOf, replay } from "../../checker/mod.ts";
 import { omit, segment, storageScopes, writerConfig } from "../../model/mod.ts";
+import type { CloneContext } from "../../model/protocol/clone.ts";
 import { NEW_VOLUME } from "../../model/protocol/writer_state.ts";
 import { FULL } from "../../model/simulation/mod.ts";
 import type { Mutant } from "../mutants/mutant.ts";
@@ -39,7 +40,7 @@ describe("checking the model against the safety proof's assumptions catches the 
       })),
     );
     const plan = { ...FULL, groups: 1, rates: { backtrack: 50, failover: 50 } } as const;
-    const options = { rules: true, mutant: repeating };
+    const options = { invariants: [], mutant: repeating };
     const { failure } = runPlan(plan, 1, ({ path }) => path.length < 1500, options);
     const { violation } = searchProofRules("backtrack-recovery", repeating);
     for (const found of [failure, violation]) {
@@ -112,27 +113,61 @@ describe("checking the model against the safety proof's assumptions catches the 
   });
 });
 
-describe("checking simulated clones against the safety proof's assumptions passes only correct clones", () => {
-  const plan = { ...FULL, groups: 1, copies: 3, lal: 2, rates: { loss: 600, clone: 200 } } as const;
-  const run = (mutant?: Mutant) =>
-    runPlan(plan, 1, ({ path }) => path.length < 400, { rules: true, mutant });
+describe("a planted bug that discards or skips needed copies breaks a named rule of the safety proof", () => {
+  const brokenBy = (mutant: Mutant) => searchProofRules(mutant.scope, mutant).violation?.property;
 
-  it("a simulated cluster with clones obeys the rules that the safety proof assumes", () => {
-    const { failure, checks } = run();
-    assertEquals([failure, checks["quorums-meet"]! > 1], [undefined, true]);
+  for (
+    const [name, rule] of [
+      ["handover-to-dead-members", "hand-over-to-the-living"],
+      ["late-discard-obeyed", "discard-only-when-released"],
+      ["returner-not-awaited", "return-through-a-later-epoch"],
+      ["collected-before-full-segments-have-it", "full-segments-first"],
+    ] as const
+  ) {
+    it(`the planted bug ${name} breaks the proof's rule ${rule}`, () => {
+      assertEquals(brokenBy(mutantNamed(name)), rule);
+    });
+  }
+
+  it("a group that discards a segment before its members have caught up breaks a rule of the proof", () => {
+    const hasty = { ...planted("membership.isHeldByMembers", () => true), scope: "repair" };
+    assertEquals(brokenBy(hasty), "release-after-catching-up");
   });
 
-  it("a clone that inherits too few or too many records is reported as breaking the safety proof's assumptions", () => {
-    const sharing = (change: (context: never) => object) =>
-      planted(
-        "segment.sendShared",
-        enqueueActions(({ context, enqueue }) => {
-          enqueue.emit({ type: "inherit", contents: change(context as never) } as never);
-        }),
-      );
-    const less = run(sharing((all: object) => ({ ...all, hotLog: [], scl: 0n, collected: 0n })));
-    assertEquals(less.failure?.property, "share-the-fork-point");
-    assertMatch(less.failure!.why, /^in v1, \w+ takes "fork"/);
-    assertEquals(run(sharing((all: object) => all)).failure?.property, "vote-for-written-records");
+  it("a tail that skips records without a writer's consent breaks a rule of the proof", () => {
+    const eager = planted("segment.isBelowReadPoints", () => true);
+    assertEquals(brokenBy({ ...eager, scope: "tails-skip" }), "skip-only-when-allowed");
+  });
+});
+
+describe("checking simulated clones against the safety proof's assumptions passes only correct clones", () => {
+  const rates = { loss: 600, duplicate: 1500, clone: 200 };
+  const plan = { ...FULL, groups: 1, copies: 3, lal: 2, rates } as const;
+  const run = (seed: number, mutant?: Mutant) =>
+    runPlan(plan, seed, ({ path }) => path.length < 1500, { invariants: [], mutant });
+  const brokenBy = (mutant: Mutant) =>
+    Array(30).keys().map((seed) => run(seed, mutant).failure?.property).find(Boolean);
+
+  it("the first state of each simulated clone is one from which the safety proof starts", () => {
+    const { failure, ruleChecks } = run(1);
+    assertEquals(failure, undefined);
+    assertGreater(ruleChecks["start"]!, 1);
+  });
+
+  it("a segment that is cloned without its whole log breaks a rule of the proof", () => {
+    assertEquals(brokenBy(mutantNamed("fork-without-the-log")), "share-the-fork-point");
+  });
+
+  it("a clone that starts before a write quorum has forked breaks the proof's first state", () => {
+    const hasty = planted(
+      "clone.isForked",
+      ({ context }: { context: CloneContext }) => Object.keys(context.forked).length > 0,
+    );
+    assertEquals(brokenBy(hasty), "start");
+  });
+
+  it("a running segment of a clone that inherits again breaks a rule of the proof", () => {
+    const rules = ["epochs-only-rise", "only-truncation-drops"];
+    assert(rules.includes(brokenBy(mutantNamed("fork-taken-twice"))!));
   });
 });

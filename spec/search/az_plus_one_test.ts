@@ -118,7 +118,7 @@ Deno.test("a repair completes although a recovery has fenced the survivors, and 
   assertThrows(() => walkPath(system, [...path, "b1.learns.2.from.b2"]), Error, "cannot happen");
   const { after } = walkPath(system, [...path, "membership.goes.on.without.a1.a2.c1.at.epoch.2"])
     .at(-1)!;
-  assertEquals(after.local("membership").value, "stable");
+  assertEquals(after.local("membership").matches("stable"), true);
 });
 
 Deno.test("a commit acknowledged by only three of six storage copies can be lost with an AZ and one more disk", () => {
