@@ -44,13 +44,13 @@ describe("the metadata service starts a backtrack only to a mark that it can rea
     assertEquals(targets(...MARKED, narrowWindow(3n, 1)), [3n]);
   });
 
-  it("a backtrack closes the sessions of replicas, and starts a recovery in a new epoch", () => {
-    assertEquals(mail(volume, [...MARKED, { type: "locate", from: "r1" }], backtrack(1n)), [
-      "close to r1",
-      "start to recovery2",
-      "raised to failover",
-      "marks to client",
-    ]);
+  it("a backtrack starts its recovery only once every replica has stopped", () => {
+    const withReplica = [...MARKED, { type: "locate", from: "r1" }];
+    const closing = [...withReplica, backtrack(1n)];
+    assertEquals(mail(volume, withReplica, backtrack(1n)), ["close to r1", "marks to client"]);
+    assertEquals(mail(volume, closing, { type: "raiseEpoch" }), []);
+    assertEquals(mail(volume, closing, { type: "timeout" }), ["terminate to host"]);
+    assertEquals(mail(volume, closing, { type: "exit", from: "r1" })[0], "start to recovery2");
   });
 
   it("a second backtrack waits until a recovery since the first has opened the volume", () => {

@@ -109,6 +109,11 @@ describe("a segment shares its log and blocks up to the fork point with a segmen
     assertEquals([hotLog, scl, blocks, sentAcks], [[record(1n)], 1n, { x: [1n] }, []]);
   });
 
+  it("a block that is damaged in the source is damaged in the clone too", () => {
+    const [shared] = answers(segment, [...written, { type: "damage", page: "x" }], fork) as Events;
+    assertEquals(play(segment, shared!).context.damaged, ["x"]);
+  });
+
   it("a segment does not fork while it lacks a record or a truncation of the fork point", () => {
     assertEquals(mail(segment, written, fork), ["inherit to v2/a1"]);
     assertEquals(mail(segment, [probe, store(2n)], fork), []);

@@ -206,7 +206,8 @@ function rules(config: ClusterConfig) {
       isLowestTier: ({ context, event }) => isFirstByTier(context, instanceOf(event)),
       isLargest: ({ context, event }) => isFirstBySize(context, config, instanceOf(event)),
       hasNoReader: ({ context }) => candidates(context).length === 0,
-      isFenced: ({ context, event }) => "epoch" in event && event.epoch > context.epoch,
+      isFenced: ({ context: { epoch, givenUp }, event }) =>
+        "epoch" in event && event.epoch > Math.max(epoch, givenUp),
       isOfLatestEpoch: ({ context, event }) =>
         "epoch" in event && event.epoch >= context.latestEpoch,
       isSilent: ({ context }) => !context.isHeard,

@@ -214,6 +214,19 @@ describe("a failover begins when the writer has been silent for two timeouts", (
     assertEquals(targetsAfter(heartbeat(2, false)), ["r1"]);
   });
 
+  it("the late opening of an instance that a failover has given up promotes no other instance", () => {
+    const second = { type: "choose", instance: "r2" } as const;
+    const again = play(
+      machine,
+      ...promoting,
+      { type: "raised", epoch: 2 },
+      timeout,
+      timeout,
+      second,
+    );
+    assertEquals([2, 3].filter((epoch) => again.can({ type: "promote", epoch })), [3]);
+  });
+
   it("the heartbeat of the new writer completes a failover whose last message was lost", () => {
     assertEquals(answers(machine, promoting, heartbeat(2)), [{ type: "promote", epoch: 2 }]);
     assertEquals(answers(machine, promoting, heartbeat(2, false)), []);

@@ -542,6 +542,7 @@ export function sharedUpTo(
     staged,
     collected,
     inBlocks,
+    damaged: copy.damaged,
     epoch,
     truncationEpoch: epoch,
     annulled: ranges,

@@ -97,7 +97,7 @@ describe("the state machines that model a storage volume are deterministic and h
     eventsOf("raiseEpoch backtrack", { target: lsns }),
     eventsOf("mark narrowWindow opened", { point: lsns, epoch: [1, 2] }),
     eventsOf("forked pin held unpin", { source: ["v0"], clone: ["v2"], point: [point] }),
-    eventsOf("locate delete resend probe", { from: ["r1"] }),
+    eventsOf("locate exit delete resend probe timeout", { from: ["r1"] }),
   );
 
   machineLaws(
@@ -255,7 +255,7 @@ describe("the state machines of instances and clusters are deterministic and cov
     eventsOf("lose attach choose recreate", { instance: ["w", "r1", "r2"] }),
     eventsOf("retier", { instance: ["w", "r1", "r2"], tier: [0, 1] }),
     eventsOf("promote raised heartbeat", { epoch: [1, 2], isOpen: [true, false] }),
-    eventsOf("create abandon pointWriter pointReader failOver timeout"),
+    eventsOf("create abandon pointWriter pointReader failOver resend timeout"),
     eventsOf("pointCustom", { endpoint: ["one", "rest"] }),
   );
 
