@@ -4,7 +4,7 @@
  * @module
  */
 import { type ChartCoverage, type Counterexample, mergeCoverage } from "../../checker/mod.ts";
-import { unexercised } from "../../model/basics.ts";
+import { whyUnexercised } from "../../model/basics.ts";
 import { allInvariants, type Mutant } from "../../spec/mod.ts";
 import { livenessMutants, type Verification } from "../../spec/verification.ts";
 import { type FileReport, violatedIn } from "../check/report.ts";
@@ -259,8 +259,7 @@ export function combinedChartsText(runs: readonly Verification[], style: Style):
   const lines = charts.flatMap((chart) => [
     `  ${chartSize(chart)}`,
     ...[...chart.unreached, ...chart.never].flatMap((part) => {
-      const why = unexercised.find((one) => one.machine === chart.machine && one.part === part)
-        ?.why;
+      const why = whyUnexercised(chart.machine, part);
       const never = style[why === undefined ? "bad" : "unsure"]("never");
       return wrap(`${never}  ${part}${why === undefined ? "" : `: ${why}`}`, 76)
         .map((line) => `    ${line}`);

@@ -1,10 +1,11 @@
 import { assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { type ChartCoverage, explore, mergeCoverage } from "../../checker/mod.ts";
-import { unexercised } from "../../model/basics.ts";
+import { ONLY_SIMULATED, simulatedWordsIn, unexercised, whyUnexercised } from "../../model/basics.ts";
 import { livenessRequirements } from "../search/liveness_requirements.ts";
 import { largeScopes, smallScopes, systemOfScope } from "../search/scopes.ts";
 import { verify } from "../search/verify.ts";
+import { runSeed } from "../simulation/swarm.ts";
 import {
   assertHappensEventually,
   assertScopeHolds,
@@ -20,29 +21,57 @@ describe("an exhaustive search of the storage model finds no violation, and cove
     });
   }
 
-  it("exhaustive searches reach every state and transition of the model, apart from listed exceptions", () => {
+  it("the searches and the swarm reach every state and transition of the model, apart from listed exceptions", () => {
     // The quick tests already check the invariants in these scopes, so only measure coverage here.
     const quick = [...quickScopes].map((scope) => explore(systemOfScope(scope)).charts);
     // Successive writers share one chart, so merge their coverage.
-    const merged = mergeCoverage(
+    const searched = mergeCoverage(
       [...charts, ...quick].map((charts) =>
         charts.map((chart) => ({ ...chart, machine: chart.machine.split(" of ")[0]! }))
       ),
     );
-    const machines = "archive branch clock cluster database " +
-      "engine faults geometry instance lifecycle membership node pages reader recovery " +
+    const unsearched = unusedParts(searched);
+    assertEquals(unsearched.filter(([machine, part]) => !whyUnexercised(machine, part)), []);
+    for (const [machine, words] of Object.entries(ONLY_SIMULATED)) {
+      const needed = unsearched.filter(([of]) => of === machine)
+        .flatMap(([_, part]) => simulatedWordsIn(machine, part));
+      assertEquals(new Set(needed), new Set(words.split(" ")), machine);
+    }
+
+    const covered = withSwarm(searched);
+    const machines = "archive branch clock clone controlPlane database " +
+      "engine failover faults geometry instance lifecycle membership node pages reader recovery " +
       "replica segment store volume writer " +
       "acceptor adjudicator applier coordinator disk executor heap journal key link locker manager " +
       "observer primary processor publisher region resource scaler server session shard storage " +
       "subscriber";
-    assertEquals(merged.map(({ machine }) => machine).sort(), machines.split(" ").sort());
-    const known = unexercised.map(({ machine, part }) => `${machine}: ${part}`);
-    const found = merged.flatMap(({ machine, unreached, never }) =>
-      [...unreached, ...never].map((part) => `${machine}: ${part}`)
-    );
-    assertEquals(found.sort(), known.sort());
+    assertEquals(covered.map(({ machine }) => machine).sort(), machines.split(" ").sort());
+    const known = unexercised.map(({ machine, part }): Part => [machine, part]);
+    assertEquals(unusedParts(covered).sort(), known.sort());
   });
 });
+
+/** A state or a transition of a machine. */
+type Part = [machine: string, part: string];
+
+function unusedParts(charts: readonly ChartCoverage[]): Part[] {
+  return charts.flatMap(({ machine, unreached, never }) =>
+    [...unreached, ...never].map((part): Part => [machine, part])
+  );
+}
+
+/** The most swarm runs that may be needed to take the rarest transition. */
+const MAX_SEEDS = 1500;
+
+/** Adds the coverage of unchecked swarm runs, until only as many parts are left as are listed. */
+function withSwarm(searched: readonly ChartCoverage[]): readonly ChartCoverage[] {
+  let covered = searched;
+  for (let seed = 1; seed <= MAX_SEEDS; seed++) {
+    covered = mergeCoverage([covered, runSeed(seed, { invariants: [], rules: false })!.charts]);
+    if (unusedParts(covered).length <= unexercised.length) break;
+  }
+  return covered;
+}
 
 describe("a partial search of the model's largest configurations finds no violation", () => {
   for (const scope of largeScopes) {

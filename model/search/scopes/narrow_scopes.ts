@@ -244,7 +244,7 @@ export const narrowScopes: Scopes<Bounds> = {
     bounds: {
       ...tiny,
       volume: { groups: { p1: "fullAndTail" } },
-      silent: ["c1", "c2"],
+      silent: ["c2"],
       workload: PAGE_COMMIT,
       background: "merged",
       damage: 1,

@@ -1,9 +1,38 @@
 /**
- * Transitions that no scope takes, each with the reason why the chart has the transition. An
- * unexercised part that is missing from this list is a bug in the model or in the scopes.
+ * The parts of the charts that no scope exercises: those that are left to the simulator, and those
+ * that nothing takes, each with the reason why the chart has the part. Any other unexercised part is
+ * a bug in the model or in the scopes.
  *
  * @module
  */
+
+/**
+ * The events, guards and states that are left to the simulator, by machine. A scope has no timers,
+ * because any request may arrive at any time, and it loses every rejection.
+ */
+export const ONLY_SIMULATED: Readonly<Record<string, string>> = {
+  volume: "raiseEpoch forked locate exit isPinned deleted rewound resend timeout",
+  writer: "submit tellRead answer trim poll rejected learningMembers resend compact probe timeout",
+  segment: "destroy digest hide expire receive isOutdated poll compact",
+  recovery: "rejected start resend probe",
+  failover: "raised heartbeat failOver suspecting resend timeout",
+  replica: "located rejected close resend poll probe timeout",
+  membership: "tellStatus resend",
+  clone: "failed",
+};
+
+/** The words of {@link ONLY_SIMULATED} that occur in the name of a state or a transition. */
+export function simulatedWordsIn(machine: string, part: string): string[] {
+  const words = ONLY_SIMULATED[machine]?.split(" ") ?? [];
+  return part.split(/\W+/).filter((word) => words.includes(word));
+}
+
+/** The known reason why no scope exercises a part of a chart. */
+export function whyUnexercised(machine: string, part: string): string | undefined {
+  const listed = unexercised.find((one) => one.machine === machine && one.part === part);
+  if (listed !== undefined) return listed.why;
+  return simulatedWordsIn(machine, part).length > 0 ? "the simulator takes it" : undefined;
+}
 
 /** A part of a chart that is never exercised. */
 export interface Unexercised {
@@ -13,31 +42,31 @@ export interface Unexercised {
   readonly why: string;
 }
 
-/** The reason for a transition that is tested by `deno task simulate`, and by no search. */
-export const ONLY_SIMULATED = "only the simulated cluster takes it";
-
-/** The transitions of the storage machines that only the simulation reaches. */
-const SIMULATED_PARTS: Readonly<Record<string, readonly string[]>> = {
-  writer: [
-    ...["tellRead", "tellFork [hasReached]"]
-      .map((event) => `writer --${event}--> writer`),
-    ...["submit", "trim"].map((event) => `open --${event}--> open`),
-  ],
-  segment: [
-    ...["tellBaseline", "fork [hasForkPoint]", "inherit", "expire"]
-      .map((event) => `online --${event}--> online`),
-    ...["tellUndone [keepsRecord]", "hide [lacksHidden]"].map((event) =>
-      `online --${event}--> online`
-    ),
-    "crashed --destroy--> destroyed",
-  ],
-};
-
-/** Every part of the charts that no scope exercises. */
+/** Every part of the charts that neither a scope nor the simulator exercises. */
 export const unexercised: readonly Unexercised[] = [
-  ...Object.entries(SIMULATED_PARTS).flatMap(([machine, parts]) =>
-    parts.map((part) => ({ machine, part, why: ONLY_SIMULATED }))
-  ),
+  ...[
+    "lose [isWriter]--> promoting",
+    "lose [isReader]--> suspecting",
+    "attach [isMissing]--> suspecting",
+    "retier [isOtherTier]--> suspecting",
+    "pointWriter [isWriterElsewhere]--> suspecting",
+    "pointReader [isReaderElsewhere]--> suspecting",
+    "pointCustom [isCustomElsewhere]--> suspecting",
+  ].map((transition) => ({
+    machine: "failover",
+    part: `suspecting --${transition}`,
+    why: "only the simulator has timeouts, and its cluster has no readers to promote",
+  })),
+  ...["resend", "located"].map((event) => ({
+    machine: "replica",
+    part: `crashed --${event}--> crashed`,
+    why: "only the simulator has timers, and it starts a new replica in place of a crashed one",
+  })),
+  ...["heartbeat", "exit", "status [isNoOlderStatus]", "timeout"].map((event) => ({
+    machine: "controlPlane",
+    part: `replacing --${event}--> ${event === "timeout" ? "watching" : "replacing"}`,
+    why: "the simulated host provides spares at once",
+  })),
   ...["modify [mayBeChanged]", "add [mayBeChanged]"].map((event) => ({
     machine: "lifecycle",
     part: `stopped --${event}--> stopped`,
