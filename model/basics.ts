@@ -121,7 +121,12 @@ export {
   type VolumeId,
   withoutNames,
 } from "./protocol/terms.ts";
-export { ONLY_SIMULATED, simulatedWordsIn, unexercised, whyUnexercised } from "./search/scopes/unexercised.ts";
+export {
+  ONLY_SIMULATED,
+  simulatedWordsIn,
+  unexercised,
+  whyUnexercised,
+} from "./search/scopes/unexercised.ts";
 export {
   changesToUndo,
   fullMembers,

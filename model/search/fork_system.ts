@@ -123,6 +123,7 @@ function pinMoves({ forkAt: at }: ForkBounds): Move[] {
   return [
     always("clone.begins", to(CLONER, "begin", { order }, pin)),
     always("clone.hears.of.the.pin", to(SOURCE_METADATA, "probe", {}, repeat)),
+    { ...always("clone.times.out", to(CLONER, "timeout")), fault: true },
   ];
 }
 

@@ -1,7 +1,12 @@
 import { assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { type ChartCoverage, explore, mergeCoverage } from "../../checker/mod.ts";
-import { ONLY_SIMULATED, simulatedWordsIn, unexercised, whyUnexercised } from "../../model/basics.ts";
+import {
+  ONLY_SIMULATED,
+  simulatedWordsIn,
+  unexercised,
+  whyUnexercised,
+} from "../../model/basics.ts";
 import { livenessRequirements } from "../search/liveness_requirements.ts";
 import { largeScopes, smallScopes, systemOfScope } from "../search/scopes.ts";
 import { verify } from "../search/verify.ts";

@@ -18,7 +18,6 @@ export const ONLY_SIMULATED: Readonly<Record<string, string>> = {
   failover: "raised heartbeat failOver suspecting resend timeout",
   replica: "located rejected close resend poll probe timeout",
   membership: "tellStatus resend",
-  clone: "failed",
 };
 
 /** The words of {@link ONLY_SIMULATED} that occur in the name of a state or a transition. */
