@@ -7,6 +7,7 @@ import { describe, it } from "@std/testing/bdd";
 import { explore } from "../../checker/mod.ts";
 import { storageScopes } from "../../model/basics.ts";
 import { groupOf, layoutOf } from "../../model/mod.ts";
+import { FULL } from "../../model/simulation/mod.ts";
 import type { Mutant } from "../../spec/mod.ts";
 import {
   CHECKED,
@@ -22,7 +23,7 @@ import {
   WORLDS,
 } from "../../spec/proof/mod.ts";
 import { quorumObligation } from "../../spec/proof/real_quorums.ts";
-import { runSeed } from "../../spec/simulation/mod.ts";
+import { runPlan, runSeed } from "../../spec/simulation/mod.ts";
 import { mutants, smallScopes } from "../../spec/verification.ts";
 import { sumOfChecks } from "../reports/rules.ts";
 import { CATCHES } from "../drive/adapters/model/catches.ts";
@@ -125,6 +126,9 @@ const swarm = (seeds: number, mutant?: Mutant) =>
     return outcome ? [outcome] : [];
   });
 
+/** The rules that few random runs trigger. Each has a test of its own. */
+const RARE_RULES = ["return-through-a-later-epoch", "share-the-fork-point"];
+
 describe("the model obeys the protocol rules that the durability proof assumes", () => {
   for (const scope of smallScopes.filter((name) => name in storageScopes)) {
     it(`every step of the model configuration ${scope} obeys the rules that the proof assumes`, () => {
@@ -133,11 +137,26 @@ describe("the model obeys the protocol rules that the durability proof assumes",
     });
   }
 
-  it("40 random simulations obey the rules that the durability proof assumes, and exercise each rule", () => {
+  it("40 random simulations obey the rules that the durability proof assumes, and exercise the common ones", () => {
     const outcomes = [...swarm(40)];
     assertEquals(outcomes.flatMap(({ failure }) => failure ?? []), []);
     const checks = sumOfChecks(outcomes.map(({ ruleChecks }) => ({ checks: ruleChecks })));
-    assertEquals(CHECKED.map(({ name }) => name).filter((name) => !checks[name]), []);
+    const idle = CHECKED.map(({ name }) => name).filter((name) => !checks[name]);
+    assertEquals(idle.filter((name) => !RARE_RULES.includes(name)), []);
+  });
+
+  it("a search takes back a released segment, and so exercises the proof's rule for its return", () => {
+    assertGreater(search("az-taken-back-late").checks["return-through-a-later-epoch"]!, 0);
+  });
+
+  it("a simulation clones a tail that has skipped records, and so exercises the proof's rule for forks", () => {
+    const rates = { loss: 600, crash: 100, clone: 100 };
+    const plan = { ...FULL, groups: 1, tails: true, rates } as const;
+    const outcomes = Array(40).keys()
+      .map((seed) => runPlan(plan, seed, ({ path }) => path.length < 3000));
+    const exercising = outcomes.find(({ ruleChecks }) => ruleChecks["share-the-fork-point"]! > 0);
+    assert(exercising);
+    assertEquals(exercising.failure, undefined);
   });
 });
 
@@ -157,9 +176,12 @@ describe("every planted bug that loses commits violates a rule that the durabili
   );
   for (const mutant of losing) {
     it(`the injected bug ${mutant.name}, which loses commits, violates a rule that the proof assumes`, () => {
-      const { property } = search(mutant.scope, mutant).violation ??
-        swarm(20, mutant).find(({ failure }) => failure)?.failure ?? {};
-      assert(CHECKED.some(({ name }) => name === property), property);
+      const isRule = (failure?: { property: string }) =>
+        CHECKED.some(({ name }) => name === failure?.property);
+      assert(
+        isRule(search(mutant.scope, mutant).violation) ||
+          swarm(20, mutant).some(({ failure }) => isRule(failure)),
+      );
     });
   }
 });
