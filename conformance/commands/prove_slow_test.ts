@@ -45,18 +45,18 @@ describe("`--rules` reports whether the model obeys the protocol rules that the 
     assertEquals([obeyed.code, /obeys +tiny +2 steps/.test(obeyed.out)], [0, true]);
   });
 
-  it("`simulate --replay --rules` names the assumption of the durability proof that a saved loss of a commit breaks", () =>
+  it("`simulate --replay` names the assumption of the durability proof that a saved loss of a commit breaks", () =>
     inTempFolder(async (folder) => {
       const replay = async (mutant?: string) => {
         await Deno.writeTextFile(
           `${folder}/run.json`,
           JSON.stringify({ ...lateTruncation, mutant }),
         );
-        return await run(`simulate --replay ${folder}/run.json --rules`);
+        return await run(`simulate --replay ${folder}/run.json`);
       };
       const { code, out } = await replay("no-truncation-for-collected-records");
       assertEquals([code, out.includes("VIOLATED  catch-up-with-a-read-quorum")], [1, true]);
-      assertStringIncludes((await replay()).out, "No rule of the proof and no invariant");
+      assertStringIncludes((await replay()).out, "No invariant and no rule of the proof");
     }));
 
   it("`verify --rules` exits with 2 (inconclusive) if the search stops early or misses the planted bug", async () => {
@@ -71,7 +71,7 @@ describe("`--rules` reports whether the model obeys the protocol rules that the 
   it("a random simulation that breaks an assumption of the proof is saved, and its replay breaks it again", () =>
     inTempFolder(async (folder) => {
       const file = `${folder}/failed.json`;
-      const found = await run(`simulate --swarm --rules --mutant fire-and-forget --out ${file}`);
+      const found = await run(`simulate --swarm --mutant fire-and-forget --out ${file}`);
       for (const { code, out } of [found, await run(`simulate --replay ${file}`)]) {
         assertEquals([code, out.includes("VIOLATED  ack-at-or-below-vdl")], [1, true]);
       }

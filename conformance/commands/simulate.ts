@@ -36,7 +36,7 @@ import {
 
 export const options = {
   seed: { type: "number", value: "N", from: 0, summary: "The random seed; default 1" },
-  steps: { type: "number", value: "N", summary: "Ends after N steps; default 100,000" },
+  steps: { type: "number", value: "N", summary: "Ends the faults after N steps; default 100,000" },
   seconds: { type: "number", value: "N", summary: "Ends after N seconds" },
   mutant: {
     type: "string",

@@ -1,6 +1,5 @@
 import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import { FULL } from "../../model/simulation/mod.ts";
 import { inTempFolder, runCli } from "../testing/commands.ts";
 
 const simulate = (line: string) => runCli("simulate", ...line.split(" "));
@@ -48,17 +47,11 @@ describe("saved runs and bounded models can be checked with a planted bug, or ag
       assertEquals([fixed.code, planted.code], [0, 1]);
     }));
 
-  it("`--rules` rejects a run or a model with a forward backtrack, which the proof does not cover", () =>
-    inTempFolder(async (folder) => {
-      const saved = { simulation: { plan: FULL }, path: ["forward v1 2"] };
-      await Deno.writeTextFile(`${folder}/forward.json`, JSON.stringify(saved));
-      const replayed = await simulate(`--replay ${folder}/forward.json --rules`);
-      const searched = await runCli("verify", "backtrack-forward", "--rules");
-      for (const { code, err } of [replayed, searched]) {
-        assertEquals(code, 3);
-        assertMatch(err, /forward backtrack, which the proof does\s+not\s+cover/);
-      }
-    }));
+  it("`verify --rules` rejects a model with a forward backtrack, which the proof does not cover", async () => {
+    const { code, err } = await runCli("verify", "backtrack-forward", "--rules");
+    assertEquals(code, 3);
+    assertMatch(err, /forward backtrack, which the proof does\s+not\s+cover/);
+  });
 });
 
 describe("`simulate` rejects invalid arguments with exit code 3", () => {

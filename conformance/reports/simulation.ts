@@ -74,7 +74,7 @@ export interface SavedRun {
 /** The maximum number of steps to print for a failing run. */
 const MAX_STEPS_SHOWN = 40;
 
-const FAULT_VERBS = `drop duplicate cut crash destroy kill fail-over replace reverse complete
+const FAULT_VERBS = `drop duplicate delay cut crash destroy kill fail-over replace reverse complete
   give-up-az take-az-back backtrack clone delete`.split(/\s+/);
 
 /** What a run checks beside the invariants and the rules of the proof. */
@@ -195,7 +195,7 @@ function neverTakenLines({ charts }: Simulation, page: Page): string[] {
     const size = `${machine} ${taken.length}/${taken.length + never.length} transitions`;
     // A transition is named by its state and its event, which is shorter than in the chart.
     const names = never.map((name) => name.replace(/^(\S+) --([^\s-]+).*/, "$1.$2"));
-    const left = names.length > 0 ? `; never ${names.join(", ")}` : "";
+    const left = names.length > 0 ? `; never ${[...new Set(names)].join(", ")}` : "";
     return labelled(nth === 0 ? "Charts" : "", `${size}${left}`, page);
   });
 }

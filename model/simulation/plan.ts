@@ -67,6 +67,11 @@ export interface Plan {
   readonly rates: Readonly<Partial<Record<Fault, number>>>;
   /** Additional loss rates by message type, such as `truncate`. Unit: percent. */
   readonly lossy?: Readonly<Record<string, number>>;
+  /**
+   * The chance that a message is delayed for hundreds of steps, unless another of its type already is.
+   * So the messages of rare operations are late most often. Unit: percent.
+   */
+  readonly late?: number;
   /** A message type whose arrival often triggers a fault, to interrupt an operation midway. */
   readonly trigger?: string | undefined;
   /** How uneven the speeds of actors, links and kinds of steps are. Default: all are equal. */
@@ -82,6 +87,7 @@ export const FULL: Plan = {
   reads: true,
   replicas: 1,
   outage: 150,
+  late: 2,
   rates: {
     loss: 100,
     duplicate: 50,
@@ -142,6 +148,7 @@ export function describePlan(plan: Plan): string {
     ...replicas > 0 ? [plural(replicas, "replica")] : [],
     faults.length === 0 ? "no faults" : `faults in 10,000 steps: ${faults.join(", ")}`,
     ...Object.entries(lossy).map(([type, percent]) => `${percent}% of ${type} lost`),
+    ...plan.late ? [`${plan.late}% of rare messages late`] : [],
     ...slow.length > 0 ? [`rarely ${slow.join(", ")}`] : [],
     ...plan.watched ? ["a watchful operator"] : [],
     ...trigger ? [`faults after ${trigger}`] : [],

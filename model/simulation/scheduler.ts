@@ -32,6 +32,9 @@ const LULL = 80;
 /** The network drops a message whenever more than this many messages are in flight. */
 const MAX_IN_FLIGHT = 300;
 
+/** How long a delayed message is stuck, on average. Unit: steps. */
+const LATENESS = 800;
+
 /** The number of marks kept in a backtrack window, unless the plan says otherwise. */
 const WINDOW = 6;
 /** The maximum number of volumes, clones included. */
@@ -157,7 +160,10 @@ export class Scheduler {
       const step = `${cuts.has(name) ? "heal" : "restart"} ${name}`;
       if (this.#allows(step)) return step;
     }
-    const { inFlight, name } = volume;
+    const { inFlight, delayed, name } = volume;
+    if (delayed.length > 0 && this.#chance(this.isSettling ? 1 : delayed.length / LATENESS)) {
+      return `resume ${name} ${this.#pick(delayed)!.name}`;
+    }
     if (inFlight.length > MAX_IN_FLIGHT) return `drop ${name} ${this.#pick(inFlight)!.name}`;
     const message = (this.isSettling || this.#chance(DELIVERY_SHARE)) && this.#nextMessage(volume);
     if (message) return this.#arrival(volume, message);
@@ -197,7 +203,11 @@ export class Scheduler {
 
   #arrival(volume: SimulatedVolume, message: Envelope): string {
     const { name, event: { type } } = message;
-    const { lossy, trigger } = this.#plan;
+    const { lossy, late, trigger } = this.#plan;
+    if (late && !this.#isCalm && this.#chance(late / 100)) {
+      const isFirst = !volume.delayed.some(({ event }) => event.type === type);
+      if (isFirst) return `delay ${volume.name} ${name}`;
+    }
     const loss = Math.max((lossy?.[type] ?? 0) / 100, this.#pace?.lossOf(message) ?? 0);
     const isLost = !this.#isCalm && this.#chance(loss);
     if (!isLost && (type === trigger || this.#pace?.triggersFault(message))) {

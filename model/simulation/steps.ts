@@ -29,10 +29,16 @@ const CLUSTER_VERBS: Readonly<Record<string, Verb<SimulatedCluster>>> = {
   heal: ({ cuts }, name) => cuts.delete(name),
 };
 
-/** Takes a message out of the network. */
-function taken({ inFlight }: SimulatedVolume, name: string): Envelope | undefined {
-  const index = inFlight.findIndex((message) => message.name === name);
-  return index < 0 ? undefined : inFlight.splice(index, 1)[0];
+/** Removes the oldest message with a name from a list. */
+function taken(messages: Envelope[], name: string): Envelope | undefined {
+  const index = messages.findIndex((message) => message.name === name);
+  return index < 0 ? undefined : messages.splice(index, 1)[0];
+}
+
+function move(name: string, from: Envelope[], to: Envelope[]): boolean {
+  const message = taken(from, name);
+  if (message !== undefined) to.push(message);
+  return message !== undefined;
 }
 
 /** The operator asks the control plane of a group for a change of members. */
@@ -43,11 +49,13 @@ function change({ cluster, volume }: InVolume, pg: string, change: Change): bool
 /** The verbs whose first argument is a volume. */
 const VOLUME_VERBS: Readonly<Record<string, Verb<InVolume>>> = {
   deliver({ cluster, volume }, name) {
-    const message = taken(volume, name);
+    const message = taken(volume.inFlight, name);
     if (message !== undefined) cluster.deliver(message);
     return message !== undefined;
   },
-  drop: ({ volume }, name) => taken(volume, name) !== undefined,
+  drop: ({ volume }, name) => taken(volume.inFlight, name) !== undefined,
+  delay: ({ volume }, name) => move(name, volume.inFlight, volume.delayed),
+  resume: ({ volume }, name) => move(name, volume.delayed, volume.inFlight),
   duplicate({ volume: { inFlight } }, name) {
     const message = inFlight.find((one) => one.name === name);
     if (message !== undefined) inFlight.push(message);
@@ -97,7 +105,7 @@ const FORMS: readonly (readonly [verbs: string, words: string])[] = [
   ["crash restart", "PLACE"],
   ["destroy", "NODES"],
   ["cut heal", "LINK"],
-  ["deliver drop duplicate", "VOLUME MESSAGE"],
+  ["deliver drop duplicate delay resume", "VOLUME MESSAGE"],
   ["fire", "VOLUME ACTOR TIMER"],
   ["poll", "VOLUME NODE NODE"],
   ["commit", "VOLUME INSTANCE PAGES"],

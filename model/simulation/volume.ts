@@ -76,6 +76,8 @@ export class SimulatedVolume {
   readonly timers = new Timers();
   readonly clients = new Clients();
   readonly inFlight: Envelope[] = [];
+  /** The messages that are stuck in the network. They outlive their senders. */
+  readonly delayed: Envelope[] = [];
   /** The groups with which the volume was created. A clone has none until its fork is pinned. */
   firstGroups: Readonly<Record<PgId, Group>> = {};
   /** The names of the groups. */

@@ -4,7 +4,8 @@
  * @module
  */
 import { assign, emit } from "xstate";
-import { fullMembers, pgmrplOf } from "../../model/basics.ts";
+import { fullMembers, meets, pgmrplOf } from "../../model/basics.ts";
+import type { CloneContext } from "../../model/mod.ts";
 import { configOf, type StorageMutant } from "./mutant.ts";
 
 export const forkMutants: readonly StorageMutant[] = [
@@ -31,6 +32,21 @@ export const forkMutants: readonly StorageMutant[] = [
     caughtBy: "K6",
     rule: "segment.isCompleteToFork",
     replacement: () => true,
+  },
+  {
+    name: "clone-without-its-data",
+    summary: "Any write quorum of segments makes a clone, whether or not they have the log.",
+    scope: "fork",
+    caughtBy: "K6",
+    rule: "segment.isCompleteToFork",
+    replacement: () => true,
+    also: {
+      rule: "clone.isForked",
+      replacement: ({ context: { point, forked } }: { context: CloneContext }) =>
+        Object.values(point!.groups).every(({ write, members }) =>
+          meets(write, Object.keys(forked), members)
+        ),
+    },
   },
   {
     name: "fork-taken-twice",

@@ -12,6 +12,7 @@ import {
   type Plan,
   type SimulatedCluster,
   type SimulatedVolume,
+  type VolumeState,
 } from "../../model/simulation/mod.ts";
 import type { PageCheck } from "./page_check.ts";
 
@@ -23,11 +24,14 @@ export interface AuditedRun {
   runUntil(goal: string, isOver: () => boolean): boolean;
 }
 
+const isBacktracking = (state: VolumeState) =>
+  ["closing", "rewinding"].some((available) => state.is("volume", { available }));
+
 /** Checks that a volume is open, has no change under way, and has no member without a disk. */
 export function isHealthy({ destroyed }: SimulatedCluster, volume: SimulatedVolume): boolean {
   const state = inspect(volume);
   if (!state.is("volume", "available") || !state.writer(state.latestWriter)) return false;
-  if (state.is("volume", { available: "rewinding" })) return false;
+  if (volume.delayed.length > 0 || isBacktracking(state)) return false;
   if (volume.origin && !state.is("clone", "sharing")) return false;
   return Object.keys(state.context<VolumeContext>("volume").pins).length === 0 &&
     volume.groups.every((pg) =>

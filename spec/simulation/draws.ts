@@ -19,6 +19,8 @@ const oneOf = fc.constantFrom;
 /** The possible rates of a fault. Recoveries and membership changes matter most to the protocol. */
 function ratesOf(fault: Fault): number[] {
   if (fault === "loss" || fault === "duplicate") return [0, 0, 100, 400];
+  // An AZ must be given up before it can be taken back.
+  if (fault === "resize") return [0, 0, 0, 0, 0, 100];
   const isCentral = fault === "failover" || fault === "kill" || fault === "replacement";
   return isCentral ? [0, 3, 10, 30] : [0, 0, 0, 3, 15];
 }
@@ -54,8 +56,12 @@ const plans: fc.Arbitrary<Plan> = fc.record({
   storm: oneOf(undefined, undefined, 300),
   outage: oneOf(30, 120, 500),
   rates,
+  late: oneOf(0, 0, 10, 50),
   pace: paces,
-}, { noNullPrototype: true });
+}, { noNullPrototype: true }).map((plan) =>
+  // Only six full segments can give up an AZ.
+  plan.rates["resize"] ? { ...plan, copies: 6, tails: false } : plan
+);
 
 /** Random clones. `back` is the distance to a clone's source; short distances give deep chains. */
 const members = fc.record({

@@ -226,8 +226,7 @@ export class CheckedRun {
   /** Like {@link settle}, and then takes every volume to each of its marks, and reads it there. */
   audit(): void {
     const audit = this.#audit();
-    audit.checkService();
-    audit.checkMarks();
+    if (audit.checkService()) audit.checkMarks();
   }
 
   /** An audit depends only on the path so far, so that a replay ends as its run did. */

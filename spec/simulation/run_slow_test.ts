@@ -1,11 +1,25 @@
 import { assert, assertEquals, assertMatch, assertThrows } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import { FULL, type Plan } from "../../model/simulation/mod.ts";
+import { emit } from "xstate";
+import { blockReply, replyTo, type SegmentContext, type SegmentEvent } from "../../model/mod.ts";
+import { FULL, inspect, type Plan } from "../../model/simulation/mod.ts";
 import { print } from "../../traces/mod.ts";
 import { mutantNamed } from "../mutants/catalogue.ts";
+import type { Mutant } from "../mutants/mutant.ts";
 import { overlapsInFullSystem } from "../testing/overlaps.ts";
+import { WHOLE_PAGES } from "./page_check.ts";
 import { CheckedRun, type RunOptions, STALLED } from "./run.ts";
 import { replayDraw, runPlan } from "./swarm.ts";
+
+/** Takes a step, and then delivers all messages, except that it drops those that match `lost`. */
+function takeWithMessages(run: CheckedRun, step: string, lost = /^$/): void {
+  assert(run.take(step), step);
+  const busy = () => run.cluster.volumes.values().find(({ inFlight }) => inFlight.length > 0);
+  for (let volume = busy(); volume !== undefined; volume = busy()) {
+    const { name } = volume.inFlight[0]!;
+    run.take(`${lost.test(name) ? "drop" : "deliver"} ${volume.name} ${name}`);
+  }
+}
 
 describe("random runs of the simulated cluster are repeatable, mix all features and violate no invariant", () => {
   it("a random run of the simulated cluster violates no invariant, and leaves none undecided", () => {
@@ -19,22 +33,9 @@ describe("random runs of the simulated cluster are repeatable, mix all features 
 
   it("a simulated recovery fences the old writer on other storage copies if those it fenced first are lost", () => {
     const run = new CheckedRun({ ...FULL, groups: 1, rates: {} });
-    const deliveries = ["a1", "a2", "b1", "b2"].flatMap((one) => [
-      `deliver v1 recovery2>${one}:fence2`,
-      `deliver v1 ${one}>recovery2:fenced2`,
-    ]);
-    const drops = ["c1", "c2"].map((one) => `drop v1 recovery2>${one}:fence2`);
-    for (
-      const step of [
-        "fail-over v1",
-        ...deliveries,
-        ...drops,
-        "destroy a1,a2",
-        "recover v1 recovery2",
-      ]
-    ) {
-      assert(run.take(step), step);
-    }
+    takeWithMessages(run, "fail-over v1", />c[12]:fence|:report/);
+    assert(run.take("destroy a1,a2"));
+    assert(run.take("fire v1 recovery2 resend"));
     const { inFlight } = run.cluster.volumes.get("v1")!;
     assert(inFlight.some(({ name }) => name === "recovery2>c1:fence2"));
   });
@@ -83,20 +84,19 @@ describe("the simulated cluster keeps its data through scripted faults, clones a
     return { run, trace: `${lines.join("\n")}\n` };
   }
 
+  const volumeOf = ({ cluster }: CheckedRun, name = "v1") => cluster.volumes.get(name)!;
+  const writerOf = (run: CheckedRun, name = "v1") => inspect(volumeOf(run, name)).latestWriter;
+  const mark = (name: string) => (run: CheckedRun) => `mark ${name} ${writerOf(run, name)}`;
+
   it("a simulated replica keeps its cache through a failover, and reads it as of each snapshot", () => {
     const failureWith = (options: RunOptions) => {
-      const run = new CheckedRun(
-        { ...FULL, groups: 1, reads: false, replicas: 0, rates: {} },
-        options,
-      );
-      const { inFlight } = run.cluster.volumes.get("v1")!;
+      const run = new CheckedRun({ ...SCRIPTED, groups: 1 }, options);
       const read = "read v1 r1 p1.9 a1";
-      const catchUp = ["stream v1 r1", "stream v1 r1"];
-      const failover = ["commit v1 w1 p1.9", "fail-over v1", "stream v1 r1"];
-      const inOneView = [read, "commit v1 w2 p1.9", ...catchUp, read];
-      for (const step of ["add-replica v1 w1", read, ...failover, ...inOneView]) {
-        if (run.failure === undefined) assert(run.take(step), step);
-        while (!run.failure && inFlight.length > 0) run.take(`deliver v1 ${inFlight[0]!.name}`);
+      const poll = "fire v1 r1 poll";
+      const failover = ["commit v1 w1 p1.9", "fail-over v1", "fire v1 r1 probe"];
+      const inOneView = [read, "commit v1 w2 p1.9", poll, poll, read];
+      for (const step of ["add-replica v1", read, ...failover, ...inOneView]) {
+        if (run.failure === undefined) takeWithMessages(run, step);
       }
       return run.failure?.property;
     };
@@ -106,68 +106,58 @@ describe("the simulated cluster keeps its data through scripted faults, clones a
     }
   });
 
+  it("a backtrack waits until the host has stopped a replica that cannot be reached", () => {
+    const run = new CheckedRun({ ...SCRIPTED, groups: 1 });
+    for (const step of ["mark v1 w1", "commit v1 w1 p1.0", "add-replica v1"]) {
+      takeWithMessages(run, step);
+    }
+    const state = inspect(volumeOf(run));
+    takeWithMessages(run, "backtrack v1 0", />r1:/);
+    assert(state.is("volume", { available: "closing" }));
+    takeWithMessages(run, "fire v1 volume timeout");
+    assertEquals([volumeOf(run).replicas, state.writer("w2")?.vdl], [[], 0n]);
+  });
+
   it("the simulated cluster reads a commit back after losing an AZ and one more storage segment", () => {
-    const read = ({ cluster }: CheckedRun) => {
-      const volume = cluster.volumes.get("v1")!;
-      const newcomer = volume.membersOf("p1").find((one) => one.startsWith("c"));
-      return `read v1 ${volume.writers.at(-1)} p1.9 ${newcomer}`;
+    const read = (run: CheckedRun) => {
+      const newcomer = inspect(volumeOf(run)).membersOf("p1").find((one) => one.startsWith("c"));
+      return `read v1 ${writerOf(run)} p1.9 ${newcomer}`;
     };
-    const idle = "fail-over v1";
-    const { trace } = traceOf("commit v1 w1 p1.9", "destroy b2,c1,c2", idle, read, idle);
+    const { trace } = traceOf("commit v1 w1 p1.9", "destroy b2,c1,c2", "fail-over v1", read);
     assertMatch(trace, /\nread page=p1\.9 .*seg=c[5-9] .*lsn=1 /);
   });
 
   it("in the simulated cluster, a clone of a backtracked volume can backtrack and outlive its source", () => {
-    const backtrack = (name: string) => ({ cluster }: CheckedRun) =>
-      `backtrack ${name} ${cluster.volumes.get(name)!.marks.at(-1)}`;
-    const steps = [
-      "commit v1 w1 p1.0",
-      backtrack("v1"),
-      "clone v1 w2",
-      backtrack("v2"),
-      "delete v1",
-    ];
-    const { run, trace } = traceOf(...steps);
+    const backtrack = (name: string) => (run: CheckedRun) =>
+      `backtrack ${name} ${volumeOf(run, name).clients.marks.at(-1)}`;
+    const { run, trace } = traceOf(
+      ...["commit v1 w1 p1.0", mark("v1"), backtrack("v1")],
+      ...["clone v1", mark("v2"), backtrack("v2"), "delete v1"],
+    );
     assertEquals([...run.cluster.volumes.keys()], ["v2"]);
     assertEquals(trace.match(/\nbacktrack /g)?.length, 2);
   });
 
-  it("the simulated cluster deletes a clone that got too few storage copies, also while it changes members", () => {
+  it("a simulated clone that gets too few storage copies gives up, and frees its source", () => {
     const run = new CheckedRun({ ...SCRIPTED, groups: 1 });
-    assert(run.take("clone v1 w1"));
-    const { waiting } = run.cluster.volumes.get("v2")!.origin!;
-    // The forks of all other segments fail.
-    assert(run.take("fork v2 a1"));
-    waiting.clear();
-    assert(run.take("give-up-az v2 p1 C"));
+    takeWithMessages(run, "clone v1", />[bc][12]:fork/);
+    takeWithMessages(run, "fire v2 clone timeout");
     run.settle();
     assertEquals([run.failure, [...run.cluster.volumes.keys()]], [undefined, ["v1"]]);
   });
 
   it("a storage copy that missed a backtrack takes no later record from a peer that missed it too", () => {
-    for (const rules of [false, true]) {
-      const run = new CheckedRun({ ...SCRIPTED, groups: 1 }, { rules });
-      const { inFlight } = run.cluster.volumes.get("v1")!;
-      const take = (step: string, lost = /^$/) => {
-        assert(run.take(step), step);
-        while (inFlight.length > 0) {
-          const { name } = inFlight[0]!;
-          run.take(`${lost.test(name) ? "drop" : "deliver"} v1 ${name}`);
-        }
-      };
-      take("commit v1 w1 p1.0");
-      for (const step of ["commit v1 w1 p1.0", "backtrack v1 1", "commit v1 w2 p1.0"]) {
-        take(step, />c[12]:/);
-      }
-      // The recovery writes the last commit back to c1, which then misses the truncation.
-      take("fail-over v1", />c2:|>c1:truncate|>b2:report/);
-      take("replace v1 p1 a1");
-      take("reconfigure v1 p1", />c2:/);
-      for (const step of ["gossip v1 c1 c2", "read v1 w1 p1.0 c2"]) {
-        take(step);
-      }
-      assertEquals(run.failure, undefined);
+    const run = new CheckedRun({ ...SCRIPTED, groups: 1 });
+    for (const step of ["commit v1 w1 p1.0", "mark v1 w1"]) takeWithMessages(run, step);
+    for (const step of ["commit v1 w1 p1.0", "backtrack v1 1", "commit v1 w2 p1.0"]) {
+      takeWithMessages(run, step, />c[12]:/);
     }
+    // The recovery writes the last commit back to c1, which then misses the truncation.
+    takeWithMessages(run, "fail-over v1", />c2:|>c1:truncate|>b2:report/);
+    takeWithMessages(run, "replace v1 p1 a1", />c2:/);
+    for (const step of ["poll v1 c2 c1", "poll v1 c2 c1"]) takeWithMessages(run, step);
+    run.audit();
+    assertEquals(run.failure, undefined);
   });
 
   it("a simulation with a planted bug that applies a log record for ever ends with a violation", () => {
@@ -177,35 +167,28 @@ describe("the simulated cluster keeps its data through scripted faults, clones a
   });
 
   it("the simulated cluster goes forward to an undone commit after all its segments were replaced", () => {
-    const read = ({ cluster }: CheckedRun) =>
-      `read v1 w3 p1.9 ${cluster.volumes.get("v1")!.membersOf("p1")[0]}`;
-    const to = (verb: string, which: "marks" | "undoneMarks", at: number) => (run: CheckedRun) =>
-      `${verb} v1 ${run.cluster.volumes.get("v1")![which].at(at)}`;
-    // Without garbage collection, the backtrack window does not move.
-    const { trace } = traceIn(
-      { ...SCRIPTED, gc: false },
-      ...["commit v1 w1 p1.0", "commit v1 w1 p1.9", to("backtrack", "marks", 0)],
-      ...["destroy a1,a2,b1", "destroy b2,c1,c2", to("forward", "undoneMarks", -1), read],
-      "fail-over v1",
+    const to = (which: "marks" | "undoneMarks", at: number) => (run: CheckedRun) =>
+      `backtrack v1 ${volumeOf(run).clients[which].at(at)}`;
+    const read = (run: CheckedRun) => `read v1 ${writerOf(run)} p1.9 any`;
+    const { trace } = traceOf(
+      ...[mark("v1"), "commit v1 w1 p1.9", mark("v1"), to("marks", 0)],
+      ...["destroy a1,a2,b1", "destroy b2,c1,c2", to("undoneMarks", -1), read],
     );
     assertMatch(trace, /\nread page=p1\.9 .*lsn=[1-9]/);
   });
 
-  it("a simulated run that is checked against the rules of the proof takes no forward backtrack", () => {
-    const goesForward = (rules: boolean) => {
-      const run = new CheckedRun({ ...FULL, groups: 1, rates: { backtrack: 200 } }, { rules });
-      run.walk(1, () => run.path.length < 1500);
-      assertEquals(run.failure, undefined);
-      return run.path.some((step) => step.startsWith("forward "));
-    };
-    assertEquals([goesForward(false), goesForward(true)], [true, false]);
+  it("a simulated volume refuses to go forward to a branch other than the one it left last", () => {
+    const { run } = traceOf(mark("v1"), mark("v1"), "backtrack v1 0", mark("v1"), "backtrack v1 0");
+    const { everMarked, undoneMarks } = volumeOf(run).clients;
+    const [, first, second] = everMarked;
+    assertEquals([undoneMarks, run.take(`backtrack v1 ${first}`)], [[second], false]);
   });
 
   it("the simulated cluster reports a lost commit if every disk is destroyed during a backtrack that keeps it", () => {
-    const { run } = traceOf("commit v1 w1 p1.0");
-    const { marks, segments } = run.cluster.volumes.get("v1")!;
-    assert(run.take(`backtrack v1 ${marks[0]}`));
-    assert(run.take(`destroy ${[...segments.keys()]}`));
+    const run = new CheckedRun(SCRIPTED);
+    for (const step of ["commit v1 w1 p1.0", "mark v1 w1"]) takeWithMessages(run, step);
+    assert(run.take("backtrack v1 1"));
+    assert(run.take(`destroy ${[...volumeOf(run).segments.keys()]}`));
     assertEquals(run.failure?.property, "D1c");
   });
 
@@ -217,15 +200,48 @@ describe("the simulated cluster keeps its data through scripted faults, clones a
       false,
     ]);
     const malformed = ["", "jump v1", "commit v1 w1", "commit v1 w1 p9.0", "destroy b2,zz"];
-    for (const step of [...malformed, "cut nonsense", "recover v1 a1", "crash a1 b1"]) {
+    for (const step of [...malformed, "cut nonsense", "fire v1 a1 alarm", "crash a1 b1"]) {
       assertThrows(() => run.take(step), RangeError);
     }
   });
 
-  it("the simulated cluster deletes a source volume only after its clone has all its storage copies", () => {
+  it("the simulated cluster deletes a source volume only after its clone has its storage copies", () => {
     const run = new CheckedRun(FULL);
-    assertEquals([run.take("clone v1 w1"), run.take("delete v1")], [true, false]);
+    takeWithMessages(run, "clone v1", /:fork/);
+    assertEquals(run.take("delete v1"), false);
     run.settle();
     assertEquals([run.take("delete v1"), run.failure], [true, undefined]);
+  });
+});
+
+describe("the audit at the end of a simulated run finds faults that no step of the run has shown", () => {
+  /** The failure of the audit after some steps, if a guard or an action is replaced. */
+  function auditWith(rule: string, replacement: Mutant["replacement"], ...steps: string[]) {
+    const mutant = { name: rule, summary: "", scope: "", caughtBy: "", rule, replacement };
+    const run = new CheckedRun({ ...FULL, groups: 1, rates: { backtrack: 1 } }, { mutant });
+    for (const step of steps) takeWithMessages(run, step, />c2:store/);
+    assertEquals(run.failure, undefined);
+    run.audit();
+    return run.failure!;
+  }
+
+  it("the audit finds a full segment that never gets a record that it has missed", () => {
+    const { why } = auditWith("segment.isMissing", () => false, "commit v1 w1 p1.1");
+    assertMatch(why, /does not serve every page from every full segment/);
+  });
+
+  it("the audit finds a mark that the volume cannot go back to", () => {
+    const { why } = auditWith("volume.isInWindow", () => false, "commit v1 w1 p1.1", "mark v1 w1");
+    assertMatch(why, /does not go to its mark at LSN 1/);
+  });
+
+  it("the audit finds a page that lacks a record other than its last", () => {
+    const lastRecordOnly = emit(({ context, event }) => {
+      const reply = blockReply(context as SegmentContext, event as SegmentEvent);
+      return replyTo(event, { ...reply, block: reply.block.slice(-1) });
+    });
+    const steps = ["commit v1 w1 p1.1", "commit v1 w1 p1.1"];
+    const { property } = auditWith("segment.sendBlock", lastRecordOnly, ...steps);
+    assertEquals(property, WHOLE_PAGES);
   });
 });

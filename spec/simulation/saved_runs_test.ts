@@ -6,27 +6,45 @@ import { alarmsOn } from "../testing/verdicts.ts";
 import type { Draw } from "./draws.ts";
 import { replayDraw } from "./swarm.ts";
 import azLost from "./testdata/az_lost_during_a_replacement.json" with { type: "json" };
+import emptyClone from "./testdata/clone_without_its_data.json" with { type: "json" };
+import deadMembers from "./testdata/handover_to_dead_members.json" with { type: "json" };
 import lateTruncation from "./testdata/truncation_reaches_a_newcomer.json" with { type: "json" };
 
-/** The violations and the stall of a saved run, and the first step that cannot happen. */
-function replay({ simulation, path }: typeof azLost, mutant?: string) {
+/** The violated invariants of a saved run, and then a broken rule of the proof or a stall. */
+function problemsOf({ simulation, path }: typeof azLost, mutant?: string): string[] {
   const options = { mutant: mutant === undefined ? mutant : mutantNamed(mutant) };
-  const { lines, skipped: [first], failure } = replayDraw(simulation as Draw, path, options);
+  const { lines, failure } = replayDraw(simulation as Draw, path, options);
   const alarms = alarmsOn(lines.map((line) => `${print(line)}\n`).join(""));
-  return { problems: [...alarms, failure?.property].join(), ruledOut: first && path[first - 1] };
+  return failure ? [...alarms, failure.property] : alarms;
 }
 
-describe("schedules that once broke the model's changes of members now end well", () => {
+describe("schedules that once broke the model end well, and fail again with their fault put back", () => {
+  it("a commit survives if AZ+1 is destroyed among the members that are about to take over", () => {
+    assertEquals(problemsOf(deadMembers), []);
+    assertEquals(
+      problemsOf(deadMembers, "handover-to-dead-members"),
+      ["D1c violated", "hand-over-to-the-living"],
+    );
+  });
+
+  it("a clone does not open before its full segments have every record up to the fork point", () => {
+    assertEquals(problemsOf(emptyClone), []);
+    assertEquals(
+      problemsOf(emptyClone, "clone-without-its-data"),
+      ["K6 violated", "share-the-fork-point"],
+    );
+  });
+
   it("a new storage copy does not take over while an outdated log truncation can reach it", () => {
-    assertEquals(replay(lateTruncation), { problems: "", ruledOut: "deliver v1 p1>a1:enter3" });
+    assertEquals(problemsOf(lateTruncation), []);
     assertMatch(
-      replay(lateTruncation, "no-truncation-for-collected-records").problems,
-      /D1a violated/,
+      problemsOf(lateTruncation, "no-truncation-for-collected-records").join(),
+      /D1a violated.*catch-up-with-a-read-quorum/,
     );
   });
 
   it("commits resume when an AZ is destroyed during the replacement of a destroyed disk", () => {
-    assertEquals(replay(azLost), { problems: "", ruledOut: undefined });
-    assertEquals(replay(azLost, "change-needs-a-write-quorum").problems, "progress");
+    assertEquals(problemsOf(azLost), []);
+    assertEquals(problemsOf(azLost, "change-needs-a-write-quorum"), ["progress"]);
   });
 });

@@ -3,10 +3,11 @@
  *
  * @module
  */
-import type { MembershipContext } from "../../model/basics.ts";
+import type { MembershipContext, WriterContext } from "../../model/basics.ts";
 import type { VolumeContext } from "../../model/mod.ts";
 import {
   FULL,
+  inspect,
   type Plan,
   type SimulatedCluster,
   type SimulatedVolume,
@@ -16,22 +17,18 @@ import { runPlan } from "../simulation/swarm.ts";
 
 type IsAtWork = (volume: SimulatedVolume, cluster: SimulatedCluster) => boolean;
 
-/**
- * Whether a recovery is in progress that was started by the last backtrack (if `isBacktrack`), or
- * by anything else (if not).
- */
-function isRecovering(volume: SimulatedVolume, isBacktrack: boolean): boolean {
-  const { rewind } = volume.context<VolumeContext>("volume");
+/** Whether a recovery is in progress that no backtrack has started. */
+function isFailingOver(volume: SimulatedVolume): boolean {
+  const state = inspect(volume);
+  const { rewind } = state.context<VolumeContext>("volume");
   return volume.instances.some((epoch) =>
-    (epoch === rewind?.epoch) === isBacktrack && volume.is(`w${epoch}`, "closed")
+    epoch !== rewind?.epoch && state.is(`w${epoch}`, "closed")
   );
 }
 
-/**
- * The latest writer, if it is open. Replaced writers are ignored, as their records wait forever.
- */
-const writersOf = (volume: SimulatedVolume) =>
-  volume.writers.slice(-1).map((name) => volume.writer(name)!);
+/** The newest writer that is open. Replaced writers are ignored, as their records wait forever. */
+const writersOf = (volume: SimulatedVolume): WriterContext[] =>
+  volume.instances.flatMap((epoch) => inspect(volume).writer(`w${epoch}`) ?? []).slice(-1);
 
 /** For each mechanism, the test for whether the mechanism is active. */
 const MECHANISMS: Readonly<Record<string, IsAtWork>> = {
@@ -43,18 +40,23 @@ const MECHANISMS: Readonly<Record<string, IsAtWork>> = {
     writersOf(volume).some(({ log, pgcl, vdl }) =>
       log.some(({ lsn, pg, commits }) => commits && lsn > vdl && lsn <= pgcl[pg]!)
     ),
-  failover: (volume) => isRecovering(volume, false),
-  backtrack: (volume) => isRecovering(volume, true),
-  // Some segments of the volume are still to be cloned.
-  clones: (volume, { volumes }) =>
-    volumes.values().some(({ origin }) => origin?.source === volume && origin.waiting.size > 0),
+  failover: isFailingOver,
+  backtrack: (volume) => inspect(volume).is("volume", { available: "rewinding" }),
+  // A clone of the volume is not open yet.
+  clones: ({ name }, { volumes }) =>
+    volumes.values().map(inspect).some((state) => {
+      const cloner = state.local("clone");
+      return cloner?.context.order.source === name && !cloner.matches("sharing");
+    }),
   "membership change": (volume) =>
     volume.groups.some((pg) =>
-      volume.context<MembershipContext>(pg).configuration.memberships.length > 1
+      inspect(volume).context<MembershipContext>(pg).configuration.memberships.length > 1
     ),
   // A member has lost its disk.
   "disk loss": (volume, { destroyed }) =>
-    volume.groups.some((pg) => volume.membersOf(pg).some((member) => destroyed.has(member))),
+    volume.groups.some((pg) =>
+      inspect(volume).membersOf(pg).some((member) => destroyed.has(member))
+    ),
 };
 
 /** How often each pair of mechanisms was active at the same time. */
@@ -70,7 +72,7 @@ interface Overlaps {
 /** The full system with more frequent operator actions, so that short runs cover every pair. */
 const BUSY: Plan = {
   ...FULL,
-  rates: { ...FULL.rates, disk: 15, failover: 10, replacement: 20, backtrack: 20, clone: 20 },
+  rates: { ...FULL.rates, disk: 15, failover: 10, replacement: 20, backtrack: 40, clone: 30 },
 };
 
 /** The number of runs, and the steps in each. Runs are short, as a cluster rarely stays healthy. */
@@ -84,7 +86,7 @@ export function overlapsInFullSystem(): Overlaps {
     mechanisms.slice(nth + 1).map((other) => ({ mechanisms: [one, other] as const, steps: 0 }))
   );
   const count = ({ cluster, path }: CheckedRun) => {
-    const atWork = [...cluster.volumes.values()]
+    const atWork = [...cluster.volumes.values()].filter(({ groups }) => groups.length > 0)
       .map((volume) => mechanisms.filter((name) => MECHANISMS[name]!(volume, cluster)));
     for (const pair of pairs) {
       if (atWork.some((names) => pair.mechanisms.every((name) => names.includes(name)))) {
