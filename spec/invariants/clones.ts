@@ -257,15 +257,15 @@ export const liveSegmentDoesNotInherit = defineInvariant({
     "a record that the clone has written.",
   source: "User Guide (Cloning a volume); derived",
 }, {
-  inherit: (facts, { seg }) =>
-    given(facts.disk(seg).contents, (records) => {
-      const { origin } = facts.log;
-      if (origin === undefined) return undefined;
-      return records === undefined || records.last.lsn <= origin.lsn || violation("seg")`
-        ${seg} starts again from the source, and drops ${records.last}
-        given: ${seg} has stored ${records.last}, which the source does not have
-        so: a write quorum may have counted a copy that is gone`;
-    }),
+  inherit(facts, { seg }) {
+    const { origin } = facts.log;
+    if (origin === undefined) return undefined;
+    return given(facts.disk(seg).lastAbove(origin), (own) =>
+      own === undefined || violation("seg")`
+        ${seg} starts again from the source, and drops ${own}
+        given: ${seg} has stored ${own}, which the source does not have
+        so: a write quorum may have counted a copy that is gone`);
+  },
 });
 
 const AURORA_CLONE_LIMIT = 15;

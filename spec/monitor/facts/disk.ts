@@ -22,7 +22,7 @@ import {
 import { undeclared } from "../recording.ts";
 import type { Moment } from "../time.ts";
 import { contains, isRecord, NO_LIMIT, type Position, UNKNOWN_START } from "../tree.ts";
-import { given, type Known, type Truth, Unknown } from "../truth.ts";
+import { derive, given, type Known, type Truth, Unknown } from "../truth.ts";
 import type { Line } from "../volumes.ts";
 import { Groups } from "./groups.ts";
 import { Log } from "./log.ts";
@@ -199,6 +199,11 @@ export class Disk extends Part {
   /** May the SCL cover a record? True if it is on the disk and not hidden, or a tail is past it. */
   hasInLog(record: Position): Truth {
     return given(this.#log.get(), (set) => this.holdsIn(set, record));
+  }
+
+  /** The highest record on the disk, if it is above a position. */
+  lastAbove({ lsn }: Position): Known<Position | undefined> {
+    return derive(this.contents, (set) => set && set.last.lsn > lsn ? set.last : this.gap("store"));
   }
 
   /** The records that lines have shown to be on the disk. */
