@@ -38,6 +38,13 @@ describe("the model checker finds each planted safety bug, and no safety violati
     assertEquals(violation?.path.length, 15);
   });
 
+  it("the model checker finds a lost commit in 22 steps if a clone takes a fork twice", () => {
+    const mutant = mutantNamed("fork-taken-twice");
+    const invariants = allInvariants.filter(({ code }) => code === "D1c");
+    const { violation } = verify(mutant.scope, { mutant, invariants }).exploration;
+    assertEquals(violation?.path.length, 22);
+  });
+
   for (const mutant of livenessMutants) {
     it(`the planted bug ${mutant.name}, which only prevents progress, violates no safety invariant`, () => {
       const { exploration } = verify(mutant.scope, { mutant });

@@ -52,7 +52,7 @@ export const forkMutants: readonly StorageMutant[] = [
     name: "fork-taken-twice",
     summary: "A fork that arrives again resets a running segment of the clone to the fork point.",
     scope: "fork",
-    caughtBy: "D1c",
+    caughtBy: "K7",
     rule: "segment.repeatForked",
     replacement: assign(({ event }) => event.type === "inherit" ? event.contents : {}),
   },

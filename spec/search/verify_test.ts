@@ -133,7 +133,7 @@ describe("each planted bug is caught by the expected invariant, and nearly every
     const by = new Set(mutants.map(({ caughtBy }) => caughtBy));
     assertEquals(
       allInvariants.map(({ code }) => code).filter((code) => !by.has(code)).join(" "),
-      "Q4a L5c C6 C7 C8 R7b U1a P1b P1c P1d P3b P4c P6b P7 V4 V5a T4 K2b",
+      "Q4a L5c C6 C7 C8 R7b U1a P1b P1c P1d P3b P4c P6b P7 V4 V5a T4",
     );
   });
 
