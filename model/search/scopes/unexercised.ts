@@ -56,10 +56,11 @@ export const unexercised: readonly Unexercised[] = [
     part: `suspecting --${transition}`,
     why: "only the simulator has timeouts, and its cluster has no readers to promote",
   })),
-  ...["resend", "located"].map((event) => ({
+  ...["resend", "located", "close"].map((event) => ({
     machine: "replica",
     part: `crashed --${event}--> crashed`,
-    why: "only the simulator has timers, and it starts a new replica in place of a crashed one",
+    why:
+      "only the simulator sends the event, and it starts a new replica in place of a crashed one",
   })),
   ...["heartbeat", "exit", "status [isNoOlderStatus]", "timeout"].map((event) => ({
     machine: "controlPlane",
