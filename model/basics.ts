@@ -22,7 +22,7 @@ export {
   mayServe,
 } from "./protocol/failover_candidates.ts";
 export { faultsIn } from "./search/fault_moves.ts";
-export { CLIENT, HOST, writerAddress } from "./protocol/messages.ts";
+export { CLIENT, HOST, type Timer, writerAddress } from "./protocol/messages.ts";
 export { completeUpto, pgclByRecord, vclOf, vdlOf } from "./protocol/log_points.ts";
 export {
   groupFor,

@@ -237,8 +237,9 @@ describe("the audit at the end of a simulated run finds faults that no step of t
 
   it("the audit finds a page that lacks a record other than its last", () => {
     const lastRecordOnly = emit(({ context, event }) => {
-      const reply = blockReply(context as SegmentContext, event as SegmentEvent);
-      return replyTo(event, { ...reply, block: reply.block.slice(-1) });
+      const request = event as SegmentEvent;
+      const reply = blockReply(context as SegmentContext, request);
+      return replyTo(request, { ...reply, block: reply.block.slice(-1) });
     });
     const steps = ["commit v1 w1 p1.1", "commit v1 w1 p1.1"];
     const { property } = auditWith("segment.sendBlock", lastRecordOnly, ...steps);

@@ -7,11 +7,13 @@
  */
 import type { ActorStep } from "../../../../checker/mod.ts";
 import type { Block, Lsn, PageId, RedoRecord, WriterContext } from "../../../../model/basics.ts";
-import type { ReplicaContext, VolumeContext } from "../../../../model/mod.ts";
+import { type ReplicaContext, type VolumeContext, writerAddress } from "../../../../model/mod.ts";
 import {
   groupOfPage,
+  inspect,
   type SimulatedCluster,
   type SimulatedVolume,
+  type VolumeState,
 } from "../../../../model/simulation/mod.ts";
 import type { ListOperation, Reply } from "../../protocol/protocol.ts";
 import type { PageTable } from "./page_table.ts";
@@ -45,6 +47,7 @@ const RETRY_TICKS = 3;
 /** Runs transactions on the instances of a volume. */
 export class Engine {
   readonly volume: SimulatedVolume;
+  readonly state: VolumeState;
   readonly #site: Site;
   /** The payload of each redo record, by `PAGE LSN`. */
   readonly #payloads: Map<string, Payload>;
@@ -54,39 +57,50 @@ export class Engine {
   readonly #fetched = new Map<string, Fetched>();
   /** The VDL at which each writer finished its undo. Writers that have not finished are absent. */
   readonly #undone = new Map<string, Lsn>();
+  /** The transactions whose commit a writer has acknowledged, until their client has heard. */
+  readonly #committed = new Set<string>();
   /** The transaction that each writer has begun and not committed yet. */
   readonly #holders = new Map<string, object>();
 
   constructor(volume: SimulatedVolume, site: Site, source?: Engine) {
     this.volume = volume;
+    this.state = inspect(volume);
     this.#site = site;
     this.#payloads = new Map(source ? source.#payloads : []);
   }
 
   /** The name of the latest volume epoch's writer, whether or not it is open. */
   get writer(): string {
-    return `w${this.volume.context<VolumeContext>("volume").epoch}`;
+    return this.state.latestWriter;
   }
 
   /** The state of the latest writer, once it is open and its undo is durable. */
   get ready(): WriterContext | undefined {
-    return this.isReady(this.writer) ? this.volume.writer(this.writer) : undefined;
+    // A clone has no volume machine until its fork point is pinned.
+    if (this.volume.groups.length === 0) return undefined;
+    return this.isReady(this.writer) ? this.state.writer(this.writer) : undefined;
   }
 
   isReady(writer: string): boolean {
-    return (this.volume.writer(writer)?.vdl ?? -1n) >= (this.#undone.get(writer) ?? Infinity);
+    return this.#isUndone(writer, this.state.writer(writer)?.vdl);
   }
 
-  /** Notes the blocks that segments send, and applies durable records to the page table. */
-  onStep({ machine, event, after, sent }: ActorStep): void {
-    if (event.type === "serve" && event["from"] !== undefined) {
-      const answer = sent[0] as unknown as Fetched;
-      const isWriter = `${event["from"]}`.startsWith("w");
-      if (isWriter) this.#fetched.set(`${event["from"]} ${event["page"]}`, answer);
-    }
+  /** Has a writer rolled back all unfinished transactions at or below an LSN? */
+  #isUndone(writer: string, lsn = -1n): boolean {
+    return lsn >= (this.#undone.get(writer) ?? Infinity);
+  }
+
+  /** Notes the pages and commits that writers return, and applies durable records to the page table. */
+  onStep({ actor, machine, after, sent }: ActorStep): void {
     if (machine !== "writer") return;
+    for (const message of sent) {
+      if (message.type === "committed") this.#committed.add(message["txn"] as string);
+      if (message.type !== "page") continue;
+      this.#fetched.set(`${actor} ${message["page"]}`, message as unknown as Fetched);
+    }
     const { log, vdl, start }: WriterContext = after.context;
-    if (this.volume.isRewoundSince(start.epoch)) return;
+    const { rewind } = this.state.context<VolumeContext>("volume");
+    if (rewind !== undefined && start.epoch < rewind.epoch) return;
     this.#site.pageTable?.apply(this.volume.name, log, vdl);
   }
 
@@ -94,14 +108,15 @@ export class Engine {
    * Rolls back the transactions that recovery found unfinished, before the writer serves clients.
    */
   undo(): void {
-    for (const writer of this.volume.writers.filter((one) => !this.#undone.has(one))) {
+    for (const writer of this.volume.instances.map(writerAddress)) {
+      if (this.#undone.has(writer) || !this.state.writer(writer)) continue;
       const { cluster } = this.#site;
       while (true) {
         const records = cluster.undo(this.volume, writer);
         if (records.length === 0) break;
         for (const record of records) this.#note(writer, record, { undoes: record.undoes! });
       }
-      const { log, vdl } = this.volume.writer(writer)!;
+      const { log, vdl } = this.state.writer(writer)!;
       // The LSN allocation limit can interrupt undo, so undo is done only if all records are
       // durable.
       if ((log.at(-1)?.lsn ?? vdl) <= vdl) this.#undone.set(writer, vdl);
@@ -142,7 +157,7 @@ export class Engine {
     const { cluster, pick } = this.#site;
     for (let ticks = 0; !pages.every(isThere); ticks++) {
       for (const page of ticks % RETRY_TICKS === 0 ? pages.filter((one) => !isThere(one)) : []) {
-        cluster.read(this.volume, instance, page, pick(this.volume.membersOf(groupOfPage(page))));
+        cluster.read(this.volume, instance, page, pick(this.state.membersOf(groupOfPage(page))));
       }
       yield;
     }
@@ -181,7 +196,7 @@ export class Engine {
       return [[...values, ...own.get(page) ?? []]];
     });
     const { txn, scn } = yield* this.#write(writer, operations, onWrite);
-    while (!this.volume.writer(writer)?.acknowledged.includes(txn)) yield;
+    while (!this.#committed.delete(txn)) yield;
     return { outcome: "ok", reads, scn };
   }
 
@@ -224,12 +239,14 @@ export class Engine {
 
   /** Reads pages from the cache of a replica, all as of its VDL. */
   *readOnReplica(operations: readonly ListOperation[]): Task {
-    const { volume } = this;
-    const replica = volume.replicas.find((name) => volume.is(name, "attached"));
+    const replica = this.volume.replicas.find((name) => this.state.is(name, "attached"));
     if (replica === undefined) return { outcome: "failed", error: "no replica is attached" };
-    const state = () => volume.actors.local(replica)?.context as ReplicaContext | undefined;
+    const state = () => this.state.local(replica)?.context as ReplicaContext | undefined;
     const pages = operations.map(([, key]) => this.#pageOf(key));
-    yield* this.#fetch(replica, pages, (page) => !state() || page in state()!.pages);
+    // A read view has no list of active transactions, so it must not begin before undo has ended.
+    const isReadable = (page: PageId, { epoch, vdl, pages }: ReplicaContext) =>
+      page in pages && this.#isUndone(writerAddress(epoch), vdl);
+    yield* this.#fetch(replica, pages, (page) => !state() || isReadable(page, state()!));
     if (!state()) return { outcome: "failed", error: "the replica has stopped" };
     const { vdl, pages: cache } = state()!;
     const reads = pages.map((page) =>

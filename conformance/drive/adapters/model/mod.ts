@@ -11,7 +11,7 @@ import type { Task } from "./engine.ts";
 import { ACTION_MS, SimulatedStore } from "./store.ts";
 
 /** Matches the rules of the machines that this adapter runs. Other mutants would have no effect. */
-const MACHINES = /^(volume|writer|newWriter|recovery|segment|membership|replica|pages)\./;
+const MACHINES = /^(volume|writer|newWriter|recovery|segment|membership|replica|clone|pages)\./;
 
 const SIMULATED = [...mutants, ...livenessMutants].filter(({ rule }) => MACHINES.test(rule));
 
@@ -73,7 +73,7 @@ export function open({ misconfig }: { misconfig?: string }): Adapter {
     mark: (request) => act(store.mark(request), "unknown"),
     backtrack: (request) => act(store.backtrack(request), "unknown"),
     clone: (request) => act(store.clone(request), "failed"),
-    delete: ({ volume }) => store.delete(volume),
+    delete: ({ volume }) => act(store.delete(volume), "failed"),
     maintain: ({ volume }) => act(store.collectGarbage(volume), "failed"),
   };
 }

@@ -5,11 +5,11 @@
  *
  * @module
  */
-import type { SegmentId } from "../../../../model/basics.ts";
+import type { PgId, SegmentId } from "../../../../model/basics.ts";
 import {
   type Envelope,
+  inspect,
   instanceOf,
-  lostMembers,
   type SimulatedCluster,
   type SimulatedVolume,
   takeStep,
@@ -22,6 +22,18 @@ type Fault = "crash" | "wipe" | "pause" | "isolate" | "partition";
 const MAX_REPLACEMENTS = 6;
 
 const standInOf = (node: string) => `stand-in of ${node}`;
+
+/** Is a timer the one after which a control plane replaces the segments that it suspects? */
+export const isSuspicion = (actor: string, timer: string): boolean =>
+  timer === "timeout" && actor.endsWith("-control");
+
+/** Is a volume still being cloned, or is a change of its members on its way or under way? */
+function isChanging(volume: SimulatedVolume): boolean {
+  const state = inspect(volume);
+  return state.local("clone") !== undefined && !state.is("clone", "sharing") ||
+    volume.inFlight.some(({ event }) => event.type === "propose") ||
+    volume.groups.some((pg) => !state.is(pg, "stable"));
+}
 
 /** Applies faults to nodes and to the instances of the first volume. */
 export class Nodes {
@@ -37,9 +49,11 @@ export class Nodes {
 
   constructor(cluster: SimulatedCluster, first: SimulatedVolume) {
     this.#cluster = cluster;
-    this.#names = first.membersOf(first.groups[0]!);
+    this.#names = inspect(first).membersOf(first.groups[0]!);
     for (const pg of first.groups) {
-      first.membersOf(pg).forEach((segment, i) => this.#nodes.set(segment, this.#names[i]!));
+      inspect(first).membersOf(pg).forEach((segment, i) =>
+        this.#nodes.set(segment, this.#names[i]!)
+      );
     }
   }
 
@@ -85,7 +99,8 @@ export class Nodes {
 
   /** The node of a segment, or the instance of another actor. */
   #hostOf(actor: string): string {
-    return this.#nodes.get(actor) ?? instanceOf(actor);
+    const host = instanceOf(actor);
+    return this.#nodes.get(host) ?? host;
   }
 
   #faultOfActor(actor: string): Fault | undefined {
@@ -147,14 +162,19 @@ export class Nodes {
    * the limit.
    */
   allows([verb, name, pg, list]: readonly string[]): boolean {
+    if (verb === "fire") return this.down === 0 || !isSuspicion(pg!, list!);
     if (verb === "heal") return this.#faultOfActor(name!) === undefined;
     if (verb !== "replace") return verb !== "restart";
     const suspects = list!.split(",");
-    const isNeeded = lostMembers(this.#cluster.volumes.get(name!)!, pg!).length > 0;
+    const isNeeded = this.#lostMembers(this.#cluster.volumes.get(name!)!, pg!).length > 0;
     if (isNeeded) return suspects.every((one) => this.#faultOfActor(one) !== "wipe");
     if (suspects.length !== 1) return false;
     this.#replacements++;
     return this.#replacements <= MAX_REPLACEMENTS;
+  }
+
+  #lostMembers(volume: SimulatedVolume, pg: PgId): SegmentId[] {
+    return inspect(volume).membersOf(pg).filter((one) => this.#cluster.destroyed.has(one));
   }
 
   /** Puts the new segments of a volume on the nodes of the segments that they replace. */
@@ -177,11 +197,10 @@ export class Nodes {
     let isEmpty = true;
     for (const volume of this.#cluster.volumes.values()) {
       for (const pg of volume.groups) {
-        const own = volume.membersOf(pg).filter((one) => this.#nodes.get(one) === node);
+        const own = inspect(volume).membersOf(pg).filter((one) => this.#nodes.get(one) === node);
         if (own.length === 0) continue;
         isEmpty = false;
-        const isBusy = volume.origin?.waiting.size || !volume.is(pg, "stable");
-        if (isBusy || lostMembers(volume, pg).length > 0) continue;
+        if (isChanging(volume) || this.#lostMembers(volume, pg).length > 0) continue;
         takeStep(this.#cluster, `replace ${volume.name} ${pg} ${own}`);
         this.placeNewcomers(volume);
       }
@@ -199,7 +218,7 @@ export class Nodes {
   isRepaired(node: string): boolean {
     return this.#cluster.volumes.values().every((volume) =>
       volume.groups.every((pg) =>
-        !lostMembers(volume, pg).some((one) => this.#nodes.get(one) === node)
+        !this.#lostMembers(volume, pg).some((one) => this.#nodes.get(one) === node)
       )
     );
   }
@@ -209,9 +228,6 @@ export class Nodes {
    * whether one more lost disk leaves a read quorum.
    */
   get isChanging(): boolean {
-    return this.#cluster.volumes.values().some((volume) =>
-      volume.origin?.waiting.size ||
-      volume.groups.some((pg) => !volume.is(pg, "stable"))
-    );
+    return this.#cluster.volumes.values().some(isChanging);
   }
 }

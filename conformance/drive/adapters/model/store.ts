@@ -5,7 +5,8 @@
  * @module
  */
 import { type ActorStep, type Machine, Random } from "../../../../checker/mod.ts";
-import type { Lsn } from "../../../../model/basics.ts";
+import { type Lsn, minLsn } from "../../../../model/basics.ts";
+import { type VolumeContext, writerAddress } from "../../../../model/mod.ts";
 import {
   clusterOptionsOf,
   Scheduler,
@@ -19,7 +20,7 @@ import { print } from "../../../../traces/mod.ts";
 import type { Reply, Requests } from "../../protocol/protocol.ts";
 import { Engine, type Site, type Task } from "./engine.ts";
 import { Latencies } from "./latencies.ts";
-import { Nodes } from "./nodes.ts";
+import { isSuspicion, Nodes } from "./nodes.ts";
 import { PageTable } from "./page_table.ts";
 import { weatherOf } from "./weather.ts";
 
@@ -43,6 +44,9 @@ const BACKLOG = 24;
 /** During a repair, transactions may begin only once per this period. Unit: milliseconds. */
 const THROTTLE_MS = 256;
 
+/** How often the operator repeats a request to a volume. Unit: milliseconds. */
+const OPERATOR_MS = 32;
+
 /** The maximum number of nodes that may be down for a recovery to complete. */
 const SPARE_NODES = 2;
 
@@ -51,6 +55,12 @@ interface Running {
   readonly deadline: number;
   readonly onTimeout: () => Reply;
   readonly resolve: (reply: Reply) => void;
+}
+
+/** A point in the log of an engine's volume. */
+interface Mark {
+  readonly engine: Engine;
+  readonly scn: Lsn;
 }
 
 /** The simulated cluster, with an engine on each volume. A volume gets a step per millisecond. */
@@ -65,7 +75,9 @@ export class SimulatedStore {
   /** The engines, by the name that `drive` gives to their volume. */
   readonly #named = new Map<string, Engine>();
   readonly #engines = new Map<SimulatedVolume, Engine>();
-  readonly #marks = new Map<string, { readonly engine: Engine; readonly scn: Lsn }>();
+  readonly #marks = new Map<string, Mark>();
+  /** The points that backtrack windows must keep for the marks and clones that are being made. */
+  readonly #held = new Set<Mark>();
   /** For each engine, the start time of its latest committed transaction. */
   readonly #lastCommits = new Map<Engine, number>();
   /** When each repair of a wiped node, and each removal, began. */
@@ -74,6 +86,8 @@ export class SimulatedStore {
   #running: Running[] = [];
   #now = 0;
   #wipesDue = 0;
+  /** Whether the operator repeats its requests in this tick. */
+  #isOperatorDue = false;
 
   constructor({ volume: name, seed, events }: Requests["reset"], mutant: Mutant | undefined) {
     const weather = weatherOf(seed);
@@ -113,17 +127,11 @@ export class SimulatedStore {
     this.#engines.get(volume)?.onStep(step);
   }
 
-  /**
-   * May the scheduler take this step? It must not commit, narrow the backtrack window, add a
-   * replica before undo has finished, or delay a wipe by replacing a member.
-   */
+  /** May the scheduler take this step? It must not delay a wipe by replacing a member. */
   #allows(words: readonly string[]): boolean {
-    const [verb, name, writer] = words;
-    const volume = this.#cluster.volumes.get(name!);
-    if (verb === "commit" || verb === "narrow-window") return false;
-    if (verb === "add-replica") return this.#engines.get(volume!)!.isReady(writer!);
-    if (verb === "replace" && this.#wipesDue > 0) return false;
-    return this.#nodes.allows(words);
+    const [verb, , actor = "", timer = ""] = words;
+    const replaces = verb === "replace" || isSuspicion(actor, timer);
+    return !(replaces && this.#wipesDue > 0) && this.#nodes.allows(words);
   }
 
   /** Starts a task. Its reply comes with a later tick. */
@@ -134,10 +142,12 @@ export class SimulatedStore {
   }
 
   tick(ms: number): Reply {
+    this.#isOperatorDue = this.#now % OPERATOR_MS + ms >= OPERATOR_MS;
     this.#now += ms;
     const waits = [...this.#engines.values().map((one) => this.#lastCommits.get(one) ?? 0)];
     const since = Math.min(...waits, ...this.#repairs.values());
     this.#scheduler.isSettling = this.#wipesDue > 0 || this.#now - since > LONGEST_STORM_MS;
+    for (const volume of this.#cluster.volumes.values()) this.#nodes.holdMessages(volume);
     for (const engine of this.#engines.values()) this.#tend(engine);
     this.#running = this.#running.filter((running) => this.#advance(running));
     this.#step(ms * this.#engines.size);
@@ -159,10 +169,8 @@ export class SimulatedStore {
           hasDelivered = this.#scheduler.relieve(volume, BACKLOG);
         }
       }
-      const [verb, name] = this.#scheduler.step(TRIES)?.split(" ") ?? [];
-      if (verb === undefined) break;
-      if (verb !== "replace") continue;
-      this.#nodes.placeNewcomers(this.#cluster.volumes.get(name!)!);
+      if (this.#scheduler.step(TRIES) === undefined) break;
+      for (const volume of this.#cluster.volumes.values()) this.#nodes.placeNewcomers(volume);
     }
   }
 
@@ -174,34 +182,43 @@ export class SimulatedStore {
     if (this.#now > deadline) {
       const reply = onTimeout();
       resolve(reply);
-      if (reply.outcome !== "unknown") return false;
+      if (reply.outcome !== "unknown") return !task.return(reply).done;
     }
     const { done, value } = task.next();
     if (done) resolve(value);
     return !done;
   }
 
-  /**
-   * Does an engine's upkeep for one tick: applies faults to messages, runs undo, and narrows the
-   * backtrack window towards the oldest mark, so that segments can collect garbage.
-   */
+  /** Does an engine's upkeep for one tick: runs undo, and lets segments collect garbage. */
   #tend(engine: Engine): void {
-    const { volume, writer } = engine;
-    if (!this.#cluster.volumes.has(volume.name)) {
-      this.#engines.delete(volume);
+    if (!this.#cluster.volumes.has(engine.volume.name)) {
+      this.#engines.delete(engine.volume);
       return;
     }
-    this.#nodes.holdMessages(volume);
     engine.undo();
-    const kept = this.#windowOf(engine);
-    // Keep the latest commits, because a mark that is being set is among them.
-    if (volume.marks.length > kept + 12) this.#cluster.narrowWindow(volume, writer, kept + 8);
+    if (this.#isOperatorDue) this.#narrowWindow(engine);
   }
 
-  /** How many of a volume's latest commits the backtrack window needs to reach all its marks. */
-  #windowOf(engine: Engine): number {
-    const marked = this.#marks.values().filter((mark) => mark.engine === engine).toArray();
-    return engine.volume.marks.filter((scn) => marked.some((mark) => mark.scn <= scn)).length;
+  /** Moves the start of the backtrack window to the oldest mark, or to VDL if there is none. */
+  #narrowWindow(engine: Engine): void {
+    const { ready, volume } = engine;
+    if (ready === undefined) return;
+    const needed = [...this.#marks.values(), ...this.#held].filter((one) => one.engine === engine);
+    const start = minLsn(ready.vdl, ...needed.map(({ scn }) => scn));
+    if (start <= ready.start.keepFrom!) return;
+    takeStep(this.#cluster, `narrow-window ${volume.name} ${engine.writer} ${start}`);
+  }
+
+  /** Runs a task once the writer is ready, and meanwhile keeps the VDL of that time in the window. */
+  *#holdingVdl(engine: Engine, task: (vdl: Lsn) => Task): Task {
+    while (!engine.ready) yield;
+    const held = { engine, scn: engine.ready.vdl };
+    this.#held.add(held);
+    try {
+      return yield* task(held.scn);
+    } finally {
+      this.#held.delete(held);
+    }
   }
 
   // Clients.
@@ -233,7 +250,7 @@ export class SimulatedStore {
     while (node === undefined && !engine.ready) yield;
     const writer = node ?? engine.writer;
     const task = begin(writer);
-    while (engine.volume.actors.local(writer)) {
+    while (engine.volume.actors.has(writer)) {
       const isPaused = engine === this.#first && this.#nodes.faultOf(writer) === "pause";
       const result = isPaused ? undefined : task.next();
       if (result?.done) {
@@ -267,7 +284,7 @@ export class SimulatedStore {
     this.harm(node, "crash");
     if (!this.#nodes.areAllDead) return OK;
     for (const volume of this.#cluster.volumes.values()) {
-      const writers = volume.instances.map((epoch) => `w${epoch}`);
+      const writers = volume.instances.map(writerAddress);
       for (const instance of [...writers, ...volume.replicas]) this.#cluster.kill(volume, instance);
     }
     return OK;
@@ -324,7 +341,7 @@ export class SimulatedStore {
   }
 
   failOver(): Reply {
-    this.#cluster.failOver(this.#first.volume);
+    takeStep(this.#cluster, `fail-over ${this.#first.volume.name}`);
     return OK;
   }
 
@@ -334,16 +351,23 @@ export class SimulatedStore {
    * Sets a mark at the commit of an empty transaction, or at a commit directly before that one,
    * which has the same state.
    */
-  *mark({ volume, mark }: Requests["mark"]): Task {
+  mark({ volume, mark }: Requests["mark"]): Task {
     const engine = this.#named.get(volume)!;
-    const marks = this.#marks;
-    const { pick } = this.#site;
-    return yield* this.#onWriter(engine, undefined, function* (writer) {
-      const { scn } = yield* engine.transact(writer, []);
-      const previous = engine.volume.marks.filter((one) => one === scn - 1n);
-      marks.set(mark, { engine, scn: pick([scn, ...previous]) });
-      return OK;
-    }, () => "failed");
+    const begin = (writer: string) => this.#setMark(engine, writer, mark);
+    return this.#holdingVdl(engine, () => this.#onWriter(engine, undefined, begin, () => "failed"));
+  }
+
+  *#setMark(engine: Engine, writer: string, name: string): Task {
+    const { volume } = engine;
+    const { scn: own } = yield* engine.transact(writer, []);
+    const previous = engine.state.writer(writer)?.log.find(({ lsn }) => lsn === own - 1n);
+    const scn = this.#site.pick([own, previous?.lsn ?? own]);
+    while (!volume.clients.marks.includes(scn)) {
+      if (this.#isOperatorDue) this.#cluster.give(volume, writer, { type: "tellMark", at: scn });
+      yield;
+    }
+    this.#marks.set(name, { engine, scn });
+    return OK;
   }
 
   #targetOf(mark: string, reachable: readonly Lsn[]): Lsn | Reply {
@@ -353,29 +377,38 @@ export class SimulatedStore {
     return { outcome: "unsupported", error: "the model no longer reaches the branch of the mark" };
   }
 
+  /** Waits until a volume has released the fork points of its clones. */
+  *#unpinned({ state }: Engine): Task<void> {
+    while (Object.keys(state.context<VolumeContext>("volume").pins).length > 0) yield;
+  }
+
   *backtrack({ volume: name, mark }: Requests["backtrack"]): Task {
     const engine = this.#named.get(name)!;
-    const { volume, volume: { marks, undoneMarks } } = engine;
+    yield* this.#unpinned(engine);
+    const { volume, volume: { clients: { marks, undoneMarks } } } = engine;
     const target = this.#targetOf(mark, [...marks, ...undoneMarks]);
     if (typeof target !== "bigint") return target;
-    const hasBegun = this.#cluster.backtrack(volume, target) ||
-      this.#cluster.forward(volume, target);
-    if (!hasBegun) return failed("it is outside the window");
+    const hasBegun = takeStep(this.#cluster, `backtrack ${volume.name} ${target}`);
+    if (!hasBegun) return failed("the volume refuses it");
     // After a forward backtrack, the page table gets the records above the fork from the next writer.
-    const fork = marks.findLast((one) => volume.marks.includes(one))!;
+    const fork = marks.findLast((one) => volume.clients.marks.includes(one))!;
     this.#site.pageTable?.rewind(volume.name, fork);
     while (!engine.ready) yield;
     return OK;
   }
 
-  *clone({ volume: name, as, mark }: Requests["clone"]): Task {
+  clone({ volume: name, as, mark }: Requests["clone"]): Task {
     const source = this.#named.get(name)!;
-    while (!source.ready) yield;
-    const at = mark === undefined ? source.ready.vdl : this.#targetOf(mark, source.volume.marks);
+    return this.#holdingVdl(source, (vdl) => {
+      const at = mark === undefined ? vdl : this.#targetOf(mark, source.volume.clients.marks);
+      return this.#cloneAt(source, at, as);
+    });
+  }
+
+  *#cloneAt(source: Engine, at: Lsn | Reply, name: string): Task {
     if (typeof at !== "bigint") return at;
     if (this.#nodes.down > SPARE_NODES) return failed("too many nodes are down");
-    if (!this.#cluster.clone(source.volume, source.writer, at)) return failed("it is not durable");
-    const volume = [...this.#cluster.volumes.values()].at(-1)!;
+    const volume = this.#cluster.clone(source.volume, at);
     const engine = new Engine(volume, this.#site, source);
     this.#engines.set(volume, engine);
     this.#lastCommits.set(engine, this.#now);
@@ -384,7 +417,7 @@ export class SimulatedStore {
       if (!this.#cluster.volumes.has(volume.name)) return failed("too few segments had the fork");
       yield;
     }
-    this.#named.set(as, engine);
+    this.#named.set(name, engine);
     this.#site.pageTable?.free();
     return OK;
   }
@@ -394,23 +427,19 @@ export class SimulatedStore {
     const engine = this.#named.get(name)!;
     const { volume } = engine;
     while (!engine.ready) yield;
-    this.#cluster.narrowWindow(volume, engine.writer, Math.max(1, this.#windowOf(engine)));
-    for (const segment of volume.segments.keys()) {
-      takeStep(this.#cluster, `coalesce ${volume.name} ${segment}`);
+    this.#narrowWindow(engine);
+    for (const actor of [...volume.segments.keys(), engine.writer]) {
+      this.#cluster.fire(volume, actor, "compact");
     }
-    takeStep(this.#cluster, `collect ${volume.name} ${engine.writer}`);
     return OK;
   }
 
-  delete(name: string): Reply {
-    const { volume } = this.#named.get(name)!;
-    if (!this.#cluster.delete(volume)) {
-      // A node that is down cannot create its segment of a clone, so a retry would not help.
-      const outcome = this.#nodes.down > 0 ? "unsupported" : "failed";
-      return { outcome, error: "it is still being cloned" };
-    }
+  *delete(name: string): Task {
+    const engine = this.#named.get(name)!;
+    yield* this.#unpinned(engine);
+    takeStep(this.#cluster, `delete ${engine.volume.name}`);
     this.#named.delete(name);
-    this.#site.pageTable?.delete(volume.name);
+    this.#site.pageTable?.delete(engine.volume.name);
     this.#site.pageTable?.free();
     return OK;
   }

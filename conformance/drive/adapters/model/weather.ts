@@ -5,6 +5,7 @@
  * @module
  */
 import { Random } from "../../../../checker/mod.ts";
+import type { Timer } from "../../../../model/mod.ts";
 import type { Plan } from "../../../../model/simulation/mod.ts";
 
 /** A plan for the scheduler, and the options of the database engine. */
@@ -17,10 +18,8 @@ export interface Weather extends Plan {
   readonly hasLatencies: boolean;
 }
 
-/**
- * The steps that end a transient state. Slowing them down makes faults hit such states more often.
- */
-const REPAIRS = ["resend", "gossip", "reconfigure", "kill"];
+/** The timers that end a transient state. Slowing them makes faults hit such states more often. */
+const REPAIRS = ["resend", "poll"] as const;
 
 /** The message types, other than writes and gossip, that may have a high loss rate. */
 const LOSSY = ["truncate", "fence", "enter", "writeBack", "persist", "sort"];
@@ -34,12 +33,13 @@ export function weatherOf(seed: number): Weather {
     groups: oneOf(1, 2),
     copies: 6,
     lal: oneOf(5, 8, 20),
-    records: 0,
+    load: 0,
+    watched: true,
     recoveries: 12,
     gc: oneOf(false, true, true),
     reads: false,
     replicas: 1,
-    slow: oneOf([], [], REPAIRS, REPAIRS, [oneOf(...REPAIRS)]),
+    slow: oneOf<readonly Timer[]>([], [], REPAIRS, REPAIRS, [oneOf(...REPAIRS)]),
     storm: oneOf(120, 300, undefined, undefined),
     outage: oneOf(120, 500),
     rates: {
