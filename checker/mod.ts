@@ -92,6 +92,7 @@ export {
   type Replay,
   replay,
   type ReplayedTransition,
+  statesPassedBy,
   type Trail,
 } from "./search/replay.ts";
 export {

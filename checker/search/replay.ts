@@ -8,6 +8,7 @@
 import {
   type AnyMachineSnapshot,
   type AnyStateMachine,
+  getMicrosteps,
   initialTransition,
   transition,
 } from "xstate";
@@ -302,6 +303,12 @@ function emittedIn(actions: Actions): Event[] {
 export function emittedBy(state: LocalState, event: Event): Event[] {
   const snapshot = state as AnyMachineSnapshot;
   return emittedIn(transition(snapshot.machine, snapshot, event)[1]);
+}
+
+/** The states that an actor passes through for `event`, before each eventless step and at the end. */
+export function statesPassedBy(state: LocalState, event: Event): LocalState[] {
+  const snapshot = state as AnyMachineSnapshot;
+  return getMicrosteps(snapshot.machine, snapshot, event).map(([passed]) => passed);
 }
 
 /** The actors' steps within a transition, in order. Reads only the states of those actors. */

@@ -4,8 +4,15 @@
  *
  * @module
  */
-import { clone, failover, recovery, segment, volume, writer } from "../../model/mod.ts";
-import type { Mechanism } from "../../model/protocol/chart.ts";
+import {
+  clone,
+  failover,
+  type Mechanism,
+  recovery,
+  segment,
+  volume,
+  writer,
+} from "../../model/mod.ts";
 import { type Chart, chartOf, type ChartState } from "./chart.ts";
 import { excerptOf } from "./excerpt.ts";
 import { pageView, recordView } from "./views.ts";

@@ -6,9 +6,16 @@
  * @module
  */
 import { createMachine } from "xstate";
-import { holds, type SegmentContext } from "../../model/protocol/segment_state.ts";
-import { isAnnulled, isHidden, type Lsn, type PhysicalId } from "../../model/protocol/terms.ts";
-import { type PageTable, volumesPointingAt } from "../../model/service/clones/pages.ts";
+import {
+  holds,
+  isAnnulled,
+  isHidden,
+  type Lsn,
+  type PagesContext,
+  type PhysicalId,
+  type SegmentContext,
+  volumesPointingAt,
+} from "../../model/mod.ts";
 import { chartOf, type ChartState, type ChartTransition } from "./chart.ts";
 
 /** A chart of one item in the context of a machine. */
@@ -84,7 +91,7 @@ const page = createMachine({
 });
 
 /** The life of one physical page. */
-export const pageView: View<PageTable, PhysicalId> = {
+export const pageView: View<PagesContext, PhysicalId> = {
   root: chartOf(page, "one page (a view)").root,
   stateOf(table, physical) {
     if (table.contents[physical] === undefined) return undefined;

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { Mechanism } from "../../model/protocol/chart.ts";
+import type { Mechanism } from "../../model/mod.ts";
 
 /** A step of a story: its moves, separated by semicolons, and its caption. */
 type Step = readonly [moves: string, sentence: string];

@@ -3,8 +3,8 @@
  *
  * @module
  */
-import { type AnyMachineSnapshot, type AnyStateNode, getMicrosteps } from "xstate";
-import { type ActorStep, type LocalState } from "../../../checker/mod.ts";
+import type { AnyMachineSnapshot, AnyStateNode } from "xstate";
+import { type ActorStep, type LocalState, statesPassedBy } from "../../../checker/mod.ts";
 import type { Verdict } from "../../../spec/mod.ts";
 import { transitionId } from "../../chart/chart.ts";
 import type { ActorFrame, Lamp } from "../frame.ts";
@@ -42,9 +42,7 @@ export function activeIn(state: unknown): string[] {
 /** The ids of the transitions of a step: those for its event, and then the eventless ones. */
 export function takenIn({ before, event }: ActorStep): string[] {
   const start = before as AnyMachineSnapshot;
-  const states = getMicrosteps(start.machine, start, event).map(([state]) =>
-    state as AnyMachineSnapshot
-  );
+  const states = statesPassedBy(before, event) as AnyMachineSnapshot[];
   const eventless = states.slice(1).flatMap(({ _nodes: now }, nth) => {
     const old = states[nth]!._nodes;
     const isEntered = (node: AnyStateNode) => now.includes(node) && !old.includes(node);

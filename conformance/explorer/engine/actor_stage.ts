@@ -187,7 +187,7 @@ export class ActorStage {
     for (const { record: { commits }, hue } of requested) {
       this.note({ id: `ask ${commits}`, from: CLIENTS, to: node, label: commits!, hue });
     }
-    this.charts.follow(step, this.tree.recordsOf(volume));
+    this.charts.follow(step, this.#followedIn(volume));
     if (event.type === "backtrack") {
       this.charts.tellPages({ type: "rewind", from: volume, to: event["target"] as Lsn });
     }
@@ -230,6 +230,7 @@ export class ActorStage {
       const cast = casts.find(({ volume }) => volume === one.volume);
       return cast && one.record.commits ? [this.#commitOf(one, cast, lost, hasNames)] : [];
     });
+    const first = casts[0]!;
     const actors = all.flatMap(({ volume, actors, local }) =>
       actors.flatMap((name) => {
         const state = local(name);
@@ -237,7 +238,11 @@ export class ActorStage {
       })
     );
     return {
-      occupants: this.charts.occupants(new Map(actors), this.tree.recordsOf(all[0]!.volume)),
+      occupants: this.charts.occupants(
+        new Map(actors),
+        this.#followedIn(first.volume),
+        first.segments.map(({ name }) => contextOf<SegmentContext>(first, name)),
+      ),
       waiting,
       read,
       log: this.#log(casts, lost),
@@ -245,6 +250,14 @@ export class ActorStage {
       commits: latestOf(commits),
       instances: casts.flatMap((cast) => instancesOf(cast, hasNames)),
     };
+  }
+
+  /** The records in the view of a record: the latest two, and the latest two that were undone. */
+  #followedIn(volume: string): TreeRecord[] {
+    const records = this.tree.recordsOf(volume);
+    const undone = records.filter((one) => this.tree.isRewound(one));
+    const followed = [...records.slice(-2), ...undone.slice(-2)];
+    return records.filter((one) => followed.includes(one));
   }
 
   #liveIn(volume: string): Set<TreeRecord> {

@@ -4,17 +4,18 @@
  *
  * @module
  */
-import { type AnyMachineSnapshot, initialTransition, transition } from "xstate";
-import type { ActorStep, LocalState } from "../../../checker/mod.ts";
-import type { SegmentContext } from "../../../model/mod.ts";
-import { pages, type PagesEvent, volumesPointingAt } from "../../../model/service/clones/pages.ts";
+import { ActorNetwork, type ActorStep, type LocalState } from "../../../checker/mod.ts";
+import {
+  pages,
+  type PagesContext,
+  type PagesEvent,
+  type SegmentContext,
+  volumesPointingAt,
+} from "../../../model/mod.ts";
 import { arrowFor, pageView, recordView } from "../../chart/views.ts";
 import type { Occupants } from "../stage.ts";
 import { activeIn, takenIn } from "./actor_frame.ts";
 import type { TreeRecord } from "./log_tree.ts";
-
-/** The number of a volume's latest records that the view of a record shows. */
-const FOLLOWED_RECORDS = 3;
 
 /** The one page of each volume that the view of a page shows. */
 const FOLLOWED_PAGE = "p1.0";
@@ -28,15 +29,19 @@ export class ChartActivity {
    * The cluster has no `pages` machine, because its segments hold whole logs. This one is given the
    * cluster's commits, backtracks, clones and deletions.
    */
-  #pages = initialTransition(pages(Infinity))[0];
+  readonly #pages = new ActorNetwork((step) => this.#followPages(step));
 
-  /** Notes the transitions of a step, and what the step did to the volume's `records`. */
+  constructor() {
+    this.#pages.spawn("pages", pages(Infinity));
+  }
+
+  /** Notes the transitions of a step, and what the step did to some records of its volume. */
   follow(step: ActorStep, records: readonly TreeRecord[]): void {
     for (const id of takenIn(step)) this.#taken.add(id);
     if (step.machine !== "segment") return;
     const { before, event, after } = step;
     const change = { before: before.context, event: event.type, after: after.context };
-    for (const { record } of records.slice(-FOLLOWED_RECORDS)) {
+    for (const { record } of records) {
       const arrow = arrowFor(recordView, record.lsn, change);
       if (arrow) this.#taken.add(arrow.id);
     }
@@ -45,10 +50,12 @@ export class ChartActivity {
   /** Tells the `pages` machine what a volume has done. */
   tellPages(event: PagesEvent): void {
     if (event.type === "apply" && event.page !== FOLLOWED_PAGE) return;
-    const { machine, context: before } = this.#pages;
-    this.#pages = transition(machine, this.#pages, event)[0];
-    const change = { before, event: event.type, after: this.#pages.context };
-    for (const physical of Object.keys(before.contents)) {
+    this.#pages.give("pages", event);
+  }
+
+  #followPages({ before, event, after }: ActorStep): void {
+    const change = { before: before.context, event: event.type, after: after.context };
+    for (const physical of Object.keys(before.context.contents)) {
       const arrow = arrowFor(pageView, physical, change);
       if (arrow) this.#taken.add(arrow.id);
     }
@@ -61,12 +68,16 @@ export class ChartActivity {
     return taken;
   }
 
-  /** Lists who is in each state, given the actors by name and the records of the first volume. */
-  occupants(actors: ReadonlyMap<string, LocalState>, records: readonly TreeRecord[]): Occupants {
-    const table = this.#pages.context;
+  /** Lists who is in each state, given the actors by name, and some records and their segments. */
+  occupants(
+    actors: ReadonlyMap<string, LocalState>,
+    records: readonly TreeRecord[],
+    segments: readonly SegmentContext[],
+  ): Occupants {
+    const table: PagesContext = this.#pages.local("pages")!.context;
     const all: Occupant[] = [
       ...[...actors].flatMap(([name, state]) => activeIn(state).map((id) => [id, name] as const)),
-      ...records.slice(-FOLLOWED_RECORDS).map((one) => recordAmong([...actors.values()], one)),
+      ...records.map((one) => recordOn(segments, one)),
       ...Object.keys(table.contents).map((physical): Occupant => [
         pageView.stateOf(table, physical),
         volumesPointingAt(table, physical).join("+"),
@@ -81,11 +92,7 @@ export class ChartActivity {
 }
 
 /** The state of a record, by the segments that know the latest truncation. */
-function recordAmong(actors: readonly LocalState[], { record, label }: TreeRecord): Occupant {
-  const segments = (actors as AnyMachineSnapshot[]).filter(({ machine }) =>
-    machine.id === "segment"
-  )
-    .map(({ context }): SegmentContext => context);
+function recordOn(segments: readonly SegmentContext[], { record, label }: TreeRecord): Occupant {
   const latest = Math.max(...segments.map(({ truncationEpoch }) => truncationEpoch));
   const states = segments.filter(({ truncationEpoch }) => truncationEpoch === latest)
     .map((segment) => recordView.stateOf(segment, record.lsn));

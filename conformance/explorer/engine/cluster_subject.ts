@@ -153,7 +153,9 @@ export class ClusterRun implements ClusterObserver {
       if (this.#random(100) < PUNCTUAL) this.#carry(volume, one, false);
     }
     for (const volume of this.volumes) {
-      for (const step of stepsOfTick(volume, this.moves.length, this.#random)) {
+      for (
+        const step of stepsOfTick(this.checked.cluster, volume, this.moves.length, this.#random)
+      ) {
         this.checked.take(step);
       }
     }

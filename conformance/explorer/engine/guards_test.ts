@@ -42,7 +42,7 @@ Deno.test("every guard in the model's state machines has exactly one description
     ) {
       const rules = root.meta?.guards ?? {};
       const told = Object.keys(rules).filter((name) => source.test(rules[name]));
-      assertEquals(told, Object.keys(implementations.guards), id);
+      assertEquals(told.sort(), Object.keys(implementations.guards).sort(), id);
     }
   }
 });

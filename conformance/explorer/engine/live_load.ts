@@ -4,7 +4,11 @@
  *
  * @module
  */
-import { inspect, type SimulatedVolume } from "../../../model/simulation/mod.ts";
+import {
+  inspect,
+  type SimulatedCluster,
+  type SimulatedVolume,
+} from "../../../model/simulation/mod.ts";
 
 /** How far a volume's clock moves in one tick of the page. Unit: ticks of the simulation. */
 const CLOCK_SPEED = 4;
@@ -17,11 +21,15 @@ const WINDOW = 8;
 
 /** Moves the clock of a volume, and returns the steps of the simulation that are due. */
 export function stepsOfTick(
+  { down }: SimulatedCluster,
   volume: SimulatedVolume,
   tick: number,
   random: (below: number) => number,
 ): string[] {
-  const timers = timersDue(volume, tick);
+  // A control plane would replace the disks of a cut-off AZ by spares in that AZ, without end.
+  const hasOutage = ["A", "B", "C"].some((az) => down.has(az));
+  const timers = timersDue(volume, tick)
+    .filter((step) => !hasOutage || !step.endsWith("-control timeout"));
   return tick % COMMIT_EVERY === 1 ? [...timers, ...requestsTo(volume, random)] : timers;
 }
 

@@ -4,7 +4,7 @@
  * @module
  */
 import { useState } from "preact/hooks";
-import type { Mechanism } from "../../../model/protocol/chart.ts";
+import type { Mechanism } from "../../../model/mod.ts";
 import { type Chart, type ChartTransition, statesWithin } from "../../chart/chart.ts";
 import { activeAfter } from "../../chart/walk.ts";
 import { addressOf, storyPlace } from "../address.ts";
