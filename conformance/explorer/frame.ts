@@ -54,6 +54,8 @@ export interface Choice {
   readonly on?: string;
   /** The events that the move delivers. Clicking such an event in a chart selects the move. */
   readonly events: readonly (readonly [actor: string, event: string])[];
+  /** The ids of the transitions whose guards accept the move. Default: all for the move's events. */
+  readonly transitions?: readonly string[];
 }
 
 /** The state of one actor, for highlighting its chart. */

@@ -4,7 +4,12 @@
  * @module
  */
 import type { AnyMachineSnapshot, AnyStateNode } from "xstate";
-import { type ActorStep, type LocalState, statesPassedBy } from "../../../checker/mod.ts";
+import {
+  type ActorStep,
+  type Event,
+  type LocalState,
+  statesPassedBy,
+} from "../../../checker/mod.ts";
 import type { Verdict } from "../../../spec/mod.ts";
 import { transitionId } from "../../chart/chart.ts";
 import type { ActorFrame, Lamp } from "../frame.ts";
@@ -39,9 +44,14 @@ export function activeIn(state: unknown): string[] {
   return (state as AnyMachineSnapshot)._nodes.map(({ id }) => id);
 }
 
+/** The ids of the transitions that an actor selects for an event; none if the actor is absent. */
+export function selectedBy(state: LocalState | undefined, event: Event): string[] {
+  const snapshot = state as AnyMachineSnapshot | undefined;
+  return snapshot?.machine.getTransitionData(snapshot, event).map(transitionId) ?? [];
+}
+
 /** The ids of the transitions of a step: those for its event, and then the eventless ones. */
 export function takenIn({ before, event }: ActorStep): string[] {
-  const start = before as AnyMachineSnapshot;
   const states = statesPassedBy(before, event) as AnyMachineSnapshot[];
   const eventless = states.slice(1).flatMap(({ _nodes: now }, nth) => {
     const old = states[nth]!._nodes;
@@ -50,7 +60,7 @@ export function takenIn({ before, event }: ActorStep): string[] {
       always.find(({ target }) => target?.some(isEntered)) ?? []
     );
   });
-  return [...start.machine.getTransitionData(start, event), ...eventless].map(transitionId);
+  return [...selectedBy(before, event), ...eventless.map(transitionId)];
 }
 
 /** Describes an actor after its latest steps, including the events that it would now reject. */

@@ -81,6 +81,7 @@ const LABELS: Readonly<Record<string, string>> = {
   stream: "log",
   hear: "read point",
   narrowWindow: "window",
+  rejected: "✕",
   tellMembers: "members?",
   digest: "missing?",
   promote: "opened",
@@ -93,6 +94,9 @@ const LABELS: Readonly<Record<string, string>> = {
 const ROUTINE = (
   "collect hear mark narrowWindow keep probe heartbeat digest poll tellMembers learn locate located"
 ).split(" ");
+
+/** The number of segments up to which a disk has room for its epoch. */
+const ROOMY = 9;
 
 const RECOVERY_NOTES = {
   fencing: "fences the disks",
@@ -329,7 +333,7 @@ export class ActorStage {
       const placed = contextOf<VolumeContext>(cast, "volume").groups[group]?.members[id];
       const notes = [
         standing !== "member" && standing,
-        casts.length === 1 && epoch > 1 && `epoch ${epoch}`,
+        all.length <= ROOMY && epoch > 1 && `epoch ${epoch}`,
       ];
       return {
         id,

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import type { Event } from "../../../checker/mod.ts";
 import {
   inspect,
   instanceOf,
@@ -11,6 +12,7 @@ import {
 } from "../../../model/simulation/mod.ts";
 import type { Choice } from "../frame.ts";
 import type { Stage } from "../stage.ts";
+import { selectedBy } from "./actor_frame.ts";
 import { nodeOf } from "./actor_stage.ts";
 
 /** The maximum number of volumes that fit on the stage. */
@@ -56,34 +58,30 @@ function currentWriterOf(volume: SimulatedVolume): string | undefined {
 function operationsOn(volume: SimulatedVolume, { volumes }: SimulatedCluster): Choice[] {
   const { name, instances, clients: { marks, undoneMarks } } = volume;
   const state = inspect(volume);
-  const target = marks.at(-1 - UNDONE) ?? marks[0];
-  const undone = undoneMarks.at(-1);
+  const targets = {
+    Backtrack: marks.at(-1 - UNDONE) ?? marks[0],
+    "Go forward": undoneMarks.at(-1),
+  };
   const who = volumes.size > 1 ? `operator of ${name}` : "operator";
   const hasRoom = instances.length < MAX_INSTANCES && state.is("failover", "available");
   const isCloning = volumes.values().some((one) =>
     one.origin === undefined ? one.groups.length === 0 : !inspect(one).is("clone", "sharing")
   );
   const mayRewind = hasRoom && !isCloning && !state.is("volume", { available: "rewinding" });
-  const offers: [
-    what: string,
-    move: string | false | undefined,
-    event?: Choice["events"][number],
-  ][] = [
-    ["Fail over", hasRoom && `fail-over ${name}`, ["failover", "failOver"]],
-    ["Backtrack", mayRewind && target !== undefined && `backtrack ${name} ${target}`, [
-      "volume",
-      "backtrack",
-    ]],
-    ["Go forward", mayRewind && undone !== undefined && `backtrack ${name} ${undone}`, [
-      "volume",
-      "backtrack",
-    ]],
-    ["Clone", volumes.size < MAX_VOLUMES && currentWriterOf(volume) && `clone ${name}`],
-    ["Delete", volumes.size > 1 && !isCloning && `delete ${name}`],
-  ];
-  return offers.flatMap(([what, move, event]) =>
-    move ? [{ move, who, what, on: name, events: event ? [event] : [] }] : []
-  );
+  const choices: Choice[] = [];
+  const offer = (what: string, move: string, actor = "", event?: Event) => {
+    const events = event ? [[actor, event.type] as const] : [];
+    const transitions = event ? selectedBy(state.local(actor), event) : [];
+    choices.push({ move, who, what, on: name, events, transitions });
+  };
+  if (hasRoom) offer("Fail over", `fail-over ${name}`, "failover", { type: "failOver" });
+  for (const [what, target] of Object.entries(targets)) {
+    if (!mayRewind || target === undefined) continue;
+    offer(what, `backtrack ${name} ${target}`, "volume", { type: "backtrack", target });
+  }
+  if (volumes.size < MAX_VOLUMES && currentWriterOf(volume)) offer("Clone", `clone ${name}`);
+  if (volumes.size > 1 && !isCloning) offer("Delete", `delete ${name}`);
+  return choices;
 }
 
 function movesOfInstances(volume: SimulatedVolume): Choice[] {
@@ -117,12 +115,13 @@ function timersIn({ name, instances, groups, timers }: SimulatedVolume): Choice[
 
 function arrivalsIn({ name, inFlight }: SimulatedVolume, { waiting }: Stage): Choice[] {
   return [...new Map(inFlight.map((one) => [one.name, one])).values()].map(
-    ({ from, to, event, name: message }) => {
+    ({ volume, from, to, event, name: message }) => {
       const move = `deliver ${name} ${message}`;
-      const { label } = waiting.find((one) => one.move === move)!;
+      const { label = event.type } = waiting.find((one) => one.move === move) ?? {};
       const who = instanceOf(to);
       const what = `gets “${label}” from ${instanceOf(from)}`;
-      return { move, who, what, events: [[to, event.type]] };
+      const transitions = selectedBy(inspect(volume).local(to), event);
+      return { move, who, what, events: [[to, event.type]], transitions };
     },
   );
 }

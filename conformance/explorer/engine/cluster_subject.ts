@@ -60,6 +60,7 @@ export class ClusterRun implements ClusterObserver {
   readonly checked: CheckedRun;
   /** For each line of the trace, the number of its move. */
   readonly #moveOfLine: number[] = [0];
+  readonly #isLive: boolean;
   readonly #picture = new ActorStage();
   readonly #random = seededRandom(1);
   /** For each volume, the instance that stopped last, and the number of that move. */
@@ -68,7 +69,8 @@ export class ClusterRun implements ClusterObserver {
   readonly #deposed = new Map<string, ActorStep>();
 
   constructor(system: string, mutant: Mutant | undefined) {
-    const plan = system === LIVE ? LIVE_PLAN : STORY_PLAN;
+    this.#isLive = system === LIVE;
+    const plan = this.#isLive ? LIVE_PLAN : STORY_PLAN;
     const onLine = () => this.#moveOfLine.push(this.moves.length);
     this.checked = new CheckedRun(plan, { mutant, onLine, observer: this });
     this.#endBeat();
@@ -202,9 +204,14 @@ export class ClusterRun implements ClusterObserver {
       ...picture.messageOf(volume.name, from, to, event),
       move: `deliver ${carrier.name} ${name}`,
     }));
-    const stage = picture.stage(this.volumes.map((volume) => this.#castOf(volume)), waiting);
+    // In the live cluster, housekeeping would hide all other messages.
+    const isDrawn = ({ isRoutine }: Message) => !this.#isLive || !isRoutine;
+    const stage = picture.stage(
+      this.volumes.map((volume) => this.#castOf(volume)),
+      waiting.filter(isDrawn),
+    );
     this.beats.push({
-      messages: picture.takeMessages(),
+      messages: picture.takeMessages().filter(isDrawn),
       taken: picture.charts.takeTransitions(),
       stage,
     });

@@ -44,8 +44,9 @@ interface ChartProps {
 
 /** Offers the first choice that gives a transition's event to an actor in the source state. */
 function offersOf({ choices, take }: ChartProps, occupants: Occupants) {
-  return ({ source, event }: ChartTransition): Offer | undefined => {
-    const choice = choices.find(({ events }) =>
+  return ({ id, source, event }: ChartTransition): Offer | undefined => {
+    const choice = choices.find(({ events, transitions = [id] }) =>
+      transitions.includes(id) &&
       events.some(([actor, type]) => type === event && occupants[source]!.includes(actor))
     );
     return choice && { tip: `${choice.who} ${choice.what}`, take: () => take(choice.move) };

@@ -8,7 +8,7 @@ import type { Page } from "playwright-core";
 import { mechanismCharts } from "../../chart/mechanisms.ts";
 import { addressOf, storyPlace } from "../address.ts";
 import { stories } from "../stories.ts";
-import { click, press, sees, settled, SIZES, type Tests, visit } from "./chromium.ts";
+import { addressIn, click, press, sees, settled, SIZES, type Tests, visit } from "./chromium.ts";
 
 /** The names of the highlighted innermost states, each followed by its badge. */
 async function activeStates(page: Page): Promise<string[]> {
@@ -68,6 +68,9 @@ export const CHARTED: Tests = {
     await visit(page, "live/30");
     await click(page, "Backtrack");
     assert((await activeStates(page)).some((state) => state.startsWith("rewinding")));
+    await visit(page, `${await addressIn(page)},12`);
+    await page.locator(".sheet [role=button]", { hasText: "forward" }).click();
+    await sees(page, ".sheet .taken", "forward");
   },
   async "the web explorer lists the five charts with their summaries, and each is stepped by clicking"(
     page,
