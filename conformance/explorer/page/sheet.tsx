@@ -77,6 +77,11 @@ export function Sheet({ chart, occupants, taken, refusing = [], offerFor }: Shee
     showTransitions(drawing, taken, offers, refusing);
     if (isAnother) fit(READABLE);
   });
+  useLayoutEffect(() => {
+    const observer = new ResizeObserver(() => fit(READABLE));
+    observer.observe(sheet.current!);
+    return () => observer.disconnect();
+  }, []);
   const choose = ({ target }: Event) => {
     const label = (target as Element).closest<SVGElement>("[data-transition]");
     offers.get(label?.dataset.transition ?? "")?.take();

@@ -62,12 +62,12 @@ export const CHARTED: Tests = {
     assert((await activeStates(page)).includes("fenced b1 b2 c1 c2"));
     await page.getByLabel("Chart", { exact: true }).selectOption("failover");
     await settled(page);
-    assert((await activeStates(page)).some((state) => state.startsWith("collecting")));
+    await sees(page, ".sheet .active[data-state$=collecting]", "collecting");
   },
   async "the chart beside the web explorer's live cluster follows a backtrack"(page) {
     await visit(page, "live/30");
     await click(page, "Backtrack");
-    assert((await activeStates(page)).some((state) => state.startsWith("rewinding")));
+    await sees(page, ".sheet .active[data-state$=rewinding]", "rewinding");
     await visit(page, `${await addressIn(page)},12`);
     await page.locator(".sheet [role=button]", { hasText: "forward" }).click();
     await sees(page, ".sheet .taken", "forward");
