@@ -112,6 +112,15 @@ Deno.test("stepping back in the web explorer's simulation gives the same state a
   }
 });
 
+Deno.test("the web explorer's live cluster replaces a killed writer, and the chart shows the suspicion", () => {
+  const path = [...Array(12).fill(TICK), "kill v1 w1", ...Array(60).fill(TICK)];
+  const stages = engine.frame({ system: LIVE, path }, { since: 12 }).beats!.map(({ stage }) =>
+    stage
+  );
+  assert(stages.some(({ occupants }) => "failover.suspecting" in occupants!));
+  assertEquals(stages.at(-1)!.instances.map(({ role }) => role), ["writer", "replica"]);
+});
+
 Deno.test("the web explorer does not offer cloning from a failed-over writer, or deleting a volume being cloned", () => {
   const offered = (...moves: string[]) =>
     engine.frame({ system: LIVE, path: [...Array(12).fill(TICK), ...moves] }).choices.map((

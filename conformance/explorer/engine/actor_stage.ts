@@ -256,11 +256,11 @@ export class ActorStage {
     };
   }
 
-  /** The records in the view of a record: the latest two, and the latest two that were undone. */
+  /** The records in the view of a record: the latest three, and the latest two that were undone. */
   #followedIn(volume: string): TreeRecord[] {
     const records = this.tree.recordsOf(volume);
     const undone = records.filter((one) => this.tree.isRewound(one));
-    const followed = [...records.slice(-2), ...undone.slice(-2)];
+    const followed = [...records.slice(-3), ...undone.slice(-2)];
     return records.filter((one) => followed.includes(one));
   }
 

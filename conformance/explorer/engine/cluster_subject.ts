@@ -8,7 +8,7 @@
  *
  * @module
  */
-import type { ActorStep, LocalState } from "../../../checker/mod.ts";
+import type { ActorStep } from "../../../checker/mod.ts";
 import {
   type ClusterObserver,
   type Envelope,
@@ -27,8 +27,9 @@ import type { Frame } from "../frame.ts";
 import { type Beat, CLIENTS, type Message } from "../stage.ts";
 import { actorFrameOf, lampOf } from "./actor_frame.ts";
 import { ActorStage, type Cast, nodeOf } from "./actor_stage.ts";
+import { actorsOf, openWritersOf } from "./cluster_actors.ts";
 import { actorName, choicesIn } from "./cluster_choices.ts";
-import { openWritersOf, stepsOfTick } from "./live_load.ts";
+import { LiveLoad } from "./live_load.ts";
 
 /** Options for the contents of a frame. */
 export interface FrameRequest {
@@ -62,6 +63,7 @@ export class ClusterRun implements ClusterObserver {
   readonly #moveOfLine: number[] = [0];
   readonly #isLive: boolean;
   readonly #picture = new ActorStage();
+  readonly #load = new LiveLoad();
   readonly #random = seededRandom(1);
   /** For each volume, the instance that stopped last, and the number of that move. */
   readonly #stopped = new Map<string, { readonly instance: string; readonly at: number }>();
@@ -154,13 +156,8 @@ export class ClusterRun implements ClusterObserver {
     for (const [volume, one] of inFlight) {
       if (this.#random(100) < PUNCTUAL) this.#carry(volume, one, false);
     }
-    for (const volume of this.volumes) {
-      for (
-        const step of stepsOfTick(this.checked.cluster, volume, this.moves.length, this.#random)
-      ) {
-        this.checked.take(step);
-      }
-    }
+    const steps = this.#load.stepsOf(this.checked.cluster, this.moves.length, this.#random);
+    for (const step of steps) this.checked.take(step);
     return true;
   }
 
@@ -185,7 +182,7 @@ export class ClusterRun implements ClusterObserver {
     const deposed = this.#deposed.get(name);
     return {
       volume: name,
-      actors: [...stopped, ...actorsOf(volume).map(([actor]) => actor)],
+      actors: [...stopped, ...actorsOf(volume)],
       replicas,
       local: (actor) => actor === deposed?.actor ? deposed.after : inspect(volume).local(actor),
       segments: [...segments].map(([name, group]) => ({ name, group, membership: group })),
@@ -241,18 +238,6 @@ const KEPT_MOVES = 40;
 /** The number of moves that can be undone without replaying the run. */
 const KEPT_REPORTS = 200;
 
-/** The actors of a volume that have a chart worth showing. */
-function actorsOf(volume: SimulatedVolume): [string, LocalState][] {
-  const servers = volume.instances.flatMap((epoch) =>
-    epoch > 1 ? [`w${epoch}`, `recovery${epoch}`] : ["w1"]
-  );
-  const groups = volume.groups.flatMap((pg) => [pg, `${pg}-control`]);
-  const services = ["volume", "failover", "clone"];
-  return [...servers, ...volume.segments.keys(), ...volume.replicas, ...groups, ...services]
-    .filter((name) => volume.actors.has(name))
-    .map((name) => [name, inspect(volume).local(name)!]);
-}
-
 export class ClusterSubject {
   readonly #newRun: () => ClusterRun;
   #run: ClusterRun;
@@ -300,11 +285,11 @@ export class ClusterSubject {
     const first = Math.max(0, since);
     const taken = run.steps.slice(first + 1).flat();
     const actors = (hasActors ? run.volumes : []).flatMap((volume) =>
-      actorsOf(volume).map(([actor, state]) => {
+      actorsOf(volume).map((actor) => {
         const own = taken.filter(([name, step]) => name === volume.name && step.actor === actor);
         return actorFrameOf(
           actorName(run.checked.cluster, volume.name, actor),
-          state,
+          inspect(volume).local(actor)!,
           own.map(([, step]) => step),
         );
       })
@@ -321,7 +306,9 @@ export class ClusterSubject {
   }
 
   chart(key: string): Chart {
-    const states = this.#run.volumes.flatMap(actorsOf).map(([, state]) => state);
+    const states = this.#run.volumes.flatMap((volume) =>
+      actorsOf(volume).map((actor) => inspect(volume).local(actor)!)
+    );
     return chartOf(
       states.map((state) => Reflect.get(state, "machine")).find(({ id }) => id === key),
     );

@@ -4,44 +4,49 @@
  *
  * @module
  */
-import {
-  inspect,
-  type SimulatedCluster,
-  type SimulatedVolume,
-} from "../../../model/simulation/mod.ts";
+import type { SimulatedCluster, SimulatedVolume } from "../../../model/simulation/mod.ts";
+import { actorsOf, openWritersOf } from "./cluster_actors.ts";
 
-/** How far a volume's clock moves in one tick of the page. Unit: ticks of the simulation. */
-const CLOCK_SPEED = 4;
-/** The number of ticks between retries. An answer takes two ticks, so earlier retries are noise. */
-const RESEND_EVERY = 4;
+/** The period of each timer. An answer takes two ticks. Unit: ticks. */
+const PERIODS = { resend: 4, poll: 4, compact: 6, probe: 5, timeout: 12 };
 /** The number of ticks between commits. */
 const COMMIT_EVERY = 3;
 /** The number of marks in the backtrack window. */
 const WINDOW = 8;
 
-/** Moves the clock of a volume, and returns the steps of the simulation that are due. */
-export function stepsOfTick(
-  { down }: SimulatedCluster,
-  volume: SimulatedVolume,
-  tick: number,
-  random: (below: number) => number,
-): string[] {
-  // A control plane would replace the disks of a cut-off AZ by spares in that AZ, without end.
-  const hasOutage = ["A", "B", "C"].some((az) => down.has(az));
-  const timers = timersDue(volume, tick)
-    .filter((step) => !hasOutage || !step.endsWith("-control timeout"));
-  return tick % COMMIT_EVERY === 1 ? [...timers, ...requestsTo(volume, random)] : timers;
-}
+export class LiveLoad {
+  /** For the step of each timer that runs, the number of ticks since the timer started. */
+  #ages = new Map<string, number>();
 
-function timersDue({ name, timers }: SimulatedVolume, tick: number): string[] {
-  const steps = [];
-  const end = timers.now + CLOCK_SPEED;
-  while (timers.now < end) {
-    const due = timers.next();
-    if (due === undefined || due.timer === "resend" && tick % RESEND_EVERY !== 0) continue;
-    steps.push(`fire ${name} ${due.actor} ${due.timer}`);
+  /** Returns the steps of the simulation that are due in a tick. */
+  stepsOf(cluster: SimulatedCluster, tick: number, random: (below: number) => number): string[] {
+    const volumes = [...cluster.volumes.values()];
+    const requests = tick % COMMIT_EVERY === 1
+      ? volumes.flatMap((one) => requestsTo(one, random))
+      : [];
+    return [...this.#timersDue(cluster), ...requests];
   }
-  return steps;
+
+  #timersDue({ volumes, down }: SimulatedCluster): string[] {
+    const ages = new Map<string, number>();
+    const due = [];
+    // A control plane would replace the disks of a cut-off AZ by spares in that AZ, without end.
+    const hasOutage = ["A", "B", "C"].some((az) => down.has(az));
+    for (const volume of volumes.values()) {
+      for (const actor of actorsOf(volume)) {
+        for (const [timer, period] of Object.entries(PERIODS)) {
+          if (!volume.timers.isArmed(actor, timer)) continue;
+          if (hasOutage && timer === "timeout" && actor.endsWith("-control")) continue;
+          const step = `fire ${volume.name} ${actor} ${timer}`;
+          const age = (this.#ages.get(step) ?? 0) + 1;
+          ages.set(step, age);
+          if (age % period === 0) due.push(step);
+        }
+      }
+    }
+    this.#ages = ages;
+    return due;
+  }
 }
 
 /** Clients also write to a replaced writer, which learns from the rejections that it is deposed. */
@@ -57,11 +62,4 @@ function requestsTo(volume: SimulatedVolume, random: (below: number) => number):
   if (marks.length > WINDOW) steps.push(`narrow-window ${name} ${latest} ${marks.at(-WINDOW)}`);
   if (replicas.length === 0) steps.push(`add-replica ${name}`);
   return steps;
-}
-
-/** The writers of a volume that are open, oldest first. */
-export function openWritersOf(volume: SimulatedVolume): string[] {
-  return volume.instances.map((epoch) => `w${epoch}`).filter((one) =>
-    inspect(volume).is(one, "open")
-  );
 }

@@ -67,8 +67,8 @@ export const CHARTED: Tests = {
   async "the chart beside the web explorer's live cluster follows a backtrack"(page) {
     await visit(page, "live/30");
     await click(page, "Backtrack");
-    await sees(page, ".sheet .active[data-state$=rewinding]", "rewinding");
-    await visit(page, `${await addressIn(page)},12`);
+    await sees(page, ".sheet .active[data-state$=closing]", "closing");
+    await visit(page, `${await addressIn(page)},16`);
     await page.locator(".sheet [role=button]", { hasText: "forward" }).click();
     await sees(page, ".sheet .taken", "forward");
   },

@@ -95,7 +95,7 @@ export const STAGED: Tests = {
       ] as const
     ) {
       await click(page, operation);
-      await wait(5);
+      await wait(6);
       await sees(page, selector, text);
       await wait(40);
     }
@@ -108,7 +108,7 @@ export const STAGED: Tests = {
     await visit(page, "live/30");
     for (const [operation, writer] of [["Backtrack", "w2"], ["Go forward", "w3"]] as const) {
       await click(page, operation);
-      await visit(page, `${await addressIn(page)},3`);
+      await visit(page, `${await addressIn(page)},6`);
       await sees(page, ".instance.recovery", writer);
       await visit(page, `${await addressIn(page)},12`);
       await sees(page, ".instance.writer", writer);

@@ -10,7 +10,7 @@ import { inspect } from "../../../model/simulation/mod.ts";
 import { mutants } from "../../../spec/verification.ts";
 import { addressOf, CLUSTER, type WalkPlace } from "../address.ts";
 import { ClusterRun } from "../engine/cluster_subject.ts";
-import { openWritersOf } from "../engine/live_load.ts";
+import { openWritersOf } from "../engine/cluster_actors.ts";
 import { CLIENTS, METADATA } from "../stage.ts";
 import { stepAt, storyPath, tellingOf } from "../stories.ts";
 import { sees, SIZES, type Tests, visit } from "./chromium.ts";

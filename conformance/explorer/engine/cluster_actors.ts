@@ -1,0 +1,24 @@
+/**
+ * Lists the actors of a simulated volume.
+ *
+ * @module
+ */
+import { inspect, type SimulatedVolume } from "../../../model/simulation/mod.ts";
+
+/** The writers of a volume that are open, oldest first. */
+export function openWritersOf(volume: SimulatedVolume): string[] {
+  return volume.instances.map((epoch) => `w${epoch}`).filter((one) =>
+    inspect(volume).is(one, "open")
+  );
+}
+
+/** The actors of a volume. The first writer needs no recovery. */
+export function actorsOf(volume: SimulatedVolume): string[] {
+  const servers = volume.instances.flatMap((epoch) =>
+    epoch > 1 ? [`w${epoch}`, `recovery${epoch}`] : ["w1"]
+  );
+  const groups = volume.groups.flatMap((pg) => [pg, `${pg}-control`]);
+  const services = ["volume", "failover", "clone"];
+  return [...servers, ...volume.segments.keys(), ...volume.replicas, ...groups, ...services]
+    .filter((name) => volume.actors.has(name));
+}
