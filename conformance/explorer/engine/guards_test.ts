@@ -29,7 +29,7 @@ Deno.test("the web explorer shows the condition that blocks an automatic (eventl
 Deno.test("every guard in the model's state machines has exactly one description that cites its source", () => {
   const sources = [
     "a (bound|choice) of the model",
-    "(derived from )?S1[78] §[\\d.]+",
+    "(derived from )?S1[78] §[\\d.]+(, (S1[78] )?§[\\d.]+)*",
     "(User Guide|PostgreSQL|MySQL|AWS blog): .+",
     "Gray and (Reuter|Lamport).+",
   ];
