@@ -22,7 +22,7 @@ export {
   mayServe,
 } from "./protocol/failover_candidates.ts";
 export { faultsIn } from "./search/fault_moves.ts";
-export { CLIENT, writerAddress } from "./protocol/messages.ts";
+export { CLIENT, HOST, writerAddress } from "./protocol/messages.ts";
 export { completeUpto, pgclByRecord, vclOf, vdlOf } from "./protocol/log_points.ts";
 export {
   groupFor,
@@ -69,6 +69,7 @@ export {
 } from "./protocol/recovery_state.ts";
 export { storageScopes } from "./search/scopes/scopes.ts";
 export {
+  ackMessage,
   blockReply,
   logReply,
   type RecoveryAnswer,
@@ -120,7 +121,12 @@ export {
   type VolumeId,
   withoutNames,
 } from "./protocol/terms.ts";
-export { ONLY_SIMULATED, unexercised } from "./search/scopes/unexercised.ts";
+export {
+  ONLY_SIMULATED,
+  simulatedWordsIn,
+  unexercised,
+  whyUnexercised,
+} from "./search/scopes/unexercised.ts";
 export {
   changesToUndo,
   fullMembers,
