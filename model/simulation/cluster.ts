@@ -225,9 +225,11 @@ export class SimulatedCluster {
     return ["a", "b", "c"].every((az) => (this.#counts.get(az) ?? 0) < NODES_PER_AZ - 20);
   }
 
+  /** Starts a segment for each spare, unless there is no node for one: an AZ that is down has none. */
   #provideSpares(volume: SimulatedVolume, actor: string, { pg, spares, request }: Event): void {
-    if (!this.hasSpares) return;
-    const newcomers = (spares as Spare[]).map(({ az, kind, replaces }) => {
+    const wanted = spares as Spare[];
+    if (!this.hasSpares || wanted.some(({ az }) => this.down.has(az))) return;
+    const newcomers = wanted.map(({ az, kind, replaces }) => {
       let node = this.#next(az.toLowerCase(), FIRST_SPARE);
       while (volume.placement[node]!.kind !== kind) node = this.#next(az.toLowerCase());
       volume.addSegment(node, pg as PgId);

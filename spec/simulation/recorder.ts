@@ -21,7 +21,6 @@ import {
 } from "../../model/simulation/mod.ts";
 import { type EventKind, type TraceEvent, VERSION } from "../../traces/mod.ts";
 import { getOrAdd } from "../monitor/collections.ts";
-import { hasBeenMember } from "../refinement/steps/membership.ts";
 import { linesOf, type RecordedVolume } from "../refinement/steps/mod.ts";
 
 const KINDS = `write store gossip baseline ack scl pgcl vcl vdl coalesce stage collect
@@ -46,14 +45,33 @@ export const HEADER: readonly TraceEvent[] = [
 export class Recorder implements ClusterObserver {
   readonly #write: (event: TraceEvent) => void;
   readonly #volumes = new WeakMap<SimulatedVolume, RecordedSimulation>();
+  /** The storage nodes that a `group` line has named. */
+  readonly #named = new Set<string>();
+  /** The lines about each spare that no `group` line has named yet. */
+  readonly #heldBack = new Map<string, TraceEvent[]>();
 
   constructor(write: (event: TraceEvent) => void) {
     this.#write = write;
     HEADER.forEach(write);
   }
 
+  /** Writes a line. A spare may never become a member, so its lines wait for its `group` line. */
+  #record(line: TraceEvent): void {
+    const node = storageNodeOf(line);
+    if (node !== undefined && !this.#named.has(node)) {
+      getOrAdd(this.#heldBack, node, () => []).push(line);
+      return;
+    }
+    this.#write(line);
+    for (const { segment } of line.kind === "group" ? line.members : []) {
+      this.#named.add(segment);
+      this.#heldBack.get(segment)?.forEach(this.#write);
+      this.#heldBack.delete(segment);
+    }
+  }
+
   onEvent(event: ClusterEvent): void {
-    clusterLines(event).forEach(this.#write);
+    for (const line of clusterLines(event)) this.#record(line);
   }
 
   onStep(volume: SimulatedVolume, step: ActorStep): void {
@@ -61,10 +79,16 @@ export class Recorder implements ClusterObserver {
     const recorded = getOrAdd(this.#volumes, volume, () => new RecordedSimulation(volume));
     for (const line of recorded.linesOf(step)) {
       if (line.kind === "group" || DECLARED.has(line.kind)) {
-        this.#write({ ...line, volume: volume.name });
+        this.#record({ ...line, volume: volume.name });
       }
     }
   }
+}
+
+/** The storage node of a line that can be about a spare. Only the lines of instances have a volume. */
+function storageNodeOf(line: TraceEvent): string | undefined {
+  if (line.kind === "membership-epoch") return line.seg;
+  return "node" in line && line.volume === undefined ? line.node : undefined;
 }
 
 /** What the recorder needs to know of a simulated volume. */
@@ -72,7 +96,6 @@ class RecordedSimulation implements RecordedVolume {
   readonly placement: Placement;
   readonly instanceOf = instanceOf;
   readonly #volume: SimulatedVolume;
-  readonly #heldBack = new Map<string, TraceEvent>();
   /** Kept here, because a recovery's actor is removed with its instance. */
   #lastRecovery: FinishedRecovery | undefined;
 
@@ -83,7 +106,7 @@ class RecordedSimulation implements RecordedVolume {
 
   linesOf(step: ActorStep): Iterable<TraceEvent> {
     const lines = linesOf(step, this);
-    if (step.machine !== "recovery") return this.#withoutNewcomers(lines);
+    if (step.machine !== "recovery") return lines;
     const { finished: [own], members }: RecoveryContext = step.after.context;
     if (step.event.type !== "open") return lines;
     if (own!.epoch > (this.#lastRecovery?.epoch ?? FIRST_EPOCH)) this.#lastRecovery = own;
@@ -105,26 +128,6 @@ class RecordedSimulation implements RecordedVolume {
 
   instanceIn(epoch: number): string {
     return `w${epoch}`;
-  }
-
-  /**
-   * Holds back the epoch of a newcomer until the `group` line that names the newcomer. Otherwise a
-   * trace that ends during a change would name an undeclared segment.
-   */
-  *#withoutNewcomers(lines: Iterable<TraceEvent>): Iterable<TraceEvent> {
-    for (const line of lines) {
-      const seg = line.kind === "membership-epoch" ? line.seg : undefined;
-      if (seg && !hasBeenMember(seg, inspect(this.#volume).context(this.groupOf(seg)))) {
-        this.#heldBack.set(seg, line);
-        continue;
-      }
-      yield line;
-      for (const { segment } of line.kind === "group" ? line.members : []) {
-        const held = this.#heldBack.get(segment);
-        this.#heldBack.delete(segment);
-        if (held) yield held;
-      }
-    }
   }
 
   lastRecovery(): FinishedRecovery | undefined {

@@ -7,6 +7,7 @@ import { print } from "../../traces/mod.ts";
 import { mutantNamed } from "../mutants/catalogue.ts";
 import type { Mutant } from "../mutants/mutant.ts";
 import { overlapsInFullSystem } from "../testing/overlaps.ts";
+import { alarmsOn } from "../testing/verdicts.ts";
 import { WHOLE_PAGES } from "./page_check.ts";
 import { CheckedRun, type RunOptions, STALLED } from "./run.ts";
 import { replayDraw, runPlan } from "./swarm.ts";
@@ -116,6 +117,25 @@ describe("the simulated cluster keeps its data through scripted faults, clones a
     assert(state.is("volume", { available: "closing" }));
     takeWithMessages(run, "fire v1 volume timeout");
     assertEquals([volumeOf(run).replicas, state.writer("w2")?.vdl], [[], 0n]);
+  });
+
+  it("a simulated control plane gets no spares in an AZ that is down, and keeps its members", () => {
+    const run = new CheckedRun({ ...SCRIPTED, groups: 1 });
+    const suspicion = ["fire v1 p1-control probe", "fire v1 p1-control probe"];
+    for (const step of ["crash C", ...suspicion, "fire v1 p1-control timeout"]) {
+      takeWithMessages(run, step);
+    }
+    assert(inspect(volumeOf(run)).is("p1-control", "replacing"));
+    run.settle();
+    assertEquals([run.failure, volumeOf(run).segments.size], [undefined, 6]);
+  });
+
+  it("the trace of a simulated run is valid if a spare is destroyed that never becomes a member", () => {
+    const lines: string[] = [];
+    const run = new CheckedRun(SCRIPTED, { onLine: (line) => lines.push(`${print(line)}\n`) });
+    takeWithMessages(run, "replace v1 p1 a1", /:propose/);
+    assert(run.take("destroy a5"));
+    assertEquals(alarmsOn(lines.join("")), []);
   });
 
   it("the simulated cluster reads a commit back after losing an AZ and one more storage segment", () => {
@@ -239,7 +259,8 @@ describe("the audit at the end of a simulated run finds faults that no step of t
     const lastRecordOnly = emit(({ context, event }) => {
       const request = event as SegmentEvent;
       const reply = blockReply(context as SegmentContext, request);
-      return replyTo(request, { ...reply, block: reply.block.slice(-1) });
+      const shortened = { ...reply, block: reply.block.slice(-1) };
+      return replyTo(request, shortened);
     });
     const steps = ["commit v1 w1 p1.1", "commit v1 w1 p1.1"];
     const { property } = auditWith("segment.sendBlock", lastRecordOnly, ...steps);

@@ -27,16 +27,13 @@ export class LiveLoad {
     return [...this.#timersDue(cluster), ...requests];
   }
 
-  #timersDue({ volumes, down }: SimulatedCluster): string[] {
+  #timersDue({ volumes }: SimulatedCluster): string[] {
     const ages = new Map<string, number>();
     const due = [];
-    // A control plane would replace the disks of a cut-off AZ by spares in that AZ, without end.
-    const hasOutage = ["A", "B", "C"].some((az) => down.has(az));
     for (const volume of volumes.values()) {
       for (const actor of actorsOf(volume)) {
         for (const [timer, period] of Object.entries(PERIODS)) {
           if (!volume.timers.isArmed(actor, timer)) continue;
-          if (hasOutage && timer === "timeout" && actor.endsWith("-control")) continue;
           const step = `fire ${volume.name} ${actor} ${timer}`;
           const age = (this.#ages.get(step) ?? 0) + 1;
           ages.set(step, age);
