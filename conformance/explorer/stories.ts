@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { Mechanism } from "../../model/protocol/chart.ts";
+import type { Mechanism } from "../../model/mod.ts";
 
 /** A step of a story: its moves, separated by semicolons, and its caption. */
 type Step = readonly [moves: string, sentence: string];
@@ -124,8 +124,8 @@ export const stories: readonly Story[] = [
       ["destroy b1", "One more disk fails, as some disk always does in a large fleet. One copy of T1 is left."],
       [`${commit("w1")}; ${ask("w1")}`, "Writes stop: T2 needs four acknowledgements, and only three disks can answer. Two of them note a hole where T1 belongs."],
       [gossip("b2", "c1,c2"), "But nothing is lost: any three disks include one of the four that had T1. Here, b2 passes it on."],
-      [`replace v1 p1 a1,a2,b1; ${ask("p1-control")}; ${ask("p1")}; ${LEARN_MEMBERS}; ${ask("w1")}`,
-        "The control plane adds three empty disks, two of them in a rebuilt AZ A. The writer must now hear from the disks again."],
+      [`replace v1 p1 a1,a2,b1; ${ask("p1-control")}; ${ask("p1")}`,
+        "The control plane adds three empty disks, two of them in a rebuilt AZ A."],
       [`${GROUP_ASKS}; *>*; ${gossip("b2", "a5,a6,b5")}`, "The new disks copy the log from a survivor."],
       [`${GROUP_ASKS}; ${GROUP_ASKS}; ${LEARN_MEMBERS}`,
         "Once the new disks have every record, they replace the destroyed ones."],

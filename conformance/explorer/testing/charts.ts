@@ -8,7 +8,7 @@ import type { Page } from "playwright-core";
 import { mechanismCharts } from "../../chart/mechanisms.ts";
 import { addressOf, storyPlace } from "../address.ts";
 import { stories } from "../stories.ts";
-import { click, press, sees, settled, SIZES, type Tests, visit } from "./chromium.ts";
+import { addressIn, click, press, sees, settled, SIZES, type Tests, visit } from "./chromium.ts";
 
 /** The names of the highlighted innermost states, each followed by its badge. */
 async function activeStates(page: Page): Promise<string[]> {
@@ -62,12 +62,15 @@ export const CHARTED: Tests = {
     assert((await activeStates(page)).includes("fenced b1 b2 c1 c2"));
     await page.getByLabel("Chart", { exact: true }).selectOption("failover");
     await settled(page);
-    assert((await activeStates(page)).some((state) => state.startsWith("collecting")));
+    await sees(page, ".sheet .active[data-state$=collecting]", "collecting");
   },
   async "the chart beside the web explorer's live cluster follows a backtrack"(page) {
     await visit(page, "live/30");
     await click(page, "Backtrack");
-    assert((await activeStates(page)).some((state) => state.startsWith("rewinding")));
+    await sees(page, ".sheet .active[data-state$=closing]", "closing");
+    await visit(page, `${await addressIn(page)},16`);
+    await page.locator(".sheet [role=button]", { hasText: "forward" }).click();
+    await sees(page, ".sheet .taken", "forward");
   },
   async "the web explorer lists the five charts with their summaries, and each is stepped by clicking"(
     page,
