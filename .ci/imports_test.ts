@@ -92,3 +92,10 @@ describe("the repository has no import cycles, and its list of invariants import
     assertEquals(missing.map(({ path }) => path), []);
   });
 });
+
+it("of the simulator's files, only the limit on faults reads the state of a machine", () => {
+  const readers = sourceFiles().filter(({ path, text }) =>
+    path.startsWith("model/simulation/") && /(?<!function )\binspect\(/.test(text)
+  );
+  assertEquals(readers.map(({ path }) => path), ["model/simulation/tolerance.ts"]);
+});

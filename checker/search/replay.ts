@@ -16,6 +16,7 @@ import type { ActorStep } from "../system/actor_network.ts";
 import { messageName } from "../system/message_set.ts";
 import { ModelError } from "../system/model_error.ts";
 import { keyOf } from "../system/plain_values.ts";
+import { stateText } from "../system/state_names.ts";
 import type {
   Counterexample,
   Properties,
@@ -272,7 +273,7 @@ function tryMove(
       const local = globalStateIn(end).local(to) as AnyMachineSnapshot;
       const response = player.respond(local, event);
       if (response === undefined) {
-        unheard = `${to} does not take "${event.type}" in state ${JSON.stringify(local.value)}`;
+        unheard = `${to} does not take "${event.type}" in state "${stateText(local.value)}"`;
         refusals?.push({ move: move.name, to, event, state: local });
         if (lossy && !planned.includes(delivery)) continue;
         return unheard;

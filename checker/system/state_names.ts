@@ -66,7 +66,7 @@ export class StateNames {
 }
 
 /** The paths of the innermost states of an XState value, such as `bold.on, italic.off`. */
-function stateText(value: string | object): string {
+export function stateText(value: string | object): string {
   const paths = (value: string | object): string[] =>
     typeof value === "string" ? [value] : Object.entries(value).flatMap(([name, inner]) => {
       const below = paths(inner);

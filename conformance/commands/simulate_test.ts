@@ -6,5 +6,5 @@ Deno.test("`simulate full` reports its steps, commits and faults, and exits with
   assertEquals([code, err], [0, ""]);
   assertMatch(out, /Run +seed 1, [\d,]+ steps and \d+ commits/);
   assertMatch(out, /Injected +drop \d+, duplicate \d+/);
-  assertStringIncludes(out, "No invariant was violated");
+  assertStringIncludes(out, "No invariant and no rule of the proof was violated");
 });

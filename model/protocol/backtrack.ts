@@ -92,7 +92,7 @@ export const backtrack = {
 export const BACKTRACK_GUARDS = {
   isMarked: "A backtrack goes to a durable point of the current branch (derived from S17 §4.1).",
   isUndoneMark:
-    "A backtrack goes forward only to the branch that was left last: any other would merge two branches (a choice of the model).",
+    "A backtrack goes forward only to what the last backtrack has undone: any other target would merge two branches (a choice of the model).",
   isInWindow: "A backtrack stays within the window (User Guide: Backtracking).",
   keepsPins: "A backtrack does not undo the fork point of a clone (a choice of the model).",
   hasNoSessions: "A backtrack first closes all connections (User Guide: Backtracking).",

@@ -3,6 +3,8 @@
  *
  * @module
  */
+import { type ActionFunction, enqueueActions, type EventObject, type MachineContext } from "xstate";
+import type { Message } from "./messages.ts";
 
 /** The union type of the space-separated words in a string. */
 export type Words<Text extends string> = Text extends `${infer Word} ${infer Rest}`
@@ -19,6 +21,15 @@ export function ignoring<const Events extends string>(
 ): Readonly<Record<Words<Events>, object>> {
   const names = events.flatMap((text) => text.split(" "));
   return Object.fromEntries(names.map((name) => [name, {}])) as Record<Words<Events>, object>;
+}
+
+/** An action that emits any number of messages. */
+export function emitAll<Context extends MachineContext, Event extends EventObject>(
+  messagesOf: (args: { context: Context; event: Event }) => readonly Message[],
+): ActionFunction<Context, Event, Event, undefined, never, never, never, never, Message> {
+  return enqueueActions(({ context, event, enqueue }) => {
+    for (const message of messagesOf({ context, event })) enqueue.emit(message);
+  });
 }
 
 /** The `meta` of a machine: the rule behind each guard, with its source. */

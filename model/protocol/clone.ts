@@ -7,9 +7,9 @@
  * @module
  */
 import { assign, emit, setup } from "xstate";
-import { CLONE as meta, guardsSay, ignoring } from "./chart.ts";
+import { CLONE as meta, emitAll, guardsSay, ignoring } from "./chart.ts";
 import { segmentSet } from "./configuration.ts";
-import { emitAll, HOST, inVolume, type Message, type TimerEvent, VOLUME } from "./messages.ts";
+import { HOST, inVolume, type Message, type TimerEvent, VOLUME } from "./messages.ts";
 import { type Group, isMetBy } from "./quorum.ts";
 import {
   type Lsn,

@@ -7,10 +7,10 @@
  */
 import { and, assign, emit, not, setup } from "xstate";
 import { type Change, needsReplacement, planChange } from "./changes.ts";
-import { guardsSay, ignoring } from "./chart.ts";
+import { emitAll, guardsSay, ignoring } from "./chart.ts";
 import { allMembers, segmentSet } from "./configuration.ts";
 import { firstStatus, type GroupStatus, type MembershipConfig } from "./membership.ts";
-import { emitAll, HOST, type Message, type TimerEvent } from "./messages.ts";
+import { HOST, type Message, type TimerEvent } from "./messages.ts";
 import { type SegmentId, type SegmentSet, withNames, withoutNames } from "./terms.ts";
 
 /** What a control plane does whether or not it suspects a segment. */

@@ -7,8 +7,8 @@
  * @module
  */
 import { and, assign, emit, setup } from "xstate";
-import { FAILOVER as meta, guardsSay, ignoring } from "./chart.ts";
-import { emitAll, type Message, type TimerEvent, toSelf, VOLUME } from "./messages.ts";
+import { emitAll, FAILOVER as meta, guardsSay, ignoring } from "./chart.ts";
+import { type Message, type TimerEvent, toSelf, VOLUME } from "./messages.ts";
 import { type Epoch, FIRST_EPOCH, type InstanceId, withNames, withoutNames } from "./terms.ts";
 import {
   candidates,

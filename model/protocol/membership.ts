@@ -5,11 +5,10 @@
  * @module
  */
 import { and, assign, emit, setup } from "xstate";
-import { guardsSay, ignoring } from "./chart.ts";
+import { emitAll, guardsSay, ignoring } from "./chart.ts";
 import {
   CLIENT,
   controlPlaneAddress,
-  emitAll,
   type Message,
   senderOf,
   type TimerEvent,

@@ -1,11 +1,12 @@
 /**
  * The contract between the machines and a host. A machine emits messages that name their receivers,
  * and arms timers by the tags of its states. The host delivers each message with the name of its
- * sender as `from`, late, twice or never, and fires the timers. The host decides nothing.
+ * sender as `from`, late, twice or never, and fires the timers. The host decides nothing, and
+ * keeps two promises: it starts the instance of a volume epoch only once, and it keeps the `clone`
+ * actor of a deleted clone, which may still have to release its pin.
  *
  * @module
  */
-import { type ActionFunction, enqueueActions, type EventObject, type MachineContext } from "xstate";
 import type { Epoch, PgId, VolumeId } from "./terms.ts";
 
 /** The name of an actor in the sender's volume, or `VOLUME/ACTOR` for an actor in another volume. */
@@ -77,13 +78,4 @@ export function senderOf(event: object): Address[] {
 /** A message of an actor to itself: its next step, which a search may also take much later. */
 export function toSelf(type: string, data: object = {}): Message {
   return { ...data, type, address: [SELF] };
-}
-
-/** An action that emits any number of messages. */
-export function emitAll<Context extends MachineContext, Event extends EventObject>(
-  messagesOf: (args: { context: Context; event: Event }) => readonly Message[],
-): ActionFunction<Context, Event, Event, undefined, never, never, never, never, Message> {
-  return enqueueActions(({ context, event, enqueue }) => {
-    for (const message of messagesOf({ context, event })) enqueue.emit(message);
-  });
 }

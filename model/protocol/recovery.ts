@@ -6,17 +6,9 @@
  * @module
  */
 import { and, assign, emit, setup } from "xstate";
-import { FAILOVER as meta, guardsSay, ignoring } from "./chart.ts";
+import { emitAll, FAILOVER as meta, guardsSay, ignoring } from "./chart.ts";
 import { knownEpoch, knownGroup, membersRequests, oldGroup } from "./configuration.ts";
-import {
-  emitAll,
-  FAILOVER_MONITOR,
-  HOST,
-  type Message,
-  toSelf,
-  VOLUME,
-  writerAddress,
-} from "./messages.ts";
+import { FAILOVER_MONITOR, HOST, type Message, toSelf, VOLUME, writerAddress } from "./messages.ts";
 import { isMetBy, meets } from "./quorum.ts";
 import {
   AFTER_CRASH,

@@ -5,7 +5,7 @@
  * @module
  */
 import { and, assign, emit, setup } from "xstate";
-import { guardsSay, ignoring } from "./chart.ts";
+import { emitAll, guardsSay, ignoring } from "./chart.ts";
 import {
   allMembers,
   knownEpoch,
@@ -15,7 +15,6 @@ import {
 } from "./configuration.ts";
 import {
   CLIENT,
-  emitAll,
   HOST,
   type Message,
   type TimerEvent,

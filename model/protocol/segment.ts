@@ -5,13 +5,12 @@
  * @module
  */
 import { and, assign, emit, setup } from "xstate";
-import { CLONE, guardsSay } from "./chart.ts";
+import { CLONE, emitAll, guardsSay, ignoring } from "./chart.ts";
 import { completeUpto } from "./log_points.ts";
 import {
   CLONER,
   controlPlaneAddress,
   DISK,
-  emitAll,
   HOST,
   inVolume,
   type Message,
@@ -40,7 +39,6 @@ import {
   canServeBaseline,
   type ForkRequest,
   holds,
-  IGNORED_EVENTS,
   lastApplied,
   NEW_SEGMENT,
   nextToApply,
@@ -168,7 +166,12 @@ export const segment = rules().createMachine({
   id: "segment",
   initial: "empty",
   context: NEW_SEGMENT,
-  on: IGNORED_EVENTS,
+  on: ignoring(
+    "receive persist sort store gossip askForBaseline fetchBaseline askForBlock fetchBlock hydrate",
+    "pgmrpl coalesce stage collect serve damage scrub repair",
+    "writeBack report fence truncate enter describe discard crash destroy",
+    "tellTruncation hide fork inherit expire probe poll compact digest restart truncated rejected",
+  ),
   states: {
     empty: {
       on: {

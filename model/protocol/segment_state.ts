@@ -3,7 +3,6 @@
  *
  * @module
  */
-import { ignoring } from "./chart.ts";
 import { completeUpto } from "./log_points.ts";
 import type { TimerEvent } from "./messages.ts";
 import {
@@ -174,14 +173,6 @@ export type SegmentEvent =
   }
   | { readonly type: "persist" | "sort" | "coalesce" | "stage" }
   | { readonly type: "crash" | "restart" | "destroy" };
-
-/** The events that a segment ignores in a state that does not handle them. */
-export const IGNORED_EVENTS = ignoring(
-  "receive persist sort store gossip askForBaseline fetchBaseline askForBlock fetchBlock hydrate",
-  "pgmrpl coalesce stage collect serve damage scrub repair",
-  "writeBack report fence truncate enter describe discard crash destroy",
-  "tellTruncation hide fork inherit expire probe poll compact digest restart truncated rejected",
-);
 
 /** Checks whether the peer could build its blocks as of the baseline's LSN. */
 export function canServeBaseline({ upto, peer }: HydrateEvent): boolean {

@@ -6,7 +6,8 @@
 import { assign } from "xstate";
 import type { ForkPoint } from "./clone.ts";
 import type { GroupLayout, VolumeLayout } from "./layout.ts";
-import { emitAll, type TimerEvent } from "./messages.ts";
+import { emitAll } from "./chart.ts";
+import { type TimerEvent } from "./messages.ts";
 import type { Epoch, InstanceId, Lsn, NameSet, PgId, VolumeId } from "./terms.ts";
 
 /** The state of a volume. */

@@ -5,7 +5,8 @@
  */
 import { assign } from "xstate";
 import type { MembersReply } from "./configuration.ts";
-import { emitAll, type TimerEvent } from "./messages.ts";
+import { emitAll } from "./chart.ts";
+import { type TimerEvent } from "./messages.ts";
 import type { JoinRequest, PollRequest, ReadPointReport } from "./replica.ts";
 import type { BlockReply, Rejection } from "./segment_messages.ts";
 import type {

@@ -29,7 +29,7 @@ import { type Invariant, Monitor, type Verdict } from "../monitor/mod.ts";
 import { type Mutant, type Rule, withMutant } from "../mutants/mutant.ts";
 import { ClusterTie } from "../proof/tie_of_clusters.ts";
 import { Audit } from "./audit.ts";
-import { PageCheck, WHOLE_PAGES } from "./page_check.ts";
+import { PageCheck } from "./page_check.ts";
 import { Recorder } from "./recorder.ts";
 
 /** How a run is checked. */
@@ -50,7 +50,7 @@ export interface RunOptions {
 export interface Failure {
   /**
    * The code of the violated invariant, the name of a rule of the proof,
-   * {@link WHOLE_PAGES} or {@link STALLED}.
+   * `WHOLE_PAGES` or {@link STALLED}.
    */
   readonly property: string;
   /** What is wrong, in one sentence. */
