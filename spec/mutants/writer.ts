@@ -6,6 +6,7 @@
 import { assign, emit, enqueueActions } from "xstate";
 import {
   type Bounds,
+  CLIENT,
   fullMembers,
   hasQuorum,
   holders,
@@ -25,6 +26,10 @@ import {
 import { newWriterConfig, writerConfig } from "../../model/mod.ts";
 import { configOf, type Replacement, type Rule, type StorageMutant } from "./mutant.ts";
 
+const committed = (commit: { readonly txn: string; readonly scn: Lsn }) => (
+  { type: "committed", ...commit, address: [CLIENT] }
+);
+
 /**
  * The rules of a writer that acknowledges any waiting commit that passes a test, and not only the
  * oldest commit.
@@ -36,6 +41,11 @@ function acknowledgingWhere(passes: (context: WriterContext, scn: Lsn, bounds: B
     rule: "writer.isAtOrBelowVdl",
     replacementFor: (bounds: Bounds) => ({ context }: { context: WriterContext }) =>
       first(context, bounds) !== undefined,
+    also: {
+      rule: "writer.tellClient",
+      replacementFor: (bounds: Bounds) =>
+        emit(({ context }) => committed(first(context as WriterContext, bounds)!)),
+    },
   };
   return {
     rule: "writer.acknowledgeCommit",
@@ -423,12 +433,13 @@ export const writerMutants: readonly StorageMutant[] = [
     scope: "tiny",
     caughtBy: "C1",
     rule: "writer.queueCommits",
-    replacement: assign(({ context }) => ({
-      acknowledged: [
-        ...context.acknowledged,
-        ...context.batch.flatMap(({ commits }) => commits ?? []),
-      ],
-    })),
+    replacement: enqueueActions(({ context: { batch }, enqueue }) => {
+      for (const { commits: txn, lsn: scn } of batch) {
+        if (txn === undefined) continue;
+        enqueue.emit(committed({ txn, scn }));
+        enqueue.assign(({ context }) => ({ acknowledged: [...context.acknowledged, txn] }));
+      }
+    }),
   },
   {
     name: "own-record-only",

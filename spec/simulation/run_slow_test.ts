@@ -1,7 +1,13 @@
 import { assert, assertEquals, assertMatch, assertThrows } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { emit } from "xstate";
-import { blockReply, replyTo, type SegmentContext, type SegmentEvent } from "../../model/mod.ts";
+import {
+  blockReply,
+  CLIENT,
+  replyTo,
+  type SegmentContext,
+  type SegmentEvent,
+} from "../../model/mod.ts";
 import { FULL, inspect, type Plan } from "../../model/simulation/mod.ts";
 import { print } from "../../traces/mod.ts";
 import { mutantNamed } from "../mutants/catalogue.ts";
@@ -11,6 +17,10 @@ import { alarmsOn } from "../testing/verdicts.ts";
 import { WHOLE_PAGES } from "./page_check.ts";
 import { CheckedRun, type RunOptions, STALLED } from "./run.ts";
 import { replayDraw, runPlan } from "./swarm.ts";
+
+function planted(rule: string, replacement: Mutant["replacement"]): Mutant {
+  return { name: rule, summary: "", scope: "", caughtBy: "", rule, replacement };
+}
 
 /** Takes a step, and then delivers all messages, except that it drops those that match `lost`. */
 function takeWithMessages(run: CheckedRun, step: string, lost = /^$/): void {
@@ -57,6 +67,14 @@ describe("random runs of the simulated cluster are repeatable, mix all features 
     const { pairs, violated } = overlapsInFullSystem();
     assertEquals([pairs.length, violated], [21, undefined]);
     assertEquals(pairs.filter(({ steps }) => steps === 0), []);
+  });
+
+  it("a simulation checks the acknowledgement that a client gets, not the one that the writer notes", () => {
+    const replacement = emit({ type: "committed", txn: "T1", scn: 1n, address: [CLIENT] });
+    const { failure } = runPlan(FULL, 1, ({ path }) => path.length < 500, {
+      mutant: planted("writer.tellClient", replacement),
+    });
+    assertMatch(failure!.why, /T1/);
   });
 
   it("the simulation reports a stall if the writer never counts a write quorum", () => {
@@ -237,7 +255,7 @@ describe("the simulated cluster keeps its data through scripted faults, clones a
 describe("the audit at the end of a simulated run finds faults that no step of the run has shown", () => {
   /** The failure of the audit after some steps, if a guard or an action is replaced. */
   function auditWith(rule: string, replacement: Mutant["replacement"], ...steps: string[]) {
-    const mutant = { name: rule, summary: "", scope: "", caughtBy: "", rule, replacement };
+    const mutant = planted(rule, replacement);
     const run = new CheckedRun({ ...FULL, groups: 1, rates: { backtrack: 1 } }, { mutant });
     for (const step of steps) takeWithMessages(run, step, />c2:store/);
     assertEquals(run.failure, undefined);

@@ -15,7 +15,7 @@ import type { EventOf, TraceEvent } from "../../../traces/mod.ts";
 import type { RecordedVolume, Step } from "./step.ts";
 
 export function writerLines(
-  { actor, event, old, now }: Step<WriterContext, WriterEvent & { readonly epoch: Epoch }>,
+  { actor, event, old, now, sent }: Step<WriterContext, WriterEvent & { readonly epoch: Epoch }>,
   volume: RecordedVolume,
 ): TraceEvent[] {
   if (now === old && event.type !== "open" && event.type !== "ack") return [];
@@ -42,8 +42,8 @@ export function writerLines(
   }
   if (now.vcl !== old.vcl) lines.push({ kind: "vcl", lsn: now.vcl, by });
   if (now.vdl !== old.vdl) lines.push({ kind: "vdl", lsn: now.vdl, by });
-  for (const txn of now.acknowledged.slice(old.acknowledged.length)) {
-    lines.push({ kind: "commit-acked", txn, by });
+  for (const { type, txn } of sent) {
+    if (type === "committed") lines.push({ kind: "commit-acked", txn: txn as string, by });
   }
   return lines;
 }
