@@ -2,7 +2,7 @@
  * The backtrack: the states of an available volume. A backtrack is a recovery that cuts the log at a
  * mark. Segments hide the records above the mark, so that a later backtrack can go forward to them,
  * and erase those records once the backtrack window has passed them. Source: User Guide
- * (Backtracking). The mechanism is derived.
+ * (Backtracking). The mechanism is derived. `withUndoneHidden` in `segment_state.ts` hides and erases.
  *
  * @module
  */
@@ -95,7 +95,8 @@ export const BACKTRACK_GUARDS = {
     "A backtrack goes forward only to what the last backtrack has undone: any other target would merge two branches (a choice of the model).",
   isInWindow: "A backtrack stays within the window (User Guide: Backtracking).",
   keepsPins: "A backtrack does not undo the fork point of a clone (a choice of the model).",
-  hasNoSessions: "A backtrack first closes all connections (User Guide: Backtracking).",
+  hasNoSessions:
+    "A backtrack first closes the replicas, which no fence stops (derived from the User Guide: Backtracking).",
   isSinceRewind:
     "Every recovery since a backtrack has cut the log at its target (a choice of the model).",
   hasNoUndoneMarks:

@@ -2,7 +2,8 @@
  * The clone machine, which makes a new volume from a source without copying data. The source pins a
  * fork point. On each node, the source's segment shares its log and blocks up to that point with a
  * new segment. The clone then opens by an ordinary recovery. Source: User Guide (Cloning a volume).
- * The steps are derived.
+ * The steps are derived. Which pages are stored once, and when one is copied, is modelled apart, in
+ * `service/clones/pages.ts`.
  *
  * @module
  */

@@ -126,12 +126,12 @@ export const failover = (config: ClusterConfig) =>
           },
           raised: { actions: "noteEpoch" },
           heartbeat: {
-            guard: and(["isOfLatestEpoch", "isFenced"]),
+            guard: and(["isOfLatestEpoch", "isOfNewEpoch"]),
             actions: ["noteEpoch", "noteHeard", "startPromotion"],
           },
           promote: {
             description: "move clients to the new writer",
-            guard: "isFenced",
+            guard: "isOfNewEpoch",
             target: "available",
             actions: ["takeOver", "pointInstanceEndpoints", "startPointing"],
             meta,
@@ -165,7 +165,7 @@ export const failover = (config: ClusterConfig) =>
         "Within a tier, any of the largest instances takes over (User Guide: High availability).",
       hasNoReader:
         "The writer is recreated only if no reader can take over (User Guide: High availability).",
-      isFenced: "A new writer needs a new epoch, which fences the previous writer (S18 §2.4).",
+      isOfNewEpoch: "A new writer needs a new epoch, which fences the previous writer (S18 §2.4).",
       isWriterElsewhere:
         "The endpoint moves only if it does not lead to the writer (a choice of the model).",
       isReaderElsewhere:
@@ -206,7 +206,7 @@ function rules(config: ClusterConfig) {
       isLowestTier: ({ context, event }) => isFirstByTier(context, instanceOf(event)),
       isLargest: ({ context, event }) => isFirstBySize(context, config, instanceOf(event)),
       hasNoReader: ({ context }) => candidates(context).length === 0,
-      isFenced: ({ context: { epoch, givenUp }, event }) =>
+      isOfNewEpoch: ({ context: { epoch, givenUp }, event }) =>
         "epoch" in event && event.epoch > Math.max(epoch, givenUp),
       isOfLatestEpoch: ({ context, event }) =>
         "epoch" in event && event.epoch >= context.latestEpoch,

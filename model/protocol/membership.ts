@@ -67,7 +67,7 @@ export const membership = (config: MembershipConfig) =>
     },
     on: {
       // A segment answers a fence as it would answer a recovery.
-      ...ignoring("propose entered adopt reported resend fenced rejected"),
+      ...ignoring("propose entered adopt reported resend timeout fenced rejected"),
       tellEpoch: { guard: "isLatest", actions: "sendEpoch" },
       askForReport: { actions: "requestReport" },
       tellMembers: { actions: "sendMembers" },
@@ -85,9 +85,11 @@ export const membership = (config: MembershipConfig) =>
           settled: {},
           // The segments that have left are kept until the members no longer need them.
           retiring: {
-            tags: "resend",
+            tags: ["resend", "timeout"],
             on: {
               reported: { guard: and(["isRecentReport", "isCaughtUp"]), actions: "noteCaughtUp" },
+              // A record that only a former member had may be required, and can never arrive.
+              timeout: { actions: "startHandover" },
               resend: { actions: ["startDiscarding", "startAsking"] },
             },
             always: { guard: "hasNoLeavers", target: "settled", actions: "forgetReports" },
@@ -234,7 +236,7 @@ export type MembershipEvent =
   | {
     readonly type: "adopt" | "tellMembers" | "tellStatus" | "askForReport" | "fenced" | "rejected";
   }
-  | TimerEvent<"resend">;
+  | TimerEvent<"resend" | "timeout">;
 
 const NO_REPORTS = { entered: {}, required: NOTHING_REQUIRED, caughtUp: {}, arrived: {} };
 

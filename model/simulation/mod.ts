@@ -14,6 +14,7 @@ export {
 } from "./cluster.ts";
 export { placement, placementFor } from "./nodes.ts";
 export {
+  assertIsPlan,
   clusterOptionsOf,
   describePlan,
   type Fault,

@@ -104,6 +104,27 @@ export const FULL: Plan = {
   },
 };
 
+const isCount = (least: number) => (value: unknown) =>
+  Number.isInteger(value) && value as number >= least;
+
+/** The fields that decide what a run checks, each with its test and what the test expects. */
+const FIELDS: Readonly<Record<string, readonly [(value: unknown) => boolean, string]>> = {
+  groups: [(value) => value === 1 || value === 2, "1 or 2"],
+  copies: [(value) => value === 3 || value === 6, "3 or 6"],
+  pages: [(value) => value === undefined || isCount(1)(value), "a whole number from 1"],
+  lal: [isCount(1), "a whole number from 1"],
+  replicas: [isCount(0), "a whole number"],
+  rates: [(value) => value instanceof Object, "an object"],
+};
+
+/** Throws a `RangeError` if a plan from outside lacks a field, or has one that is out of range. */
+export function assertIsPlan(plan: Plan): void {
+  for (const [field, [isValid, expected]] of Object.entries(FIELDS)) {
+    if (isValid(Object(plan)[field])) continue;
+    throw new RangeError(`"${field}" of the plan must be ${expected}`);
+  }
+}
+
 /** The pages of a group that the clients of a plan use. */
 export function pagesOf({ pages = 4 }: Plan, pg: PgId): PageId[] {
   return Array.from({ length: pages }, (_, nth) => `${pg}.${nth}`);

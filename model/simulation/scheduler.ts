@@ -356,7 +356,7 @@ export class Scheduler {
       case "backtrack":
         return this.#mayRecover && this.#backtrack(volume);
       case "clone":
-        return volumes.size < MAX_VOLUMES ? `clone ${name}` : this.#deletion(volume);
+        return volumes.size < MAX_VOLUMES ? this.#clone(volume) : this.#deletion(volume);
     }
   }
 
@@ -401,6 +401,12 @@ export class Scheduler {
   #resize(group: string, members: readonly SegmentId[]): Proposal {
     const absent = AZS.find((az) => !members.some((one) => placement[one]!.az === az));
     return absent ? `take-az-back ${group} ${absent}` : `give-up-az ${group} ${this.#pick(AZS)}`;
+  }
+
+  /** The operator asks for a clone of the present state, or of a mark. */
+  #clone({ name, clients: { marks } }: SimulatedVolume): Proposal {
+    const mark = this.#chance(0.3) ? this.#pick(marks) : undefined;
+    return mark === undefined ? `clone ${name}` : `clone-at ${name} ${mark}`;
   }
 
   /** Proposes deleting a volume, but only if another volume has acknowledged a commit. */

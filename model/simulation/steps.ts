@@ -89,6 +89,10 @@ const VOLUME_VERBS: Readonly<Record<string, Verb<InVolume>>> = {
     cluster.clone(volume);
     return true;
   },
+  "clone-at"({ cluster, volume }, mark) {
+    cluster.clone(volume, BigInt(mark));
+    return true;
+  },
   delete: ({ cluster, volume }) => cluster.give(volume, VOLUME, { type: "delete" }),
 };
 
@@ -113,7 +117,7 @@ const FORMS: readonly (readonly [verbs: string, words: string])[] = [
   ["evict", "VOLUME INSTANCE PAGE"],
   ["kill mark", "VOLUME INSTANCE"],
   ["fail-over add-replica clone delete", "VOLUME"],
-  ["backtrack", "VOLUME LSN"],
+  ["backtrack clone-at", "VOLUME LSN"],
   ["narrow-window", "VOLUME INSTANCE LSN"],
   ["replace", "VOLUME GROUP NODES"],
   ["complete", "VOLUME GROUP NODE"],

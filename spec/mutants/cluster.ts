@@ -32,7 +32,7 @@ export const clusterMutants: readonly StorageMutant[] = [
     summary: "A replica takes over with the volume epoch that the writer has.",
     scope: "failover",
     caughtBy: "R4",
-    rule: "failover.isFenced",
+    rule: "failover.isOfNewEpoch",
     replacement: () => true,
   },
   {

@@ -1,11 +1,12 @@
 /**
  * The end of a simulated run. Once all faults have ended, every volume must heal and commit again,
- * every full segment and replica must serve every page, and every mark must be within reach.
+ * every full segment and replica must serve every page, and cloning, backtracks and garbage
+ * collection must still work.
  *
  * @module
  */
 import type { Lsn, WriterContext } from "../../model/basics.ts";
-import type { ReplicaContext, VolumeContext } from "../../model/mod.ts";
+import type { ReplicaContext, SegmentContext, VolumeContext } from "../../model/mod.ts";
 import {
   inspect,
   pagesOf,
@@ -35,7 +36,7 @@ export function isHealthy({ destroyed }: SimulatedCluster, volume: SimulatedVolu
   if (volume.origin && !state.is("clone", "sharing")) return false;
   return Object.keys(state.context<VolumeContext>("volume").pins).length === 0 &&
     volume.groups.every((pg) =>
-      state.is(pg, "stable") && !state.membersOf(pg).some((one) => destroyed.has(one))
+      state.is(pg, { stable: "settled" }) && !state.membersOf(pg).some((one) => destroyed.has(one))
     );
 }
 
@@ -69,13 +70,53 @@ export class Audit {
     return [...volumes.values()].every((volume) => this.#commit(volume) && this.#readAll(volume));
   }
 
-  /** After {@link checkService}, takes each volume to every mark, and reads each page there. */
+  /** After {@link checkService}, clones the oldest volume if the plan has clones, and uses the clone. */
+  checkClone(): boolean {
+    if (!this.#plan.rates.clone) return true;
+    const { volumes } = this.#cluster;
+    const source = [...volumes.values()][0]!;
+    if (!this.#run.take(`clone ${source.name}`)) return false;
+    const clone = [...volumes.values()].at(-1)!;
+    const isOpen = () => [source, clone].every((one) => isHealthy(this.#cluster, one));
+    return this.#run.runUntil(`${source.name} cannot be cloned`, isOpen) &&
+      this.#commit(clone) && this.#readAll(clone);
+  }
+
+  /** Takes each volume back to every mark and forward to the newest, and reads each page there. */
   checkMarks(): boolean {
+    return [...this.#cluster.volumes.values()].every((volume) => {
+      const marks = this.#reachableMarks(volume);
+      const route = marks.length > 1 ? [...marks, marks[0]!] : marks;
+      return route.every((mark) => this.#goTo(volume, mark) && this.#readAll(volume));
+    });
+  }
+
+  /**
+   * Gives up the marks, waits until the full segments have collected the log, and reads each page.
+   * An open read view would keep the log, so the check needs a plan without replicas.
+   */
+  checkCollection(): boolean {
+    if (!this.#plan.gc || this.#plan.replicas > 0) return true;
     return [...this.#cluster.volumes.values()].every((volume) =>
-      this.#reachableMarks(volume).every((mark) =>
-        this.#goTo(volume, mark) && this.#readAll(volume)
-      )
+      this.#commit(volume) && this.#collect(volume) && this.#readAll(volume)
     );
+  }
+
+  /** Waits until the group of the last commit has collected that commit. */
+  #collect(volume: SimulatedVolume): boolean {
+    const state = inspect(volume);
+    const tip = this.#tips.get(volume)!;
+    const isCollected = () =>
+      this.#fullMembers(volume, volume.groups[0]!)
+        .every((one) => state.context<SegmentContext>(one).collected >= tip);
+    return this.#insist(volume, "does not collect its log", isCollected, ({ start }) => {
+      if ((start.keepFrom ?? tip) >= tip) return;
+      this.#run.take(`narrow-window ${volume.name} ${state.latestWriter} ${tip}`);
+    });
+  }
+
+  #fullMembers(volume: SimulatedVolume, pg: string): string[] {
+    return inspect(volume).membersOf(pg).filter((one) => volume.placement[one]!.kind === "full");
   }
 
   /**
@@ -132,13 +173,10 @@ export class Audit {
 
   /** Each page, with each full member of its group and with each replica. */
   #reads(volume: SimulatedVolume): { source: string; page: string }[] {
-    return volume.groups.flatMap((pg) => {
-      const full = inspect(volume).membersOf(pg).filter((one) =>
-        volume.placement[one]!.kind === "full"
-      );
-      return [...full, ...volume.replicas]
-        .flatMap((source) => pagesOf(this.#plan, pg).map((page) => ({ source, page })));
-    });
+    return volume.groups.flatMap((pg) =>
+      [...this.#fullMembers(volume, pg), ...volume.replicas]
+        .flatMap((source) => pagesOf(this.#plan, pg).map((page) => ({ source, page })))
+    );
   }
 
   #read(volume: SimulatedVolume, source: string, page: string, vdl: Lsn): void {

@@ -13,6 +13,7 @@ import {
   type WriterContext,
 } from "../../model/basics.ts";
 import {
+  assertIsPlan,
   assertWellFormed,
   type ClusterObserver,
   clusterOptionsOf,
@@ -65,7 +66,7 @@ const SETTLING_STEPS = 20_000;
 
 /** The machines that the simulated cluster runs. Mutants of other machines have no effect. */
 export const SIMULATED_MACHINES =
-  /^(volume|writer|newWriter|recovery|segment|membership|replica|clone|controlPlane)\./;
+  /^(volume|writer|newWriter|recovery|segment|membership|replica|clone|controlPlane|failover)\./;
 
 /**
  * Returns a function that applies a mutant to the machine that it targets, and leaves other
@@ -122,8 +123,10 @@ export class CheckedRun {
   #scheduler: Scheduler | undefined;
   #stall: Failure | undefined;
 
+  /** @throws {RangeError} If a field of the plan is missing or out of range. */
   constructor(plan: Plan, run: RunOptions = {}) {
     const { mutant, rules = true, invariants = allOfStorage, observer, onLine } = run;
+    assertIsPlan(plan);
     this.#monitor = new Monitor(invariants);
     let line = 0;
     const recorder = new Recorder((event) => {
@@ -223,10 +226,19 @@ export class CheckedRun {
     this.#audit().checkService();
   }
 
-  /** Like {@link settle}, and then takes every volume to each of its marks, and reads it there. */
+  /**
+   * Like {@link settle}, and then uses each feature of the plan once more, and reads every page after
+   * each: makes a clone, goes back to every mark and forward again, and collects the whole log.
+   */
   audit(): void {
     const audit = this.#audit();
-    if (audit.checkService()) audit.checkMarks();
+    const checks = [
+      () => audit.checkService(),
+      () => audit.checkClone(),
+      () => audit.checkMarks(),
+      () => audit.checkCollection(),
+    ];
+    for (const check of checks) if (!check()) return;
   }
 
   /** An audit depends only on the path so far, so that a replay ends as its run did. */

@@ -183,7 +183,7 @@ export function shrinkPath(outcome: Outcome, options: RunOptions = {}): Outcome 
  * A step that cannot happen is skipped, because a fix of the machines rules out steps of a failed
  * run. `skipped` has the numbers of these steps, from 1.
  *
- * @throws {Error} If a step is malformed.
+ * @throws {Error} If the plan or a step is malformed, or if no step can happen.
  */
 export function replayDraw(
   draw: Draw,
@@ -197,6 +197,9 @@ export function replayDraw(
   const lines: TraceEvent[] = [];
   const run = new CheckedRun(draw.plan, { mutant, onLine: (line) => lines.push(line) });
   const skipped = path.flatMap((step, nth) => run.take(step) ? [] : [nth + 1]);
+  if (path.length > 0 && skipped.length === path.length) {
+    throw new RangeError(`none of its steps can happen, not even the first, "${path[0]}"`);
+  }
   if (run.failure === undefined) run.audit();
   const failure = run.otherFailure;
   return { lines, skipped, ...failure && { failure } };

@@ -17,7 +17,7 @@ export const ONLY_SIMULATED: Readonly<Record<string, string>> = {
   recovery: "rejected start resend probe",
   failover: "raised heartbeat failOver suspecting resend timeout",
   replica: "located rejected close resend poll probe timeout",
-  membership: "tellStatus resend",
+  membership: "tellStatus resend timeout",
 };
 
 /** The words of {@link ONLY_SIMULATED} that occur in the name of a state or a transition. */
