@@ -29,7 +29,10 @@ export interface InvariantStep {
    * skipping follows.
    */
   readonly name: string;
-  /** Throws if the invariant is violated, or unknown without `allowUnknown`. */
+  /**
+   * Throws if the invariant is violated, is unknown without `allowUnknown`, or is your own and was
+   * never triggered.
+   */
   readonly fn: () => void;
 }
 
@@ -40,7 +43,8 @@ export interface InvariantStep {
  * @param source A file, a folder with the per-node logs of one run, or the trace itself. A string
  * of more than one line is read as the text of the trace.
  * @throws {Error} With an explanation of each violation, causes first, and of each unknown
- * invariant. Also throws if the trace cannot be read or triggers nothing.
+ * invariant. Also throws if the trace cannot be read, triggers nothing, or does not trigger one of
+ * your own invariants.
  */
 export async function conforms(
   source: TraceSource | URL,

@@ -208,6 +208,7 @@ class TraceCheck {
   readonly #file: string;
   readonly #header: EventOf<"trace"> | undefined;
   readonly #required: readonly Invariant[];
+  readonly #own: readonly Invariant[];
   readonly #monitor: Monitor;
   readonly #recent: RecentLines;
   readonly #violations = new Map<Invariant, ReportedViolation>();
@@ -219,7 +220,8 @@ class TraceCheck {
     this.#header = first?.kind === "trace" ? first : undefined;
     this.#recent = new RecentLines(this.#header?.clock);
     const invariants = selectInvariants(options, this.#header);
-    const required = invariants.filter(({ id }) => only || own.some((one) => one.id === id));
+    this.#own = invariants.filter(({ id }) => own.some((one) => one.id === id));
+    const required = only ? invariants : this.#own;
     this.#required = required;
     this.#monitor = new Monitor(invariants, { file, required, ...retain && { retain } });
   }
@@ -286,7 +288,17 @@ class TraceCheck {
     const { id, code, statement, source } = invariant;
     const violation = this.#violations.get(invariant);
     const required = this.#required.includes(invariant) && { required: true as const };
-    return { id, code, statement, source, ...required, ...result, ...violation && { violation } };
+    const own = this.#own.includes(invariant) && { own: true as const };
+    return {
+      id,
+      code,
+      statement,
+      source,
+      ...required,
+      ...own,
+      ...result,
+      ...violation && { violation },
+    };
   }
 }
 

@@ -73,6 +73,8 @@ export interface InvariantReport {
    * undeclared.
    */
   readonly required?: true;
+  /** Present if the user supplied the invariant, so that some trace must trigger it. */
+  readonly own?: true;
   /** The verdict. */
   readonly verdict: Verdict;
   /** The number of lines that satisfied the invariant. */
@@ -165,7 +167,10 @@ export interface Totals {
 export interface Report {
   /** The version of this format. */
   readonly version: 3;
-  /** The worst verdict of the traces, which determines the exit code. */
+  /**
+   * The worst verdict of the traces, which determines the exit code. It is at best `unknown` if no
+   * trace triggers one of the user's own invariants.
+   */
   readonly verdict: Outcome;
   /** If true, unknown invariants do not count towards `verdict`. */
   readonly allowUnknown: boolean;
@@ -175,7 +180,10 @@ export interface Report {
   readonly totals: Totals;
 }
 
-/** Combines the results for several traces. A trace that triggers nothing never passes. */
+/**
+ * Combines the results for several traces. A trace that triggers nothing never passes, and neither
+ * does a user's own invariant that no trace triggers.
+ */
 export function reportOf(files: readonly FileReport[], allowUnknown = false): Report {
   const invariants = files.flatMap((file) => file.invariants);
   const count = (all: readonly { readonly verdict: string }[], wanted: Outcome) =>
@@ -189,10 +197,22 @@ export function reportOf(files: readonly FileReport[], allowUnknown = false): Re
     unknown: count(invariants, "unknown"),
     unreadable: count(files, "unreadable"),
   };
-  const counted = files.filter(({ verdict, triggered }) =>
-    !(allowUnknown && triggered && verdict === "unknown")
-  );
-  return { version: 3, verdict: worstOf(counted), allowUnknown, files, totals };
+  const worst = worstOf(files.filter((file) => !passes(file, allowUnknown)));
+  const verdict = worst === "holds" && untriggeredOwn(files).length > 0 ? "unknown" : worst;
+  return { version: 3, verdict, allowUnknown, files, totals };
+}
+
+/** Does the verdict on a trace allow exit code 0? */
+export function passes({ verdict, triggered }: FileReport, allowUnknown = false): boolean {
+  return verdict === "holds" || (allowUnknown && triggered && verdict === "unknown");
+}
+
+/** The names of the user's own invariants that none of the traces triggers. */
+export function untriggeredOwn(files: readonly FileReport[]): string[] {
+  const own = files.flatMap(({ invariants }) => invariants.filter(({ own }) => own));
+  return [...Map.groupBy(own, ({ id }) => id)]
+    .filter(([, same]) => same.every(({ verdict }) => verdict === "not-applicable"))
+    .map(([id]) => id);
 }
 
 /** The worst of some verdicts; `holds` if there are none. */

@@ -14,7 +14,14 @@ import {
 } from "../check/check_trace.ts";
 import { findTraces, type InputTrace } from "../check/inputs.ts";
 import { areLogsOfOneRun, mergedTrace } from "../check/merge.ts";
-import { type FileReport, type Report, reportOf, violatedIn } from "../check/report.ts";
+import {
+  type FileReport,
+  passes,
+  type Report,
+  reportOf,
+  untriggeredOwn,
+  violatedIn,
+} from "../check/report.ts";
 import { selectInvariants } from "../check/selection.ts";
 import { shrink } from "../check/shrink.ts";
 import { traceBytes } from "../check/sniff.ts";
@@ -145,7 +152,9 @@ function jobResultOf(file: FileReport, values: CheckValues): JobResult {
   const { verdict } = reportOf([file], values["allow-unknown"]);
   const checked = verdict === "unreadable" ? "" : fileText(file, PLAIN_PAGE, values);
   const text = checked + (errorText(file) ?? "");
-  return { job: file.file, verdict, text, report: file };
+  // A trace of another shard may trigger the user's invariants that this trace does not.
+  const isSkipped = untriggeredOwn([file]).length > 0 && passes(file, values["allow-unknown"]);
+  return { job: file.file, verdict: isSkipped ? "skipped" : verdict, text, report: file };
 }
 
 async function ownInvariants(paths: readonly string[] = []) {

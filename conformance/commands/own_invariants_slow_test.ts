@@ -31,8 +31,8 @@ for (const command of ["verify tiny", "simulate full --steps 2000", "simulate --
         ["is true", TRUE, 0, /(holds|unbroken) +mine +[\d,]+ checks/],
         ["is never triggered", NEVER, 2, /n\/a +mine +not triggered/],
         ["needs unrecorded events", PARTLY_UNRECORDED, 2, /unknown +mine\n[^]+`cluster-status`/],
-        ["throws", THROWS, 3, /^error: invariant mine failed on the event "vdl .*\n +help: .*\n$/],
-        ["keeps a variable", STATEFUL, 3, /^error: invariant mine .* no variable that changes/],
+        ["throws", THROWS, 3, /^error: invariant mine failed on the event "vdl .*\n +help: .*\n$/m],
+        ["keeps a variable", STATEFUL, 3, /^error: invariant mine .* no variable that changes/m],
         ["misspells an event", "wirte: () => true", 3, /did you mean write\?/],
       ] as const
     ) {
@@ -85,6 +85,38 @@ describe("a search takes no shortcut that could hide a violation of a user's own
       const { code, err } = await runCli("verify", "tiny", "--invariants", file);
       assertStringIncludes(err, "facts.scl may depend on the path to a state");
       assertEquals(code, 3);
+    }));
+});
+
+it("`verify` says that a user's invariant turns off symmetry reduction, in a scope that has one", () =>
+  withInvariant(TRUE, async (file) => {
+    const notes = async (...args: string[]) =>
+      (await runCli("verify", ...args, "--max-states", "10")).err;
+    assertMatch(await notes("tiny", "--invariants", file), /^note: .* symmetry reduction.*\n$/);
+    assertEquals(await notes("tiny"), "");
+    assertEquals(await notes("growth", "--invariants", file), "");
+  }));
+
+describe("`simulate --only` checks a user's invariant without the built-in ones", () => {
+  const swarm = ["simulate", "--swarm", "--runs", "2", "--only", "mine", "--invariants"];
+
+  it("`simulate --only` lets a user's invariant catch a mutant, in the swarm and in its replay", () =>
+    withInvariant(TRUE, async (file, folder) => {
+      const mutant = ["--mutant", "fire-and-forget", "--out", `${folder}/found.json`];
+      const found = await runCli(...swarm, file, ...mutant);
+      const replay = /Replay +deno task (.*)/.exec(found.out)![1]!;
+      assertStringIncludes(replay, "--only mine");
+      for (const result of [found, await runCli(...replay.split(" "))]) {
+        assertStringIncludes(result.out, "VIOLATED  mine");
+        assertEquals(result.code, 1);
+      }
+    }));
+
+  it("`simulate --only` exits with 2 if the user's invariant is never triggered", () =>
+    withInvariant(NEVER, async (file) => {
+      const { code, out } = await runCli(...swarm, file);
+      assertStringIncludes(out, "mine was never triggered");
+      assertEquals(code, 2);
     }));
 });
 

@@ -18,7 +18,7 @@ import {
   UsageError,
 } from "../cli/command.ts";
 import { type Io, pageFor, PLAIN_PAGE, textOf } from "../cli/terminal.ts";
-import { type OwnInvariants, ownRows, ownRowsIn, ownVerdict } from "../reports/own_invariants.ts";
+import { type OwnInvariants, ownRows, ownVerdict } from "../reports/own_invariants.ts";
 import { hasChecks } from "../reports/safety.ts";
 import { savedRunText, simulationText, simulationToJson } from "../reports/simulation.ts";
 import { reportWritten, writeOutput } from "../runtime/files.ts";
@@ -43,6 +43,11 @@ export const options = {
     value: "NAME",
     summary: "Simulates a mutant: the model with one rule replaced",
   },
+  only: {
+    type: "list",
+    value: "NAME,...",
+    summary: "Checks only these invariants, and no rule of the proof",
+  },
   invariants: {
     type: "string",
     multiple: true,
@@ -63,6 +68,7 @@ export const options = {
       "runs",
       "seconds",
       "mutant",
+      "only",
       "invariants",
       "out",
       "json",
@@ -75,7 +81,7 @@ export const options = {
     value: "FILE",
     summary:
       "Replays the saved file of a failed run of `full` or of a swarm, and writes its trace beside the file",
-    besides: ["json", "mutant", "invariants"],
+    besides: ["json", "mutant", "only", "invariants"],
   },
   ...SHARD_OPTIONS,
   json: { type: "boolean", summary: "Prints one JSON document" },
@@ -88,11 +94,11 @@ const DEFAULT_RUNS = 600;
 export async function run(args: string[], io: Io): Promise<ExitCode> {
   const { values, positionals } = readArguments(args, options);
   assertConsistent(values, positionals);
-  const { seed = 1, seconds = Infinity, swarm = false, json } = values;
-  const own = await loadOwnInvariants(values.invariants);
+  const { seed = 1, seconds = Infinity, swarm = false, only, json } = values;
+  const own = await loadOwnInvariants(values.invariants, only);
   if (values.replay !== undefined) return await replayFile(values.replay, own, values, io);
   const mutant = values.mutant === undefined ? undefined : mutantNamed(values.mutant);
-  const how = { mutant, own };
+  const how = { mutant, own, only };
   assertIsSimulated(how, swarm);
   assertRepeatable(own.invariants);
 
@@ -121,8 +127,12 @@ export async function run(args: string[], io: Io): Promise<ExitCode> {
     return { job, verdict: mutant ? "unknown" : ownVerdict(rows), text: "" };
   });
   await shard?.save(results, io);
-  if (!simulation.tried.some(({ outcome }) => outcome && (outcome.failure || hasChecks(outcome)))) {
-    throw new UsageError("nothing in these runs triggers a check");
+  const isTriggered = simulation.tried.some(({ outcome }) =>
+    outcome && (outcome.failure || hasChecks(outcome))
+  );
+  // The report has already named the user's invariants that no run triggers.
+  if (!isTriggered && own.invariants.length === 0) {
+    throw new UsageError(`nothing in these runs triggers ${only?.join(", ") ?? "a check"}`);
   }
   return EXIT[verdictOfJobs(results)];
 }
@@ -145,19 +155,17 @@ function assertConsistent(values: SimulateValues, positionals: readonly string[]
 /** Replays a saved run, writes its trace next to the saved file, and checks the trace. */
 async function replayFile(
   path: string,
-  { invariants }: OwnInvariants,
-  { json, mutant }: SimulateValues,
+  own: OwnInvariants,
+  { json, mutant, only }: SimulateValues,
   io: Io,
 ): Promise<ExitCode> {
-  const { saved, lines, skipped, failure } = await replaySavedRun(path, mutant);
+  const { saved, lines, skipped, failure } = await replaySavedRun(path, mutant, { own, only });
   const file = `${path.replace(/\.json$/, "")}.trace`;
   const text = textOf(lines.map((line) => print(line)));
   await writeOutput(file, "trace", text, io);
-  const checked = await checkTrace(text, { file, invariants });
+  const checked = await checkTrace(text, { file, invariants: own.invariants, ...only && { only } });
   if (json) io.out(resultsAsJson({ ...checked, skipped, failure }));
-  else io.out(savedRunText(saved, checked.files[0]!, { skipped, failure }, pageFor(io)));
+  else io.out(savedRunText(saved, checked.files[0]!, { skipped, failure, only }, pageFor(io)));
   reportWritten([file], io);
-  if (failure) return EXIT.violated;
-  const isUntriggered = ownVerdict(ownRowsIn(checked.files[0]!)) === "skipped";
-  return checked.verdict === "holds" && isUntriggered ? EXIT.unknown : EXIT[checked.verdict];
+  return failure ? EXIT.violated : EXIT[checked.verdict];
 }

@@ -32,9 +32,9 @@ export function ownRows(
   });
 }
 
-/** The verdicts on the user's invariants in the report on a trace that was checked with all others. */
+/** The verdicts on the user's invariants in the report on a trace. */
 export function ownRowsIn({ invariants }: FileReport): InvariantRow[] {
-  return invariants.filter(({ required }) => required);
+  return invariants.filter(({ own }) => own);
 }
 
 /** The verdict on one search or run. It is `skipped` unless it triggers every invariant. */

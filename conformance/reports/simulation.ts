@@ -47,9 +47,11 @@ export interface TriedSeed {
   readonly undecided: Undecided;
 }
 
-/** What is simulated, and what is checked beside the built-in invariants. */
+/** What is simulated, and what is checked. */
 export interface SimulationOptions extends Pick<RunOptions, "mutant"> {
   readonly own: OwnInvariants;
+  /** The names of the only invariants to check. With them, no rule of the proof is checked. */
+  readonly only?: readonly string[] | undefined;
 }
 
 /** The results of one or more simulated runs. */
@@ -89,11 +91,8 @@ const TITLES = {
   swarm: "Each seed draws a system, its features, its faults and its speeds.",
 };
 
-const PASSED = "No invariant and no rule of the proof was violated. Once the faults had ended, " +
-  "every volume healed, committed again, served every page from every full segment and replica, " +
-  "and went to each of its marks.";
-
-const NOT_CAUGHT = "The mutant was not caught: no run reached its fault. Try other seeds, or more.";
+const AUDITED = "Once the faults had ended, every volume healed, committed again, " +
+  "served every page from every full segment and replica, and went to each of its marks.";
 
 /** The kind of a simulation. */
 export function simulationName({ full }: Simulation): keyof typeof TITLES {
@@ -179,25 +178,35 @@ function passedLines(simulation: Simulation, page: Page): string[] {
   const own = ownRowsOf(simulation);
   const pages = `${formatCount(totalOf(simulation, "pagesRead"))} read and compared with the log`;
   return [
-    ...neverTakenLines(simulation, page),
-    ...labelled("Rules", triggeredRules(ruleChecksOf(simulation)), page),
+    ...labelled("Charts", transitionCounts(simulation), page),
+    ...labelled("Rules", simulation.only ? [] : triggeredRules(ruleChecksOf(simulation)), page),
     ...labelled("Pages", pages, page),
     ...verdictLines([...checkRows(checks), ...own], page, { held: "unbroken" }),
     "",
     ...unsettledLines(own, page),
-    ...wrap(simulation.mutant ? NOT_CAUGHT : PASSED, page.width),
+    ...wrap(conclusion(simulation), page.width),
   ];
 }
 
-/** Lists the transitions that no run took, with one row for each machine. */
-function neverTakenLines({ charts }: Simulation, page: Page): string[] {
-  return charts.flatMap(({ machine, taken, never }, nth) => {
-    const size = `${machine} ${taken.length}/${taken.length + never.length} transitions`;
-    // A transition is named by its state and its event, which is shorter than in the chart.
-    const names = never.map((name) => name.replace(/^(\S+) --([^\s-]+).*/, "$1.$2"));
-    const left = names.length > 0 ? `; never ${[...new Set(names)].join(", ")}` : "";
-    return labelled(nth === 0 ? "Charts" : "", `${size}${left}`, page);
-  });
+/** The last sentences of a report without a failure. */
+function conclusion({ mutant, only }: Simulation): string {
+  if (!mutant) return `${notViolatedText(only)}. ${AUDITED}`;
+  const why = only ? ` by ${only.join(", ")}` : ": no run reached its fault";
+  return `The mutant was not caught${why}. Try other seeds, or more.`;
+}
+
+function notViolatedText(only: SimulationOptions["only"]): string {
+  return only
+    ? `No selected invariant (${only.join(", ")}) was violated`
+    : "No invariant and no rule of the proof was violated";
+}
+
+/** Counts the transitions of each machine that some run took. Only `--json` names the others. */
+function transitionCounts({ charts }: Simulation): string | [] {
+  const counts = charts.map(({ machine, taken, never }) =>
+    `${machine} ${taken.length}/${taken.length + never.length}`
+  );
+  return counts.length > 0 ? `transitions taken: ${counts.join(", ")}` : [];
 }
 
 function violationOf({ property, why }: Failure, own?: OwnInvariants): Violation {
@@ -243,14 +252,18 @@ export function simulationToJson(simulation: Simulation, replay: string | undefi
 export function savedRunText(
   saved: SavedRun,
   checked: FileReport,
-  { skipped, failure }: { skipped: readonly number[]; failure: Failure | undefined },
+  { skipped, failure, only }: {
+    skipped: readonly number[];
+    failure: Failure | undefined;
+    only: SimulationOptions["only"];
+  },
   page: Page,
 ): string {
   const [first, ...others] = violatedIn(checked);
   const violation = first
     ? violationInTrace(checked, first, others)
     : failure && violationOf(failure);
-  const passed = "No invariant and no rule of the proof is violated " +
+  const passed = `${notViolatedText(only)} ` +
     `on this path, nor once the faults end: ${checked.verdict}.`;
   return textOf([
     ...labelled("Bounds", describeDraw(saved.simulation), page),

@@ -4,9 +4,15 @@
  *
  * @module
  */
-import type { FileReport, InvariantReport, Outcome, Report } from "../check/report.ts";
+import {
+  type FileReport,
+  type InvariantReport,
+  type Outcome,
+  type Report,
+  untriggeredOwn,
+} from "../check/report.ts";
 import { PLAIN_PAGE } from "../cli/terminal.ts";
-import { errorText, nothingTriggered } from "./text.ts";
+import { errorText, neverTriggered, nothingTriggered } from "./text.ts";
 import { placeOf, titleOf, violationInTrace, violationLines } from "./violation.ts";
 
 /** One invariant in one trace, or a failure of the whole trace. */
@@ -31,11 +37,12 @@ export interface TestCase {
  * Returns the test cases of each trace. Omits invariants that were neither triggered nor required.
  */
 export function testCasesOf({ files, allowUnknown }: Report): TestCase[][] {
+  const untriggered = untriggeredOwn(files);
   return files.map((file) => [
     ...traceErrors(file),
     ...file.invariants
       .filter((one) => one.verdict !== "not-applicable" || one.undecided || one.required)
-      .map((invariant) => invariantCase(file, invariant, allowUnknown)),
+      .map((invariant) => invariantCase(file, invariant, allowUnknown, untriggered)),
   ]);
 }
 
@@ -53,6 +60,7 @@ function invariantCase(
   file: FileReport,
   invariant: InvariantReport,
   allowUnknown: boolean,
+  untriggered: readonly string[],
 ): TestCase {
   const { verdict: type, checks, violation, undecided } = invariant;
   const base = { file: file.file, name: titleOf(invariant), checks, type };
@@ -60,6 +68,10 @@ function invariantCase(
   if (violation !== undefined) {
     const text = violationLines(violationInTrace(file, invariant), PLAIN_PAGE);
     return { ...base, outcome: "failed", message: violation.why, text };
+  }
+  if (untriggered.includes(invariant.id)) {
+    const message = neverTriggered(invariant.id);
+    return { ...base, outcome: "failed", message, text: [message] };
   }
   if (type === "not-applicable") {
     const message = undecided ? `not checked: ${undecided.reason}` : "not triggered";

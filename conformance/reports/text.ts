@@ -9,6 +9,7 @@ import {
   type InvariantReport,
   type Outcome,
   type Report,
+  untriggeredOwn,
   type Verdict,
   violatedIn,
   worstOf,
@@ -99,6 +100,11 @@ export function summaryText(
   if (verdict === "holds") {
     const passed = totals.unknown > 0 ? "No violation was found." : "No invariant is violated.";
     return `${summary}\n${good(passed)}\n`;
+  }
+  const untriggered = untriggeredOwn(files);
+  if (verdict === "unknown" && untriggered.length > 0) {
+    const lines = labelled("unknown", untriggered.map(neverTriggered), page, "unsure");
+    return `${summary}\n${textOf(lines)}`;
   }
   if (verdict === "unknown" && files.every(({ triggered }) => triggered)) {
     const advice = "Record what is asked for above, or pass --allow-unknown.";
@@ -218,6 +224,11 @@ export function nothingTriggered({ isHistory }: FileReport): string {
   return isHistory
     ? "nothing was checked: no read has followed a commit; end the history with a read of every key"
     : "nothing was checked: no line after the header triggers an invariant";
+}
+
+/** Why a user's own invariant that no trace triggers does not pass. */
+export function neverTriggered(id: string): string {
+  return `${id} was never triggered: its events did not occur, or its checks returned undefined.`;
 }
 
 /** Counts the operations whose durability or place in real time was not checked. */

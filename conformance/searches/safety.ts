@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { mutants, type VerifyOptions } from "../../spec/verification.ts";
+import { mutants, systemOfScope, type VerifyOptions } from "../../spec/verification.ts";
 import type { Io } from "../cli/terminal.ts";
 import type { OwnInvariants } from "../reports/own_invariants.ts";
 import {
@@ -42,6 +42,9 @@ export function safetySearch(
   return {
     scopes,
     async search(scope) {
+      if (ownInvariants.length > 0 && systemOfScope(scope, mutant).symmetry?.length) {
+        io.err(`note: your invariants turn off symmetry reduction, so ${scope} takes longer\n`);
+      }
       const start = performance.now();
       const found = withProgress(
         scope,

@@ -130,7 +130,7 @@ export async function saveFailedRun(
   out: string | undefined,
   io: Io,
 ): Promise<string> {
-  const { mutant, own, tried, shrunk } = simulation;
+  const { mutant, own, only, tried, shrunk } = simulation;
   const file = out ?? `counterexamples/${simulationName(simulation)}-${tried.at(-1)!.seed}.json`;
   const saved: SavedRun = {
     simulation: shrunk!.draw,
@@ -139,7 +139,8 @@ export async function saveFailedRun(
   };
   await writeOutput(file, "simulated run", resultsAsJson(saved), io);
   reportWritten([file], io);
-  return redoubt(`simulate${invariantsOptions(own)} --replay ${shellQuoted(file)}`);
+  const selection = only ? ` --only ${shellQuoted(only.join(","))}` : "";
+  return redoubt(`simulate${invariantsOptions(own)}${selection} --replay ${shellQuoted(file)}`);
 }
 
 /**
@@ -149,6 +150,7 @@ export async function saveFailedRun(
 export async function replaySavedRun(
   file: string,
   mutant: string | undefined,
+  checked: Pick<SimulationOptions, "own" | "only">,
 ): Promise<ReturnType<typeof replayDraw> & { saved: SavedRun }> {
   const text = await readable(file, readFile(file, "utf8"));
   try {
@@ -157,8 +159,11 @@ export async function replaySavedRun(
     if (!(simulation instanceof Object) || !Array.isArray(path)) {
       throw new TypeError("expected the file that a failed run has written");
     }
-    const options = { mutant: saved.mutant === undefined ? undefined : mutantNamed(saved.mutant) };
-    return { saved, ...replayDraw(simulation, path, options) };
+    const { run } = runOptionsOf({
+      ...checked,
+      mutant: saved.mutant === undefined ? undefined : mutantNamed(saved.mutant),
+    });
+    return { saved, ...replayDraw(simulation, path, run) };
   } catch (cause) {
     throw new UsageError(`cannot replay ${file}: ${(cause as Error).message}`, { cause });
   }

@@ -7,12 +7,12 @@
 import { availableParallelism } from "node:os";
 import { setImmediate, setTimeout } from "node:timers/promises";
 import { Worker } from "node:worker_threads";
-import { invariants as builtIn } from "../../spec/mod.ts";
+import { invariants as allOfStorage } from "../../spec/mod.ts";
 import { type RunOptions, runSeed } from "../../spec/simulation/mod.ts";
 import { UsageError } from "../cli/command.ts";
 import type { Undecided } from "../reports/own_invariants.ts";
 import type { SimulationOptions, TriedSeed } from "../reports/simulation.ts";
-import { watchInvariants } from "./own_invariants.ts";
+import { selectBuiltIn, watchInvariants } from "./own_invariants.ts";
 
 /** The seeds `first`, `first + stride` and so on. `count` may be infinite. */
 export interface Seeds {
@@ -29,6 +29,7 @@ export interface SwarmTask {
   readonly mutant: string | undefined;
   /** The files of the user's own invariants, which each thread loads for itself. */
   readonly files: readonly string[];
+  readonly only: SimulationOptions["only"];
 }
 
 /** What a thread sends: a run, or the error that has ended the thread. */
@@ -36,10 +37,12 @@ export type SwarmMessage = TriedSeed | { readonly error: unknown; readonly isUsa
 
 /** The options of one run, and the user's invariants that this run turns out not to decide. */
 export function runOptionsOf(
-  { own, ...options }: SimulationOptions,
+  { mutant, own, only }: SimulationOptions,
 ): { readonly run: RunOptions; readonly undecided: Undecided } {
   const { invariants, undecided } = watchInvariants(own.invariants);
-  return { run: { ...options, invariants: [...builtIn, ...invariants] }, undecided };
+  const builtIn = selectBuiltIn(own.invariants, only) ?? allOfStorage;
+  const run = { mutant, invariants: [...builtIn, ...invariants], rules: only === undefined };
+  return { run, undecided };
 }
 
 /** The value of the counter once the swarm ends. Each thread adds at most one to it. */
@@ -70,8 +73,8 @@ export async function runOnAllCores(
   keepGoing: () => boolean,
 ): Promise<void> {
   const taken = new Int32Array(new SharedArrayBuffer(4));
-  const { mutant, own } = options;
-  const task: SwarmTask = { seeds, taken, mutant: mutant?.name, files: own.files };
+  const { mutant, own, only } = options;
+  const task: SwarmTask = { seeds, taken, mutant: mutant?.name, files: own.files, only };
   const errors: unknown[] = [];
   let finished = 0;
   const note = (message: SwarmMessage) => {

@@ -14,8 +14,9 @@ const send = (message: SwarmMessage) => parentPort!.postMessage(message);
 // Once a user's file is loaded, an uncaught error is only a warning, so errors are sent as messages.
 try {
   const mutant = task.mutant === undefined ? undefined : mutantNamed(task.mutant);
-  const own = await loadOwnInvariants(task.files);
-  for (const run of runsOf(task, { mutant, own })) send(run);
+  const { files, only } = task;
+  const own = await loadOwnInvariants(files, only);
+  for (const run of runsOf(task, { mutant, own, only })) send(run);
 } catch (error) {
   send({ error, isUsageError: error instanceof UsageError });
 }

@@ -188,14 +188,14 @@ export function shrinkPath(outcome: Outcome, options: RunOptions = {}): Outcome 
 export function replayDraw(
   draw: Draw,
   path: readonly string[],
-  { mutant }: Pick<RunOptions, "mutant"> = {},
+  options: Pick<RunOptions, "mutant" | "invariants" | "rules"> = {},
 ): { lines: TraceEvent[]; skipped: number[]; failure?: Failure } {
   if ("family" in draw) {
-    const system = buildSystem(cloneKind, "swarm", draw.family, mutant);
+    const system = buildSystem(cloneKind, "swarm", draw.family, options.mutant);
     return { lines: traceOfPath(system, path), skipped: [] };
   }
   const lines: TraceEvent[] = [];
-  const run = new CheckedRun(draw.plan, { mutant, onLine: (line) => lines.push(line) });
+  const run = new CheckedRun(draw.plan, { ...options, onLine: (line) => lines.push(line) });
   const skipped = path.flatMap((step, nth) => run.take(step) ? [] : [nth + 1]);
   if (run.failure === undefined) run.audit();
   const failure = run.otherFailure;
