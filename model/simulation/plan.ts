@@ -51,10 +51,12 @@ export interface Plan {
   /** The number of replicas of each volume. */
   readonly replicas: number;
   /**
-   * The length of each fault period, which a short quiet period follows. Default: no quiet periods.
+   * The length of each fault period, which a quiet period follows. Default: no quiet periods.
    * Unit: steps.
    */
   readonly storm?: number | undefined;
+  /** The length of each quiet period, in which the log can grow. Default: 80. Unit: steps. */
+  readonly lull?: number;
   /** How many transactions clients submit, on average. Default: 0.5. Unit: transactions per tick. */
   readonly load?: number;
   /** Whether an operator replaces a dead writer or disk at once, before the machines notice. */

@@ -26,9 +26,6 @@ const DELIVERY_SHARE = 0.8;
 /** The most messages that are considered for one delivery. */
 const MAX_PICKS = 12;
 
-/** The length of the quiet period between two fault periods. Unit: steps. */
-const LULL = 80;
-
 /** The network drops a message whenever more than this many messages are in flight. */
 const MAX_IN_FLIGHT = 300;
 
@@ -123,13 +120,13 @@ export class Scheduler {
 
   /** True while no new faults begin, so that interrupted operations can finish. */
   get #isCalm(): boolean {
-    const { storm = Infinity } = this.#plan;
-    return this.isSettling || this.#steps % (storm + LULL) >= storm;
+    const { storm = Infinity, lull = 80 } = this.#plan;
+    return this.isSettling || this.#steps % (storm + lull) >= storm;
   }
 
-  /** The drawn speeds. While the cluster settles, all speeds are equal. */
+  /** The drawn speeds. In a quiet period, all speeds are equal. */
   get #pace(): Pace | undefined {
-    return this.isSettling ? undefined : this.#uneven;
+    return this.#isCalm ? undefined : this.#uneven;
   }
 
   get #mayRecover(): boolean {
@@ -308,7 +305,12 @@ export class Scheduler {
   }
 
   /** An operator who has seen the newest instance or a disk die asks for its replacement. */
-  #replaceDead({ name, groups, instances, started, clients }: SimulatedVolume): Proposal {
+  #replaceDead(volume: SimulatedVolume): Proposal {
+    const { name, groups, instances, started, clients } = volume;
+    // The last request may still be on its way.
+    if (volume.inFlight.some(({ event }) => /raiseEpoch|start|propose/.test(event.type))) {
+      return false;
+    }
     const isDown = started.size > 0 && instances.at(-1) !== Math.max(...started);
     if (isDown) return `fail-over ${name}`;
     const pg = this.#pick(groups);

@@ -38,7 +38,7 @@ export interface Outcome {
 }
 
 /** The number of steps in a swarm run before its faults end. */
-const STEPS = 1500;
+const STEPS = 2000;
 
 /** The most systems that shrinking tries. */
 const MAX_DRAWS = 16;
