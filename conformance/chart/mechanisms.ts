@@ -47,7 +47,7 @@ export function mechanismCharts(): Readonly<Record<Mechanism, Chart>> {
     backtrack: chartFrom("backtrack", {
       summary: "A backtrack is a recovery that cuts the log at an earlier point, within a " +
         "window of the recent past. The undone records are hidden, so that the volume can go " +
-        "forward again, and erased once the window has passed them.",
+        "forward again, and erased by a recovery once the window has passed them.",
       machines: [volume],
       views: [recordView.root],
     }),

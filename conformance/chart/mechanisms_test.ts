@@ -35,3 +35,8 @@ it("the charts of backtrack and clone label their views, as Mermaid and as SVG",
     assertStringIncludes(await draw(charts.clone), "one page (a view)");
   }
 });
+
+it("the SVG chart of the clone has rules between the three labels that share an arrow", async () => {
+  const label = (await toSvg(charts.clone)).split("\n").find((line) => line.includes(">rewind:<"))!;
+  assertEquals(label.match(/class="rule"/g)?.length, 2);
+});

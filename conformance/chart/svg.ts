@@ -79,7 +79,15 @@ function labelShape({ label }: Wire): string {
   if (label === undefined) return "";
   const { x, y, width, height, lines } = label;
   return `<rect class="paper" x="${x}" y="${y}" width="${width}" height="${height}" rx="3"/>` +
-    centred(lines, x + width / 2, y + 1);
+    centred(lines, x + width / 2, y + 1) + rulesBetween(lines, x, y, width);
+}
+
+/** Draws a rule wherever the label of another transition begins. */
+function rulesBetween(lines: readonly TextLine[], x: number, y: number, width: number): string {
+  return lines.map(({ transition }, nth) => {
+    if (nth === 0 || transition === lines[nth - 1]!.transition) return "";
+    return `<path class="rule" d="M${x} ${y + textSize(lines.slice(0, nth)).height}h${width}"/>`;
+  }).join("");
 }
 
 // Lines of text as SVG.

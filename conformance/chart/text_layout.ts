@@ -41,6 +41,9 @@ export function isBold(role: TextRole): boolean {
 
 const INDENT = 14;
 
+/** The room between two labels of one arrow. Unit: pixels. */
+const LABEL_GAP = 4;
+
 /** Lays out the text of a state's box: its name, its description and its rows. */
 export function boxLines(state: ChartState, rows: readonly Label[], limit: number): TextLine[] {
   return [
@@ -52,12 +55,15 @@ export function boxLines(state: ChartState, rows: readonly Label[], limit: numbe
 
 /** Lays out the text on an arrow, which may stand for several transitions. */
 export function arrowLines(labels: readonly Label[], limit: number): TextLine[] {
-  return labels.flatMap((label) => {
+  return labels.flatMap((label, nth) => {
     const { event, guard, actions, description } = label;
     const paragraphs = description === undefined
       ? [eventSpans(event), guardSpans(guard), actionSpans(actions)]
       : [rowSpans(label)];
-    return linesFor(label, paragraphs.flatMap((spans) => breakLines(spans, limit)));
+    const lines = linesFor(label, paragraphs.flatMap((spans) => breakLines(spans, limit)));
+    const last = lines.at(-1);
+    if (last === undefined || nth === labels.length - 1) return lines;
+    return lines.with(-1, { ...last, height: last.height + LABEL_GAP });
   });
 }
 

@@ -28,7 +28,7 @@ export interface View<Context, Item> {
 
 const record = createMachine({
   id: "record",
-  description: "Computed from a segment.",
+  description: "One log record on one segment.",
   meta: { isView: true },
   initial: "visible",
   states: {
@@ -67,7 +67,7 @@ export const recordView: View<SegmentContext, Lsn> = {
 
 const page = createMachine({
   id: "page",
-  description: "Computed from pages.",
+  description: "One stored page, and the volumes that use it.",
   meta: { isView: true },
   initial: "owned",
   states: {

@@ -57,7 +57,7 @@ export const options = {
     type: "string",
     value: "FILE",
     summary:
-      `Writes to this file, in the format of its extension: ${EXTENSIONS}. JSON is the format of XState. Default: Mermaid on standard output`,
+      `Writes to this file, in the format of its extension: ${EXTENSIONS}. JSON loads in XState's createMachine, but does not run: guards and actions are only names. Default: Mermaid on standard output`,
   },
   machine: {
     type: "boolean",

@@ -25,8 +25,15 @@ export interface Stage {
   readonly occupants?: Occupants;
 }
 
-/** The names of the actors, records or pages in each occupied state of a chart, by the state's id. */
-export type Occupants = Readonly<Record<string, readonly string[]>>;
+/** The actors, records or pages in each occupied state of a chart, by the state's id. */
+export type Occupants = Readonly<Record<string, readonly Occupant[]>>;
+
+export interface Occupant {
+  /** The text on the state's badge, in the names of the picture; empty if no badge is needed. */
+  readonly label: string;
+  /** The name by which a choice refers to the actor. A record or a page has none. */
+  readonly actor?: string;
+}
 
 /** A record, wherever it is drawn. */
 export interface Tile {
@@ -65,11 +72,11 @@ export interface Disk {
 }
 
 /**
- * The state of one record on a segment. `hole` means missing below a stored record, and `stale`
- * means stored but annulled.
+ * The state of one record on a segment. `hole` means missing below a stored record, `stale`
+ * means stored but annulled, and `hidden` means undone by a backtrack but kept.
  */
 export interface Cell extends Tile {
-  readonly state: "stored" | "missing" | "hole" | "stale";
+  readonly state: "stored" | "missing" | "hole" | "stale" | "hidden";
   /** True if the record is at or below the segment complete LSN (SCL) that the segment computed. */
   readonly isComplete: boolean;
   /** True if a clone shares the record with its source instead of storing it. */
@@ -118,13 +125,15 @@ export const SHOWN = { commits: 4, cells: 4, records: 10 };
 
 /**
  * Builds a segment's latest cells. `isHeld`: the segment stores the record. `isLive`: the record is
- * still in the log.
+ * still in the log. `isHidden`: the segment keeps the record out of its log after a backtrack.
  */
 export function cellsOf(
-  records: readonly (Omit<Cell, "state"> & { isHeld: boolean; isLive: boolean })[],
+  records:
+    readonly (Omit<Cell, "state"> & { isHeld: boolean; isLive: boolean; isHidden?: boolean })[],
 ): Cell[] {
   const lastHeld = records.findLastIndex(({ isHeld, isLive }) => isHeld && isLive);
-  return records.flatMap(({ isHeld, isLive, ...cell }, nth): Cell[] => {
+  return records.flatMap(({ isHeld, isLive, isHidden, ...cell }, nth): Cell[] => {
+    if (isHidden) return [{ ...cell, state: "hidden", isComplete: false }];
     if (!isLive) return isHeld ? [{ ...cell, state: "stale", isComplete: false }] : [];
     return [{ ...cell, state: isHeld ? "stored" : nth < lastHeld ? "hole" : "missing" }];
   }).slice(-SHOWN.cells);

@@ -209,7 +209,7 @@ export const stories: readonly Story[] = [
     steps: [
       [`${commit("w1")}; ${askOnly("w1", "a1")}`, "T1 waits: its record has reached only one disk so far."],
       [commit("w1"), "The writer does not stop for it. T2 follows, and may build on what T1 changed."],
-      [askOnly("w1", "b1,b2,c1,c2"), "T2 has its four acknowledgements, and T2 still waits for the record before it."],
+      [askOnly("w1", "b1,b2,c1,c2"), "T2 has four acknowledgements, but T2 still waits. The chart follows the oldest commit, T1."],
       ["fire v1 w1 resend; w1>a2,b1,b2 & lose w1>*", "The writer sends again what is not acknowledged."],
       ["*>w1", "Now the whole log is durable up to T2, and both commit at once."],
       [`commit v1 w1 p1.0,p1.1; ${onEach("a1,a2,b1,b2", "deliver v1 w1>#:store4")}; *>w1`,
@@ -344,7 +344,7 @@ export const stories: readonly Story[] = [
       [`${commit("w1")}; ${ask("w1")}; ${mark("w1")}`, "T2 commits, and is a mistake: say a DELETE without WHERE."],
       [`kill v1 w1 & backtrack v1 1; volume>w2; ${ask("w2")}; ${ask("w2")}`,
         "The operator asks for the volume as of T1. That is a recovery: it fences the disks and reads them."],
-      [`${ask("w2")}; ${ask("w2")}; w2>*`, "But it cuts the log at the target. T2 is undone: the disks hide it, and no backup was restored."],
+      [`${ask("w2")}; ${ask("w2")}; w2>*`, "But it cuts the log at the target. T2 is undone: the disks keep it hidden, and no backup was restored."],
       [`${commit("w2")}; ${ask("w2")}`, "T3 commits, and follows T1. The log has become a tree."],
     ],
     weakening: {

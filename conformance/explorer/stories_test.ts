@@ -2,6 +2,7 @@ import { assert, assertEquals, assertThrows } from "@std/assert";
 import { CLUSTER, LIVE, storyPlace, TICK } from "./address.ts";
 import { Engine } from "./engine/engine.ts";
 import type { Frame } from "./frame.ts";
+import type { Stage } from "./stage.ts";
 import { LIVE_WEAKENINGS, stories, tellingOf } from "./stories.ts";
 
 const engine = new Engine();
@@ -128,4 +129,39 @@ Deno.test("the web explorer does not offer cloning from a failed-over writer, or
     ) => move);
   assert(offered().includes("clone v1") && !offered("fail-over v1").includes("clone v1"));
   assert(!offered("clone v1", TICK).includes("delete v1"));
+});
+
+/** The labels on the badge of a state in a chart. */
+const badgeOf = ({ occupants }: Stage, state: string) =>
+  occupants![state]?.map(({ label }) => label);
+
+Deno.test("the badges on the web explorer's charts use the names in the picture", () => {
+  const failedOver = stageOf("failover");
+  assertEquals(badgeOf(failedOver, "recovery.open"), ["w2"]);
+  assertEquals(badgeOf(failedOver, "failover.available"), [""]);
+  const cloned = stageOf("clone", { step: 6 });
+  assertEquals(badgeOf(cloned, "clone.sharing"), ["v2"]);
+  assertEquals(badgeOf(cloned, "recovery.open"), ["w2 of v2"]);
+  assertEquals(badgeOf(cloned, "volume.available.live"), ["v1", "v2"]);
+});
+
+Deno.test("the badge on the web explorer's chart of the ordered commit names the commit that it follows", () => {
+  const badgeAt = (step: number, state: string) =>
+    badgeOf(stageOf("order", { step }), `writer.open.orderedCommit.${state}`);
+  assertEquals(badgeAt(3, "lackingQuorum"), ["oldest: T1"]);
+  assertEquals(badgeAt(6, "behindEarlier"), ["oldest: T4"]);
+});
+
+Deno.test("the web tutorial on backtracking draws the undone record as hidden on the disks", () => {
+  assertEquals(cellsOf("backtrack").map(({ label, state }) => `${label} ${state}`), [
+    "T1 stored",
+    "T2 hidden",
+    "T3 stored",
+  ]);
+});
+
+Deno.test("the web explorer's view of a page shows it as shared by a clone even if no commit wrote it", () => {
+  const path = ["clone v1", "volume>w1", "w1>volume"];
+  const { stage } = engine.frame({ system: CLUSTER, path }).beats!.at(-1)!;
+  assertEquals(badgeOf(stage, "page.shared"), ["v1+v2"]);
 });

@@ -41,7 +41,7 @@ export const backtrack = {
   },
   states: {
     live: {
-      description: "Nothing undone can come back.",
+      description: "Notes marks: points of the log to go back to. Nothing undone can come back.",
       on: { backtrack: BACK },
     },
     // A replica that has not heard of the backtrack would go on serving undone records.
@@ -79,7 +79,7 @@ export const backtrack = {
       description: "Takes writes again. The undone records can still come back.",
       on: { backtrack: [BACK, FORWARD] },
       always: {
-        description: "the window has passed the undone records",
+        description: "the window has passed every undone mark",
         guard: "hasNoUndoneMarks",
         target: "live",
         meta,

@@ -89,7 +89,7 @@ export const clone = rules().createMachine({
       description: "A volume of its own.",
       on: UNPIN,
     },
-    failed: { on: UNPIN },
+    failed: { description: "No clone is made.", on: UNPIN },
   },
   meta: guardsSay({
     isForked:

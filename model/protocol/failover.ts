@@ -114,7 +114,7 @@ export const failover = (config: ClusterConfig) =>
         on: {
           resend: { actions: "requestEpoch" },
           choose: {
-            description: "pick an instance, raise the epoch",
+            description: "pick an instance, raise the epoch, and so start a recovery",
             guard: and(["isUnchosen", "isReader", "isLowestTier", "isLargest"]),
             actions: ["noteTarget", "requestEpoch"],
             meta,
@@ -130,7 +130,7 @@ export const failover = (config: ClusterConfig) =>
             actions: ["noteEpoch", "noteHeard", "startPromotion"],
           },
           promote: {
-            description: "move clients to the new writer",
+            description: "the recovery is open; move clients to the new writer",
             guard: "isFenced",
             target: "available",
             actions: ["takeOver", "pointInstanceEndpoints", "startPointing"],

@@ -148,7 +148,7 @@ export const recovery = (config: RecoveryConfig) =>
           },
           resend: { actions: "startTruncating" },
           open: {
-            description: "four are done; start the writer",
+            description: "four are done; start the writer, send promote",
             guard: "isTruncated",
             target: "open",
             actions: ["noteFinished", "openWriter", "promote", "sendOpened"],

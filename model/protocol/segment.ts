@@ -177,7 +177,7 @@ export const segment = rules().createMachine({
       on: {
         probe: { target: "online", actions: ["takeHome", "learnRoster", "sendHeartbeat"] },
         inherit: {
-          description: "share, not copy",
+          description: "the clone's segment shares the offered log",
           target: "online",
           actions: ["takeShared", "offerToPeers", "sendForked"],
           meta: CLONE,
@@ -202,7 +202,7 @@ export const segment = rules().createMachine({
           actions: ["sortIntoHotLog", "advanceScl", "sendAcks", "offerToPeers"],
         },
         fork: {
-          description: "offer the log up to the fork point",
+          description: "the source's segment offers its log up to the fork point",
           guard: and(["hasForkPoint", "isCompleteToFork"]),
           actions: "sendShared",
           meta: CLONE,

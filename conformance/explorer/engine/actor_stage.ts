@@ -14,6 +14,7 @@ import {
   type RedoRecord,
   type SegmentContext,
   type VolumeContext,
+  type WriterContext,
 } from "../../../model/mod.ts";
 import {
   cellsOf,
@@ -28,7 +29,8 @@ import {
   SHOWN,
   type Stage,
 } from "../stage.ts";
-import { ChartActivity } from "./chart_activity.ts";
+import { activeIn } from "./actor_frame.ts";
+import { ChartActivity, type Occupancy } from "./chart_activity.ts";
 import { ancestorsOf, LogTree, type TreeRecord } from "./log_tree.ts";
 
 /** The actors of one volume. */
@@ -45,12 +47,17 @@ export interface Cast {
   readonly replicas: readonly string[];
 }
 
+/** The name of an actor in the picture, where a recovery has the name of the writer that it opens. */
+function boxNameOf(actor: string): string {
+  return actor.replace(/^recovery$/, "newWriter").replace("recovery", "w");
+}
+
 /** The node on which an actor runs. A node has a segment of each volume. */
 export function nodeOf(volume: string, actor: string): string {
   // An actor of another volume has an address such as `v2/a1`.
   if (actor.includes("/")) return nodeOf(...actor.split("/") as [string, string]);
   if (/^[a-e]\d+$/.test(actor)) return actor;
-  const instance = actor.replace(/^recovery$/, "newWriter").replace("recovery", "w");
+  const instance = boxNameOf(actor);
   return /^([wr]\d+|writer|newWriter)$/.test(instance) ? `${volume}:${instance}` : METADATA;
 }
 
@@ -144,6 +151,25 @@ function standingOf(cast: Cast, { name, membership, group }: Cast["segments"][nu
   return past.some((one) => one.memberships[0]![name]) ? "replaced" : undefined;
 }
 
+/**
+ * Lists the active states of a volume's actors. A service of the control plane has no box in the
+ * picture, and is named by its volume. A state of the ordered commit names the commit that it follows.
+ */
+function occupanciesIn({ volume, actors, local }: Cast, hasNames: boolean): Occupancy[] {
+  const inVolume = (name: string) => hasNames ? `${name} of ${volume}` : name;
+  const labelOf = (actor: string, id: string) => {
+    if (nodeOf(volume, actor) === METADATA) return hasNames ? volume : "";
+    if (!id.startsWith("writer.open.orderedCommit.")) return inVolume(boxNameOf(actor));
+    const [oldest] = (local(actor)!.context as WriterContext).commitQueue;
+    return oldest ? `oldest: ${oldest.txn}` : inVolume(actor);
+  };
+  return actors.filter(local).flatMap((actor) =>
+    activeIn(local(actor)).map((
+      id,
+    ): Occupancy => [id, { actor: inVolume(actor), label: labelOf(actor, id) }])
+  );
+}
+
 /** Follows the steps of actors and builds the picture of their cluster. */
 export class ActorStage {
   readonly tree = new LogTree();
@@ -192,6 +218,7 @@ export class ActorStage {
       this.note({ id: `ask ${commits}`, from: CLIENTS, to: node, label: commits!, hue });
     }
     this.charts.follow(step, this.#followedIn(volume));
+    if (step.machine === "volume" && event.type === "create") this.charts.createPage(volume);
     if (event.type === "backtrack") {
       this.charts.tellPages({ type: "rewind", from: volume, to: event["target"] as Lsn });
     }
@@ -235,15 +262,9 @@ export class ActorStage {
       return cast && one.record.commits ? [this.#commitOf(one, cast, lost, hasNames)] : [];
     });
     const first = casts[0]!;
-    const actors = all.flatMap(({ volume, actors, local }) =>
-      actors.flatMap((name) => {
-        const state = local(name);
-        return state ? [[all.length > 1 ? `${name} of ${volume}` : name, state] as const] : [];
-      })
-    );
     return {
       occupants: this.charts.occupants(
-        new Map(actors),
+        all.flatMap((cast) => occupanciesIn(cast, all.length > 1)),
         this.#followedIn(first.volume),
         first.segments.map(({ name }) => contextOf<SegmentContext>(first, name)),
       ),
@@ -366,6 +387,7 @@ export class ActorStage {
         isLive: live.has(one),
         isShared: one.volume !== cast.volume,
         isHeld: holds(context, one.record.lsn),
+        isHidden: context.hidden.some(({ lsn }) => lsn === one.record.lsn),
         isComplete: one.record.lsn <= context.scl,
       })),
     );

@@ -4,8 +4,9 @@
  *
  * @module
  */
-import { ActorNetwork, type ActorStep, type LocalState } from "../../../checker/mod.ts";
+import { ActorNetwork, type ActorStep } from "../../../checker/mod.ts";
 import {
+  NO_LSN,
   pages,
   type PagesContext,
   type PagesEvent,
@@ -13,15 +14,15 @@ import {
   volumesPointingAt,
 } from "../../../model/mod.ts";
 import { arrowFor, pageView, recordView } from "../../chart/views.ts";
-import type { Occupants } from "../stage.ts";
-import { activeIn, takenIn } from "./actor_frame.ts";
+import type { Occupant, Occupants } from "../stage.ts";
+import { takenIn } from "./actor_frame.ts";
 import type { TreeRecord } from "./log_tree.ts";
 
 /** The one page of each volume that the view of a page shows. */
 const FOLLOWED_PAGE = "p1.0";
 
-/** A state's id, and the name of an actor, a record or a page that is in that state. */
-type Occupant = readonly [state: string | undefined, name: string];
+/** A state's id, and an actor, a record or a page that is in that state. */
+export type Occupancy = readonly [state: string | undefined, occupant: Occupant];
 
 export class ChartActivity {
   readonly #taken = new Set<string>();
@@ -47,6 +48,11 @@ export class ChartActivity {
     }
   }
 
+  /** Gives a new volume the followed page, so that a clone shares it even if no commit wrote it. */
+  createPage(volume: string): void {
+    this.tellPages({ type: "apply", from: volume, page: FOLLOWED_PAGE, lsn: NO_LSN });
+  }
+
   /** Tells the `pages` machine what a volume has done. */
   tellPages(event: PagesEvent): void {
     if (event.type === "apply" && event.page !== FOLLOWED_PAGE) return;
@@ -68,33 +74,33 @@ export class ChartActivity {
     return taken;
   }
 
-  /** Lists who is in each state, given the actors by name, and some records and their segments. */
+  /** Lists who is in each state, given the states of the actors, and some records and their segments. */
   occupants(
-    actors: ReadonlyMap<string, LocalState>,
+    actors: readonly Occupancy[],
     records: readonly TreeRecord[],
     segments: readonly SegmentContext[],
   ): Occupants {
     const table: PagesContext = this.#pages.local("pages")!.context;
-    const all: Occupant[] = [
-      ...[...actors].flatMap(([name, state]) => activeIn(state).map((id) => [id, name] as const)),
+    const all: Occupancy[] = [
+      ...actors,
       ...records.map((one) => recordOn(segments, one)),
-      ...Object.keys(table.contents).map((physical): Occupant => [
+      ...Object.keys(table.contents).map((physical): Occupancy => [
         pageView.stateOf(table, physical),
-        volumesPointingAt(table, physical).join("+"),
+        { label: volumesPointingAt(table, physical).join("+") },
       ]),
     ];
-    const occupants: Record<string, string[]> = {};
-    for (const [state, name] of all) {
-      if (state !== undefined) occupants[state] = [...occupants[state] ?? [], name];
+    const occupants: Record<string, Occupant[]> = {};
+    for (const [state, occupant] of all) {
+      if (state !== undefined) occupants[state] = [...occupants[state] ?? [], occupant];
     }
     return occupants;
   }
 }
 
 /** The state of a record, by the segments that know the latest truncation. */
-function recordOn(segments: readonly SegmentContext[], { record, label }: TreeRecord): Occupant {
+function recordOn(segments: readonly SegmentContext[], { record, label }: TreeRecord): Occupancy {
   const latest = Math.max(...segments.map(({ truncationEpoch }) => truncationEpoch));
   const states = segments.filter(({ truncationEpoch }) => truncationEpoch === latest)
     .map((segment) => recordView.stateOf(segment, record.lsn));
-  return [recordView.root.states.find(({ id }) => states.includes(id))?.id, label];
+  return [recordView.root.states.find(({ id }) => states.includes(id))?.id, { label }];
 }

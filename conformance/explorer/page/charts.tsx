@@ -47,7 +47,9 @@ function offersOf({ choices, take }: ChartProps, occupants: Occupants) {
   return ({ id, source, event }: ChartTransition): Offer | undefined => {
     const choice = choices.find(({ events, transitions = [id] }) =>
       transitions.includes(id) &&
-      events.some(([actor, type]) => type === event && occupants[source]!.includes(actor))
+      events.some(([actor, type]) =>
+        type === event && occupants[source]!.some((one) => one.actor === actor)
+      )
     );
     return choice && { tip: `${choice.who} ${choice.what}`, take: () => take(choice.move) };
   };
@@ -84,7 +86,8 @@ export function MachineChart(
   const chosen = actors.find(({ name }) => name === pinned);
   const actor = chosen ?? moved(actors);
   const { key, value: chart } = useAnswer(actor.chart, () => engine.chart(variant, actor.chart));
-  const occupants = Object.fromEntries(actor.active.map((id) => [id, [actor.name]]));
+  const occupant = { actor: actor.name, label: actor.name };
+  const occupants = Object.fromEntries(actor.active.map((id) => [id, [occupant]]));
   const take = (move: string) => {
     pin(actor.name);
     props.take(move);

@@ -120,11 +120,12 @@ const NAMED_OCCUPANTS = 6;
 function showOccupants(drawing: Element, occupants: Occupants): void {
   for (const old of drawing.querySelectorAll(".occupants")) old.remove();
   for (const state of drawing.querySelectorAll<SVGElement>("[data-state]")) {
-    const names = occupants[state.dataset.state!];
-    state.classList.toggle("active", names !== undefined);
+    const own = occupants[state.dataset.state!];
+    state.classList.toggle("active", own !== undefined);
+    const names = (own ?? []).map(({ label }) => label).filter(Boolean);
     const box = state.querySelector<SVGRectElement>(".box");
-    const text = names && (names.length > NAMED_OCCUPANTS ? `× ${names.length}` : names.join(" "));
-    if (box && text?.trim()) addBadge(box, text);
+    const text = names.length > NAMED_OCCUPANTS ? `× ${names.length}` : names.join(", ");
+    if (box && text) addBadge(box, text);
   }
 }
 

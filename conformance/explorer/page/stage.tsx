@@ -199,6 +199,7 @@ function InstanceBox(
 const CELL_TIPS: Readonly<Record<string, string>> = {
   hole: "A hole: the disk has a later record, and lacks this one",
   stale: "Cut from the log; the disk has not dropped it yet",
+  hidden: "Undone by a backtrack; the disk keeps it, and no read sees it",
   shared: "The clone points at the record of its source",
 };
 
@@ -209,7 +210,7 @@ function CellTile({ label, hue, state, isComplete, isShared }: Cell) {
       class={`tile ${look} ${look === "stored" ? hueOf(hue) : ""} ${isComplete ? "complete" : ""}`}
       data-tip={CELL_TIPS[look]}
     >
-      {{ stored: label, stale: label, shared: "←", hole: "hole", missing: "" }[look]}
+      {{ stored: label, stale: label, hidden: label, shared: "←", hole: "hole", missing: "" }[look]}
     </span>
   );
 }

@@ -47,19 +47,19 @@ export const CHARTED: Tests = {
     page,
   ) {
     await visit(page, "story=order&2");
-    assertEquals(await activeStates(page), ["lackingQuorum w1"]);
+    assertEquals(await activeStates(page), ["lackingQuorum oldest: T1"]);
     await visit(page, "story=order&4");
     await press(page, "j");
     assertEquals(await activeStates(page), ["idle w1"]);
     await sees(page, ".sheet .taken", "client");
     await press(page, "j");
-    assertEquals(await activeStates(page), ["behindEarlier w1"]);
+    assertEquals(await activeStates(page), ["behindEarlier oldest: T4"]);
     await press(page, "k", "k");
-    assertEquals(await activeStates(page), ["lackingQuorum w1"]);
+    assertEquals(await activeStates(page), ["lackingQuorum oldest: T1"]);
   },
   async "the chart in the web explorer names the fenced segments, and can be switched"(page) {
     await visit(page, "story=fence&2");
-    assert((await activeStates(page)).includes("fenced b1 b2 c1 c2"));
+    assert((await activeStates(page)).includes("fenced b1, b2, c1, c2"));
     await page.getByLabel("Chart", { exact: true }).selectOption("failover");
     await settled(page);
     await sees(page, ".sheet .active[data-state$=collecting]", "collecting");

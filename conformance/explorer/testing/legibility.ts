@@ -35,6 +35,18 @@ export const LEGIBLE: Tests = {
     }
     assertEquals(found, []);
   },
+  async "the web explorer leaves out the labels of records on a disk that is too narrow for them"(
+    page,
+  ) {
+    const sizesAt = async (address: string) => {
+      await visit(page, address);
+      return await page.locator(".strip .tile").evaluateAll((all) =>
+        all.map((one) => parseFloat(getComputedStyle(one).fontSize))
+      );
+    };
+    assert(Math.min(...await sizesAt("live/12")) >= 9);
+    assertEquals(new Set(await sizesAt("live/12,clone v1,12")), new Set([0]));
+  },
   async "the web explorer's list of next moves truncates no row, and has no empty row"(page) {
     await visit(page, "mtr/volume.creates,writer.allocates,a1.stores.1,b1.stores.1");
     const rows = await page.locator(".choices dd").evaluateAll((all) =>
