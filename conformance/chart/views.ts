@@ -42,7 +42,7 @@ const record = createMachine({
       },
     },
     hidden: {
-      description: "Undone, but kept on disk. No read sees it.",
+      description: "Undone, but kept on disk. No new writer sees it.",
       on: {
         truncate: [
           { target: "visible", description: "a backtrack goes forward again" },

@@ -82,7 +82,7 @@ const FAULT_VERBS = `drop duplicate delay cut crash destroy kill fail-over repla
 /** What a run checks beside the invariants and the rules of the proof. */
 const OTHER_PROPERTIES: Readonly<Record<string, string>> = {
   [STALLED]: "Once all faults have ended, every volume finishes its changes, commits again, " +
-    "serves every page and can go to every mark.",
+    "serves every page, and can be cloned, backtracked and garbage-collected.",
   [WHOLE_PAGES]: "A page that is read has exactly the records of the log up to its read point.",
 };
 
@@ -92,7 +92,7 @@ const TITLES = {
 };
 
 const AUDITED = "Once the faults had ended, every volume healed, committed again, " +
-  "served every page from every full segment and replica, and went to each of its marks.";
+  "and served every page from every full segment and replica.";
 
 /** The kind of a simulation. */
 export function simulationName({ full }: Simulation): keyof typeof TITLES {

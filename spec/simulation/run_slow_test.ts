@@ -222,6 +222,34 @@ describe("the simulated cluster keeps its data through scripted faults, clones a
     assertEquals([undoneMarks, run.take(`backtrack v1 ${first}`)], [[second], false]);
   });
 
+  it("a former member is discarded although it alone has a record that was once required", () => {
+    const run = new CheckedRun({ ...SCRIPTED, groups: 1, copies: 3 });
+    const resend = "fire v1 p1 resend";
+    const schedule = [
+      ["commit v1 w1 p1.0"],
+      ["mark v1 w1"],
+      ["replace v1 p1 c1"],
+      [resend, /:enter/],
+      [resend, /:enter/],
+      ["fire v1 w1 probe"],
+      ["commit v1 w1 p1.0", /w1>(a1|b1|c5):/],
+      ["kill v1 w1"],
+      [resend, />(b1|c5):enter|gossip/],
+      [resend, />b1:enter|gossip/],
+      ["backtrack v1 1", /gossip|hide/],
+    ] as const;
+    for (const [step, lost] of schedule) takeWithMessages(run, step, lost);
+    assert(inspect(volumeOf(run)).is("p1", { stable: "retiring" }));
+    run.settle();
+    assertEquals([run.failure, volumeOf(run).segments.has("c1")], [undefined, false]);
+  });
+
+  it("the replay of a run rejects a plan that is out of range, and a path of which nothing can happen", () => {
+    const plan = { ...FULL, copies: 5 } as unknown as Plan;
+    assertThrows(() => replayDraw({ plan }, []), RangeError, `"copies" of the plan must be 3 or 6`);
+    assertThrows(() => replayDraw({ plan: FULL }, ["kill v9 w1"]), RangeError, "none of its steps");
+  });
+
   it("the simulated cluster reports a lost commit if every disk is destroyed during a backtrack that keeps it", () => {
     const run = new CheckedRun(SCRIPTED);
     for (const step of ["commit v1 w1 p1.0", "mark v1 w1"]) takeWithMessages(run, step);
@@ -256,7 +284,8 @@ describe("the audit at the end of a simulated run finds faults that no step of t
   /** The failure of the audit after some steps, if a guard or an action is replaced. */
   function auditWith(rule: string, replacement: Mutant["replacement"], ...steps: string[]) {
     const mutant = planted(rule, replacement);
-    const run = new CheckedRun({ ...FULL, groups: 1, rates: { backtrack: 1 } }, { mutant });
+    const plan: Plan = { ...FULL, groups: 1, replicas: 0, rates: { backtrack: 1, clone: 1 } };
+    const run = new CheckedRun(plan, { mutant });
     for (const step of steps) takeWithMessages(run, step, />c2:store/);
     assertEquals(run.failure, undefined);
     run.audit();
@@ -271,6 +300,25 @@ describe("the audit at the end of a simulated run finds faults that no step of t
   it("the audit finds a mark that the volume cannot go back to", () => {
     const { why } = auditWith("volume.isInWindow", () => false, "commit v1 w1 p1.1", "mark v1 w1");
     assertMatch(why, /does not go to its mark at LSN 1/);
+  });
+
+  it("the audit finds a volume that cannot go forward again", () => {
+    const marks = ["mark v1 w1", "commit v1 w1 p1.1", "mark v1 w1"];
+    const { why } = auditWith("volume.isUndoneMark", () => false, ...marks);
+    assertMatch(why, /does not go to its mark at LSN 1/);
+  });
+
+  it("the audit finds a volume that cannot be cloned", () => {
+    assertMatch(auditWith("segment.hasForkPoint", () => false).why, /v1 cannot be cloned/);
+  });
+
+  it("the audit finds segments that never collect their log", () => {
+    assertMatch(auditWith("segment.isCurrentPgmrpl", () => false).why, /does not collect its log/);
+  });
+
+  it("the audit finds a former member that is never discarded", () => {
+    const { why } = auditWith("membership.isRepaired", () => false, "replace v1 p1 a1");
+    assertMatch(why, /v1 does not heal/);
   });
 
   it("the audit finds a page that lacks a record other than its last", () => {
