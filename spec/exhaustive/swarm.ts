@@ -14,10 +14,11 @@ import {
 import { print } from "../../traces/mod.ts";
 import { mutantNamed } from "../mutants/catalogue.ts";
 import type { Mutant } from "../mutants/mutant.ts";
+import type { RunOptions } from "../simulation/run.ts";
 import { replayDraw, runSeed, shrinkSeed } from "../simulation/swarm.ts";
 import { verdictOn } from "../testing/verdicts.ts";
 
-/** The seeds that a swarm runs in two minutes of processor time, or less. */
+/** The seeds that a swarm runs in about eight minutes of processor time. */
 const SEEDS = 1500;
 
 /** Bugs that have no mutant, because no scope was written for them. */
@@ -54,36 +55,42 @@ function bugNamed(name: string): Mutant {
  * outdate a seed. The test then tries all other seeds.
  */
 const KNOWN_SEEDS = {
-  "acks-outlive-membership": 1289,
-  "recovery-ignores-membership": 6,
-  "only-last-range-kept": 15,
-  "ranges-of-all-answers-united": 15,
-  "new-members-fenced-on-read-quorum": 25,
+  "handover-to-dead-members": 2,
+  "clone-without-its-data": 19,
+  "late-discard-obeyed": 10,
+  "fork-taken-twice": 3,
+  "collected-before-full-segments-have-it": 41,
+  "forward-to-any-branch": 61,
+  "acks-outlive-membership": 2,
+  "recovery-ignores-membership": 2,
+  "only-last-range-kept": 2,
+  "ranges-of-all-answers-united": 438,
+  "new-members-fenced-on-read-quorum": 4,
   "rewind-overlooks-clones-of-clones": 12,
-  "no-truncation-for-collected-records": 234,
-  "only-last-record-required": 214,
-  "only-first-held-record-applied": 81,
+  "no-truncation-for-collected-records": 9,
+  "only-last-record-required": 3,
+  "only-first-held-record-applied": 78,
 };
 
 /** A seed up to `seeds` whose run fails with a mutant. The search starts at `first`. */
-function failingSeed(mutant: Mutant, seeds: number, first = 1): number {
+function failingSeed(options: RunOptions, seeds: number, first = 1): number {
   for (let nth = 0; nth < seeds; nth++) {
     const seed = (first - 1 + nth) % seeds + 1;
-    if (runSeed(seed, { mutant })?.failure) return seed;
+    if (runSeed(seed, options)?.failure) return seed;
   }
-  throw new Error(`${seeds} seeds do not find ${mutant.name}`);
+  throw new Error(`${seeds} seeds do not find ${options.mutant!.name}`);
 }
 
 for (const [name, known] of Object.entries(KNOWN_SEEDS)) {
   it(`random simulation with varied fault mixes finds the planted bug ${name} within ${SEEDS} seeds`, () => {
-    const seed = failingSeed(bugNamed(name), SEEDS, known);
+    const seed = failingSeed({ mutant: bugNamed(name) }, SEEDS, known);
     assert(!runSeed(seed)!.failure, `seed ${seed} fails without the mutant, too`);
   });
 }
 
 it("a failing random simulation is shortened to under 20 steps that still show the same violation", () => {
-  const options = { mutant: mutantNamed("recovery-from-one-copy") };
-  const seed = failingSeed(options.mutant, 20);
+  const options = { mutant: mutantNamed("recovery-from-one-copy"), rules: false };
+  const seed = failingSeed(options, 20);
   const found = runSeed(seed, options)!;
   const { draw, failure } = shrinkSeed(seed, found, options);
   assert(failure!.path.length < Math.min(20, found.failure!.path.length));
