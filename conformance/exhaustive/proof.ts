@@ -126,8 +126,11 @@ const swarm = (seeds: number, mutant?: Mutant) =>
     return outcome ? [outcome] : [];
   });
 
-/** The rules that few random runs trigger. Each has a test of its own. */
-const RARE_RULES = ["return-through-a-later-epoch", "share-the-fork-point"];
+/** The rules that only groups with tail segments trigger. */
+const RULES_OF_TAILS = ["share-the-fork-point", "skip-only-when-allowed", "full-segments-first"];
+
+/** The rules that few random runs trigger. They have tests of their own. */
+const RARE_RULES = ["return-through-a-later-epoch", ...RULES_OF_TAILS];
 
 describe("the model obeys the protocol rules that the durability proof assumes", () => {
   for (const scope of smallScopes.filter((name) => name in storageScopes)) {
@@ -149,12 +152,14 @@ describe("the model obeys the protocol rules that the durability proof assumes",
     assertGreater(search("az-taken-back-late").checks["return-through-a-later-epoch"]!, 0);
   });
 
-  it("a simulation clones a tail that has skipped records, and so exercises the proof's rule for forks", () => {
+  it("a simulation clones a tail that has skipped records, and so exercises the proof's rules for tails", () => {
     const rates = { loss: 600, crash: 100, clone: 100 };
     const plan = { ...FULL, groups: 1, tails: true, rates } as const;
     const outcomes = Array(40).keys()
       .map((seed) => runPlan(plan, seed, ({ path }) => path.length < 3000));
-    const exercising = outcomes.find(({ ruleChecks }) => ruleChecks["share-the-fork-point"]! > 0);
+    const exercising = outcomes.find(({ ruleChecks }) =>
+      RULES_OF_TAILS.every((name) => ruleChecks[name]! > 0)
+    );
     assert(exercising);
     assertEquals(exercising.failure, undefined);
   });

@@ -36,7 +36,7 @@ export function refusingGuards(
   );
   return [...Map.groupBy(pairs, ({ name }) => name)].map(([guard, all]) => ({
     guard,
-    rule: now.machine.root.meta?.guards?.[guard],
+    rule: now.machine.root.meta?.guards?.[guard.replace(/^not /, "")],
     moves: [...new Set(all.map(({ move }) => move))],
   }));
 }
