@@ -62,11 +62,6 @@ export const unexercised: readonly Unexercised[] = [
     why:
       "only the simulator sends the event, and it starts a new replica in place of a crashed one",
   })),
-  ...["heartbeat", "exit", "status [isNoOlderStatus]", "timeout"].map((event) => ({
-    machine: "controlPlane",
-    part: `replacing --${event}--> ${event === "timeout" ? "watching" : "replacing"}`,
-    why: "the simulated host provides spares at once",
-  })),
   ...["modify [mayBeChanged]", "add [mayBeChanged]"].map((event) => ({
     machine: "lifecycle",
     part: `stopped --${event}--> stopped`,

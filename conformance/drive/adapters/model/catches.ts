@@ -44,7 +44,7 @@ export function resultOf({ name, rule }: Mutant): readonly [result: string, deta
   if (scenario) return ["caught", `after ${seconds} s, in ${scenario}: ${broken}`];
   if (name in HARMLESS) return ["harmless", HARMLESS[name]!];
   if (!(name in MISCONFIGURATIONS)) {
-    return ["missed", `the simulated cluster does not run the machine \`${rule.split(".")[0]}\``];
+    return ["missed", `\`drive model\` plants no bug in the machine \`${rule.split(".")[0]}\``];
   }
   if (seconds === undefined) return ["missed", "it has not been run"];
   return ["missed", `no run showed harm in ${seconds} s`];
