@@ -179,7 +179,7 @@ describe("the state machines that model a storage volume are deterministic and h
       report: [report],
     }),
     eventsOf("discard tellEpoch", { segment: ["c1", "c2"], membership: [2] }),
-    eventsOf("adopt tellMembers tellStatus askForReport resend"),
+    eventsOf("adopt tellMembers tellStatus askForReport resend timeout"),
   );
 
   machineLaws(

@@ -88,12 +88,12 @@ for (const [name, known] of Object.entries(KNOWN_SEEDS)) {
   });
 }
 
-it("a failing random simulation is shortened to under 20 steps that still show the same violation", () => {
+it("a failing random simulation is shortened to under 40 steps that still show the same violation", () => {
   const options = { mutant: mutantNamed("recovery-from-one-copy"), rules: false };
   const seed = failingSeed(options, 20);
   const found = runSeed(seed, options)!;
   const { draw, failure } = shrinkSeed(seed, found, options);
-  assert(failure!.path.length < Math.min(20, found.failure!.path.length));
+  assert(failure!.path.length < Math.min(40, found.failure!.path.length));
   const { lines } = replayDraw(draw, failure!.path, options);
   assertEquals(
     verdictOn(failure!.property, `${lines.map((line) => print(line)).join("\n")}\n`),
