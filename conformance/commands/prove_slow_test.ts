@@ -40,7 +40,7 @@ describe("`--rules` reports whether the model obeys the protocol rules that the 
   it("`verify --replay --rules` checks one path against the assumptions of the durability proof", async () => {
     const path = "volume.creates,writer.allocates --rules";
     const broken = await run(`verify --replay tiny/fire-and-forget/${path}`);
-    assertEquals([broken.code, broken.out.includes("VIOLATED  ack-at-or-below-vdl")], [1, true]);
+    assertEquals([broken.code, broken.out.includes("VIOLATED  ask-a-read-quorum")], [1, true]);
     const obeyed = await run(`verify --replay tiny/${path}`);
     assertEquals([obeyed.code, /obeys +tiny +2 steps/.test(obeyed.out)], [0, true]);
   });
@@ -55,7 +55,7 @@ describe("`--rules` reports whether the model obeys the protocol rules that the 
         return await run(`simulate --replay ${folder}/run.json`);
       };
       const { code, out } = await replay("no-truncation-for-collected-records");
-      assertEquals([code, out.includes("VIOLATED  catch-up-with-a-read-quorum")], [1, true]);
+      assertEquals([code, /Broken +catch-up-with-a-read-quorum/.test(out)], [1, true]);
       assertStringIncludes((await replay()).out, "No invariant and no rule of the proof");
     }));
 
@@ -71,7 +71,7 @@ describe("`--rules` reports whether the model obeys the protocol rules that the 
   it("a random simulation that breaks an assumption of the proof is saved, and its replay breaks it again", () =>
     inTempFolder(async (folder) => {
       const file = `${folder}/failed.json`;
-      const found = await run(`simulate --swarm --mutant fire-and-forget --out ${file}`);
+      const found = await run(`simulate --swarm --mutant recovery-from-one-copy --out ${file}`);
       for (const { code, out } of [found, await run(`simulate --replay ${file}`)]) {
         assertEquals([code, out.includes("VIOLATED  ack-at-or-below-vdl")], [1, true]);
       }

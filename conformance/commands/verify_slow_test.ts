@@ -231,7 +231,7 @@ it("`--help` of the commands `verify`, `mutants` and `chart` lists the names the
   for (
     const [command, name] of [["verify", "two-groups"], ["mutants", "lal-ignored"], [
       "chart",
-      "segment",
+      "quorum-write",
     ]] as const
   ) {
     const { code, out } = await runCli(command, "--help");

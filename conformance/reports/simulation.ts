@@ -269,6 +269,11 @@ export function savedRunText(
     ...labelled("Bounds", describeDraw(saved.simulation), page),
     ...labelled("Mutant", saved.mutant ?? [], page),
     ...labelled("Skipped", skippedText(saved.path, skipped), page),
+    ...labelled(
+      "Broken",
+      first && failure ? `${failure.property}, beside the invariant` : [],
+      page,
+    ),
     "",
     ...violation
       ? violationLines({ ...violation, steps: [pathRow(saved.path)] }, page)

@@ -72,7 +72,8 @@ interface Overlaps {
 /** The full system with more frequent operator actions, so that short runs cover every pair. */
 const BUSY: Plan = {
   ...FULL,
-  rates: { ...FULL.rates, disk: 15, failover: 10, replacement: 20, backtrack: 40, clone: 30 },
+  load: 2,
+  rates: { ...FULL.rates, disk: 15, failover: 40, replacement: 20, backtrack: 40, clone: 30 },
 };
 
 /** The number of runs, and the steps in each. Runs are short, as a cluster rarely stays healthy. */

@@ -428,10 +428,18 @@ export class SimulatedStore {
     const { volume } = engine;
     while (!engine.ready) yield;
     this.#narrowWindow(engine);
+    yield* this.#delivered(volume, /narrowWindow|keep/);
     for (const actor of [...volume.segments.keys(), engine.writer]) {
       this.#cluster.fire(volume, actor, "compact");
     }
+    yield* this.#delivered(volume, /collect/);
     return OK;
+  }
+
+  /** Waits until no message of some types is in flight, but not for long: more may follow. */
+  *#delivered({ inFlight }: SimulatedVolume, types: RegExp): Task<void> {
+    const deadline = this.#now + 4 * OPERATOR_MS;
+    while (this.#now < deadline && inFlight.some(({ event }) => types.test(event.type))) yield;
   }
 
   *delete(name: string): Task {
