@@ -408,18 +408,28 @@ export class SimulatedStore {
   *#cloneAt(source: Engine, at: Lsn | Reply, name: string): Task {
     if (typeof at !== "bigint") return at;
     if (this.#nodes.down > SPARE_NODES) return failed("too many nodes are down");
-    const volume = this.#cluster.clone(source.volume, at);
-    const engine = new Engine(volume, this.#site, source);
-    this.#engines.set(volume, engine);
-    this.#lastCommits.set(engine, this.#now);
-    this.#site.pageTable?.clone(source.volume.name, volume.name, at);
+    const began = this.#now;
+    let engine = this.#beginClone(source, at, began);
     while (!engine.ready) {
-      if (!this.#cluster.volumes.has(volume.name)) return failed("too few segments had the fork");
+      // A clone gives up if too many messages are lost, and the operator then asks for another.
+      if (!this.#cluster.volumes.has(engine.volume.name)) {
+        this.#site.pageTable?.delete(engine.volume.name);
+        engine = this.#beginClone(source, at, began);
+      }
       yield;
     }
     this.#named.set(name, engine);
     this.#site.pageTable?.free();
     return OK;
+  }
+
+  #beginClone(source: Engine, at: Lsn, began: number): Engine {
+    const volume = this.#cluster.clone(source.volume, at);
+    const engine = new Engine(volume, this.#site, source);
+    this.#engines.set(volume, engine);
+    this.#lastCommits.set(engine, began);
+    this.#site.pageTable?.clone(source.volume.name, volume.name, at);
+    return engine;
   }
 
   /** Narrows the backtrack window to the oldest mark, and makes all segments collect garbage. */
