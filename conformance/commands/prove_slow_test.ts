@@ -40,7 +40,7 @@ describe("`--rules` reports whether the model obeys the protocol rules that the 
   it("`verify --replay --rules` checks one path against the assumptions of the durability proof", async () => {
     const path = "volume.creates,writer.allocates --rules";
     const broken = await run(`verify --replay tiny/fire-and-forget/${path}`);
-    assertEquals([broken.code, broken.out.includes("VIOLATED  ask-a-read-quorum")], [1, true]);
+    assertEquals([broken.code, broken.out.includes("VIOLATED  ack-at-or-below-vdl")], [1, true]);
     const obeyed = await run(`verify --replay tiny/${path}`);
     assertEquals([obeyed.code, /obeys +tiny +2 steps/.test(obeyed.out)], [0, true]);
   });
@@ -73,7 +73,7 @@ describe("`--rules` reports whether the model obeys the protocol rules that the 
       const file = `${folder}/failed.json`;
       const found = await run(`simulate --swarm --mutant recovery-from-one-copy --out ${file}`);
       for (const { code, out } of [found, await run(`simulate --replay ${file}`)]) {
-        assertEquals([code, out.includes("VIOLATED  ack-at-or-below-vdl")], [1, true]);
+        assertEquals([code, out.includes("VIOLATED  ask-a-read-quorum")], [1, true]);
       }
     }));
 });

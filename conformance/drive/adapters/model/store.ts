@@ -47,6 +47,9 @@ const THROTTLE_MS = 256;
 /** How often the operator repeats a request to a volume. Unit: milliseconds. */
 const OPERATOR_MS = 32;
 
+/** How often maintenance fires the timers that lead to garbage collection. */
+const GC_ROUNDS = 4;
+
 /** The maximum number of nodes that may be down for a recovery to complete. */
 const SPARE_NODES = 2;
 
@@ -432,24 +435,24 @@ export class SimulatedStore {
     return engine;
   }
 
-  /** Narrows the backtrack window to the oldest mark, and makes all segments collect garbage. */
+  /**
+   * Narrows the backtrack window to the oldest mark, and makes all segments collect garbage. A replica
+   * holds the log until it has caught up in one round, and has reported its read point in the next.
+   */
   *collectGarbage(name: string): Task {
     const engine = this.#named.get(name)!;
     const { volume } = engine;
     while (!engine.ready) yield;
-    this.#narrowWindow(engine);
-    yield* this.#delivered(volume, /narrowWindow|keep/);
-    for (const actor of [...volume.segments.keys(), engine.writer]) {
-      this.#cluster.fire(volume, actor, "compact");
+    for (let round = 0; round < GC_ROUNDS; round++) {
+      this.#narrowWindow(engine);
+      for (const replica of volume.replicas) this.#cluster.fire(volume, replica, "poll");
+      for (const actor of [...volume.segments.keys(), engine.writer]) {
+        this.#cluster.fire(volume, actor, "compact");
+      }
+      const end = this.#now + 2 * OPERATOR_MS;
+      while (this.#now < end) yield;
     }
-    yield* this.#delivered(volume, /collect/);
     return OK;
-  }
-
-  /** Waits until no message of some types is in flight, but not for long: more may follow. */
-  *#delivered({ inFlight }: SimulatedVolume, types: RegExp): Task<void> {
-    const deadline = this.#now + 4 * OPERATOR_MS;
-    while (this.#now < deadline && inFlight.some(({ event }) => types.test(event.type))) yield;
   }
 
   *delete(name: string): Task {
