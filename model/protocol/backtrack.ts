@@ -96,7 +96,7 @@ export const BACKTRACK_GUARDS = {
   isInWindow: "A backtrack stays within the window (User Guide: Backtracking).",
   keepsPins: "A backtrack does not undo the fork point of a clone (a choice of the model).",
   hasNoSessions:
-    "A backtrack first closes the replicas, which no fence stops (derived from the User Guide: Backtracking).",
+    "A backtrack first closes the replicas, which no fence stops (User Guide: Backtracking).",
   isSinceRewind:
     "Every recovery since a backtrack has cut the log at its target (a choice of the model).",
   hasNoUndoneMarks:
