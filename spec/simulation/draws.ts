@@ -21,7 +21,7 @@ function ratesOf(fault: Fault): number[] {
   if (fault === "loss" || fault === "duplicate") return [0, 0, 100, 400];
   // An AZ must be given up before it can be taken back.
   if (fault === "resize") return [0, 0, 0, 0, 0, 100];
-  // So must a volume go back before it can go forward.
+  // A volume must go back before it can go forward, so some runs need many backtracks.
   if (fault === "backtrack") return [0, 0, 0, 10, 60];
   const isCentral = fault === "failover" || fault === "kill" || fault === "replacement";
   return isCentral ? [0, 3, 10, 30] : [0, 0, 0, 3, 15];
