@@ -7,7 +7,7 @@
  * @module
  */
 import { testbedCommand } from "../conformance/drive/launch.ts";
-import { Connection } from "../conformance/drive/protocol/connection.ts";
+import { Connection } from "../conformance/drive/store/connection.ts";
 import { temporaryFolder } from "../conformance/runtime/file_system.ts";
 import { sleep } from "../conformance/runtime/processes.ts";
 import { CLIENTS, KEYS, LENGTHS } from "./etcd_loop.ts";

@@ -34,4 +34,4 @@ export {
   type StoreBasics,
   type StoreDefinition,
   type TransactionOptions,
-} from "../conformance/drive/testbed/store.ts";
+} from "../conformance/drive/store/define.ts";

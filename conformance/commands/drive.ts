@@ -23,7 +23,7 @@ import { readExpectations } from "../drive/expectations.ts";
 import type { StoreSource } from "../drive/host_task.ts";
 import { runScenarios } from "../drive/jobs.ts";
 import { printedProgress } from "../drive/progress.ts";
-import type { Store, Target } from "../drive/protocol/connection.ts";
+import type { Store, Target } from "../drive/store/connection.ts";
 import { AdapterError, type ExpectedFailure } from "../drive/protocol/protocol.ts";
 import {
   type DriveReport,
@@ -34,10 +34,10 @@ import {
   testCasesOf,
 } from "../drive/report.ts";
 import { readPlan } from "../drive/run/folder.ts";
-import { type Plan, WORKLOAD_LIMITS, type WorkloadSettings } from "../drive/scenarios/plan.ts";
-import { MECHANISMS, type Scenario } from "../drive/scenarios/scenario.ts";
-import { SCENARIOS, selectScenarios } from "../drive/scenarios/select.ts";
-import { SOAK, soak } from "../drive/scenarios/soak.ts";
+import { type Plan, WORKLOAD_LIMITS, type WorkloadSettings } from "../drive/schedule/plan.ts";
+import { MECHANISMS, type Scenario } from "../drive/schedule/scenario.ts";
+import { SCENARIOS, selectScenarios } from "../drive/schedule/select.ts";
+import { SOAK, soak } from "../drive/schedule/soak.ts";
 import { openPart } from "../drive/shard.ts";
 import { DEFAULT_SECONDS, type ScenarioResult } from "../drive/suite.ts";
 import { FILE_SYSTEMS, type FileSystem } from "../drive/testbed/disk.ts";

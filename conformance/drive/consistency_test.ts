@@ -9,7 +9,7 @@ import { runScenarios } from "./jobs.ts";
 import type { Adapter, Reply } from "./protocol/protocol.ts";
 import { failureLines } from "./report.ts";
 import type { Run } from "./run/run.ts";
-import { SCENARIOS } from "./scenarios/select.ts";
+import { SCENARIOS } from "./schedule/select.ts";
 
 const rulesOf = ({ violated }: Run) => violated.map(({ id }) => id);
 

@@ -8,9 +8,9 @@ import process from "node:process";
 import { EMBEDDED } from "./adapters/embedded.ts";
 import type { EmbedTask } from "./host_task.ts";
 import { importStore } from "./import_store.ts";
-import { serveEmbedded } from "./testbed/embedded.ts";
-import { messageOf } from "./testbed/errors.ts";
-import type { EmbeddedStore } from "./testbed/store.ts";
+import { serveEmbedded } from "./store/embedded.ts";
+import { messageOf } from "./store/errors.ts";
+import type { EmbeddedStore } from "./store/define.ts";
 
 const { source, place }: EmbedTask = JSON.parse(process.argv.at(-1)!);
 try {

@@ -11,8 +11,8 @@ import { redoubt, shipped } from "../cli/installation.ts";
 import { readable } from "../runtime/files.ts";
 import type { ExpectedFailure } from "./protocol/protocol.ts";
 import { CLAIMED_RULES } from "./run/claims.ts";
-import { SCENARIOS } from "./scenarios/select.ts";
-import { SOAK } from "./scenarios/soak.ts";
+import { SCENARIOS } from "./schedule/select.ts";
+import { SOAK } from "./schedule/soak.ts";
 
 /** Describes the first expected failure that names no scenario or no rule, if there is one. */
 export async function mistakeIn(expected: readonly ExpectedFailure[]): Promise<string | undefined> {

@@ -11,10 +11,10 @@ import { EMBEDDED } from "./adapters/embedded.ts";
 import { SERVERS } from "./adapters/servers.ts";
 import type { HostTask, StoreSource } from "./host_task.ts";
 import { importStore } from "./import_store.ts";
-import { serve } from "./protocol/serve.ts";
-import { testbedAdapter } from "./testbed/adapter.ts";
-import { asServer } from "./testbed/embedded.ts";
-import type { EmbeddedStore, ServerStore } from "./testbed/store.ts";
+import { serve } from "./store/serve.ts";
+import { testbedAdapter } from "./store/adapter.ts";
+import { asServer } from "./store/embedded.ts";
+import type { EmbeddedStore, ServerStore } from "./store/define.ts";
 
 /** Rejects when the host must end before its input does. */
 const ending = Promise.withResolvers<never>();
@@ -22,7 +22,7 @@ const ending = Promise.withResolvers<never>();
 async function load(source: StoreSource): Promise<ServerStore | EmbeddedStore<unknown>> {
   if ("program" in source) {
     // Only a program needs the validator of replies, which is slow to load.
-    const { programStore } = await import("./testbed/program.ts");
+    const { programStore } = await import("./store/program.ts");
     return await programStore(source.program, (message) => ending.reject(new Error(message)));
   }
   return await importStore(source, { ...EMBEDDED, ...SERVERS });

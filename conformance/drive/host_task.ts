@@ -3,8 +3,8 @@
  *
  * @module
  */
-import type { Place } from "./testbed/embedded.ts";
-import type { Command } from "./testbed/store.ts";
+import type { Place } from "./store/embedded.ts";
+import type { Command } from "./store/define.ts";
 import type { TestbedOptions } from "./testbed/testbed.ts";
 
 /** A store from `defineStore`: an export of a file, or a store that ships. */

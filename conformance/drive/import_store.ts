@@ -5,7 +5,7 @@
  */
 import type { ShippedAdapters } from "./adapters/shipped.ts";
 import type { StoreModule } from "./host_task.ts";
-import { isStoreDefinition, type StoreDefinition } from "./testbed/store.ts";
+import { isStoreDefinition, type StoreDefinition } from "./store/define.ts";
 
 /**
  * Defines a store that ships, which must be one of `shipped`, or imports a store's file.

@@ -4,10 +4,10 @@
  * @module
  */
 import type { StoreSource } from "./host_task.ts";
-import type { Store, Target } from "./protocol/connection.ts";
-import type { Plan } from "./scenarios/plan.ts";
-import type { Scenario } from "./scenarios/scenario.ts";
-import { secondsOfEach } from "./scenarios/select.ts";
+import type { Store, Target } from "./store/connection.ts";
+import type { Plan } from "./schedule/plan.ts";
+import type { Scenario } from "./schedule/scenario.ts";
+import { secondsOfEach } from "./schedule/select.ts";
 import { type ScenarioResult, Suite, type SuiteOptions } from "./suite.ts";
 
 /** How a list of scenarios is run. */

@@ -6,8 +6,8 @@ import { diskStore, majorityStore } from "../testing/stores.ts";
 import { runScenarios } from "./jobs.ts";
 import { printedProgress } from "./progress.ts";
 import { AdapterError, type Hello } from "./protocol/protocol.ts";
-import type { Scenario } from "./scenarios/scenario.ts";
-import { selectScenarios } from "./scenarios/select.ts";
+import type { Scenario } from "./schedule/scenario.ts";
+import { selectScenarios } from "./schedule/select.ts";
 
 const OPTIONS = { seed: 1, seconds: 0 };
 

@@ -12,7 +12,7 @@ import { runToEnd } from "../runtime/processes.ts";
 import type { HostTask, StoreSource } from "./host_task.ts";
 import { AdapterError } from "./protocol/protocol.ts";
 import type { FileSystem } from "./testbed/disk.ts";
-import type { Command, StoreDefinition } from "./testbed/store.ts";
+import type { Command, StoreDefinition } from "./store/define.ts";
 import { type Isolation, missingTools, NAMESPACE_TOOLS } from "./testbed/system.ts";
 
 /**

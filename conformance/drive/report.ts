@@ -21,12 +21,12 @@ import {
   textOf,
   unwrappedRow,
 } from "../cli/terminal.ts";
-import { type Mechanism, MECHANISMS, type Scenario } from "./scenarios/scenario.ts";
-import type { Store } from "./protocol/connection.ts";
+import { type Mechanism, MECHANISMS, type Scenario } from "./schedule/scenario.ts";
+import type { Store } from "./store/connection.ts";
 import { NEEDS_ROOT } from "./protocol/protocol.ts";
-import { type Hazard, HAZARDS } from "./scenarios/faults.ts";
-import { whyUnavailable } from "./scenarios/schedule.ts";
-import { SCENARIOS } from "./scenarios/select.ts";
+import { type Hazard, HAZARDS } from "./schedule/faults.ts";
+import { whyUnavailable } from "./schedule/schedule.ts";
+import { SCENARIOS } from "./schedule/select.ts";
 import type { Shrunk } from "./shrink.ts";
 import { decisiveRules, type Failure, type ScenarioResult } from "./suite.ts";
 

@@ -6,7 +6,7 @@ import { snapshotStore } from "../testing/weak_stores.ts";
 import { runScenarios } from "./jobs.ts";
 import { type Adapter, NEEDS_ROOT } from "./protocol/protocol.ts";
 import { driveReport, driveReportText, failureLines, testCaseOf } from "./report.ts";
-import { selectScenarios } from "./scenarios/select.ts";
+import { selectScenarios } from "./schedule/select.ts";
 
 async function reportOn(adapter: Adapter, ...names: string[]) {
   const options = { seed: 1, seconds: 0 };

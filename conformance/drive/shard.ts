@@ -7,8 +7,8 @@ import { UsageError } from "../cli/command.ts";
 import { type Io, PLAIN_PAGE } from "../cli/terminal.ts";
 import { type JobResult, openShard, placeOf, type ShardValues } from "../runtime/shards.ts";
 import { type DriveReport, failureLines, scenarioLine } from "./report.ts";
-import { type Hazard, HAZARDS } from "./scenarios/faults.ts";
-import type { Scenario } from "./scenarios/scenario.ts";
+import { type Hazard, HAZARDS } from "./schedule/faults.ts";
+import type { Scenario } from "./schedule/scenario.ts";
 import { type ScenarioResult, SEED_STRIDE } from "./suite.ts";
 
 /** The part of the work that this process does. Without `--shard`, that is all of it. */

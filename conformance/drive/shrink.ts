@@ -4,7 +4,7 @@
  * @module
  */
 import { DeltaDebugger } from "../../checker/delta_debugger.ts";
-import type { Plan } from "./scenarios/plan.ts";
+import type { Plan } from "./schedule/plan.ts";
 
 /** The result of shrinking a failing schedule. */
 export interface Shrunk {

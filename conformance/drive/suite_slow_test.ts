@@ -3,11 +3,11 @@ import { describe, it } from "@std/testing/bdd";
 import { Ajv } from "ajv";
 import { temporaryFolder } from "../runtime/file_system.ts";
 import { resultOf, runOf } from "../testing/stores.ts";
-import schema from "./protocol/adapter.schema.json" with { type: "json" };
+import schema from "./store/adapter.schema.json" with { type: "json" };
 import { open } from "./adapters/model/mod.ts";
 import { CATCHES } from "./adapters/model/catches.ts";
-import { NAMED } from "./scenarios/named.ts";
-import { selectScenarios } from "./scenarios/select.ts";
+import { NAMED } from "./schedule/named.ts";
+import { selectScenarios } from "./schedule/select.ts";
 import { Suite } from "./suite.ts";
 
 describe("the fault injector `drive` passes a correct simulated cluster, and catches planted bugs", () => {

@@ -4,10 +4,10 @@ import { temporaryFolder } from "../runtime/file_system.ts";
 import { diskStore, majorityStore, resultOf, runOf } from "../testing/stores.ts";
 import { snapshotStore } from "../testing/weak_stores.ts";
 import { type Adapter, AdapterError, type Reply } from "./protocol/protocol.ts";
-import { Layout } from "./scenarios/node_sets.ts";
-import { isStep } from "./scenarios/schedule.ts";
-import { NAMED } from "./scenarios/named.ts";
-import { MECHANISMS } from "./scenarios/scenario.ts";
+import { Layout } from "./schedule/node_sets.ts";
+import { isStep } from "./schedule/schedule.ts";
+import { NAMED } from "./schedule/named.ts";
+import { MECHANISMS } from "./schedule/scenario.ts";
 import { Suite } from "./suite.ts";
 import { scenarioSteps } from "./test_store.ts";
 

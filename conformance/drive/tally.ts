@@ -5,8 +5,8 @@
  */
 import type { ExpectedFailure } from "./protocol/protocol.ts";
 import type { Run } from "./run/run.ts";
-import type { Hazard } from "./scenarios/faults.ts";
-import type { Mechanism } from "./scenarios/scenario.ts";
+import type { Hazard } from "./schedule/faults.ts";
+import type { Mechanism } from "./schedule/scenario.ts";
 
 /** The runs that count towards the verdict of a scenario: those that passed or violated a rule. */
 export class Tally {

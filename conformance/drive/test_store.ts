@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { isStoreDefinition, type StoreDefinition } from "./testbed/store.ts";
+import { isStoreDefinition, type StoreDefinition } from "./store/define.ts";
 import { type Adapter, AdapterError, type ExpectedFailure } from "./protocol/protocol.ts";
 import type { ScenarioResult } from "./suite.ts";
 
@@ -52,7 +52,7 @@ export async function scenarioSteps(
   const { mistakeIn } = await import("./expectations.ts");
   const { runScenarios } = await import("./jobs.ts");
   const { testCaseOf } = await import("./report.ts");
-  const { selectScenarios } = await import("./scenarios/select.ts");
+  const { selectScenarios } = await import("./schedule/select.ts");
   const { DEFAULT_SECONDS } = await import("./suite.ts");
   const { seconds = DEFAULT_SECONDS, expectedFailures: expected = [] } = options;
   const scenarios = selectScenarios(options.only);

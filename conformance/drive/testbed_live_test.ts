@@ -13,14 +13,14 @@ import { runToEnd } from "../runtime/processes.ts";
 import { resultsOf } from "../testing/adapters.ts";
 import { emptyTempFolder, inTempFolder, leftovers, runCli } from "../testing/commands.ts";
 import { sourceOf, testbedCommand } from "./launch.ts";
-import { Connection } from "./protocol/connection.ts";
+import { Connection } from "./store/connection.ts";
 import { AdapterError, type Requests } from "./protocol/protocol.ts";
 import { scenarioSteps } from "./test_store.ts";
 import type { FileSystem } from "./testbed/disk.ts";
 import { factsAbout, whyUnsafe } from "./testbed/shutdown.ts";
 import { until } from "./testbed/system.ts";
-import { checked, unchecked } from "./testbed/testing/mirrors.ts";
-import { lingering, probe, PROBES } from "./testbed/testing/probe.ts";
+import { checked, unchecked } from "./store/testing/mirrors.ts";
+import { lingering, probe, PROBES } from "./store/testing/probe.ts";
 
 const CLI = fileURLToPath(new URL("conformance/cli.ts", ROOT));
 

@@ -4,9 +4,9 @@
  * @module
  */
 import { RULE_OF_LEVEL } from "../../spec/history/mod.ts";
-import type { Store } from "./protocol/connection.ts";
+import type { Store } from "./store/connection.ts";
 import type { Run } from "./run/run.ts";
-import { hasMechanism, type Mechanism, MECHANISMS, type Scenario } from "./scenarios/scenario.ts";
+import { hasMechanism, type Mechanism, MECHANISMS, type Scenario } from "./schedule/scenario.ts";
 
 /** The verdict on a run that has violated no rule. */
 export interface RunVerdict {

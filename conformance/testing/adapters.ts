@@ -7,8 +7,8 @@
 import { assert, assertEquals } from "@std/assert";
 import type { StoreSource } from "../drive/host_task.ts";
 import { type JobOptions, runScenarios } from "../drive/jobs.ts";
-import type { Target } from "../drive/protocol/connection.ts";
-import { selectScenarios } from "../drive/scenarios/select.ts";
+import type { Target } from "../drive/store/connection.ts";
+import { selectScenarios } from "../drive/schedule/select.ts";
 import type { ScenarioResult } from "../drive/suite.ts";
 import { emptyTempFolder, leftovers } from "./commands.ts";
 

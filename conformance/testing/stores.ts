@@ -4,11 +4,11 @@
  *
  * @module
  */
-import { Connection } from "../drive/protocol/connection.ts";
+import { Connection } from "../drive/store/connection.ts";
 import type { Adapter, Hello, ListOperation, Reply, Requests } from "../drive/protocol/protocol.ts";
 import type { Seat } from "../drive/run/crowd.ts";
 import { Run } from "../drive/run/run.ts";
-import { selectScenarios } from "../drive/scenarios/select.ts";
+import { selectScenarios } from "../drive/schedule/select.ts";
 import { Suite, type SuiteOptions } from "../drive/suite.ts";
 
 const OK: Reply = { outcome: "ok" };

@@ -4,7 +4,7 @@
  * @module
  */
 import type { Adapter } from "../protocol/protocol.ts";
-import type { Eventually, StoreDefinition } from "../testbed/store.ts";
+import type { Eventually, StoreDefinition } from "../store/define.ts";
 
 /** What the module of an adapter exports. */
 export interface AdapterModule {

@@ -9,6 +9,9 @@ import { DEFAULT_LEVEL, type Level } from "../../../spec/history/levels.ts";
 /** How many nodes fail together: none, any one, any availability zone (AZ), or an AZ and a node. */
 export type Tolerance = "none" | "node" | "az" | "az+1";
 
+/** A program and its arguments. No shell reads them. */
+export type Command = readonly string[];
+
 /** A machine that holds data. */
 export interface StorageNode {
   /** The node's name in requests. */
@@ -33,15 +36,27 @@ export interface Hello {
   readonly name: string;
   /** The nodes that hold data. Instances without data are not listed; `writer` names them. */
   readonly nodes: readonly StorageNode[];
-  /** Where writers hold no data: how many instances can be the writer. Default: 1. */
-  readonly instances?: number;
+  /**
+   * Where writers hold no data: the instances that can be the writer, or their number if they have no
+   * fixed names. The store must commit while one of them has no fault. Default: 1.
+   */
+  readonly instances?: number | readonly StorageNode[];
+  /** The node that is always the writer. The store need not commit while that node has a fault. */
+  readonly fixedLeader?: string;
   /** The optional requests that the adapter answers. Default for an object: its methods. */
   readonly capabilities?: readonly string[];
   /**
    * The store's claims: it commits with `down` nodes out of service, and loses no commit with
    * `wiped` disks.
    */
-  readonly tolerates: { readonly down: Tolerance; readonly wiped: Tolerance };
+  readonly tolerates: {
+    /** The store commits while these nodes are out of service. */
+    readonly down: Tolerance;
+    /** The store loses no commit if these nodes return with empty disks. */
+    readonly wiped: Tolerance;
+    /** The store loses no commit if these nodes return with older contents. Default: `none`. */
+    readonly reverted?: Tolerance;
+  };
   /** The consistency level of transactions on the writer. Default: `strict-serializable`. */
   readonly consistency?: Level;
   /** False if the store does not claim to keep its commits through a power cut. Default: true. */
@@ -50,6 +65,8 @@ export interface Hello {
   readonly knownFailures?: readonly ExpectedFailure[];
   /** For requests that the adapter does not answer here, the reason, which the report shows. */
   readonly unavailable?: Readonly<Record<string, string>>;
+  /** For `capabilities` that this machine cannot carry out, what the machine needs. */
+  readonly untestable?: Readonly<Record<string, string>>;
   /** How many instances of the adapter run side by side, unless `--jobs` is given. Default: 1. */
   readonly jobs?: number;
   /** True if `transact` accepts `replica`. */
@@ -81,6 +98,7 @@ export const HELLO_DEFAULTS = {
   survivesPowerCuts: true,
   knownFailures: [],
   unavailable: {},
+  untestable: {},
   jobs: 1,
   replicas: false,
   readsOnEveryNode: false,
@@ -94,7 +112,10 @@ export const HELLO_DEFAULTS = {
   recoverySeconds: 20,
 };
 
-/** The reason in `unavailable` for which the report shows how to run the command as root. */
+/** What a store says about itself, with the defaults filled in. */
+export type Store = Required<Omit<Hello, "fixedLeader">> & Pick<Hello, "fixedLeader">;
+
+/** The reason in `untestable` for which the report shows how to run the command as root. */
 export const NEEDS_ROOT = "needs root";
 
 /**
@@ -127,7 +148,26 @@ export interface Requests {
     readonly events: boolean;
     /** The requests for faults that the run may make. */
     readonly faults: readonly string[];
+    /**
+     * Only for an adapter that answers `resume`: the number of this run in its batch, from 0. The
+     * runs with a lower number are set aside, and not discarded. They have no faults.
+     */
+    readonly slot?: number;
   };
+  /**
+   * Returns to a run of the batch. A `crash` follows, which need not kill again if the processes that
+   * served the run have been killed since it was set aside.
+   */
+  readonly resume: { readonly slot: number };
+  /** Asks what has become of each node since `reset`. The reply has `nodes`. */
+  readonly inspect: {
+    /** A folder into which the contents of each disk are copied, under the name of its node. */
+    readonly keep?: string;
+  };
+  /** Saves the contents of a node's disk. The node keeps running, and has no fault afterwards. */
+  readonly "snapshot-disk": { readonly node: string };
+  /** Kills a node, and puts its disk back to its last snapshot, or else to its state after `reset`. */
+  readonly "revert-disk": { readonly node: string };
   /** Runs a transaction on the writer of a volume. The reply has `reads`. */
   readonly transact: OnConnection & {
     readonly volume: string;
@@ -197,6 +237,32 @@ export interface Requests {
   readonly events: Record<never, never>;
 }
 
+/** A file that a power cut has changed. A size is absent if the file was. Unit: bytes. */
+export interface ChangedFile {
+  /** The path, relative to the node's data folder if it is inside that. */
+  readonly path: string;
+  /** The size before the cut. */
+  readonly before?: number;
+  /** The size after the cut. */
+  readonly after?: number;
+}
+
+/** What has become of a node since `reset`. */
+export interface NodeReport {
+  /** The name of the node. */
+  readonly name: string;
+  /** True if the store has changed a file on the node's disk while it was serving. */
+  readonly hasWritten: boolean;
+  /** Some of the files that the store has changed in temporary folders, while it was serving. */
+  readonly writtenElsewhere?: readonly string[];
+  /** How a server ended, such as `exit code 1`, if it did so by itself and is still down. */
+  readonly exit?: string;
+  /** The last lines that the node's programs have printed. */
+  readonly log?: readonly string[];
+  /** For each power cut in order, the files that it has changed. */
+  readonly cuts?: readonly (readonly ChangedFile[])[];
+}
+
 /** The answer to a request. */
 export interface Reply {
   /**
@@ -217,6 +283,10 @@ export interface Reply {
    * that answered, which must then never go back to an earlier state while it has no fault.
    */
   readonly node?: string;
+  /** For `inspect`: every node, with instances and spares. */
+  readonly nodes?: readonly NodeReport[];
+  /** For `inspect`: whose rights the store has, such as `a user of its own on each node`. */
+  readonly runsAs?: string;
   /** For `events`: the lines of a trace, from its header on. */
   readonly events?: readonly string[];
 }

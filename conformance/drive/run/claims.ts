@@ -5,7 +5,7 @@
  * @module
  */
 import { type Anomaly, FIRST_VOLUME, type HistoryEvent } from "../../../spec/history/mod.ts";
-import type { Store } from "../protocol/connection.ts";
+import type { Store } from "../store/connection.ts";
 import type { Acknowledged } from "./acknowledged.ts";
 import type { Completion, Transaction } from "./clients.ts";
 import type { Health } from "./health.ts";

@@ -10,9 +10,9 @@ import {
   type Scalar,
   type Step,
 } from "../../../spec/history/mod.ts";
-import type { Connection } from "../protocol/connection.ts";
+import type { Connection } from "../store/connection.ts";
 import type { ListOperation, Reply, Requests } from "../protocol/protocol.ts";
-import type { Plan } from "../scenarios/plan.ts";
+import type { Plan } from "../schedule/plan.ts";
 import { Answers } from "./answers.ts";
 import { ClientConnections } from "./client_connections.ts";
 import type { Journal } from "./journal.ts";

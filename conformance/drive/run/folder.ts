@@ -8,10 +8,10 @@ import { join } from "node:path";
 import { type Level, LEVELS, toJepsen } from "../../../spec/history/mod.ts";
 import { UsageError } from "../../cli/command.ts";
 import { readable } from "../../runtime/files.ts";
-import { type Plan, WORKLOAD_LIMITS, type WorkloadSettings } from "../scenarios/plan.ts";
+import { type Plan, WORKLOAD_LIMITS, type WorkloadSettings } from "../schedule/plan.ts";
 import { HISTORY_FILE, type Run, TRACE_FILE } from "./run.ts";
 
-import { isStep } from "../scenarios/schedule.ts";
+import { isStep } from "../schedule/schedule.ts";
 
 const PLAN_FILE = "run.json";
 

@@ -4,8 +4,8 @@
  * @module
  */
 import type { Hello } from "../protocol/protocol.ts";
-import { type Fault, FAULTS, kills } from "../scenarios/faults.ts";
-import type { Layout } from "../scenarios/node_sets.ts";
+import { type Fault, FAULTS, kills } from "../schedule/faults.ts";
+import type { Layout } from "../schedule/node_sets.ts";
 
 /** The health of the nodes of one run. */
 export class Health {

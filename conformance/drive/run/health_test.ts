@@ -1,8 +1,8 @@
 import { assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import type { Tolerance } from "../protocol/protocol.ts";
-import { type Fault, FAULTS } from "../scenarios/faults.ts";
-import { Layout } from "../scenarios/node_sets.ts";
+import { type Fault, FAULTS } from "../schedule/faults.ts";
+import { Layout } from "../schedule/node_sets.ts";
 import { Health } from "./health.ts";
 
 /** The health of three nodes in three AZs after some faults. */

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { Hazard } from "../scenarios/faults.ts";
+import type { Hazard } from "../schedule/faults.ts";
 import type { Nodes } from "./nodes.ts";
 import { type Miss, missed, missOf, type Session, unsupported } from "./session.ts";
 

@@ -4,10 +4,10 @@ import { Random } from "../../../checker/mod.ts";
 import { followerStore } from "../../testing/followers.ts";
 import { resultOf, runOf } from "../../testing/stores.ts";
 import { type Adapter, type Hello, HELLO_DEFAULTS } from "../protocol/protocol.ts";
-import { Connection } from "../protocol/connection.ts";
-import { draw, schedulesOf } from "../scenarios/random.ts";
-import { SCENARIOS } from "../scenarios/select.ts";
-import type { Plan } from "../scenarios/plan.ts";
+import { Connection } from "../store/connection.ts";
+import { draw, schedulesOf } from "../schedule/random.ts";
+import { SCENARIOS } from "../schedule/select.ts";
+import type { Plan } from "../schedule/plan.ts";
 import { Run } from "./run.ts";
 
 const EVERY_FEATURE = { connections: true, inheritsMarks: true, reusesNames: true };

@@ -5,7 +5,7 @@
  */
 import { FIRST_VOLUME } from "../../../spec/history/mod.ts";
 import type { Reply } from "../protocol/protocol.ts";
-import { type Fault, FAULTS, kills } from "../scenarios/faults.ts";
+import { type Fault, FAULTS, kills } from "../schedule/faults.ts";
 import type { Claims } from "./claims.ts";
 import type { Health } from "./health.ts";
 import { type Miss, missed, missOf, type Session, unsupported } from "./session.ts";
@@ -78,7 +78,7 @@ export class Nodes {
    */
   get hasWriterLeft(): boolean {
     const { faulty, faultyInstances } = this.health;
-    return faultyInstances < this.#session.connection.store.instances ||
+    return faultyInstances < Number(this.#session.connection.store.instances) ||
       this.writers.values().some((node) => !faulty.has(node));
   }
 

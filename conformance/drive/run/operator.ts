@@ -4,10 +4,10 @@
  * @module
  */
 import { FIRST_VOLUME } from "../../../spec/history/mod.ts";
-import type { Connection } from "../protocol/connection.ts";
-import { type Hazard, isFault } from "../scenarios/faults.ts";
-import { Layout } from "../scenarios/node_sets.ts";
-import { discardedDuring, type Schedule, withLosableSets } from "../scenarios/schedule.ts";
+import type { Connection } from "../store/connection.ts";
+import { type Hazard, isFault } from "../schedule/faults.ts";
+import { Layout } from "../schedule/node_sets.ts";
+import { discardedDuring, type Schedule, withLosableSets } from "../schedule/schedule.ts";
 import { Claims } from "./claims.ts";
 import { Clients } from "./clients.ts";
 import type { Seat } from "./crowd.ts";
@@ -16,7 +16,7 @@ import { Health } from "./health.ts";
 import type { Journal } from "./journal.ts";
 import { Members } from "./members.ts";
 import { Nodes } from "./nodes.ts";
-import type { Plan } from "../scenarios/plan.ts";
+import type { Plan } from "../schedule/plan.ts";
 import { type Miss, missed, missOf, Session, unsupported } from "./session.ts";
 import { Volumes } from "./volumes.ts";
 

@@ -6,17 +6,17 @@
 import { FIRST_VOLUME, History, type Level, RULES } from "../../../spec/history/mod.ts";
 import { historyReport, violationOf } from "../../check/check_history.ts";
 import { type FileReport, type InvariantReport, violatedIn } from "../../check/report.ts";
-import type { Connection, Store } from "../protocol/connection.ts";
+import type { Connection, Store } from "../store/connection.ts";
 import { Answers } from "./answers.ts";
 import { CLAIMED_RULES } from "./claims.ts";
 import { Operator } from "./operator.ts";
 import type { Miss } from "./session.ts";
-import { hasMechanism, type Mechanism, MECHANISMS } from "../scenarios/scenario.ts";
+import { hasMechanism, type Mechanism, MECHANISMS } from "../schedule/scenario.ts";
 import { ALONE, type Seat } from "./crowd.ts";
-import { FAULTS, type Hazard } from "../scenarios/faults.ts";
-import { faultsIn, whyUnsupported, withNamedMaintenance } from "../scenarios/schedule.ts";
+import { FAULTS, type Hazard } from "../schedule/faults.ts";
+import { faultsIn, whyUnsupported, withNamedMaintenance } from "../schedule/schedule.ts";
 import { Journal } from "./journal.ts";
-import type { Plan } from "../scenarios/plan.ts";
+import type { Plan } from "../schedule/plan.ts";
 
 /** The names of the files that the reports of a run refer to. */
 export const HISTORY_FILE = "history.jsonl";

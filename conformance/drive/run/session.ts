@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { Connection } from "../protocol/connection.ts";
+import type { Connection } from "../store/connection.ts";
 import type { Reply, Requests } from "../protocol/protocol.ts";
 import type { Clients } from "./clients.ts";
 import type { Seat } from "./crowd.ts";

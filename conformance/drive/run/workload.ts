@@ -6,7 +6,7 @@
 import { Random } from "../../../checker/mod.ts";
 import type { Scalar } from "../../../spec/history/mod.ts";
 import type { ListOperation } from "../protocol/protocol.ts";
-import type { WorkloadSettings } from "../scenarios/plan.ts";
+import type { WorkloadSettings } from "../schedule/plan.ts";
 
 /** The number of appends after which a key is retired. */
 const APPENDS_PER_KEY = 24;

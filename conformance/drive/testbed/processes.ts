@@ -7,7 +7,7 @@ import { type ChildProcess, spawn, type StdioOptions } from "node:child_process"
 import { existsSync, readdirSync, readFileSync, readlinkSync, statSync } from "node:fs";
 import process from "node:process";
 import { allStopped } from "../../runtime/processes.ts";
-import type { Command } from "./store.ts";
+import type { Command } from "../protocol/protocol.ts";
 import { PATH, shell, until } from "./system.ts";
 
 /** The user `nobody`, as which a store runs. Unlike most ids, it has a name on every system. */

@@ -4,7 +4,7 @@ import { inTempFolder } from "../../testing/commands.ts";
 import { NEEDS_ROOT } from "../protocol/protocol.ts";
 import { damageFile } from "./damage.ts";
 import { type MountFacts, type OwnMount, whyUnsafe } from "./shutdown.ts";
-import { defineStore, type ServerStore } from "./store.ts";
+import { defineStore, type ServerStore } from "../store/define.ts";
 import { missingTools } from "./system.ts";
 import { unavailableFaults } from "./testbed.ts";
 

@@ -9,7 +9,7 @@
 import { Buffer } from "node:buffer";
 import { connect } from "node:net";
 import type { ListOperation } from "../../protocol/protocol.ts";
-import type { Cluster, Node, Reads } from "../../testbed/store.ts";
+import type { Cluster, Node, Reads } from "../../store/define.ts";
 
 /** A member of the cluster. It has no name until it has started. */
 export interface Member {

@@ -11,7 +11,7 @@ import {
   type Node,
   Rejected,
   type StoreDefinition,
-} from "../../testbed/store.ts";
+} from "../../store/define.ts";
 import { call, compact, defragment, leaderOf, type Member, membersOf, transact } from "./client.ts";
 
 /** The unsafe settings that `--misconfig` can select. */

@@ -9,7 +9,7 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import process from "node:process";
 import { mutantsOfFiveMechanisms } from "../../../../spec/verification.ts";
-import { SCENARIOS, secondsOfEach } from "../../scenarios/select.ts";
+import { SCENARIOS, secondsOfEach } from "../../schedule/select.ts";
 import { DEFAULT_SECONDS, Suite } from "../../suite.ts";
 import { MISCONFIGURATIONS, open } from "./mod.ts";
 import { type Catch, HARMLESS } from "./catches.ts";

@@ -6,7 +6,7 @@
  */
 import { connect, type NatsConnection } from "@nats-io/transport-node";
 import type { ListOperation } from "../../protocol/protocol.ts";
-import type { Node, Reads } from "../../testbed/store.ts";
+import type { Node, Reads } from "../../store/define.ts";
 
 /** The parts of JetStream's answers that the client reads. `data` is in Base64. */
 interface Answers {

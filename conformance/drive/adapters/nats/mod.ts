@@ -7,7 +7,7 @@
 import { writeFileSync } from "node:fs";
 import { runToEnd } from "../../../runtime/processes.ts";
 import { AdapterError } from "../../protocol/protocol.ts";
-import { defineStore, type Node, type StoreDefinition } from "../../testbed/store.ts";
+import { defineStore, type Node, type StoreDefinition } from "../../store/define.ts";
 import { createStream, leaderOf, stepDown, transact } from "./client.ts";
 
 /** The unsafe settings that `--misconfig` can select. */

@@ -6,7 +6,7 @@
  */
 import { readdirSync } from "node:fs";
 import type { Binaries } from "../../../postgres/binaries.ts";
-import { type Cluster, type Node, Rejected } from "../../testbed/store.ts";
+import { type Cluster, type Node, Rejected } from "../../store/define.ts";
 import { query } from "./clients.ts";
 import {
   addressOf,

@@ -5,7 +5,7 @@
  */
 import { connect, type Session } from "../../../postgres/connections.ts";
 import type { ListOperation } from "../../protocol/protocol.ts";
-import { type Node, type Reads, Rejected } from "../../testbed/store.ts";
+import { type Node, type Reads, Rejected } from "../../store/define.ts";
 
 /**
  * The table and its SQL functions. `transact` locks all keys in sorted order, so transactions are

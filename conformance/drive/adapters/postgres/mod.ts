@@ -12,7 +12,7 @@ import {
   type Node,
   Rejected,
   type StoreDefinition,
-} from "../../testbed/store.ts";
+} from "../../store/define.ts";
 import { Backups } from "./backups.ts";
 import { transact } from "./clients.ts";
 import { dataOf, erase, initialize, load, untilReady } from "./server.ts";

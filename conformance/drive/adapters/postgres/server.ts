@@ -7,7 +7,7 @@ import { rmSync, writeFileSync } from "node:fs";
 import { type Binaries, INITDB_OPTIONS } from "../../../postgres/binaries.ts";
 import { USER } from "../../../postgres/connections.ts";
 import { sleep } from "../../../runtime/processes.ts";
-import type { Command, Node } from "../../testbed/store.ts";
+import type { Command, Node } from "../../store/define.ts";
 import { query, SCHEMA } from "./clients.ts";
 
 /** Settings of a server, by name. */

@@ -11,7 +11,7 @@
  */
 import type { Binaries } from "../../../postgres/binaries.ts";
 import type { ListOperation } from "../../protocol/protocol.ts";
-import { type Command, type Node, type Reads, Rejected } from "../../testbed/store.ts";
+import { type Command, type Node, type Reads, Rejected } from "../../store/define.ts";
 import type { Backups, Timeline } from "./backups.ts";
 import { query, readSnapshot, rethrowAsRejected, transact } from "./clients.ts";
 import { addressOf, erase, load, prepareStart, rewind, untilReady, waitFor } from "./server.ts";

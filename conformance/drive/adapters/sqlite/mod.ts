@@ -7,7 +7,7 @@
 import { closeSync, fsyncSync, openSync, readdirSync, rmSync } from "node:fs";
 import { backup, DatabaseSync } from "node:sqlite";
 import type { ListOperation } from "../../protocol/protocol.ts";
-import { defineStore, type Reads, Rejected, type StoreDefinition } from "../../testbed/store.ts";
+import { defineStore, type Reads, Rejected, type StoreDefinition } from "../../store/define.ts";
 
 /** The unsafe settings that `--misconfig` can select. */
 export const MISCONFIGURATIONS: Readonly<Record<string, string>> = {

@@ -5,7 +5,7 @@
  * @module
  */
 import { Random } from "../../../checker/mod.ts";
-import type { Store } from "../protocol/connection.ts";
+import type { Store } from "../store/connection.ts";
 import type { Scenario } from "./scenario.ts";
 import { type Schedule, whyUnsupported } from "./schedule.ts";
 

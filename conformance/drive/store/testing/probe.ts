@@ -7,7 +7,7 @@
 import { execSync } from "node:child_process";
 import { closeSync, openSync, readFileSync, writeFileSync } from "node:fs";
 import { sleep } from "../../../runtime/processes.ts";
-import { type Cluster, defineStore, type Node, type StoreDefinition } from "../store.ts";
+import { type Cluster, defineStore, type Node, type StoreDefinition } from "../define.ts";
 
 /** The keys that select a probe. */
 export const PROBES = { user: 1, packets: 2, write: 3, files: 4, flood: 5 } as const;

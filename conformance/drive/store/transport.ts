@@ -9,7 +9,7 @@ import process from "node:process";
 import { setTimeout as sleep } from "node:timers/promises";
 import { reasonOf } from "../../cli/command.ts";
 import { runToEnd } from "../../runtime/processes.ts";
-import type { Adapter, Reply } from "./protocol.ts";
+import type { Adapter, Reply } from "../protocol/protocol.ts";
 
 /** A request with its id and the name of its operation. */
 export type Request = Readonly<Record<string, unknown>> & {
@@ -39,7 +39,7 @@ export interface Transport {
 /** The requests that an adapter need not answer. */
 const OPTIONAL = "writer crash cut-power wipe damage restart pause isolate partition fill-disk " +
   "fail-sync heal remove-member add-member failover mark backtrack clone delete maintain " +
-  "tick events";
+  "tick events inspect resume snapshot-disk revert-disk";
 
 /** Calls the methods of an object. */
 export function objectTransport(adapter: Adapter, listener: Listener): Transport {

@@ -10,9 +10,9 @@ import { connect } from "node:net";
 import { text } from "node:stream/consumers";
 import { sleep } from "../../runtime/processes.ts";
 import type { StorageNode } from "../protocol/protocol.ts";
-import { LoopDisk } from "./disk.ts";
-import { type Command, type Eventually, type Node, Rejected } from "./store.ts";
-import type { Machine } from "./testbed.ts";
+import { LoopDisk } from "../testbed/disk.ts";
+import { type Command, type Eventually, type Node, Rejected } from "./define.ts";
+import type { Machine } from "../testbed/testbed.ts";
 
 /** How long `start` waits for a server that neither listens on its port nor exits. */
 const START_MS = 2000;

@@ -5,6 +5,7 @@
  * @module
  */
 import type {
+  Command,
   Hello,
   ListOperation,
   OnConnection,
@@ -12,8 +13,7 @@ import type {
   StorageNode,
 } from "../protocol/protocol.ts";
 
-/** A program and its arguments. No shell reads them. */
-export type Command = readonly string[];
+export type { Command };
 
 /** The list that each read of a transaction returned, in order. An absent key reads as `[]`. */
 export type Reads = readonly (readonly (number | string)[])[];

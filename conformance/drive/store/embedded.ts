@@ -18,7 +18,7 @@ import {
   type Reads,
   Rejected,
   type ServerStore,
-} from "./store.ts";
+} from "./define.ts";
 
 const ACTIONS = ["mark", "backtrack", "clone", "delete"] as const;
 

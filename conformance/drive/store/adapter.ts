@@ -15,12 +15,12 @@ import {
   type Requests,
 } from "../protocol/protocol.ts";
 import { nodesOf, TestbedCluster } from "./cluster.ts";
-import type { LoopDisk } from "./disk.ts";
+import type { LoopDisk } from "../testbed/disk.ts";
 import { messageOf } from "./errors.ts";
 import type { TestbedNode } from "./node.ts";
 import { OpenTransactions } from "./open_transactions.ts";
-import { type Eventually, Rejected, type ServerStore } from "./store.ts";
-import { Testbed, type TestbedOptions, unavailableFaults } from "./testbed.ts";
+import { type Eventually, Rejected, type ServerStore } from "./define.ts";
+import { Testbed, type TestbedOptions, unavailableFaults } from "../testbed/testbed.ts";
 
 /** Runs wait most of the time, so each core can serve this many nodes, in at most four runs. */
 const NODES_PER_CORE = 9;

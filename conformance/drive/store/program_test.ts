@@ -1,7 +1,7 @@
 import { assertEquals } from "@std/assert";
 import { it } from "@std/testing/bdd";
 import { programStore } from "./program.ts";
-import type { Cluster, Node } from "./store.ts";
+import type { Cluster, Node } from "./define.ts";
 
 /** A shell adapter that answers `ok` only to a removal and then an addition of n2, and then ends. */
 const ADAPTER = `

@@ -5,7 +5,7 @@
  * @module
  */
 import type { RuleName } from "../../../spec/history/mod.ts";
-import type { Store } from "../protocol/connection.ts";
+import type { Store } from "../store/connection.ts";
 import type { Plan } from "./plan.ts";
 import type { Hazard } from "./faults.ts";
 import { TOLERANCES } from "./node_sets.ts";

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { Store } from "../protocol/connection.ts";
+import type { Store } from "../store/connection.ts";
 import { type Fault, FAULTS, type Hazard, HAZARDS, isFault } from "./faults.ts";
 import { Layout, NODE_SET, TOLERANCES } from "./node_sets.ts";
 

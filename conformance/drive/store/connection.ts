@@ -12,18 +12,17 @@ import schema from "./adapter.schema.json" with { type: "json" };
 import {
   type Adapter,
   AdapterError,
-  type Hello,
   HELLO_DEFAULTS,
   type Reply,
   type Requests,
-} from "./protocol.ts";
+  type Store,
+} from "../protocol/protocol.ts";
 import { objectTransport, programTransport, type Request, type Transport } from "./transport.ts";
 
 /** An adapter object, or a program with its arguments. */
 export type Target = Adapter | readonly string[];
 
-/** What a store says about itself, with the defaults filled in. */
-export type Store = Required<Hello>;
+export type { Store };
 
 /** For each dependent capability, the capability that it requires. */
 const NEEDS: Readonly<Record<string, string>> = {

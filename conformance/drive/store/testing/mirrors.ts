@@ -5,7 +5,7 @@
  */
 import { createHash } from "node:crypto";
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
-import { defineStore, type Node, Rejected, type StoreDefinition } from "../store.ts";
+import { defineStore, type Node, Rejected, type StoreDefinition } from "../define.ts";
 
 /** Pairs of a key and a value, as 32-bit integers. */
 function appendsOn({ dir }: Node): number[] {

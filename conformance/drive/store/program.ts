@@ -6,10 +6,10 @@
  */
 import { spawn } from "node:child_process";
 import { createInterface } from "node:readline";
-import { mistakeIn } from "../protocol/connection.ts";
+import { mistakeIn } from "./connection.ts";
 import type { Hello, Reply } from "../protocol/protocol.ts";
-import { type Request, takeLine } from "../protocol/transport.ts";
-import { type Cluster, type Command, type Node, Rejected, type ServerStore } from "./store.ts";
+import { type Request, takeLine } from "./transport.ts";
+import { type Cluster, type Command, type Node, Rejected, type ServerStore } from "./define.ts";
 
 type Answer = Reply & { readonly id: number; readonly command?: Command };
 

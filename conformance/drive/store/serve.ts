@@ -5,7 +5,7 @@
  */
 import process from "node:process";
 import { createInterface } from "node:readline";
-import type { Adapter } from "./protocol.ts";
+import type { Adapter } from "../protocol/protocol.ts";
 
 /**
  * Answers requests until standard input ends. The adapter is not closed.

@@ -4,11 +4,11 @@
  * @module
  */
 import { AdapterError, type Requests, type StorageNode } from "../protocol/protocol.ts";
-import { damageFile } from "./damage.ts";
-import { DISK_GIB, LoopDisk } from "./disk.ts";
+import { damageFile } from "../testbed/damage.ts";
+import { DISK_GIB, LoopDisk } from "../testbed/disk.ts";
 import { TestbedNode } from "./node.ts";
-import { type Cluster, Rejected, type ServerStore } from "./store.ts";
-import type { Testbed } from "./testbed.ts";
+import { type Cluster, Rejected, type ServerStore } from "./define.ts";
+import type { Testbed } from "../testbed/testbed.ts";
 
 /** The nodes that a store declares. */
 export function nodesOf({ nodes = 1 }: ServerStore): readonly StorageNode[] {

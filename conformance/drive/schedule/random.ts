@@ -5,7 +5,7 @@
  * @module
  */
 import fc from "fast-check";
-import type { Store } from "../protocol/connection.ts";
+import type { Store } from "../store/connection.ts";
 import { type Mechanism, MECHANISMS, type Scenario } from "./scenario.ts";
 import { hazardsIn, type Schedule, whyUnsupported } from "./schedule.ts";
 

@@ -6,7 +6,7 @@
  * @module
  */
 import fc from "fast-check";
-import type { Store } from "../protocol/connection.ts";
+import type { Store } from "../store/connection.ts";
 import type { Scenario } from "./scenario.ts";
 import { type Schedule, whyUnsupported } from "./schedule.ts";
 

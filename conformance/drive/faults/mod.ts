@@ -1,0 +1,46 @@
+/**
+ * The list of faults.
+ *
+ * @module
+ */
+import { crash } from "./crash.ts";
+import { cutPower } from "./cut_power.ts";
+import { damage } from "./damage.ts";
+import { failSync } from "./fail_sync.ts";
+import type { Fault } from "./fault.ts";
+import { fillDisk } from "./fill_disk.ts";
+import { isolate } from "./isolate.ts";
+import { blockIn, blockOut, bridge, partition } from "./partition.ts";
+import { pause } from "./pause.ts";
+import { revertDisk, snapshotDisk } from "./revert_disk.ts";
+import { wipe } from "./wipe.ts";
+
+export type { Fault };
+
+/** All faults, in the order of the report. */
+export const FAULTS: readonly Fault[] = [
+  crash,
+  wipe,
+  pause,
+  isolate,
+  partition,
+  bridge,
+  blockIn,
+  blockOut,
+  cutPower,
+  fillDisk,
+  failSync,
+  damage,
+  snapshotDisk,
+  revertDisk,
+];
+
+/** The fault of this name, if there is one. */
+export function faultNamed(name: string): Fault | undefined {
+  return FAULTS.find((fault) => fault.name === name);
+}
+
+/** The request that injects a fault. */
+export function requestOf({ name, request = name }: Fault): string {
+  return request;
+}

@@ -1,0 +1,56 @@
+/**
+ * Partitions of the network: complete, partial, and in one direction. Clients reach every node.
+ *
+ * @module
+ */
+import type { Fault } from "./fault.ts";
+
+/** The packets that a node loses: those from its peers (`in`), to them (`out`), or both. */
+interface Cut {
+  readonly peers: readonly string[];
+  readonly direction: "in" | "out" | "both";
+}
+
+export const partition: Fault<Cut> = {
+  name: "partition",
+  title: "complete partition",
+  summary: "It reaches only the other nodes of the set.",
+  group: "partitions",
+  effect: "absence",
+  request: "partition",
+  spares: 1,
+  fieldsFor: ({ others }) => ({ peers: others, direction: "both" }),
+};
+
+export const bridge: Fault<Cut> = {
+  name: "bridge",
+  title: "partial partition",
+  summary: "It reaches the set and one more node, which sees both sides.",
+  group: "partitions",
+  effect: "network",
+  request: "partition",
+  spares: 2,
+  fieldsFor: ({ others }) => ({ peers: others.slice(1), direction: "both" }),
+};
+
+export const blockIn: Fault<Cut> = {
+  name: "block-in",
+  title: "one-way partition",
+  summary: "Its packets from the other nodes are dropped.",
+  group: "partitions",
+  effect: "network",
+  request: "partition",
+  spares: 1,
+  fieldsFor: ({ others }) => ({ peers: others, direction: "in" }),
+};
+
+export const blockOut: Fault<Cut> = {
+  name: "block-out",
+  title: "one-way partition",
+  summary: "Its packets to the other nodes are dropped.",
+  group: "partitions",
+  effect: "network",
+  request: "partition",
+  spares: 1,
+  fieldsFor: ({ others }) => ({ peers: others, direction: "out" }),
+};
