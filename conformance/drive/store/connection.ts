@@ -77,7 +77,8 @@ export class Connection implements AsyncDisposable {
   readonly #pending = new Map<unknown, Pending>();
   #inbox: (() => void)[] = [];
   #ids = 0;
-  #ticks = 0;
+  /** The sum of the ticks since `reset`. Unit: milliseconds. */
+  #virtualTime = 0;
   #fault: string | undefined;
   #wake: (() => void) | undefined;
   #timer: ReturnType<typeof setInterval> | undefined;
@@ -141,7 +142,7 @@ export class Connection implements AsyncDisposable {
 
   /** Real or virtual time. Virtual time starts again with each `reset`. Unit: milliseconds. */
   get now(): number {
-    return this.can("tick") ? this.#ticks * this.#tickMs : performance.now();
+    return this.can("tick") ? this.#virtualTime : performance.now();
   }
 
   /** The adapter's recent output on standard error. */
@@ -165,7 +166,7 @@ export class Connection implements AsyncDisposable {
   async call<Name extends keyof Requests>(op: Name, fields: Requests[Name]): Promise<Reply> {
     const began = performance.now();
     let reply: Reply | undefined;
-    if (op === "reset") this.#ticks = 0;
+    if (op === "reset") this.#virtualTime = 0;
     this.send(op, fields, (answer) => reply = answer);
     const { request } = this.#pending.get(this.#ids)!;
     while (reply === undefined) {
@@ -178,17 +179,20 @@ export class Connection implements AsyncDisposable {
   /**
    * Lets a little time pass, and hands over the replies that have come.
    *
+   * @param atMostMs A limit on that time, real or virtual, if it must be shorter than usual.
    * @throws {AdapterError} If the adapter has died, hangs, or has broken the protocol.
    * @throws {Interrupted} If the signal is aborted.
    */
-  async wait(): Promise<void> {
+  async wait(atMostMs = Infinity): Promise<void> {
+    const ms = Math.max(0, Math.min(atMostMs, this.#tickMs));
     if (this.can("tick")) {
-      await this.call("tick", { ms: this.#tickMs });
-      this.#ticks++;
+      await this.call("tick", { ms });
+      this.#virtualTime += ms;
     } else {
       // Yield regularly, so that an adapter object that replies at once does not starve its timers.
       if (this.#ids % 64 === 0 || this.#pending.size === 0) await yieldToEvents();
-      await this.#receive();
+      const alarm = ms < this.#tickMs ? setTimeout(() => this.#wake?.(), ms) : undefined;
+      await this.#receive().finally(() => clearTimeout(alarm));
     }
     const oldest = this.#pending.values().next().value;
     if (oldest !== undefined) this.#assertPatient(oldest.request, this.now - oldest.sent);
