@@ -13,7 +13,7 @@ const PURE_PACKAGES: readonly string[] = PACKAGES.slice(0, 4);
 
 /** The entry points through which other packages must import a package. */
 const DOORS =
-  /^([a-z]+(\/simulation|\/history|\/proof)?\/mod|checker\/delta_debugger|model\/basics|spec\/history\/levels|spec\/(verification|trial))\.ts$/;
+  /^([a-z]+(\/simulation|\/history|\/proof)?\/mod|checker\/delta_debugger|model\/basics|spec\/history\/(levels|effects)|spec\/(verification|trial))\.ts$/;
 
 /** The npm packages and Node modules that a pure package may import. */
 const ALLOWED_IMPORTS: Readonly<Record<string, RegExp>> = {

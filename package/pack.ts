@@ -42,7 +42,6 @@ const npmManifest = {
     "@types/node": "22.20.8",
     ...versionsOf(
       "@nats-io/transport-node",
-      "ajv",
       "elkjs",
       "esbuild",
       "fast-check",
@@ -53,6 +52,7 @@ const npmManifest = {
       "pg",
       "wrap-ansi",
       "xstate",
+      "zod",
     ),
   },
   // Accept any version, so that a project that already uses DuckDB or Z3 can install the package.

@@ -22,7 +22,7 @@ describe("the fault injector `drive` saves failed runs, stops its processes and 
     [
       "sends an invalid outcome",
       `echo '{"id":3,"outcome":"yes"}'`,
-      "outcome must be equal to one of the allowed values",
+      "must be one of ok, failed, unknown, unsupported",
     ],
     ["lacks a required operation", `echo '{"id":3,"outcome":"unsupported"}'`, "must be supported"],
   ] as const;

@@ -10,7 +10,6 @@ import type { FileReport } from "../check/report.ts";
 import { countOf } from "../cli/terminal.ts";
 import { temporaryFolder } from "../runtime/file_system.ts";
 import { Interrupted } from "../runtime/processes.ts";
-import { mistakeIn } from "./expectations.ts";
 import type { StoreSource } from "./host_task.ts";
 import { testbedCommand } from "./launch.ts";
 import { ALONE, Crowd } from "./run/crowd.ts";
@@ -213,10 +212,7 @@ export class Suite implements AsyncDisposable {
     try {
       const connection = await Connection.open(group.target, options.signal);
       if (!options.damageFiles) connection.withhold("damage", "off unless --damage-files is given");
-      const mistake = await mistakeIn(connection.store.knownFailures);
-      if (mistake === undefined) return new Suite(connection, options, scratch, group);
-      await connection[Symbol.asyncDispose]();
-      throw new AdapterError(`in knownFailures, ${mistake}`);
+      return new Suite(connection, options, scratch, group);
     } catch (error) {
       await scratch[Symbol.asyncDispose]();
       throw error;
@@ -255,7 +251,7 @@ export class Suite implements AsyncDisposable {
     const { seconds = 0, plan } = how;
     const { name, mechanisms } = scenario;
     const { store } = this;
-    const expected = [...this.#options.expected ?? [], ...store.knownFailures];
+    const expected = this.#options.expected ?? [];
     const tally = new Tally(name, store.name, expected);
     const reason = this.whySkipped(scenario);
     if (reason !== undefined) return { ...tally.totals, mechanisms, verdict: "skipped", reason };

@@ -3,7 +3,7 @@ import { describe, it } from "@std/testing/bdd";
 import { Ajv } from "ajv";
 import { temporaryFolder } from "../runtime/file_system.ts";
 import { resultOf, runOf } from "../testing/stores.ts";
-import schema from "./store/adapter.schema.json" with { type: "json" };
+import schema from "./protocol/adapter.schema.json" with { type: "json" };
 import { open } from "./adapters/model/mod.ts";
 import { CATCHES } from "./adapters/model/catches.ts";
 import { NAMED } from "./schedule/named.ts";

@@ -1,6 +1,6 @@
 /**
- * `deno task docs`: regenerates the pages of `docs/reference/`, and the charts and diagrams in
- * other pages, from the code that they describe.
+ * `deno task docs`: regenerates the pages of `docs/reference/`, the charts and diagrams in other
+ * pages, and the types of the adapter protocol, from the code that they describe.
  *
  * @module
  */
@@ -45,14 +45,14 @@ import { comparisonSvg, tablesOf } from "../reports/comparison_chart.ts";
 import { exportText } from "../reports/export_formats.ts";
 import { formatCount, styleFor } from "../cli/terminal.ts";
 import { resultOf } from "../drive/adapters/model/catches.ts";
+import { page, table } from "./markdown.ts";
+import { protocolFiles } from "./protocol/mod.ts";
 
 /** The root of the repository. */
 const root = new URL("../../", import.meta.url);
 
 /** The pages with diagrams in their text. */
 const PAGES_WITH_DIAGRAMS: readonly string[] = ["docs/read_a_counterexample.md"];
-
-type Row = readonly string[];
 
 /** The pages of `docs/reference/`, by file name. */
 const PAGES: Readonly<Record<string, () => string | Promise<string>>> = {
@@ -76,7 +76,7 @@ const PAGES: Readonly<Record<string, () => string | Promise<string>>> = {
 
 /** Returns the text of every fully or partly generated page, by its path in the repository. */
 export async function currentPages(): Promise<ReadonlyMap<string, string>> {
-  const pages = new Map<string, string>();
+  const pages = new Map(protocolFiles());
   for (const [name, page] of Object.entries(PAGES)) {
     pages.set(`docs/reference/${name}`, `${(await page()).trim()}\n`);
   }
@@ -329,16 +329,6 @@ function chartsPage(): string {
       "`--machine` to draw a machine that has the name of a mechanism.",
     ...machines,
   );
-}
-
-function page(title: string, says: string, ...parts: readonly string[]): string {
-  return [`# ${title}`, says, ...parts].join("\n\n");
-}
-
-function table(head: Row, rows: readonly Row[]): string {
-  const line = (cells: Row) =>
-    `| ${cells.map((cell) => cell.replaceAll("|", "\\|")).join(" | ")} |`;
-  return [line(head), line(head.map(() => "---")), ...rows.map(line)].join("\n");
 }
 
 const DIAGRAM = /<!-- diagram (\S+) -->(?:(?!<!-- diagram )[^])*?<!-- \/diagram -->/g;

@@ -13,5 +13,6 @@ export const damage: Fault<{ readonly seed: number }> = {
   effect: "damage",
   follows: ["death"],
   isOnDisk: true,
+  fields: (z) => ({ seed: z.int().describe("Decides which file is damaged, and how.") }),
   fieldsFor: ({ seed }) => ({ seed }),
 };

@@ -4,6 +4,7 @@
  *
  * @module
  */
+import type * as Zod from "zod";
 import type { Effect } from "../../../spec/history/effects.ts";
 import type { Store } from "../protocol/protocol.ts";
 
@@ -38,6 +39,8 @@ export interface Fault<Fields extends object = object> {
   readonly isOnDisk?: boolean;
   /** Why a store does not claim to survive the fault, if it does not. */
   whyUnclaimed?(store: Store): string | undefined;
+  /** The schema of each field of the request. The library is passed in, because it loads slowly. */
+  fields?(z: typeof Zod): { readonly [Name in keyof Fields]: Zod.ZodType<Fields[Name]> };
   /** The fields of the request. */
   fieldsFor?(occasion: Occasion): Fields;
 }

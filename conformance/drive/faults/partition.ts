@@ -19,6 +19,12 @@ export const partition: Fault<Cut> = {
   effect: "absence",
   request: "partition",
   spares: 1,
+  fields: (z) => ({
+    peers: z.array(z.string()).describe("The nodes whose packets are dropped."),
+    direction: z.enum(["in", "out", "both"]).describe(
+      "The packets to drop: those from the peers (`in`), to them (`out`), or `both`.",
+    ),
+  }),
   fieldsFor: ({ others }) => ({ peers: others, direction: "both" }),
 };
 

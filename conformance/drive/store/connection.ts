@@ -4,11 +4,9 @@
  *
  * @module
  */
-import { Ajv, type ValidateFunction } from "ajv";
 import { setImmediate as yieldToEvents } from "node:timers/promises";
-import { stripVTControlCharacters as withoutColours } from "node:util";
+import { inspect, stripVTControlCharacters as withoutColours } from "node:util";
 import { Interrupted, sleep } from "../../runtime/processes.ts";
-import schema from "./adapter.schema.json" with { type: "json" };
 import {
   type Adapter,
   AdapterError,
@@ -17,39 +15,20 @@ import {
   type Requests,
   type Store,
 } from "../protocol/protocol.ts";
-import { objectTransport, programTransport, type Request, type Transport } from "./transport.ts";
+import { mistakeIn, type Request, storeOf } from "../schema/validate.ts";
+import { objectTransport, programTransport, type Transport } from "./transport.ts";
 
 /** An adapter object, or a program with its arguments. */
 export type Target = Adapter | readonly string[];
 
 export type { Store };
 
-/** For each dependent capability, the capability that it requires. */
-const NEEDS: Readonly<Record<string, string>> = {
-  crash: "restart",
-  "cut-power": "restart",
-  wipe: "restart",
-  damage: "wipe",
-  pause: "heal",
-  isolate: "heal",
-  partition: "heal",
-  "fill-disk": "heal",
-  "fail-sync": "heal",
-  "remove-member": "add-member",
-  "add-member": "remove-member",
-  failover: "writer",
-  backtrack: "mark",
-};
-
-const ajv = new Ajv({ schemas: [schema], strict: false });
-const isHello = ajv.getSchema(`${schema.$id}#/definitions/hello`)!;
-const isReply = ajv.getSchema(`${schema.$id}#/definitions/reply`)!;
-
 /** One `wait` lasts at most a client's timeout divided by this number. */
 const TICKS_PER_TIMEOUT = 50;
 
 /** How many characters of a line an error message shows. */
 const LINE_SHOWN = 300;
+const ONE_LINE = { depth: 4, breakLength: Infinity, compact: true };
 /** How many lines of standard error an error message shows. */
 const STDERR_SHOWN = 12;
 
@@ -101,7 +80,7 @@ export class Connection implements AsyncDisposable {
     try {
       connection.#startTimer();
       const hello = await connection.call("hello" as never, { version: 1 } as never);
-      connection.store = { ...HELLO_DEFAULTS, ...hello } as unknown as Store;
+      connection.store = storeOf(hello);
       connection.#startTimer();
       return connection;
     } catch (error) {
@@ -244,53 +223,11 @@ export class Connection implements AsyncDisposable {
     if (this.#fault !== undefined) return;
     const pending = this.#pending.get(id);
     const mistake = mistakeIn(reply, pending?.request);
-    if (mistake !== undefined) return this.#onFault(mistake, line ?? `${JSON.stringify(reply)}`);
+    if (mistake !== undefined) return this.#onFault(mistake, line ?? inspect(reply, ONE_LINE));
     this.#pending.delete(id);
     const valid = reply as Reply;
     const plain = valid.error ? { ...valid, error: withoutColours(valid.error) } : valid;
     this.#inbox.push(() => pending!.onReply(plain));
     this.#wake?.();
   }
-}
-
-function schemaError({ errors }: ValidateFunction): string {
-  const { instancePath, message, params } = errors![0]!;
-  const detail = params["allowedValues"]?.join(", ") ?? params["additionalProperty"];
-  return `${instancePath.slice(1) || "it"} ${message}${detail ? `: ${detail}` : ""}`;
-}
-
-/** Describes what is invalid in a reply to an open request, or returns undefined. */
-export function mistakeIn(reply: unknown, request: Request | undefined): string | undefined {
-  if (request === undefined) return 'wrote a line whose "id" is not that of an open request';
-  const validate = request.op === "hello" ? isHello : isReply;
-  const mistake = !validate(reply)
-    ? schemaError(validate as ValidateFunction)
-    : request.op === "hello"
-    ? mistakeInHello(reply as Store)
-    : mistakeInFields(reply as Reply, request);
-  return mistake && `sent a wrong reply to ${request.op}: ${mistake}`;
-}
-
-function mistakeInHello({ capabilities, nodes, maintenance = [] }: Store): string | undefined {
-  if (capabilities.includes("maintain") !== maintenance.length > 0) {
-    return "the capability maintain and a list of maintenance need each other";
-  }
-  const lonely = capabilities.find((name) => name in NEEDS && !capabilities.includes(NEEDS[name]!));
-  if (lonely !== undefined) return `the capability ${lonely} needs ${NEEDS[lonely]}`;
-  const isUnique = new Set(nodes.map(({ name }) => name)).size === nodes.length;
-  return isUnique ? undefined : "two nodes have the same name";
-}
-
-function mistakeInFields(reply: Reply, { op, operations }: Request): string | undefined {
-  if (op === "transact" && reply.outcome === "unsupported") {
-    return "every transaction that the hello allows must be supported";
-  }
-  if (reply.outcome !== "ok") return undefined;
-  if (op === "writer" && reply.node === undefined) return '"node" is missing';
-  if (op === "start" && !("command" in reply)) return '"command" is missing';
-  if (op === "events" && reply.events === undefined) return '"events" is missing';
-  if (op !== "transact") return undefined;
-  const reads = (operations as unknown[][]).filter(([kind]) => kind === "read").length;
-  if ((reply.reads?.length ?? 0) === reads) return undefined;
-  return `"reads" must have one list for each read of ${JSON.stringify(operations)}`;
 }

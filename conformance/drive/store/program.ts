@@ -6,9 +6,9 @@
  */
 import { spawn } from "node:child_process";
 import { createInterface } from "node:readline";
-import { mistakeIn } from "./connection.ts";
+import { mistakeIn, type Request } from "../schema/validate.ts";
 import type { Hello, Reply } from "../protocol/protocol.ts";
-import { type Request, takeLine } from "./transport.ts";
+import { takeLine } from "./transport.ts";
 import { type Cluster, type Command, type Node, Rejected, type ServerStore } from "./define.ts";
 
 type Answer = Reply & { readonly id: number; readonly command?: Command };

@@ -10,12 +10,8 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { reasonOf } from "../../cli/command.ts";
 import { runToEnd } from "../../runtime/processes.ts";
 import type { Adapter, Reply } from "../protocol/protocol.ts";
-
-/** A request with its id and the name of its operation. */
-export type Request = Readonly<Record<string, unknown>> & {
-  readonly id: number;
-  readonly op: string;
-};
+import { OPTIONAL_REQUESTS } from "../schema/requests.ts";
+import type { Request } from "../schema/validate.ts";
 
 /** Receives the replies and failures of an adapter. */
 export interface Listener {
@@ -36,16 +32,11 @@ export interface Transport {
   close(): Promise<void>;
 }
 
-/** The requests that an adapter need not answer. */
-const OPTIONAL = "writer crash cut-power wipe damage restart pause isolate partition fill-disk " +
-  "fail-sync heal remove-member add-member failover mark backtrack clone delete maintain " +
-  "tick events inspect resume snapshot-disk revert-disk";
-
 /** Calls the methods of an object. */
 export function objectTransport(adapter: Adapter, listener: Listener): Transport {
   const methods = adapter as unknown as Record<string, (fields: object) => Reply | Promise<Reply>>;
   const hello = async () => ({
-    capabilities: OPTIONAL.split(" ").filter((name) => methods[name] !== undefined),
+    capabilities: Object.keys(OPTIONAL_REQUESTS).filter((name) => methods[name] !== undefined),
     ...await adapter.hello(),
   });
   const send = async ({ id, op, ...fields }: Request) => {

@@ -27,14 +27,10 @@ const AFTER_FULL_DISK =
   "A follower whose disk was full for a moment goes on acknowledging messages, and then deletes " +
   "its Raft log. Until it has fetched that again, it can elect a leader without those messages.";
 
-/** The lost messages also leave reads that fit no single order. */
 const KNOWN_FAILURES = [
-  { scenario: "sync-fails-in-an-az", cause: AFTER_FAILED_SYNC },
-  { scenario: "random-disk-faults", cause: AFTER_FAILED_SYNC },
-  { scenario: "disk-full-for-moments", cause: AFTER_FULL_DISK },
-].flatMap((known) =>
-  ["commit-is-never-lost", "writer-is-strictly-serializable"].map((rule) => ({ ...known, rule }))
-);
+  { kind: "loss", after: ["fail-sync", "cut-power"], cause: AFTER_FAILED_SYNC },
+  { kind: "loss", after: ["fill-disk"], cause: AFTER_FULL_DISK },
+] as const;
 
 /** Defines the store. Throws an {@link AdapterError} if nats-server is missing or too old. */
 export async function open({ misconfig }: { misconfig?: string }): Promise<StoreDefinition> {

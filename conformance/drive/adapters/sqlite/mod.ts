@@ -19,16 +19,9 @@ const AFTER_FAILED_SYNC =
   "After a failed sync, a new process recovers the log from the kernel's cache, and appends after " +
   "frames that never reach the disk. A power cut then loses every commit after that gap.";
 
-/** The lost commits also leave reads that fit no single order. */
-const LOSS = ["commit-is-never-lost", "writer-is-strictly-serializable"];
-
-/** The rules that the loss violates in each scenario. Random schedules also have marks and clones. */
-const KNOWN_FAILURES = Object.entries({
-  "sync-fails-then-restart-and-power-cut": LOSS,
-  "random-disk-faults": [...LOSS, "backtrack-restores-mark", "clone-keeps-fork-state"],
-}).flatMap(([scenario, rules]) =>
-  rules.map((rule) => ({ scenario, rule, cause: AFTER_FAILED_SYNC }))
-);
+const KNOWN_FAILURES = [
+  { kind: "loss", after: ["fail-sync", "cut-power"], cause: AFTER_FAILED_SYNC },
+] as const;
 
 /** Defines the store. */
 export function open({ misconfig }: { misconfig?: string }): StoreDefinition {

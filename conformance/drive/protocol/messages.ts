@@ -1,0 +1,446 @@
+// deno-fmt-ignore-file
+/**
+ * The messages of the adapter protocol. `deno task docs` writes this file from `../schema/`.
+ *
+ * @module
+ */
+
+/** What a store says about itself. */
+export interface Hello {
+  /** The name of the store, for reports. */
+  readonly name: string;
+  /** The nodes that hold data. The list may be empty. */
+  readonly nodes: readonly StorageNode[];
+  /**
+   * Where writers hold no data: the instances that can be the writer, or their number if they
+   * have no fixed names. The store must commit while one of them has no fault. Default: `1`.
+   */
+  readonly instances?: number | readonly StorageNode[];
+  /** Only with the capability `start`: the roles besides `server`, which runs on `nodes`. */
+  readonly roles?: Readonly<Record<string, RoleDeclaration>>;
+  /** The node that is always the writer. The store need not commit while that node has a fault. */
+  readonly fixedLeader?: string;
+  /** The optional requests that the adapter answers. Default: none; for an object, its methods. */
+  readonly capabilities?: readonly string[];
+  /** The faults that the store claims to tolerate. */
+  readonly tolerates: Tolerances;
+  /** The consistency level of transactions on the writer. Default: `strict-serializable`. */
+  readonly consistency?: "strict-serializable" | "serializable" | "snapshot-isolation" | "read-committed";
+  /**
+   * False if the store does not claim to keep its commits through a power cut or a failed
+   * sync. Default: `true`.
+   */
+  readonly survivesPowerCuts?: boolean;
+  /** The failures that the store is known to have. They do not fail the suite. */
+  readonly knownFailures?: readonly KnownFailure[];
+  /** For requests that the adapter does not answer, the reason, which the report shows. */
+  readonly unavailable?: Readonly<Record<string, string>>;
+  /** For `capabilities` that this machine cannot carry out, what the machine needs. */
+  readonly untestable?: Readonly<Record<string, string>>;
+  /**
+   * How many instances of the adapter run side by side, unless `--jobs` is given. Default:
+   * `1`.
+   */
+  readonly jobs?: number;
+  /** True if `transact` accepts `replica`. Default: `false`. */
+  readonly replicas?: boolean;
+  /** True if `transact` accepts `replica` together with any of the `nodes`. Default: `false`. */
+  readonly readsOnEveryNode?: boolean;
+  /** True if requests may name a client connection, which then stays open. Default: `false`. */
+  readonly connections?: boolean;
+  /**
+   * True if a clone can be restored to the marks that its source had set on the way to it.
+   * Default: `false`.
+   */
+  readonly inheritsMarks?: boolean;
+  /** True if a clone can take the name of a deleted volume. Default: `false`. */
+  readonly reusesNames?: boolean;
+  /** The operations that `maintain` accepts, such as `compact`: small letters, digits, hyphens. */
+  readonly maintenance?: readonly string[];
+  /**
+   * The maximum number of operations in one transaction; 1 if the store has no transactions.
+   * Default: `4`.
+   */
+  readonly transactionSize?: number;
+  /** How many transactions run at once. Default: `4`. */
+  readonly clients?: number;
+  /** How long a client waits before it begins another transaction. Unit: seconds. Default: `1`. */
+  readonly timeoutSeconds?: number;
+  /** How long the store may take to commit again after a fault. Unit: seconds. Default: `20`. */
+  readonly recoverySeconds?: number;
+}
+
+/** A machine and its availability zone. */
+export interface StorageNode {
+  /** The node's name in requests. */
+  readonly name: string;
+  /** The node's availability zone (AZ). */
+  readonly az: string;
+}
+
+/** A further kind of server, and where it runs. */
+export interface RoleDeclaration {
+  /**
+   * The role's nodes, or their number if each has its own AZ. A node that several roles name
+   * runs a server for each. Default: 1.
+   */
+  readonly nodes?: number | readonly StorageNode[];
+  /**
+   * False if the role keeps no data. A node with only such roles is an instance, and the
+   * instances then take all transactions. Default: true.
+   */
+  readonly holdsData?: boolean;
+  /** What the role tolerates. The store claims only what all of its roles tolerate. */
+  readonly tolerates?: Tolerances;
+}
+
+/** The faults that a store claims to tolerate. */
+export interface Tolerances {
+  /** The store commits while these nodes are out of service. */
+  readonly down: Tolerance;
+  /** The store loses no commit if these nodes return with empty disks. */
+  readonly wiped: Tolerance;
+  /** The store loses no commit if these nodes return with older contents. Default: `none`. */
+  readonly reverted?: Tolerance;
+}
+
+/**
+ * How many nodes fail together: none, any one, any availability zone (AZ), or an AZ and a
+ * node.
+ */
+export type Tolerance = "none" | "node" | "az" | "az+1";
+
+/** A loss or a stall that a store is known to have, in any scenario with its cause. */
+export interface KnownFailure {
+  /** Whether the store loses data, or stops committing. */
+  readonly kind: "loss" | "stall";
+  /** The faults and operations that lead to it, in order, such as `fail-sync` and `cut-power`. */
+  readonly after: readonly string[];
+  /** Why the store fails. The report shows it. */
+  readonly cause: string;
+}
+
+/** The answer to a request. */
+export interface Reply {
+  /**
+   * `ok`: the request took effect. `failed`: it did not take effect, and never will; `drive`
+   * may ask again. `unknown`: it may take effect, now or later. `unsupported`: the store
+   * cannot do this, so the scenario is skipped.
+   */
+  readonly outcome: "ok" | "failed" | "unknown" | "unsupported";
+  /** Why the outcome is not `ok`. */
+  readonly error?: string;
+  /** For `transact`: the list that each read returned, in order. An absent key reads as `[]`. */
+  readonly reads?: readonly (readonly (number | string)[])[];
+  /**
+   * For `writer`: the node that is the writer. For `transact` on a replica, optionally: the
+   * node that answered, which must then never go back to an earlier state while it has no
+   * fault.
+   */
+  readonly node?: string;
+  /** For `inspect`: every node, with instances and spares. */
+  readonly nodes?: readonly NodeReport[];
+  /** For `inspect`: whose rights the store has, such as `a user of its own on each node`. */
+  readonly runsAs?: string;
+  /** For `events`: the lines of a trace, from its header on. */
+  readonly events?: readonly string[];
+}
+
+/** What has become of a node since `reset`. */
+export interface NodeReport {
+  /** The name of the node. */
+  readonly name: string;
+  /** True if the store has changed a file on the node's disk while it was serving. */
+  readonly hasWritten: boolean;
+  /** Some of the files that the store has changed in temporary folders, while it was serving. */
+  readonly writtenElsewhere?: readonly string[];
+  /** How a server ended, such as `exit code 1`, if it did so by itself and is still down. */
+  readonly exit?: string;
+  /** The last lines that the node's programs have printed. */
+  readonly log?: readonly string[];
+  /** For each power cut in order, the files that it has changed. */
+  readonly cuts?: readonly (readonly ChangedFile[])[];
+}
+
+/** A file that a power cut has changed. A size is absent if the file was. Unit: bytes. */
+export interface ChangedFile {
+  /** The path, relative to the node's data folder if it is inside that. */
+  readonly path: string;
+  /** The size before the cut. */
+  readonly before?: number;
+  /** The size after the cut. */
+  readonly after?: number;
+}
+
+/** A program and its arguments. No shell reads them. */
+export type Command = readonly string[];
+
+/** The field of a request that a client makes. */
+export interface OnConnection {
+  /**
+   * The client connection, if the hello has `connections`. Open it when it is first named, and
+   * keep it open, with all that it has cached, until the process that holds it dies.
+   */
+  readonly connection?: string;
+}
+
+/**
+ * One operation of a transaction: append a value to the list of a key, or read the whole
+ * list. With `--value-size`, an append also has `padded`: ASCII text to store and return in
+ * place of the value.
+ */
+export type ListOperation = readonly [kind: "append", key: number, value: number, padded?: string] | readonly [kind: "read", key: number];
+
+/** The requests by name, each with its fields. */
+export interface Requests {
+  /** Starts from nothing: all nodes run, and one empty volume can commit. */
+  readonly reset: {
+    /** The name of the volume. */
+    readonly volume: string;
+    /** The source of all randomness in a store with virtual time. */
+    readonly seed: number;
+    /** A folder for the store's logs. It is kept if the scenario fails. */
+    readonly logs: string;
+    /** True if `events` will be requested. */
+    readonly events: boolean;
+    /** The requests for faults that the run may make. */
+    readonly faults: readonly string[];
+    /**
+     * Only for an adapter that answers `resume`: the number of this run in its batch, from 0.
+     * The runs with a lower number are set aside, and not discarded. They have no faults.
+     */
+    readonly slot?: number;
+  };
+  /** Runs a transaction on the writer of a volume. The reply has `reads`. */
+  readonly transact: {
+    /**
+     * The client connection, if the hello has `connections`. Open it when it is first named, and
+     * keep it open, with all that it has cached, until the process that holds it dies.
+     */
+    readonly connection?: string;
+    /** The name of the volume. */
+    readonly volume: string;
+    /** The operations, in order. */
+    readonly operations: readonly ListOperation[];
+    /**
+     * A former writer, to which this client is still connected; with `replica`, the node to
+     * read.
+     */
+    readonly node?: string;
+    /** True to run on a replica, which may lag. Such a transaction only reads. */
+    readonly replica?: true;
+  };
+  /** Asks which node is the writer. The reply has `node`, which may be an instance. */
+  readonly writer: {
+    /** The name of the volume. */
+    readonly volume: string;
+  };
+  /** Replaces the writer, which may be alive, by another one. */
+  readonly failover: {
+    /** The name of the volume. */
+    readonly volume: string;
+  };
+  /** Names the current state of a volume. Transactions go on meanwhile. */
+  readonly mark: {
+    /**
+     * The client connection, if the hello has `connections`. Open it when it is first named, and
+     * keep it open, with all that it has cached, until the process that holds it dies.
+     */
+    readonly connection?: string;
+    /** The name of the volume. */
+    readonly volume: string;
+    /** The name of the mark. */
+    readonly mark: string;
+  };
+  /** Takes a volume back to one of its marks. No transaction runs on it meanwhile. */
+  readonly backtrack: {
+    /**
+     * The client connection, if the hello has `connections`. Open it when it is first named, and
+     * keep it open, with all that it has cached, until the process that holds it dies.
+     */
+    readonly connection?: string;
+    /** The name of the volume. */
+    readonly volume: string;
+    /** The name of the mark. */
+    readonly mark: string;
+  };
+  /** Makes a new volume from the current state of a volume, or from one of its marks. */
+  readonly clone: {
+    /**
+     * The client connection, if the hello has `connections`. Open it when it is first named, and
+     * keep it open, with all that it has cached, until the process that holds it dies.
+     */
+    readonly connection?: string;
+    /** The name of the volume. */
+    readonly volume: string;
+    /** The name of the new volume. */
+    readonly as: string;
+    /** The mark to clone. Default: the current state. */
+    readonly mark?: string;
+  };
+  /** Deletes a volume. Its clones stay. */
+  readonly delete: {
+    /**
+     * The client connection, if the hello has `connections`. Open it when it is first named, and
+     * keep it open, with all that it has cached, until the process that holds it dies.
+     */
+    readonly connection?: string;
+    /** The name of the volume. */
+    readonly volume: string;
+  };
+  /** Runs an operation of maintenance. No read and no mark may change by it. */
+  readonly maintain: {
+    /**
+     * The client connection, if the hello has `connections`. Open it when it is first named, and
+     * keep it open, with all that it has cached, until the process that holds it dies.
+     */
+    readonly connection?: string;
+    /** The name of the volume. */
+    readonly volume: string;
+    /** One of the hello's `maintenance`. */
+    readonly operation: string;
+  };
+  /**
+   * Takes a node out of the members, unless it is out already. The node may have a fault, or
+   * be the writer. Its server is not stopped. Until it is added again, it counts as both down
+   * and wiped.
+   */
+  readonly "remove-member": {
+    /** The name of the node. */
+    readonly node: string;
+  };
+  /**
+   * Like `restart`, for a node that was wiped after or during a removal that is `ok`. It is
+   * `ok` once the node is a member with all data, and no earlier removal can still take
+   * effect.
+   */
+  readonly "add-member": {
+    /** The name of the node. */
+    readonly node: string;
+  };
+  /**
+   * A fault of a node: crash. Its processes are killed. The kernel keeps what they wrote,
+   * synced or not.
+   */
+  readonly crash: {
+    /** The name of the node. */
+    readonly node: string;
+  };
+  /** A fault of a node: wiped disk. It is killed, and its disk is replaced by an empty one. */
+  readonly wipe: {
+    /** The name of the node. */
+    readonly node: string;
+  };
+  /** A fault of a node: pause. Its processes are frozen. */
+  readonly pause: {
+    /** The name of the node. */
+    readonly node: string;
+  };
+  /** A fault of a node: isolation. It reaches no other node. Clients may still reach it. */
+  readonly isolate: {
+    /** The name of the node. */
+    readonly node: string;
+  };
+  /** A fault of a node: complete partition, partial partition, one-way partition. */
+  readonly partition: {
+    /** The name of the node. */
+    readonly node: string;
+    /** The nodes whose packets are dropped. */
+    readonly peers: readonly string[];
+    /** The packets to drop: those from the peers (`in`), to them (`out`), or `both`. */
+    readonly direction: "in" | "out" | "both";
+  };
+  /** A fault of a node: power cut. It is killed, and all that it has not synced is lost. */
+  readonly "cut-power": {
+    /** The name of the node. */
+    readonly node: string;
+  };
+  /** A fault of a node: full disk. Its disk has no free space. */
+  readonly "fill-disk": {
+    /** The name of the node. */
+    readonly node: string;
+  };
+  /** A fault of a node: failed sync. Every write to its device fails, and so does a sync. */
+  readonly "fail-sync": {
+    /** The name of the node. */
+    readonly node: string;
+  };
+  /**
+   * A fault of a node: damaged file. It is killed, and one of its files has a bit flipped or
+   * its tail cut off.
+   */
+  readonly damage: {
+    /** The name of the node. */
+    readonly node: string;
+    /** Decides which file is damaged, and how. */
+    readonly seed: number;
+  };
+  /** A fault of a node: disk snapshot. The contents of its disk are saved. It stays in service. */
+  readonly "snapshot-disk": {
+    /** The name of the node. */
+    readonly node: string;
+  };
+  /** A fault of a node: older disk. It is killed, and its disk returns to its last snapshot. */
+  readonly "revert-disk": {
+    /** The name of the node. */
+    readonly node: string;
+  };
+  /**
+   * Ends every fault of a killed node, and starts it. A wiped node is `ok` once the store has
+   * repaired it. A node that already runs is `ok`.
+   */
+  readonly restart: {
+    /** The name of the node. */
+    readonly node: string;
+  };
+  /**
+   * Ends the fault of a node that was not killed. Starts its server if the fault has stopped
+   * it.
+   */
+  readonly heal: {
+    /** The name of the node. */
+    readonly node: string;
+  };
+  /** Asks what has become of each node since `reset`. The reply has `nodes`. */
+  readonly inspect: {
+    /** A folder into which the contents of each disk are copied, under the name of its node. */
+    readonly keep?: string;
+  };
+  /**
+   * Returns to a run of the batch. A `crash` follows, which need not kill again if the
+   * processes that served the run have been killed since it was set aside.
+   */
+  readonly resume: {
+    /** The `slot` of the run's `reset`. */
+    readonly slot: number;
+  };
+  /** Advances virtual time. An adapter that answers `tick` has no other clock. */
+  readonly tick: {
+    /** The length of the tick. Unit: milliseconds. */
+    readonly ms: number;
+  };
+  /** Asks for the trace of the run since `reset`. The reply has `events`. */
+  readonly events: Record<never, never>;
+}
+
+/** The values of the fields that a {@link Hello} leaves out. */
+export const HELLO_DEFAULTS: Required<Omit<Hello, "name" | "nodes" | "fixedLeader" | "capabilities" | "tolerates">> = {
+  instances: 1,
+  roles: {},
+  consistency: "strict-serializable",
+  survivesPowerCuts: true,
+  knownFailures: [],
+  unavailable: {},
+  untestable: {},
+  jobs: 1,
+  replicas: false,
+  readsOnEveryNode: false,
+  connections: false,
+  inheritsMarks: false,
+  reusesNames: false,
+  maintenance: [],
+  transactionSize: 4,
+  clients: 4,
+  timeoutSeconds: 1,
+  recoverySeconds: 20,
+};

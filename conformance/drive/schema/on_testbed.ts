@@ -1,0 +1,89 @@
+/**
+ * The messages between the testbed and an adapter program that runs on it. They are `defineStore`
+ * as JSON lines: the testbed's requests stand for the store's functions, and the program's calls
+ * for the methods of nodes and of the cluster.
+ *
+ * @module
+ */
+import * as z from "zod";
+import { Command, Name, only, StorageNode } from "./parts.ts";
+import { Reply } from "./reply.ts";
+import type { RequestKinds } from "./requests.ts";
+
+export const Place = z.object({
+  ...StorageNode.shape,
+  roles: z.array(Name).describe("The names of the node's roles."),
+  host: z.string().describe("The address at which clients and the other nodes reach the node."),
+  port: z.int().describe("The port for clients. The next nine ports are also free."),
+  dir: z.string().describe("The data folder, and the working folder of the node's programs."),
+  isRunning: z.boolean().describe("True while the node's servers run, even if they are paused."),
+  isHealthy: z.boolean().describe("True if the node runs, has no fault, and is a member."),
+  isWiped: z.boolean().describe("True from the loss of the node's disk until it is repaired."),
+}).meta({ id: "Place", description: "A node of the testbed, as it is now." });
+
+const at = Place.describe("The node that the request is for.");
+
+/** The fields that the testbed adds to every request. */
+export const Surroundings = z.object({
+  run: z.int().describe("The number of the run. With a new number, drop the state of the last."),
+  nodes: z.array(Place).describe("The nodes of all roles."),
+  at: Place.optional().describe("The node that the request is for, if it is for one."),
+});
+
+/** The requests that only the testbed makes. Each is a capability. */
+export const TESTBED_REQUESTS: RequestKinds = {
+  start: {
+    summary: "Asks for the `command` of a server, which is `null` if none is to run now.",
+    fields: { at, role: Name.describe("The server's role: `server`, or one of `roles`.") },
+    answer: "command",
+  },
+  install: {
+    summary: "Prepares a node's empty disk, once. A wiped disk returns to this state.",
+    fields: { at },
+    needs: ["start"],
+  },
+  "set-up": {
+    summary: "Sets up the whole cluster, once, after `install`. Every run starts from the result.",
+    fields: {},
+    needs: ["start"],
+  },
+  rejoin: {
+    summary: "Says that a node's fault has ended. It is repeated until it is `ok`.",
+    fields: { at },
+    needs: ["start"],
+  },
+  repair: {
+    summary: "Says that a wiped node was started. It is `ok` once the node has all data again.",
+    fields: { at },
+    needs: ["start"],
+  },
+};
+
+export const ReplyOnTestbed = z.object({
+  ...Reply.shape,
+  command: Command.nullable().optional().describe("For `start`: the command of the server."),
+});
+
+export const Call = only({
+  id: z.int().describe("The id of the open request that the call is part of."),
+  call: z.enum(["start", "stop", "run", "spare"]).describe(
+    "`start` starts the node's servers, `stop` kills its processes, and `run` runs a program on " +
+      "it. `spare` makes the spare node of that name, unless it exists.",
+  ),
+  node: Name.describe("The name of a node, or of a spare node."),
+  command: Command.optional().describe(
+    "For `run`: the program. For `start`, optionally: the command of the node's first role.",
+  ),
+}).refine(({ call, command }) => call !== "run" || command !== undefined, {
+  path: ["command"],
+  error: "is missing",
+});
+
+export const CallResult = z.object({
+  id: z.int().describe("The id of the call."),
+  op: z.literal("result").describe("Tells a result from a request."),
+  error: z.string().optional().describe("Why the call has failed, if it has."),
+  output: z.string().optional().describe("For `run`: the program's standard output."),
+  at: Place.optional().describe("The node after the call, unless that has failed."),
+  nodes: z.array(Place).describe("The nodes of all roles, after the call."),
+});

@@ -1,0 +1,66 @@
+/**
+ * The reply to every request but `hello`.
+ *
+ * @module
+ */
+import * as z from "zod";
+import { Name } from "./parts.ts";
+
+export const ChangedFile = z.object({
+  path: z.string().describe("The path, relative to the node's data folder if it is inside that."),
+  before: z.int().optional().describe("The size before the cut."),
+  after: z.int().optional().describe("The size after the cut."),
+}).meta({
+  id: "ChangedFile",
+  description:
+    "A file that a power cut has changed. A size is absent if the file was. Unit: bytes.",
+});
+
+export const NodeReport = z.object({
+  name: Name.describe("The name of the node."),
+  hasWritten: z.boolean().describe(
+    "True if the store has changed a file on the node's disk while it was serving.",
+  ),
+  writtenElsewhere: z.array(z.string()).optional().describe(
+    "Some of the files that the store has changed in temporary folders, while it was serving.",
+  ),
+  exit: z.string().optional().describe(
+    "How a server ended, such as `exit code 1`, if it did so by itself and is still down.",
+  ),
+  log: z.array(z.string()).optional().describe(
+    "The last lines that the node's programs have printed.",
+  ),
+  cuts: z.array(z.array(ChangedFile)).optional().describe(
+    "For each power cut in order, the files that it has changed.",
+  ),
+}).meta({ id: "NodeReport", description: "What has become of a node since `reset`." });
+
+const AS_APPENDED = "must be a whole number: return numbers, as they were appended";
+
+/** A value that was read. Only a padded value is text, and it never consists of digits alone. */
+const Value = z.union([z.int(), z.string().regex(/^(?!\d+$)/, AS_APPENDED)], AS_APPENDED);
+
+export const Reply = z.object({
+  outcome: z.enum(["ok", "failed", "unknown", "unsupported"]).describe(
+    "`ok`: the request took effect. `failed`: it did not take effect, and never will; `drive` " +
+      "may ask again. `unknown`: it may take effect, now or later. `unsupported`: the store " +
+      "cannot do this, so the scenario is skipped.",
+  ),
+  error: z.string().optional().describe("Why the outcome is not `ok`."),
+  reads: z.array(z.array(Value)).optional().describe(
+    "For `transact`: the list that each read returned, in order. An absent key reads as `[]`.",
+  ),
+  node: Name.optional().describe(
+    "For `writer`: the node that is the writer. For `transact` on a replica, optionally: the " +
+      "node that answered, which must then never go back to an earlier state while it has no fault.",
+  ),
+  nodes: z.array(NodeReport).optional().describe(
+    "For `inspect`: every node, with instances and spares.",
+  ),
+  runsAs: z.string().optional().describe(
+    "For `inspect`: whose rights the store has, such as `a user of its own on each node`.",
+  ),
+  events: z.array(z.string()).optional().describe(
+    "For `events`: the lines of a trace, from its header on.",
+  ),
+}).meta({ id: "Reply", description: "The answer to a request." });

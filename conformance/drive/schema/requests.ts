@@ -1,0 +1,201 @@
+/**
+ * The requests of the adapter protocol. Those for faults come from the list of faults.
+ *
+ * @module
+ */
+import * as z from "zod";
+import { kills } from "../../../spec/history/effects.ts";
+import { type Fault, FAULTS, requestOf } from "../faults/mod.ts";
+import { Name } from "./parts.ts";
+
+/** One kind of request. */
+export interface RequestKind {
+  /** What the adapter does. */
+  readonly summary: string;
+  readonly fields: z.ZodRawShape;
+  /** The other requests that an adapter must answer if it answers this one. */
+  readonly needs?: readonly string[];
+  /** The field that a reply with the outcome `ok` must have. */
+  readonly answer?: string;
+}
+
+/** Kinds of request by name. */
+export type RequestKinds = Readonly<Record<string, RequestKind>>;
+
+const Key = z.int().meta({ title: "key" });
+
+export const ListOperation = z.union([
+  z.tuple([
+    z.literal("append").meta({ title: "kind" }),
+    Key,
+    z.int().meta({ title: "value" }),
+    z.string().optional().meta({ title: "padded" }),
+  ]),
+  z.tuple([z.literal("read").meta({ title: "kind" }), Key]),
+]).meta({
+  id: "ListOperation",
+  description: "One operation of a transaction: append a value to the list of a key, or read the " +
+    "whole list. With `--value-size`, an append also has `padded`: ASCII text to store and return " +
+    "in place of the value.",
+});
+
+export const OnConnection = z.object({
+  connection: Name.optional().describe(
+    "The client connection, if the hello has `connections`. Open it when it is first named, and " +
+      "keep it open, with all that it has cached, until the process that holds it dies.",
+  ),
+}).meta({ id: "OnConnection", description: "The field of a request that a client makes." });
+
+const node = Name.describe("The name of the node.");
+const volume = Name.describe("The name of the volume.");
+const mark = Name.describe("The name of the mark.");
+const onVolume = { ...OnConnection.shape, volume };
+
+/** The requests that every adapter answers. */
+export const REQUIRED_REQUESTS: RequestKinds = {
+  reset: {
+    summary: "Starts from nothing: all nodes run, and one empty volume can commit.",
+    fields: {
+      volume,
+      seed: z.int().describe("The source of all randomness in a store with virtual time."),
+      logs: z.string().describe("A folder for the store's logs. It is kept if the scenario fails."),
+      events: z.boolean().describe("True if `events` will be requested."),
+      faults: z.array(z.string()).describe("The requests for faults that the run may make."),
+      slot: z.int().optional().describe(
+        "Only for an adapter that answers `resume`: the number of this run in its batch, from 0. " +
+          "The runs with a lower number are set aside, and not discarded. They have no faults.",
+      ),
+    },
+  },
+  transact: {
+    summary: "Runs a transaction on the writer of a volume. The reply has `reads`.",
+    fields: {
+      ...onVolume,
+      operations: z.array(ListOperation).min(1).describe("The operations, in order."),
+      node: Name.optional().describe(
+        "A former writer, to which this client is still connected; with `replica`, the node to read.",
+      ),
+      replica: z.literal(true).optional().describe(
+        "True to run on a replica, which may lag. Such a transaction only reads.",
+      ),
+    },
+  },
+};
+
+const OPERATIONS: RequestKinds = {
+  writer: {
+    summary: "Asks which node is the writer. The reply has `node`, which may be an instance.",
+    fields: { volume },
+    answer: "node",
+  },
+  failover: {
+    summary: "Replaces the writer, which may be alive, by another one.",
+    fields: { volume },
+    needs: ["writer"],
+  },
+  mark: {
+    summary: "Names the current state of a volume. Transactions go on meanwhile.",
+    fields: { ...onVolume, mark },
+  },
+  backtrack: {
+    summary: "Takes a volume back to one of its marks. No transaction runs on it meanwhile.",
+    fields: { ...onVolume, mark },
+    needs: ["mark"],
+  },
+  clone: {
+    summary: "Makes a new volume from the current state of a volume, or from one of its marks.",
+    fields: {
+      ...onVolume,
+      as: Name.describe("The name of the new volume."),
+      mark: Name.optional().describe("The mark to clone. Default: the current state."),
+    },
+  },
+  delete: { summary: "Deletes a volume. Its clones stay.", fields: onVolume },
+  maintain: {
+    summary: "Runs an operation of maintenance. No read and no mark may change by it.",
+    fields: { ...onVolume, operation: Name.describe("One of the hello's `maintenance`.") },
+  },
+  "remove-member": {
+    summary: "Takes a node out of the members, unless it is out already. The node may have a " +
+      "fault, or be the writer. Its server is not stopped. Until it is added again, it counts as " +
+      "both down and wiped.",
+    fields: { node },
+    needs: ["add-member"],
+  },
+  "add-member": {
+    summary: "Like `restart`, for a node that was wiped after or during a removal that is `ok`. " +
+      "It is `ok` once the node is a member with all data, and no earlier removal can still take " +
+      "effect.",
+    fields: { node },
+    needs: ["remove-member"],
+  },
+};
+
+const ENDS_OF_FAULTS: RequestKinds = {
+  restart: {
+    summary: "Ends every fault of a killed node, and starts it. A wiped node is `ok` once the " +
+      "store has repaired it. A node that already runs is `ok`.",
+    fields: { node },
+  },
+  heal: {
+    summary: "Ends the fault of a node that was not killed. Starts its server if the fault has " +
+      "stopped it.",
+    fields: { node },
+  },
+};
+
+const ABOUT_THE_RUN: RequestKinds = {
+  inspect: {
+    summary: "Asks what has become of each node since `reset`. The reply has `nodes`.",
+    fields: {
+      keep: z.string().optional().describe(
+        "A folder into which the contents of each disk are copied, under the name of its node.",
+      ),
+    },
+  },
+  resume: {
+    summary: "Returns to a run of the batch. A `crash` follows, which need not kill again if the " +
+      "processes that served the run have been killed since it was set aside.",
+    fields: { slot: z.int().describe("The `slot` of the run's `reset`.") },
+  },
+  tick: {
+    summary: "Advances virtual time. An adapter that answers `tick` has no other clock.",
+    fields: { ms: z.number().describe("The length of the tick. Unit: milliseconds.") },
+  },
+  events: {
+    summary: "Asks for the trace of the run since `reset`. The reply has `events`.",
+    fields: {},
+    answer: "events",
+  },
+};
+
+/** Describes the request that one or several faults share. */
+function faultRequest(faults: readonly Fault[]): RequestKind {
+  const { summary, effect, precededBy, fields } = faults[0]!;
+  const titles = [...new Set(faults.map(({ title }) => title))].join(", ");
+  const needs: string[] = [];
+  if (effect !== "none") needs.push(kills(effect) ? "restart" : "heal");
+  // A node that does not start with damaged data is wiped and repaired.
+  if (effect === "damage") needs.push("wipe");
+  if (precededBy !== undefined) needs.push(requestOf(precededBy));
+  return {
+    summary: `A fault of a node: ${titles}.${faults.length === 1 ? ` ${summary}` : ""}`,
+    fields: { node, ...fields?.(z) },
+    needs,
+  };
+}
+
+const FAULT_REQUESTS: RequestKinds = Object.fromEntries(
+  [...Map.groupBy(FAULTS, requestOf)].map(([name, faults]) => [name, faultRequest(faults)]),
+);
+
+/** The requests that an adapter answers if it lists them as its capabilities. */
+export const OPTIONAL_REQUESTS: RequestKinds = {
+  ...OPERATIONS,
+  ...FAULT_REQUESTS,
+  ...ENDS_OF_FAULTS,
+  ...ABOUT_THE_RUN,
+};
+
+/** All requests of `drive`. */
+export const REQUESTS: RequestKinds = { ...REQUIRED_REQUESTS, ...OPTIONAL_REQUESTS };
