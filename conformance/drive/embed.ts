@@ -10,11 +10,13 @@ import type { EmbedTask } from "./host_task.ts";
 import { importStore } from "./import_store.ts";
 import { serveEmbedded } from "./store/embedded.ts";
 import { messageOf } from "./store/errors.ts";
+import { setOwnUser } from "./testbed/own_user.ts";
 import type { EmbeddedStore } from "./store/define.ts";
 
 const { source, place }: EmbedTask = JSON.parse(process.argv.at(-1)!);
 try {
   const store = await importStore(source, EMBEDDED);
+  setOwnUser();
   await serveEmbedded(store as EmbeddedStore<unknown>, place);
 } catch (error) {
   // An error report quotes only the last lines of the log, which a stack trace would fill.

@@ -13,6 +13,8 @@ import type { HostTask, StoreSource } from "./host_task.ts";
 import { AdapterError } from "./protocol/protocol.ts";
 import type { FileSystem } from "./testbed/disk.ts";
 import type { Command, StoreDefinition } from "./store/define.ts";
+import { readableFor } from "./readable.ts";
+import { SETS_OWN_USER } from "./testbed/own_user.ts";
 import { type Isolation, missingTools, NAMESPACE_TOOLS } from "./testbed/system.ts";
 
 /**
@@ -48,10 +50,13 @@ export async function testbedCommand(
   const command = commandOf("host");
   if (ROOT.protocol !== "file:") await download();
   await assertLoads(source, command);
-  const isolation = await bestIsolation();
+  const isRoot = process.getuid?.() === 0;
+  const isolation = await bestIsolation(isRoot);
   const outerNamespace = (await runToEnd("readlink", ["/proc/self/ns/mnt"])).stdout.trim();
-  const options = { isolation, outerNamespace, fileSystem, isRoot: process.getuid?.() === 0 };
-  const task: HostTask = { job: "serve", source, options, embed: commandOf("embed") };
+  const readable = readableFor(source, denoConfig());
+  const options = { isolation, outerNamespace, fileSystem, isRoot, readable };
+  const embed = [...commandOf("embed"), SETS_OWN_USER];
+  const task: HostTask = { job: "serve", source, options, embed };
   return [...PREFIXES[isolation], ...command, JSON.stringify(task)];
 }
 
@@ -70,13 +75,12 @@ async function assertLoads(source: StoreSource, [program, ...args]: Command) {
   throw new AdapterError(`cannot load ${name}: ${stderr.trim()}`);
 }
 
-async function bestIsolation(): Promise<Isolation> {
+/** Root takes no user namespace, in which the store would keep the file access of root. */
+async function bestIsolation(isRoot: boolean): Promise<Isolation> {
   if (process.platform !== "linux" || missingTools(NAMESPACE_TOOLS)) return "none";
-  for (const isolation of ["root", "user"] as const) {
-    const [program, ...args] = PREFIXES[isolation];
-    if ((await runToEnd(program!, [...args, "true"])).success) return isolation;
-  }
-  return "none";
+  const isolation = isRoot ? "root" : "user";
+  const [program, ...args] = PREFIXES[isolation];
+  return (await runToEnd(program!, [...args, "true"])).success ? isolation : "none";
 }
 
 /** The programs of the testbed. */

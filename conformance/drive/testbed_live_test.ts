@@ -142,7 +142,7 @@ Deno.test("a store that serves corrupted data is caught, but only if the user tu
 
 Deno.test("the fault injector exits with 3 if a database node does not start, and shows its command and log", () =>
   inTempFolder(async (folder) => {
-    const probes = new URL("testbed/testing/probe.ts", import.meta.url);
+    const probes = new URL("store/testing/probe.ts", import.meta.url);
     Deno.writeTextFileSync(`${folder}/store.ts`, `export { unstartable } from "${probes}";`);
     const { code, err } = await runCli("drive", `${folder}/store.ts`, "--out", folder);
     assertEquals(code, 3);
@@ -177,7 +177,7 @@ for (const victim of ["`drive`", "`drive` and its testbed"]) {
 
 Deno.test("the test environment shuts down after SIGKILL of the fault injector, even if a client is blocked", async () => {
   await using temp = await emptyTempFolder();
-  const probes = new URL("testbed/testing/probe.ts", import.meta.url);
+  const probes = new URL("store/testing/probe.ts", import.meta.url);
   Deno.writeTextFileSync(`${temp.folder}/store.ts`, `export { blocking } from "${probes}";`);
   const args = ["run", "-A", CLI, "drive", `${temp.folder}/store.ts`, "--only", "all-nodes-crash"];
   const drive = new Deno.Command(Deno.execPath(), { args, cwd: temp.folder }).spawn();

@@ -12,4 +12,7 @@ export const crash: Fault = {
   group: "node-faults",
   effect: "death",
   follows: ["disk"],
+  inject() {
+    // The kill is the whole fault.
+  },
 };

@@ -15,4 +15,7 @@ export const cutPower: Fault = {
   isOnDisk: true,
   whyUnclaimed: ({ survivesPowerCuts }) =>
     survivesPowerCuts ? undefined : "the store does not claim to survive power cuts",
+  needs: "loop",
+  reachesSpares: true,
+  inject: ({ machine }) => machine.cutPower(),
 };

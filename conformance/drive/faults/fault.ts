@@ -7,6 +7,19 @@
 import type * as Zod from "zod";
 import type { Effect } from "../../../spec/history/effects.ts";
 import type { Store } from "../protocol/protocol.ts";
+import type { Machine } from "../testbed/machine.ts";
+import type { Feature } from "../testbed/testbed.ts";
+
+/** A node of the testbed, as a fault sees it. */
+export interface Victim {
+  readonly machine: Machine;
+  /** The address of each other node, by name. */
+  readonly peers: ReadonlyMap<string, string>;
+  /** Kills the node's processes. Its server starts again when its faults have ended. */
+  kill(): Promise<void>;
+  /** Adds a line to the node's log. */
+  note(line: string): void;
+}
 
 /** The circumstances of one injection. */
 export interface Occasion {
@@ -43,4 +56,17 @@ export interface Fault<Fields extends object = object> {
   fields?(z: typeof Zod): { readonly [Name in keyof Fields]: Zod.ZodType<Fields[Name]> };
   /** The fields of the request. */
   fieldsFor?(occasion: Occasion): Fields;
+  /** What the testbed needs for the fault, beyond processes and a folder. */
+  readonly needs?: Feature;
+  /** True if the spare nodes get the fault too, once all other nodes have it. */
+  readonly reachesSpares?: boolean;
+  /** Called for each node at the end of a `reset` that announces the fault. */
+  prepare?(victim: Victim): unknown;
+  /**
+   * Begins the fault on the testbed. If the effect kills, the node's processes have just been killed.
+   * An exception means that the fault has not begun.
+   */
+  inject(victim: Victim, fields: Fields): unknown;
+  /** Undoes what outlasts `inject`. The node may have had other faults since. */
+  heal?(victim: Victim): unknown;
 }

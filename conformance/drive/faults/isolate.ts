@@ -11,4 +11,8 @@ export const isolate: Fault = {
   summary: "It reaches no other node. Clients may still reach it.",
   group: "partitions",
   effect: "absence",
+  needs: "network",
+  inject: ({ machine: { network, host }, peers }) =>
+    network!.partition(host, [...peers.values()], "both"),
+  heal: ({ machine: { network, host } }) => network!.heal(host),
 };

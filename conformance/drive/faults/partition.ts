@@ -11,13 +11,23 @@ interface Cut {
   readonly direction: "in" | "out" | "both";
 }
 
+/** What all partitions share. They differ in the fields of their request. */
+const DROPS_PACKETS: Pick<Fault<Cut>, "request" | "needs" | "inject" | "heal"> = {
+  request: "partition",
+  needs: "network",
+  inject({ machine: { network, host }, peers: hosts }, { peers, direction }) {
+    return network!.partition(host, peers.flatMap((name) => hosts.get(name) ?? []), direction);
+  },
+  heal: ({ machine: { network, host } }) => network!.heal(host),
+};
+
 export const partition: Fault<Cut> = {
+  ...DROPS_PACKETS,
   name: "partition",
   title: "complete partition",
   summary: "It reaches only the other nodes of the set.",
   group: "partitions",
   effect: "absence",
-  request: "partition",
   spares: 1,
   fields: (z) => ({
     peers: z.array(z.string()).describe("The nodes whose packets are dropped."),
@@ -29,34 +39,34 @@ export const partition: Fault<Cut> = {
 };
 
 export const bridge: Fault<Cut> = {
+  ...DROPS_PACKETS,
   name: "bridge",
   title: "partial partition",
   summary: "It reaches the set and one more node, which sees both sides.",
   group: "partitions",
   effect: "network",
-  request: "partition",
   spares: 2,
   fieldsFor: ({ others }) => ({ peers: others.slice(1), direction: "both" }),
 };
 
 export const blockIn: Fault<Cut> = {
+  ...DROPS_PACKETS,
   name: "block-in",
   title: "one-way partition",
   summary: "Its packets from the other nodes are dropped.",
   group: "partitions",
   effect: "network",
-  request: "partition",
   spares: 1,
   fieldsFor: ({ others }) => ({ peers: others, direction: "in" }),
 };
 
 export const blockOut: Fault<Cut> = {
+  ...DROPS_PACKETS,
   name: "block-out",
   title: "one-way partition",
   summary: "Its packets to the other nodes are dropped.",
   group: "partitions",
   effect: "network",
-  request: "partition",
   spares: 1,
   fieldsFor: ({ others }) => ({ peers: others, direction: "out" }),
 };

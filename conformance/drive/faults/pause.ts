@@ -11,4 +11,6 @@ export const pause: Fault = {
   summary: "Its processes are frozen.",
   group: "node-faults",
   effect: "absence",
+  inject: ({ machine }) => machine.processes.pause(),
+  heal: ({ machine }) => machine.processes.resume(),
 };

@@ -3,12 +3,24 @@
  *
  * @module
  */
-import type { Fault } from "./fault.ts";
+import type { Fault, Victim } from "./fault.ts";
 
 const whyUnclaimed: NonNullable<Fault["whyUnclaimed"]> = ({ tolerates: { reverted = "none" } }) =>
   reverted === "none"
     ? "the store does not claim to survive a disk with older contents"
     : undefined;
+
+const SNAPSHOT = "snapshot";
+
+/** Saves the files as a crash would leave them. Nothing is synced, so a later power cut loses as much. */
+async function takeSnapshot({ machine: { processes, disk } }: Victim): Promise<void> {
+  await processes.pause();
+  try {
+    await disk.save(SNAPSHOT);
+  } finally {
+    await processes.resume();
+  }
+}
 
 export const snapshotDisk: Fault = {
   name: "snapshot-disk",
@@ -17,6 +29,7 @@ export const snapshotDisk: Fault = {
   group: "older-disks",
   effect: "none",
   whyUnclaimed,
+  inject: takeSnapshot,
 };
 
 export const revertDisk: Fault = {
@@ -29,4 +42,6 @@ export const revertDisk: Fault = {
   precededBy: snapshotDisk,
   isOnDisk: true,
   whyUnclaimed,
+  prepare: takeSnapshot,
+  inject: ({ machine }) => machine.replaceDisk(SNAPSHOT),
 };

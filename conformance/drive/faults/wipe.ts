@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { TEMPLATE } from "../testbed/machine.ts";
 import type { Fault } from "./fault.ts";
 
 export const wipe: Fault = {
@@ -12,4 +13,5 @@ export const wipe: Fault = {
   group: "node-faults",
   effect: "erasure",
   follows: ["death", "damage", "rollback"],
+  inject: ({ machine }) => machine.replaceDisk(TEMPLATE),
 };

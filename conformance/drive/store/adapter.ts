@@ -4,7 +4,6 @@
  *
  * @module
  */
-import { availableParallelism } from "node:os";
 import { sleep } from "../../runtime/processes.ts";
 import {
   type Adapter,
@@ -15,18 +14,14 @@ import {
   type Requests,
 } from "../protocol/protocol.ts";
 import { nodesOf, TestbedCluster } from "./cluster.ts";
-import type { LoopDisk } from "../testbed/disk.ts";
-import { messageOf } from "./errors.ts";
+import { type Fault, FAULTS, requestOf } from "../faults/mod.ts";
+import { declareFaults } from "./declare_faults.ts";
+import { jobsFor, memoryFor } from "./resources.ts";
+import { messageOf, withAdviceOnFiles } from "./errors.ts";
 import type { TestbedNode } from "./node.ts";
 import { OpenTransactions } from "./open_transactions.ts";
 import { type Eventually, Rejected, type ServerStore } from "./define.ts";
-import { Testbed, type TestbedOptions, unavailableFaults } from "../testbed/testbed.ts";
-
-/** Runs wait most of the time, so each core can serve this many nodes, in at most four runs. */
-const NODES_PER_CORE = 9;
-const RUNS_PER_CORE = 4;
-/** More runs than this gain little, and each holds the images of its disks in memory. */
-const MAX_RUNS = 16;
+import { runsAs, Testbed, type TestbedOptions } from "../testbed/testbed.ts";
 
 const RETRY_MS = 25;
 
@@ -36,38 +31,21 @@ const LOOKUP_MS = 100;
 /** Makes the adapter. The testbed is built by the first `reset`. */
 export function testbedAdapter(store: ServerStore, options: TestbedOptions): Adapter {
   const driver = new Driver(store, options);
-  const fault = <Fields extends { readonly node: string }>(
-    name: string,
-    apply: (node: TestbedNode, request: Fields) => unknown,
-  ) =>
-  (request: Fields) => replyTo(() => apply(driver.cluster.harm(request.node, name), request));
+  const faults = FAULTS.map((fault) => [
+    requestOf(fault),
+    (request: { readonly node: string }) => driver.inject(fault, request),
+  ]);
   const action = <Name extends "mark" | "backtrack" | "clone" | "delete">(name: Name) => {
     const act = store[name] as (cluster: TestbedCluster, request: Requests[Name]) => unknown;
     return (request: Requests[Name]) => driver.act((cluster) => act.call(store, cluster, request));
   };
-  const diskOf = (node: TestbedNode) => node.machine.disk as LoopDisk;
-  const everyone = nodesOf(store).map(({ name }) => name);
   return {
+    ...Object.fromEntries(faults),
     hello: () => helloOf(store, options),
     reset: (request) => driver.reset(request),
     transact: (request) => driver.transact(request),
     writer: () => driver.writer(),
-    crash: fault("crash", (node) => node.stop()),
-    "cut-power": fault("cut-power", (node) => driver.cluster.cutPower(node)),
-    wipe: fault("wipe", (node) => driver.cluster.wipe(node)),
-    damage: fault(
-      "damage",
-      (node, { seed }: Requests["damage"]) => driver.cluster.damage(node, seed),
-    ),
-    pause: fault("pause", (node) => node.machine.processes.pause()),
-    isolate: fault("isolate", (node) => driver.cluster.partition(node, everyone, "both")),
-    partition: fault(
-      "partition",
-      (node, { peers, direction }: Requests["partition"]) =>
-        driver.cluster.partition(node, peers, direction),
-    ),
-    "fill-disk": fault("fill-disk", (node) => diskOf(node).fill()),
-    "fail-sync": fault("fail-sync", (node) => diskOf(node).failSyncs()),
+    inspect: (request) => driver.inspect(request),
     restart: ({ node }) => driver.restore(node),
     heal: ({ node }) => driver.restore(node),
     "remove-member": ({ node }) => driver.removeMember(node),
@@ -85,19 +63,11 @@ export function testbedAdapter(store: ServerStore, options: TestbedOptions): Ada
 
 function helloOf(store: ServerStore, options: TestbedOptions): Hello {
   const nodes = nodesOf(store);
-  const alone = "the store has one node";
-  const noRepair = "the store has no `repair`";
-  const unavailable = {
-    ...unavailableFaults(options),
-    ...!store.repair && { wipe: noRepair, damage: noRepair },
-    ...nodes.length === 1 && { isolate: alone, partition: alone, wipe: alone, damage: alone },
-  };
-  const faults = "crash cut-power wipe damage pause isolate partition fill-disk fail-sync";
+  const faults = declareFaults(nodes.length, store.repair !== undefined, options);
   const actions = ["writer", "failover", "mark", "backtrack", "clone", "delete"] as const;
   const { tolerates = { down: "none", wiped: "none" } } = store;
   const claims = Object.entries(store).filter(([key]) => key in HELLO_DEFAULTS);
   const maintenance = Object.keys(store.maintenance ?? {});
-  const runsPerCore = Math.min(RUNS_PER_CORE, NODES_PER_CORE / nodes.length);
   return {
     ...Object.fromEntries(claims),
     name: store.name,
@@ -109,11 +79,12 @@ function helloOf(store: ServerStore, options: TestbedOptions): Hello {
       ...maintenance.length > 0 ? ["maintain"] : [],
       ...store.removeMember ? ["remove-member"] : [],
       ...store.addMember ? ["add-member"] : [],
-      ...["restart", "heal", ...faults.split(" ")].filter((name) => !(name in unavailable)),
+      ...["inspect", "restart", "heal", ...faults.capabilities],
       ...actions.filter((name) => store[name] || name === "writer" && nodes.length === 1),
     ],
-    unavailable,
-    jobs: Math.min(MAX_RUNS, Math.ceil(runsPerCore * availableParallelism())),
+    unavailable: faults.unavailable,
+    untestable: faults.untestable,
+    jobs: jobsFor(nodes.length),
   };
 }
 
@@ -149,15 +120,18 @@ class Driver {
     const { outcome, error } = await replyTo(async () => {
       await this.cluster?.retire();
       const isFirst = this.#testbed === undefined;
-      this.#testbed ??= Testbed.create(this.#options);
+      this.#testbed ??= Testbed.create(this.#options, memoryFor(nodesOf(this.#store).length));
       const testbed = await this.#testbed;
       if (isFirst) await TestbedCluster.install(this.#store, testbed, request.logs);
       this.cluster = await TestbedCluster.create(this.#store, testbed, request);
       this.#writer = undefined;
       await Promise.all(this.cluster.nodes.map((node) => node.start()));
       await this.#waitUntilReady(request.volume);
+      await this.cluster.prepareFaults();
     });
-    return outcome === "ok" ? { outcome } : { outcome: "failed", error: error! };
+    if (outcome === "ok") return { outcome };
+    (await this.#testbed)?.assertMemorySuffices();
+    return { outcome: "failed", error: withAdviceOnFiles(error!) };
   }
 
   /** Creates the store's tables, and waits until it answers a read. */
@@ -197,12 +171,15 @@ class Driver {
     const options = { volume, replica: replica ?? false, cluster, ...connection && { connection } };
     const send = (signal: AbortSignal) =>
       this.#store.transact(node, operations, { ...options, signal });
+    const run = () => this.#open.run(node, () => within(this.#limits.transaction, send));
+    const isWriting = operations.some(([kind]) => kind === "append");
     const reply = await replyTo(async () => {
-      reads = await this.#open.run(node, () => within(this.#limits.transaction, send));
+      reads = await (isWriting ? cluster.watching(run) : run());
     });
     if (reply.outcome === "ok") return { ...reply, reads: reads ?? [], node: node.name };
     if (name === undefined && !replica) this.#findWriter();
-    return { ...reply, error: `${node.name}: ${reply.error}` };
+    const error = node.faults.count === 0 ? withAdviceOnFiles(reply.error!) : reply.error;
+    return { ...reply, error: `${node.name}: ${error}` };
   }
 
   #route(name: string | undefined, isForReplica = false): TestbedNode {
@@ -263,24 +240,52 @@ class Driver {
     return reply;
   }
 
-  /** Ends the fault of a node, and starts, repairs or adds its server. A failure can be retried. */
+  /** Begins a fault at once, whatever else is under way. */
+  async inject(fault: Fault, request: { readonly node: string }): Promise<Reply> {
+    const injecting = replyTo(() => this.cluster.inject(fault, request));
+    const reply = await injecting.finally(async () =>
+      (await this.#testbed)!.assertMemorySuffices()
+    );
+    return reply.outcome === "ok" ? reply : { ...reply, outcome: "failed" };
+  }
+
+  /**
+   * Ends the faults of a node, and starts, repairs or adds its server. A failure can be retried. If
+   * the node is killed meanwhile, the request fails at once.
+   */
   async restore(name: string): Promise<Reply> {
+    const node = this.cluster.named(name);
+    const { count, nextKill } = node.faults;
+    const isUndisturbed = () => node.faults.count === count;
+    const reply = await Promise.race([this.#bringBack(node, isUndisturbed), nextKill]);
+    if (reply?.outcome === "ok") return reply;
+    return { outcome: "failed", error: reply?.error ?? `${name} has been killed again` };
+  }
+
+  async #bringBack(node: TestbedNode, isUndisturbed: () => boolean): Promise<Reply> {
     const { cluster } = this;
-    const node = cluster.named(name);
-    const isWiped = node.fault === "wipe";
-    await cluster.endFault(node);
+    await cluster.endFaults(node);
+    const { isWiped } = node.faults;
     const started = await replyTo(() => isWiped || node.start());
-    if (started.outcome !== "ok") return { ...started, outcome: "failed" };
-    if (!isWiped) node.fault = undefined;
-    const reply = await this.act(async () => {
+    if (started.outcome !== "ok") return started;
+    const assertUndisturbed = () => {
+      if (!isUndisturbed()) throw new Error(`${node.name} has had another fault`);
+    };
+    return await this.act(async () => {
+      assertUndisturbed();
       await cluster.restoreSpares();
       if (isWiped) await this.#store[node.isRemoved ? "addMember" : "repair"]!(node, cluster);
       else if (!node.isRemoved) await this.#store.rejoin?.(node, cluster);
+      assertUndisturbed();
+      node.faults.isWiped = false;
+      if (isWiped) node.isRemoved = false;
     });
-    if (reply.outcome !== "ok") return { ...reply, outcome: "failed" };
-    node.fault = undefined;
-    if (isWiped) node.isRemoved = false;
-    return reply;
+  }
+
+  async inspect({ keep }: Requests["inspect"]): Promise<Reply> {
+    const nodes = await this.cluster?.inspect(keep) ?? [];
+    this.cluster?.assertDisksSuffice();
+    return { outcome: "ok", nodes, runsAs: runsAs(this.#options) };
   }
 
   /** Runs a call of the store's operator, after the calls before it. */

@@ -3,12 +3,19 @@
  *
  * @module
  */
-import { AdapterError, type Requests, type StorageNode } from "../protocol/protocol.ts";
-import { damageFile } from "../testbed/damage.ts";
-import { DISK_GIB, LoopDisk } from "../testbed/disk.ts";
+import {
+  AdapterError,
+  type NodeReport,
+  type Requests,
+  type StorageNode,
+} from "../protocol/protocol.ts";
+import type { Fault, Victim } from "../faults/fault.ts";
+import { FAULTS, requestOf } from "../faults/mod.ts";
+import { DISK_GIB, type DiskKind } from "../testbed/disk.ts";
+import { TEMPLATE } from "../testbed/machine.ts";
 import { TestbedNode } from "./node.ts";
-import { type Cluster, Rejected, type ServerStore } from "./define.ts";
-import type { Testbed } from "../testbed/testbed.ts";
+import { type Cluster, IS_EMBEDDED, Rejected, type ServerStore } from "./define.ts";
+import { missingFeatures, type Testbed } from "../testbed/testbed.ts";
 
 /** The nodes that a store declares. */
 export function nodesOf({ nodes = 1 }: ServerStore): readonly StorageNode[] {
@@ -16,7 +23,22 @@ export function nodesOf({ nodes = 1 }: ServerStore): readonly StorageNode[] {
   return Array.from({ length: nodes }, (_, i) => ({ name: `n${i + 1}`, az: `az${i + 1}` }));
 }
 
-const templateOf = (index: number) => `template${index}`;
+/** The faults that a `reset` announces. */
+function faultsOf(requests: readonly string[]): Fault[] {
+  return FAULTS.filter((fault) => requests.includes(requestOf(fault)));
+}
+
+/**
+ * The cheapest kind of disk on which the faults are possible. A server has a real file system even
+ * without them, where it can: that costs little beside its start, and it may need direct I/O.
+ */
+function diskKindFor(store: ServerStore, testbed: Testbed, faults: readonly Fault[]): DiskKind {
+  const missing = missingFeatures(testbed.options);
+  const needs = faults.map((fault) => fault.needs);
+  if (needs.includes("strict") && !missing.strict) return "strict";
+  const wantsLoop = needs.includes("loop") || !(IS_EMBEDDED in store);
+  return wantsLoop && !missing.loop ? "loop" : "folder";
+}
 
 /** A cluster that lasts from one `reset` to the next. */
 export class TestbedCluster implements Cluster {
@@ -25,10 +47,16 @@ export class TestbedCluster implements Cluster {
   readonly #testbed: Testbed;
   readonly #logs: string;
   readonly #spares = new Map<string, Promise<TestbedNode>>();
-  readonly #began = Date.now();
+  readonly #faults: readonly Fault[];
   #isRetired = false;
 
-  private constructor(store: ServerStore, testbed: Testbed, logs: string) {
+  private constructor(
+    store: ServerStore,
+    testbed: Testbed,
+    logs: string,
+    faults: readonly Fault[] = [],
+  ) {
+    this.#faults = faults;
     this.#store = store;
     this.#testbed = testbed;
     this.#logs = logs;
@@ -36,12 +64,13 @@ export class TestbedCluster implements Cluster {
 
   /** Runs the store's `install` on empty disks, and saves them as the templates of all runs. */
   static async install(store: ServerStore, testbed: Testbed, logs: string): Promise<void> {
+    if (store.install === undefined) return;
     const cluster = new TestbedCluster(store, testbed, logs);
-    await cluster.#addNodes(() => undefined, false);
-    for (const node of cluster.nodes) await store.install?.(node, cluster);
-    await Promise.all(cluster.nodes.map(async (node, i) => {
+    await cluster.#addNodes();
+    for (const node of cluster.nodes) await store.install(node, cluster);
+    await Promise.all(cluster.nodes.map(async (node) => {
       await node.stop();
-      await node.machine.disk.saveAs(templateOf(i));
+      await node.machine.disk.save(TEMPLATE);
     }));
   }
 
@@ -52,28 +81,26 @@ export class TestbedCluster implements Cluster {
     { logs, faults }: Requests["reset"],
   ): Promise<TestbedCluster> {
     await testbed.clear();
-    const cluster = new TestbedCluster(store, testbed, logs);
-    // A strict disk costs several times as much, so only a run that fails syncs has one.
-    await cluster.#addNodes(templateOf, faults.includes("fail-sync"));
+    const cluster = new TestbedCluster(store, testbed, logs, faultsOf(faults));
+    await cluster.#addNodes();
     return cluster;
   }
 
-  async #addNodes(template: (index: number) => string | undefined, isStrict: boolean) {
-    const nodes = nodesOf(this.#store).map((one, i) => this.#load(one, i, template(i), isStrict));
+  async #addNodes() {
+    const nodes = nodesOf(this.#store).map((one, i) => this.#load(one, i, this.#faults));
     this.nodes.push(...await Promise.all(nodes));
   }
 
-  async #load(place: StorageNode, index: number, template: string | undefined, isStrict: boolean) {
+  async #load(place: StorageNode, index: number, faults: readonly Fault[]) {
     const machine = await this.#testbed.machine(index);
-    if (machine.disk instanceof LoopDisk) machine.disk.isStrict = isStrict;
-    await machine.disk.load(template);
+    await machine.reset(diskKindFor(this.#store, this.#testbed, faults));
     return new TestbedNode(place, machine, this.#logs, (node) => this.#store.start(node, this));
   }
 
   spare(name: string): Promise<TestbedNode> {
     if (this.#isRetired) return Promise.reject(new Rejected("the run has ended"));
     const index = this.nodes.length + this.#spares.size;
-    const node = this.#spares.get(name) ?? this.#load({ name, az: name }, index, undefined, false);
+    const node = this.#spares.get(name) ?? this.#load({ name, az: name }, index, []);
     this.#spares.set(name, node);
     return node;
   }
@@ -96,9 +123,8 @@ export class TestbedCluster implements Cluster {
    * so a stall that follows says nothing about the store.
    */
   assertDisksSuffice(): void {
-    const full = this.nodes.find(({ machine: { disk } }) =>
-      disk instanceof LoopDisk && disk.isOutgrown
-    );
+    this.#testbed.assertMemorySuffices();
+    const full = this.nodes.find(({ machine }) => machine.disk.isOutgrown);
     if (full === undefined) return;
     throw new AdapterError(
       `the store has filled the testbed's disk of ${DISK_GIB} GiB on ${full.name}; ` +
@@ -114,61 +140,65 @@ export class TestbedCluster implements Cluster {
 
   // Faults.
 
-  /** Records that a fault begins, and returns its node. */
-  harm(name: string, fault: string): TestbedNode {
-    const node = this.named(name);
-    node.fault = fault;
-    node.note(fault);
-    return node;
+  /** Prepares the nodes for the faults of the run, once the store is ready. */
+  async prepareFaults(): Promise<void> {
+    for (const fault of this.#faults) {
+      await Promise.all(this.nodes.map((node) => fault.prepare?.(this.#asVictim(node))));
+    }
   }
 
-  async cutPower(node: TestbedNode): Promise<void> {
-    const isEverywhere = this.nodes.every(({ fault }) => fault === "cut-power");
-    const spares = isEverywhere ? [...this.#spares.values()] : [];
-    await Promise.all([node.cutPower(), ...spares.map(async (one) => (await one).cutPower())]);
-  }
-
-  async wipe(node: TestbedNode): Promise<void> {
-    await node.stop();
-    await node.machine.disk.load(templateOf(this.nodes.indexOf(node)));
-  }
-
-  async damage(node: TestbedNode, seed: number): Promise<void> {
-    await node.stop();
-    const done = damageFile(node.dir, this.#began, seed);
-    if (done === undefined) throw new Rejected(`${node.name} has written no file`);
-    node.note(done);
-  }
-
-  async partition(
-    { host }: TestbedNode,
-    peers: readonly string[],
-    direction: Requests["partition"]["direction"],
-  ): Promise<void> {
-    const hosts = peers.map((name) => this.named(name).host).filter((one) => one !== host);
-    await this.#testbed.network!.partition(host, hosts, direction);
+  /** Begins a fault on a declared node. */
+  async inject(fault: Fault, request: { readonly node: string }): Promise<void> {
+    const strike = (node: TestbedNode) => node.faults.inject(fault, this.#asVictim(node), request);
+    const striking = strike(this.named(request.node));
+    const isEverywhere = this.nodes.every(({ faults }) => faults.has(fault));
+    const spares = fault.reachesSpares && isEverywhere ? [...this.#spares.values()] : [];
+    await Promise.all([striking, ...spares.map(async (spare) => await strike(await spare))]);
   }
 
   /** Ends every fault of a node's processes, network and disk. Its server may still be down. */
-  async endFault(node: TestbedNode): Promise<void> {
-    const { processes, disk } = node.machine;
-    node.note("end of the fault");
-    await processes.resume();
-    await this.#testbed.network?.heal(node.host);
-    if (!(disk instanceof LoopDisk)) return;
-    await disk.powerOn();
-    if (disk.heal()) return;
-    node.note("the file system has stopped after an error, so the machine restarts");
-    await node.cutPower();
-    await disk.powerOn();
-    disk.heal();
+  endFaults(node: TestbedNode): Promise<void> {
+    return node.faults.heal(this.#asVictim(node));
   }
 
-  /** Powers on the spare nodes, and starts the servers that they have lost. */
+  /** Ends the faults of the spare nodes, and starts the servers that they have lost. */
   async restoreSpares(): Promise<void> {
     for (const node of await Promise.all(this.#spares.values())) {
-      if (node.machine.disk instanceof LoopDisk) await node.machine.disk.powerOn();
+      await this.endFaults(node);
       if (node.shouldRun) await node.start();
     }
+  }
+
+  #asVictim(node: TestbedNode): Victim {
+    const others = this.nodes.filter((one) => one !== node);
+    return {
+      machine: node.machine,
+      peers: new Map(others.map(({ name, host }) => [name, host])),
+      kill: () => node.kill(),
+      note: (line) => node.note(line),
+    };
+  }
+
+  // Evidence.
+
+  /**
+   * Runs a transaction that writes, and watches the nodes' files from then on. If it fails, a server
+   * may still be starting, and what that writes is no evidence.
+   */
+  async watching<T>(transaction: () => Promise<T>): Promise<T> {
+    const begun = this.nodes.filter((node) => node.isRunning && node.record.beginWatch());
+    try {
+      return await transaction();
+    } catch (error) {
+      for (const node of begun) node.record.cancelWatch();
+      throw error;
+    }
+  }
+
+  /** Says what has become of each node, and copies its disk and its logs if `keep` names a folder. */
+  async inspect(keep: string | undefined): Promise<NodeReport[]> {
+    const nodes = [...this.nodes, ...await Promise.all(this.#spares.values())];
+    if (keep !== undefined) { for (const node of nodes) node.record.keep(keep); }
+    return nodes.map(({ record, exit }) => ({ ...record.report(), ...exit && { exit: exit.how } }));
   }
 }

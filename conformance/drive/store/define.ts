@@ -29,6 +29,8 @@ export interface Node extends StorageNode {
   readonly port: number;
   /** The data folder, on the node's disk. It is the working folder of the node's programs. */
   readonly dir: string;
+  /** A folder for logs and traces. No fault touches it, and it is kept with a failed run. */
+  readonly logs: string;
   /** True while the node's server runs, even if it is paused. */
   readonly isRunning: boolean;
   /** True if the server runs and the node has no fault and was not removed from the members. */
@@ -160,6 +162,9 @@ export type StoreDefinition = (ServerStore | EmbeddedStore<unknown>) & {
   /** The file that was loading when the store was defined. The testbed imports it again. */
   readonly definedIn: string | undefined;
 };
+
+/** Marks the server that Redoubt makes of an embedded store. */
+export const IS_EMBEDDED: unique symbol = Symbol("embedded");
 
 /** Says that a request did not take effect and never will. Any other exception leaves that open. */
 export class Rejected extends Error {

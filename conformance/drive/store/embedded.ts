@@ -14,6 +14,7 @@ import {
   type Cluster,
   type Command,
   type EmbeddedStore,
+  IS_EMBEDDED,
   type Node,
   type Reads,
   Rejected,
@@ -54,6 +55,7 @@ export function asServer(
   return {
     ...store,
     ...Object.fromEntries(actions),
+    [IS_EMBEDDED]: true,
     maintenance: Object.fromEntries(operations.map((name) => [name, forward("maintain")])),
     start: ({ host, port, dir }) => commandOf({ host, port, dir }),
     transact: (node, operations, { volume, connection }) =>

@@ -5,26 +5,30 @@
  */
 import type { ChildProcess } from "node:child_process";
 import { once } from "node:events";
-import { appendFileSync, closeSync, openSync, readFileSync } from "node:fs";
+import { closeSync } from "node:fs";
 import { connect } from "node:net";
 import { text } from "node:stream/consumers";
 import { sleep } from "../../runtime/processes.ts";
 import type { StorageNode } from "../protocol/protocol.ts";
-import { LoopDisk } from "../testbed/disk.ts";
 import { type Command, type Eventually, type Node, Rejected } from "./define.ts";
-import type { Machine } from "../testbed/testbed.ts";
+import type { Machine } from "../testbed/machine.ts";
+import { NodeFaults } from "./node_faults.ts";
+import { NodeRecord } from "./node_record.ts";
 
 /** How long `start` waits for a server that neither listens on its port nor exits. */
 const START_MS = 2000;
-const POLL_MS = 20;
-
-/** How many lines of a node's log an error quotes, and how many characters of each. */
-const LOG_LINES = 6;
-const LOG_COLUMNS = 300;
+const POLL_MS = 8;
 
 /** A node's server has exited by itself. The message has its command and the end of its log. */
 export class ServerExited extends Error {
   override readonly name = "ServerExited";
+  /** A signal, or an exit code. */
+  readonly how: string;
+
+  constructor(how: string, message: string) {
+    super(message);
+    this.how = how;
+  }
 }
 
 /** A node as the store sees it, with the methods that the testbed needs besides. */
@@ -34,14 +38,15 @@ export class TestbedNode implements Node {
   readonly host: string;
   readonly port: number;
   readonly dir: string;
-  /** The latest request for a fault, until the node is restarted or healed. */
-  fault: string | undefined;
+  readonly logs: string;
+  readonly faults = new NodeFaults();
+  /** The log and the evidence of the run. */
+  record: NodeRecord;
   /** True from a removal from the members that may have taken effect, until the node is added. */
   isRemoved = false;
   /** Present while the server has exited by itself. */
   exit: ServerExited | undefined;
   readonly #machine: Machine;
-  readonly #log: string;
   readonly #commandOf: (node: Node) => Eventually<Command | undefined>;
   #server: ChildProcess | undefined;
   /** True from {@link start} until {@link stop}, even if the server exits or loses power. */
@@ -61,7 +66,8 @@ export class TestbedNode implements Node {
     this.port = machine.port;
     this.dir = machine.disk.dir;
     this.#machine = machine;
-    this.#log = `${logs}/${encodeURIComponent(name)}.log`;
+    this.logs = machine.folders.logs;
+    this.record = new NodeRecord(name, machine, logs);
     this.#commandOf = commandOf;
   }
 
@@ -74,7 +80,7 @@ export class TestbedNode implements Node {
   }
 
   get isHealthy(): boolean {
-    return this.isRunning && this.fault === undefined && !this.isRemoved;
+    return this.isRunning && this.faults.isClear && !this.isRemoved;
   }
 
   get shouldRun(): boolean {
@@ -83,28 +89,35 @@ export class TestbedNode implements Node {
 
   /** Adds a line of the testbed to the node's log. */
   note(line: string): void {
-    appendFileSync(this.#log, `== testbed: ${line}\n`);
+    this.record.note(line);
   }
 
   async start(given?: Command): Promise<void> {
     if (this.isRunning) return;
+    this.#assertHasPower();
     const command = given ?? await this.#commandOf(this);
     if (command === undefined) return;
-    this.#assertUsable(command);
     // A server that has exited may have left processes behind.
-    if (this.exit !== undefined) await this.#kill();
+    if (this.exit !== undefined) await this.kill();
     if (this.isRunning) return;
+    this.#assertUsable(command);
     this.#launch(command);
     const deadline = performance.now() + START_MS;
     while (this.isRunning && performance.now() < deadline) {
       if (await this.#isListening()) return;
       await sleep(POLL_MS);
     }
+    this.#assertHasPower();
     if (this.exit !== undefined) throw this.exit;
   }
 
-  #assertUsable(command: Command): void {
+  #assertHasPower(): void {
     if (this.#isRetired) throw new Rejected("the run has ended");
+    if (this.faults.isKilled) throw new Error(`${this.name} has been killed`);
+  }
+
+  #assertUsable(command: Command): void {
+    this.#assertHasPower();
     const isCommand = Array.isArray(command) && command.length > 0;
     if (!isCommand) {
       throw new TypeError(`a command is an array of words, not ${JSON.stringify(command)}`);
@@ -113,12 +126,8 @@ export class TestbedNode implements Node {
 
   #launch(command: Command): void {
     this.note(`start ${command.join(" ")}`);
-    const log = openSync(this.#log, "a");
-    const server = this.#machine.processes.spawn(command.map(String), this.dir, [
-      "ignore",
-      log,
-      log,
-    ]);
+    const log = this.record.openLog();
+    const server = this.#machine.spawn(command.map(String), ["ignore", log, log]);
     closeSync(log);
     this.#server = server;
     this.#shouldRun = true;
@@ -126,17 +135,18 @@ export class TestbedNode implements Node {
       if (this.#server !== server) return;
       this.#server = undefined;
       const advice = code === 0 ? "; a server must stay in the foreground" : "";
+      const how = signal ?? `exit code ${code}`;
       this.exit = new ServerExited(
-        `${this.name} ended with ${signal ?? `exit code ${code}`}${advice}\n` +
+        how,
+        `${this.name} ended with ${how}${advice}\n` +
           `  its command: ${command.join(" ")}\n  the end of its log:${this.#endOfLog()}`,
       );
     });
   }
 
   #endOfLog(): string {
-    const sinceStart = readFileSync(this.#log, "utf8").split(/^== testbed: start .*\n/m).at(-1)!;
-    const lines = sinceStart.trimEnd().split("\n").slice(-LOG_LINES);
-    return lines.map((line) => `\n    ${line.slice(0, LOG_COLUMNS) || "(empty)"}`).join("");
+    const lines = this.record.lastLines();
+    return lines.map((line) => `\n    ${line}`).join("") || "\n    (empty)";
   }
 
   #isListening(): Promise<boolean> {
@@ -147,23 +157,21 @@ export class TestbedNode implements Node {
   async stop(): Promise<void> {
     if (this.#isRetired) return;
     this.#shouldRun = false;
-    await this.#kill();
+    await this.kill();
   }
 
-  async #kill(): Promise<void> {
+  /** Kills all processes. Unlike after {@link stop}, a spare node starts its server again. */
+  async kill(): Promise<void> {
     this.#server = undefined;
     this.exit = undefined;
     await this.#machine.processes.kill();
+    this.record.endWatch();
   }
 
   async run(command: Command): Promise<string> {
     this.#assertUsable(command);
     this.note(`run ${command.join(" ")}`);
-    const child = this.#machine.processes.spawn(command.map(String), this.dir, [
-      "ignore",
-      "pipe",
-      "pipe",
-    ]);
+    const child = this.#machine.spawn(command.map(String), ["ignore", "pipe", "pipe"]);
     const [output, errors, [code]] = await Promise.all([
       text(child.stdout!),
       text(child.stderr!),
@@ -171,12 +179,6 @@ export class TestbedNode implements Node {
     ]);
     if (code === 0) return output;
     throw new Error(`${command.join(" ")} failed on ${this.name}: ${(errors || output).trim()}`);
-  }
-
-  /** Kills the processes first, so that they never see the dead disk, and then cuts its power. */
-  async cutPower(): Promise<void> {
-    await this.#kill();
-    if (this.#machine.disk instanceof LoopDisk) await this.#machine.disk.cutPower();
   }
 
   /** Ends the run for this node: calls of the store that are still under way can no longer use it. */

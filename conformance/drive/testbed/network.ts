@@ -4,8 +4,7 @@
  *
  * @module
  */
-import type { Requests } from "../protocol/protocol.ts";
-import { shell } from "./system.ts";
+import { run, shell } from "./system.ts";
 
 const SUBNET = "10.0.0";
 
@@ -13,6 +12,9 @@ const FILTER = `add table bridge testbed
   add set bridge testbed cut { type ipv4_addr . ipv4_addr; }
   add chain bridge testbed peers { type filter hook forward priority 0; }
   add rule bridge testbed peers ip saddr . ip daddr @cut drop`;
+
+/** The packets that a node loses: those from its peers (`in`), to them (`out`), or both. */
+export type Direction = "in" | "out" | "both";
 
 /** A node's place in the network. */
 export interface Link {
@@ -50,11 +52,7 @@ export class Network {
   }
 
   /** Drops the packets between an address and its peers, in one direction or in both. */
-  partition(
-    host: string,
-    peers: readonly string[],
-    direction: Requests["partition"]["direction"],
-  ): Promise<unknown> {
+  partition(host: string, peers: readonly string[], direction: Direction): Promise<unknown> {
     const inbound = direction === "out" ? [] : peers.map((peer) => `${peer} . ${host}`);
     const outbound = direction === "in" ? [] : peers.map((peer) => `${host} . ${peer}`);
     this.#cuts.set(host, [...inbound, ...outbound]);
@@ -74,7 +72,7 @@ export class Network {
       const cuts = [...new Set([...this.#cuts.values()].flat())];
       const elements = cuts.length > 0 ? `add element bridge testbed cut { ${cuts} }` : "";
       const clear = "add table bridge testbed; delete table bridge testbed";
-      return shell('nft "$1"', [clear, FILTER, elements].join("\n"));
+      return run("nft", [clear, FILTER, elements].join("\n"));
     });
     return this.#updates;
   }

@@ -1,5 +1,5 @@
 /**
- * The processes of one node: how they start as an unprivileged user, and how all are signalled.
+ * The processes of one node: how they start, and how all are signalled.
  *
  * @module
  */
@@ -8,16 +8,22 @@ import { existsSync, readdirSync, readFileSync, readlinkSync, statSync } from "n
 import process from "node:process";
 import { allStopped } from "../../runtime/processes.ts";
 import type { Command } from "../protocol/protocol.ts";
-import { PATH, shell, until } from "./system.ts";
+import { attempt, shell, until } from "./system.ts";
 
-/** The user `nobody`, as which a store runs. Unlike most ids, it has a name on every system. */
-export const NOBODY = 65534;
+/** The surroundings in which a program starts. */
+export interface SpawnOptions {
+  readonly cwd: string;
+  readonly env: NodeJS.ProcessEnv;
+  readonly stdio: StdioOptions;
+  readonly uid?: number;
+  readonly gid?: number;
+}
 
 /** The processes of a node. */
 export interface Processes {
-  /** Starts a program in a folder. */
-  spawn(command: Command, dir: string, stdio: StdioOptions): ChildProcess;
-  /** Kills all processes, and waits until they have released their files. */
+  /** Starts a program. */
+  spawn(command: Command, options: SpawnOptions): ChildProcess;
+  /** Stops the programs before it returns, and resolves once all have released their files. */
   kill(): Promise<void>;
   /** Freezes all processes. */
   pause(): Promise<void>;
@@ -25,22 +31,10 @@ export interface Processes {
 }
 
 function signal(pids: Iterable<number>, name: NodeJS.Signals): void {
-  for (const pid of pids) unlessGone(() => process.kill(pid, name));
+  for (const pid of pids) attempt(() => process.kill(pid, name));
 }
 
-/** Returns undefined if the process that `action` concerns has ended. */
-function unlessGone<T>(action: () => T): T | undefined {
-  try {
-    return action();
-  } catch {
-    return undefined;
-  }
-}
-
-/**
- * The processes in a node's network namespace, daemons included. Each program has a user namespace
- * in which it is `nobody` without capabilities, but has the file access of the testbed's user.
- */
+/** The processes in a node's network namespace, daemons included. */
 export class NamespaceProcesses implements Processes {
   readonly #namespace: string;
   readonly #name: string;
@@ -53,10 +47,8 @@ export class NamespaceProcesses implements Processes {
     this.#name = `net:[${statSync(namespace).ino}]`;
   }
 
-  spawn(command: Command, cwd: string, stdio: StdioOptions): ChildProcess {
-    const asNobody = ["unshare", `--map-user=${NOBODY}`, `--map-group=${NOBODY}`, "--ipc", "--"];
-    const args = [`--net=${this.#namespace}`, ...asNobody, ...command];
-    const child = spawn("nsenter", args, { cwd, stdio, env: { ...process.env, PATH } });
+  spawn(command: Command, options: SpawnOptions): ChildProcess {
+    const child = spawn("nsenter", [`--net=${this.#namespace}`, ...command], options);
     this.#children.add(child.pid!);
     child.on("exit", () => this.#children.delete(child.pid!));
     return child;
@@ -64,13 +56,14 @@ export class NamespaceProcesses implements Processes {
 
   #list(): number[] {
     const inside = readdirSync("/proc").map(Number).filter((pid) =>
-      pid > 0 && unlessGone(() => readlinkSync(`/proc/${pid}/ns/net`)) === this.#name
+      pid > 0 && attempt(() => readlinkSync(`/proc/${pid}/ns/net`)) === this.#name
     );
     return [...new Set([...this.#children, ...inside])];
   }
 
   async kill(): Promise<void> {
-    const killed = new Set<number>();
+    const killed = new Set(this.#children);
+    signal(killed, "SIGKILL");
     await until("killed processes to end", () => {
       const pids = this.#list();
       signal(pids, "SIGKILL");
@@ -82,7 +75,7 @@ export class NamespaceProcesses implements Processes {
 
   async pause(): Promise<void> {
     await until("processes to pause", () => {
-      const running = this.#list().filter((pid) => unlessGone(() => isStopped(pid)) === false);
+      const running = this.#list().filter((pid) => attempt(() => isStopped(pid)) === false);
       signal(running, "SIGSTOP");
       return running.length === 0;
     });
@@ -103,23 +96,11 @@ function isStopped(pid: number): boolean {
 
 /** The programs that a node has started and their descendants, on a system without namespaces. */
 export class PlainProcesses implements Processes {
-  readonly #user: number | undefined;
   readonly #children = new Set<number>();
 
-  /** @param user The id of the store's user, if that is not the testbed's. */
-  constructor(user: number | undefined) {
-    this.#user = user;
-  }
-
-  spawn([program, ...args]: Command, cwd: string, stdio: StdioOptions): ChildProcess {
-    const identity = this.#user === undefined ? {} : { uid: this.#user, gid: this.#user };
+  spawn(command: Command, options: SpawnOptions): ChildProcess {
     // The shell reports a missing program in the node's log, as `nsenter` does.
-    const child = spawn("sh", ["-c", 'exec "$0" "$@"', program!, ...args], {
-      cwd,
-      stdio,
-      env: { ...process.env, PATH },
-      ...identity,
-    });
+    const child = spawn("sh", ["-c", 'exec "$0" "$@"', ...command], options);
     this.#children.add(child.pid!);
     child.on("exit", () => this.#children.delete(child.pid!));
     return child;

@@ -9,7 +9,7 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { existsSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import process from "node:process";
 import { AdapterError } from "../protocol/protocol.ts";
-import { PATH, shell, until } from "./system.ts";
+import { PATH, run, until } from "./system.ts";
 
 /**
  * nbdfuse runs in a mount namespace without the disks. If it held the last reference to a disk, its
@@ -34,7 +34,7 @@ export class StrictDevice {
     this.#image = image;
     mkdirSync(this.#folder, { recursive: true });
     this.setFailing(false);
-    const script = ["sh", "-ec", SERVE, "sh", `${home}/disks`, this.#folder, image];
+    const script = ["sh", "-ec", SERVE, "sh", `${home}/machines`, this.#folder, image];
     this.#server = spawn("unshare", ["--mount", "--propagation=unchanged", ...script], {
       stdio: ["ignore", "ignore", "inherit"],
       env: { PATH, TMPDIR: home },
@@ -66,6 +66,6 @@ export class StrictDevice {
 
   /** Removes the file of an unplugged device, once nothing is mounted on it. */
   async remove(): Promise<void> {
-    await shell('umount --lazy "$1"', this.#folder);
+    await run("umount", "-n", "--lazy", this.#folder);
   }
 }

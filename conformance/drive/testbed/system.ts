@@ -17,11 +17,15 @@ export type Isolation = "root" | "user" | "none";
 /** The search path, with the folders of system programs that an ordinary user's path lacks. */
 export const PATH = `${process.env.PATH}:/usr/sbin:/sbin`;
 
+/** The environment of the programs that the testbed runs for itself. */
+export const SYSTEM_ENV = { PATH };
+
 /** The Debian package of each program that the testbed may need. */
 const PACKAGES = {
   unshare: "util-linux",
   nsenter: "util-linux",
   setpriv: "util-linux",
+  ipcrm: "util-linux",
   mount: "mount",
   ip: "iproute2",
   nft: "nftables",
@@ -48,18 +52,31 @@ export function missingTools(tools: readonly Tool[], path = PATH): string | unde
 }
 
 /**
- * Runs a shell script that sees `args` as `$1`, `$2` and so on, and returns its output.
+ * Runs a program of the system, and returns its output.
  *
- * @throws {AdapterError} If a command of the script fails.
+ * @throws {AdapterError} If the program fails.
  */
-export async function shell(script: string, ...args: readonly string[]): Promise<string> {
-  const env = { ...process.env, PATH };
-  const { success, stdout, stderr } = await runToEnd("sh", ["-ec", script, "sh", ...args], { env });
+export async function run(program: string, ...args: readonly string[]): Promise<string> {
+  const { success, stdout, stderr } = await runToEnd(program, args, { env: SYSTEM_ENV });
   if (!success) throw new AdapterError(`a command of the testbed failed: ${stderr.trim()}`);
   return stdout;
 }
 
-const POLL_MS = 4;
+/** Like {@link run}, for a shell script that sees `args` as `$1`, `$2` and so on. */
+export function shell(script: string, ...args: readonly string[]): Promise<string> {
+  return run("sh", "-ec", script, "sh", ...args);
+}
+
+/** Returns undefined if `action` throws, as it does for a file or a process that is gone. */
+export function attempt<T>(action: () => T): T | undefined {
+  try {
+    return action();
+  } catch {
+    return undefined;
+  }
+}
+
+const POLL_MS = 3;
 const KERNEL_SECONDS = 30;
 
 /** Waits for the kernel; `what` completes "the testbed waited for ...". */

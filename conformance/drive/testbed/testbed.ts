@@ -1,6 +1,5 @@
 /**
- * The hardware of the testbed: machines with an address, processes and a disk, and which faults
- * they can have here. Machines outlive the runs on them.
+ * The hardware of the testbed: its machines, and the features that they have on this system.
  *
  * @module
  */
@@ -8,11 +7,21 @@ import { randomInt } from "node:crypto";
 import { chmodSync, existsSync, mkdirSync, mkdtempSync, realpathSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import process from "node:process";
-import { NEEDS_ROOT } from "../protocol/protocol.ts";
-import { type Disk, type FileSystem, Folder, LoopDisk } from "./disk.ts";
+import { AdapterError, NEEDS_ROOT } from "../protocol/protocol.ts";
+import {
+  asCaller,
+  asUser,
+  type Confinement,
+  FIRST_USER,
+  inSandbox,
+  type MachineFolders,
+  type Readable,
+} from "./confinement.ts";
+import { Disk, type FileSystem, isFull } from "./disk.ts";
+import { Machine, makeFolders } from "./machine.ts";
 import { Network } from "./network.ts";
-import { NamespaceProcesses, NOBODY, PlainProcesses, type Processes } from "./processes.ts";
-import { type Isolation, missingTools, NAMESPACE_TOOLS, shell } from "./system.ts";
+import { NamespaceProcesses, PlainProcesses } from "./processes.ts";
+import { type Isolation, missingTools, NAMESPACE_TOOLS, run, shell } from "./system.ts";
 
 /** How the testbed's process was started. */
 export interface TestbedOptions {
@@ -22,77 +31,84 @@ export interface TestbedOptions {
   readonly fileSystem: FileSystem;
   /** True if `drive` runs as root. Inside a user namespace, every user seems to be root. */
   readonly isRoot: boolean;
+  readonly readable: Readable;
 }
 
-/** One machine. */
-export interface Machine {
-  readonly host: string;
-  readonly port: number;
-  readonly processes: Processes;
-  readonly disk: Disk;
-}
+/** What a fault may need of a machine: a network of its own, or a kind of disk. */
+export type Feature = "network" | "loop" | "strict";
 
 /** The number of ports that belong to each machine. */
 const PORTS = 10;
 
-/** For each request for a fault that the testbed cannot answer here, the reason. */
-export function unavailableFaults(options: TestbedOptions): Record<string, string> {
+/** For each feature, what this system needs for it; undefined if the testbed has the feature. */
+export function missingFeatures(options: TestbedOptions): Record<Feature, string | undefined> {
   const { isolation, fileSystem, isRoot } = options;
   // Root that lacks a feature of the kernel is in a container, where `sudo` would not help.
   const lacking = (feature: string) =>
-    isRoot ? `needs ${feature}, which this system does not allow` : NEEDS_ROOT;
+    isRoot
+      ? `needs ${feature}, which this system does not allow (in Docker: --privileged)`
+      : NEEDS_ROOT;
   const namespaces = isolation !== "none"
     ? undefined
     : process.platform !== "linux"
     ? "needs Linux"
     : missingTools(NAMESPACE_TOOLS) ?? lacking("namespaces");
-  const network = namespaces ?? missingTools(["nft"]);
   const hasLoops = isolation === "root" && existsSync("/dev/loop-control");
-  const disks = namespaces ??
+  const loop = namespaces ??
     (hasLoops ? missingTools([`mkfs.${fileSystem}`, "xfs_io"]) : lacking("loop devices"));
-  const syncs = disks ??
+  const strict = loop ??
     (existsSync("/dev/fuse") ? missingTools(["nbdkit", "nbdfuse"]) : "needs /dev/fuse");
-  return {
-    ...network && { isolate: network, partition: network },
-    ...disks && { "cut-power": disks, "fill-disk": disks },
-    ...syncs && { "fail-sync": syncs },
-  };
+  return { network: namespaces ?? missingTools(["nft"]), loop, strict };
+}
+
+/** Whose rights the programs of the nodes have. */
+export function runsAs({ isolation, isRoot }: TestbedOptions): string {
+  if (!isRoot) return "the caller, with the caller's access to files";
+  return isolation === "root"
+    ? "a user of its own on each node"
+    : "a user of its own on each node, which can also write where all users can";
 }
 
 /** The machines of one testbed, in a temporary folder. */
 export class Testbed {
-  /** Undefined without namespaces. */
-  readonly network: Network | undefined;
-  readonly #options: TestbedOptions;
+  readonly options: TestbedOptions;
   readonly #home: string;
+  readonly #memoryMib: number;
+  /** Undefined without namespaces. */
+  #network: Network | undefined;
   readonly #machines: Promise<Machine>[] = [];
-  /** Testbeds share `/tmp`, where some servers name a socket after their port. */
+  /** Testbeds without namespaces share their ports, and those without root share `/tmp`. */
   readonly #firstPort = 10_000 + PORTS * randomInt(2000);
 
-  private constructor(options: TestbedOptions, home: string, network: Network | undefined) {
-    this.#options = options;
-    this.#home = home;
-    this.network = network;
+  private constructor(options: TestbedOptions, memoryMib: number) {
+    this.options = options;
+    this.#memoryMib = memoryMib;
+    this.#home = realpathSync(mkdtempSync(`${tmpdir()}/redoubt-testbed-`));
   }
 
-  static async create(options: TestbedOptions): Promise<Testbed> {
-    const home = realpathSync(mkdtempSync(`${tmpdir()}/redoubt-testbed-`));
-    chmodSync(home, 0o711);
+  /** @param memoryMib The limit on all disks, their copies, temporary folders and logs together. */
+  static async create(options: TestbedOptions, memoryMib: number): Promise<Testbed> {
+    const testbed = new Testbed(options, memoryMib);
     if (options.isolation === "none") {
-      mkdirSync(`${home}/disks`);
-      return new Testbed(options, home, undefined);
-    }
-    // Only `devices` is shared, with the namespaces that nbdfuse runs in.
-    const script = `mount -t tmpfs testbed "$1"; mkdir "$1/disks" "$1/devices"
-      mount -t tmpfs testbed "$1/disks"; mount -t tmpfs --make-shared testbed "$1/devices"`;
-    await shell(script, home);
+      mkdirSync(`${testbed.#home}/machines`);
+      for (const name of [".", "machines"]) chmodSync(`${testbed.#home}/${name}`, 0o711);
+    } else await testbed.#isolate();
+    return testbed;
+  }
+
+  async #isolate(): Promise<void> {
+    const home = this.#home;
+    // Only `devices` is shared, with the namespaces that nbdfuse runs in. An unbindable mount stays
+    // out of the nodes' views, with all that is mounted below it.
+    const script = `mount -n -t tmpfs -o "size=$2m,mode=700" testbed "$1"; cd "$1"
+      mkdir -m 700 machines devices; mount -n --bind machines machines
+      mount -n -t tmpfs --make-shared testbed devices; mount -n --make-unbindable "$1"`;
+    await shell(script, home, `${this.#memoryMib}`);
     // Killed servers leave their shared memory behind.
-    if (!home.startsWith("/dev/shm/")) await shell("mount -t tmpfs testbed /dev/shm");
-    // Outside its user namespace the store has root's id, which would let it tune the kernel.
-    if (options.isolation === "root") {
-      await shell("mount --bind -o ro /proc/sys /proc/sys; mount --bind -o ro /sys /sys");
+    if (this.options.isolation === "user" && !home.startsWith("/dev/shm/")) {
+      await run("mount", "-n", "-t", "tmpfs", "testbed", "/dev/shm");
     }
-    return new Testbed(options, home, await Network.create(home));
+    this.#network = await Network.create(home);
   }
 
   /** Returns the machine with an index from 0, and builds it on first use. */
@@ -102,19 +118,39 @@ export class Testbed {
   }
 
   async #build(number: number): Promise<Machine> {
-    const home = this.#home;
-    const name = `${number}`;
-    const port = this.#firstPort + PORTS * number;
-    if (this.network === undefined) {
-      const user = process.getuid?.() === 0 ? NOBODY : undefined;
-      const disk = new Folder(home, name, user);
-      return { host: "127.0.0.1", port, processes: new PlainProcesses(user), disk };
-    }
-    const { host, namespace } = await this.network.plugIn(number);
-    const disk = "cut-power" in unavailableFaults(this.#options)
-      ? new Folder(home, name)
-      : new LoopDisk({ ...this.#options, home }, name);
-    return { host, port, processes: new NamespaceProcesses(namespace), disk };
+    const user = this.options.isRoot ? FIRST_USER + number : undefined;
+    const folders = makeFolders(this.#home, number, user);
+    const network = this.#network;
+    const link = await network?.plugIn(number);
+    const confinement = await this.#confine(folders, user);
+    const mirror = confinement.view && confinement.view.root + folders.disk;
+    return new Machine({
+      host: link?.host ?? "127.0.0.1",
+      port: this.#firstPort + PORTS * number,
+      folders,
+      disk: new Disk({ ...this.options, home: this.#home, mountPoint: folders.disk, mirror }),
+      processes: link ? new NamespaceProcesses(link.namespace) : new PlainProcesses(),
+      confinement,
+      network,
+    });
+  }
+
+  #confine(folders: MachineFolders, user?: number): Confinement | Promise<Confinement> {
+    const { isolation, readable } = this.options;
+    if (user === undefined) return asCaller(folders, isolation !== "none");
+    return isolation === "root"
+      ? inSandbox(folders, user, readable)
+      : asUser(folders, user, readable);
+  }
+
+  /** Throws an {@link AdapterError} if the machines have used up their memory, so that writes fail. */
+  assertMemorySuffices(): void {
+    if (this.#network === undefined || !isFull(this.#home)) return;
+    throw new AdapterError(
+      `the store's disks, their copies, its temporary files and its logs have filled the ` +
+        `${this.#memoryMib} MiB of memory that one run may use; let the store allocate less, ` +
+        "or set REDOUBT_MEMORY_MIB to more, with fewer --jobs",
+    );
   }
 
   /** Kills all processes, ends all partitions, and releases all disks. */
@@ -122,14 +158,14 @@ export class Testbed {
     await Promise.all(this.#machines.map(async (machine) => {
       const { host, processes, disk } = await machine;
       await processes.kill();
-      await Promise.all([this.network?.heal(host), disk.close()]);
+      await Promise.all([this.#network?.heal(host), disk.close()]);
     }));
   }
 
   /** Removes the testbed. If this is never called, the kernel removes all but an empty folder. */
   async close(): Promise<void> {
     await this.clear();
-    if (this.network !== undefined) await shell('umount --lazy "$1"', this.#home);
+    if (this.#network !== undefined) await run("umount", "-n", "--lazy", this.#home);
     rmSync(this.#home, { recursive: true });
   }
 }

@@ -1,12 +1,10 @@
 import { assertEquals, assertMatch, assertThrows } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import { inTempFolder } from "../../testing/commands.ts";
 import { NEEDS_ROOT } from "../protocol/protocol.ts";
-import { damageFile } from "./damage.ts";
 import { type MountFacts, type OwnMount, whyUnsafe } from "./shutdown.ts";
 import { defineStore, type ServerStore } from "../store/define.ts";
 import { missingTools } from "./system.ts";
-import { unavailableFaults } from "./testbed.ts";
+import { missingFeatures } from "./testbed.ts";
 
 // These tests only describe mounts. No test calls a shutdown on anything but a disk of a testbed.
 describe("the safety check before a simulated power cut accepts only a disk that the test run itself created", () => {
@@ -46,17 +44,21 @@ describe("the safety check before a simulated power cut accepts only a disk that
 });
 
 describe("the fault injector says which faults it cannot inject on this machine, and why", () => {
-  const user = { outerNamespace: "", fileSystem: "ext4", isRoot: false } as const;
+  const user = {
+    outerNamespace: "",
+    fileSystem: "ext4",
+    isRoot: false,
+    readable: { files: [], folders: [] },
+  } as const;
 
   it("the fault injector tells a non-root user that power cuts and disk faults need root", () => {
-    const reasons = unavailableFaults({ ...user, isolation: "user" });
-    const ofDisks = ["cut-power", "fill-disk", "fail-sync"].map((fault) => reasons[fault]);
-    assertEquals(ofDisks, [NEEDS_ROOT, NEEDS_ROOT, NEEDS_ROOT]);
+    const { loop, strict } = missingFeatures({ ...user, isolation: "user" });
+    assertEquals([loop, strict], [NEEDS_ROOT, NEEDS_ROOT]);
   });
 
   it("the fault injector does not advise becoming root to a user who is already root in a container", () => {
-    const reasons = unavailableFaults({ ...user, isolation: "user", isRoot: true });
-    assertMatch(reasons["cut-power"]!, /does not allow/);
+    const { loop } = missingFeatures({ ...user, isolation: "user", isRoot: true });
+    assertMatch(loop!, /does not allow/);
   });
 
   it("if a tool needed to inject faults is missing, the message names its Debian package", () => {
@@ -75,21 +77,3 @@ it("`defineStore` names the missing or misspelt field in the definition of a dat
   assertThrows(define({ failOver() {} }), TypeError, "`failOver` is unknown");
   assertThrows(define({ nodes: 3 }), TypeError, "need `tolerates`");
 });
-
-it("the file-corruption fault flips one bit or truncates the file, within the part that holds data", () =>
-  inTempFolder((folder) => {
-    const original = new Uint8Array(1000).fill(255, 0, 10);
-    const kinds = new Set<string>();
-    assertEquals(damageFile(folder, 0, 1), undefined);
-    for (let seed = 0; seed < 10; seed++) {
-      Deno.writeFileSync(`${folder}/log`, original);
-      damageFile(folder, 0, seed);
-      const bytes = Deno.readFileSync(`${folder}/log`);
-      const changed = [...bytes.keys()].filter((i) => bytes[i] !== original[i]);
-      const isFlipped = bytes.length === 1000 && changed.length === 1 && changed[0]! < 10;
-      kinds.add(
-        isFlipped ? "flipped" : bytes.length < 10 && changed.length === 0 ? "cut" : "other",
-      );
-    }
-    assertEquals([...kinds].sort(), ["cut", "flipped"]);
-  }));

@@ -10,6 +10,7 @@ import { type Cluster, type Node, Rejected } from "../../store/define.ts";
 import { query } from "./clients.ts";
 import {
   addressOf,
+  copyTo,
   dataOf,
   load,
   prepareStart,
@@ -145,6 +146,6 @@ async function commitMark(writer: Node): Promise<Mark> {
 async function copyFiles(node: Node, from: string, pattern: RegExp, to: string): Promise<void> {
   const files = readdirSync(from).filter((name) => pattern.test(name));
   if (files.length === 0) return;
-  const script = 'mkdir -p "$1"; cp -put "$@"; sync -f "$1"';
-  await runScript(node, script, to, ...files.map((name) => `${from}/${name}`));
+  const script = 'mkdir -p "$1"; cp -put "$@"';
+  await copyTo(node, script, to, ...files.map((name) => `${from}/${name}`));
 }

@@ -6,7 +6,7 @@
 import { rmSync, writeFileSync } from "node:fs";
 import { type Binaries, INITDB_OPTIONS } from "../../../postgres/binaries.ts";
 import { USER } from "../../../postgres/connections.ts";
-import { sleep } from "../../../runtime/processes.ts";
+import { runToEnd, sleep } from "../../../runtime/processes.ts";
 import type { Command, Node } from "../../store/define.ts";
 import { query, SCHEMA } from "./clients.ts";
 
@@ -54,6 +54,16 @@ export function runScript(node: Node, script: string, ...args: string[]): Promis
   return node.run(["sh", "-ec", script, "sh", ...args]);
 }
 
+/**
+ * Runs a shell script that copies to a node, and then syncs the node's disk. No node can read the
+ * disk of another, so the script runs as the operator.
+ */
+export async function copyTo(node: Node, script: string, ...args: string[]): Promise<void> {
+  const { success, stderr } = await runToEnd("sh", ["-ec", script, "sh", ...args]);
+  if (!success) throw new Error(`cannot copy to ${node.name}: ${stderr.trim()}`);
+  await node.run(["sync", "-f", "."]);
+}
+
 /** Creates a data folder with the schema. Dropping the templates makes it two thirds smaller. */
 export async function initialize(binaries: Binaries, node: Node): Promise<void> {
   const data = dataOf(node);
@@ -99,7 +109,7 @@ export async function shutDown(binaries: Binaries, node: Node): Promise<void> {
 /** Stops a node's server, and replaces its data durably with a copy of a data folder. */
 export async function load(node: Node, source: string): Promise<void> {
   await node.stop();
-  await runScript(node, 'rm -rf "$2"; cp -a "$1" "$2"; sync -f "$2"', source, dataOf(node));
+  await copyTo(node, 'rm -rf "$2"; cp -a "$1" "$2"', source, dataOf(node));
 }
 
 /**
@@ -110,11 +120,10 @@ export async function rewind(binaries: Binaries, node: Node, primary: Node): Pro
   await shutDown(binaries, node);
   // Before version 16, pg_rewind sees a new timeline only after a checkpoint.
   await query(primary, "CHECKPOINT");
+  const source = `--source-server=${addressOf(primary)} dbname=postgres`;
+  await node.run([binaries.path("pg_rewind"), "-D", dataOf(node), source, "--no-sync"]);
   // If the node has nothing to undo, pg_rewind copies no file, not even the history of the timeline.
-  const script = `"$1" --target-pgdata="$2" --source-server="$3" --no-sync
-    cp "$4"/pg_wal/*.history "$2/pg_wal"; sync -f "$2"`;
-  const source = `${addressOf(primary)} dbname=postgres`;
-  await runScript(node, script, binaries.path("pg_rewind"), dataOf(node), source, dataOf(primary));
+  await copyTo(node, 'cp "$1"/pg_wal/*.history "$2/pg_wal"', dataOf(primary), dataOf(node));
   return await waitFor(primary, "SELECT timeline_id::text AS result FROM pg_control_checkpoint()");
 }
 

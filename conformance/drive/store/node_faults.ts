@@ -1,0 +1,80 @@
+/**
+ * The faults of one node: how they begin and end, in the order of their requests.
+ *
+ * @module
+ */
+import { kills } from "../../../spec/history/effects.ts";
+import type { Fault, Victim } from "../faults/fault.ts";
+
+/** The faults that a node has, and what they have left for the store to do. */
+export class NodeFaults {
+  /** How many faults have begun in this run. */
+  count = 0;
+  /** True from the erasure of the node's disk until the store has repaired the node. */
+  isWiped = false;
+  /** One entry for each injection that has not ended. */
+  #present: readonly { readonly fault: Fault }[] = [];
+  /** Faults and their ends use the same disk and network, so they take turns. */
+  #turns: Promise<unknown> = Promise.resolve();
+  #nextKill = Promise.withResolvers<void>();
+
+  /** True if the node has neither a fault nor an erased disk. */
+  get isClear(): boolean {
+    return this.#present.length === 0 && !this.isWiped;
+  }
+
+  /** True from a fault that kills until its end. No program may start meanwhile. */
+  get isKilled(): boolean {
+    return this.#present.some(({ fault }) => kills(fault.effect));
+  }
+
+  /** Resolves when the next fault kills the node. */
+  get nextKill(): Promise<void> {
+    return this.#nextKill.promise;
+  }
+
+  /** Has this fault begun, and not ended? */
+  has(fault: Fault): boolean {
+    return this.#present.some((one) => one.fault === fault);
+  }
+
+  /** Begins a fault. The kill, if the fault has one, waits for nothing. */
+  async inject(fault: Fault, victim: Victim, fields: object): Promise<void> {
+    const killing = kills(fault.effect) ? victim.kill() : undefined;
+    this.#record(fault);
+    victim.note(fault.name);
+    await Promise.all([
+      killing,
+      this.#inTurn(async () => {
+        await killing;
+        await fault.inject(victim, fields);
+      }),
+    ]);
+  }
+
+  /** Ends the faults that have begun so far. A fault that begins meanwhile stays. */
+  async heal(victim: Victim): Promise<void> {
+    const faults = new Set(this.#present);
+    await this.#inTurn(async () => {
+      if (faults.size > 0) victim.note("end of the fault");
+      for (const { fault } of faults) await fault.heal?.(victim);
+      this.#present = this.#present.filter((one) => !faults.has(one));
+    });
+  }
+
+  #record(fault: Fault): void {
+    if (fault.effect === "none") return;
+    this.count++;
+    this.#present = [...this.#present, { fault }];
+    if (fault.effect === "erasure") this.isWiped = true;
+    if (!kills(fault.effect)) return;
+    this.#nextKill.resolve();
+    this.#nextKill = Promise.withResolvers();
+  }
+
+  #inTurn(work: () => Promise<void>): Promise<void> {
+    const turn = this.#turns.then(work);
+    this.#turns = turn.catch(() => {});
+    return turn;
+  }
+}

@@ -1,0 +1,108 @@
+/**
+ * The files below a folder that a store writes to. The store may change them at any moment, and its
+ * disk may have failed, so whatever cannot be read counts as absent.
+ *
+ * @module
+ */
+import { Buffer } from "node:buffer";
+import {
+  closeSync,
+  constants,
+  ftruncateSync,
+  lchownSync,
+  lstatSync,
+  mkdirSync,
+  openSync,
+  readdirSync,
+  readSync,
+  type Stats,
+  writeSync,
+} from "node:fs";
+import { dirname } from "node:path";
+import { attempt } from "./system.ts";
+
+/** All that is below a folder, by relative path. Symbolic links are not followed. */
+function* entriesOf(folder: string, prefix = ""): Iterable<[path: string, stats: Stats]> {
+  for (const name of attempt(() => readdirSync(`${folder}/${prefix}`)) ?? []) {
+    const path = prefix + name;
+    const stats = attempt(() => lstatSync(`${folder}/${path}`));
+    if (stats === undefined) continue;
+    yield [path, stats];
+    if (stats.isDirectory()) yield* entriesOf(folder, `${path}/`);
+  }
+}
+
+/** The regular files below a folder, by relative path. */
+export function filesOf(folder: string): Map<string, Stats> {
+  return new Map([...entriesOf(folder)].filter(([, stats]) => stats.isFile()));
+}
+
+/** Makes a user the owner of a folder and of all that is below it. */
+export function giveTo(user: number, folder: string): void {
+  for (const [path, { uid }] of [[".", lstatSync(folder)] as const, ...entriesOf(folder)]) {
+    if (uid !== user) attempt(() => lchownSync(`${folder}/${path}`, user, user));
+  }
+}
+
+const CHUNK = new Uint8Array(2 ** 16);
+const ZEROS = Buffer.alloc(CHUNK.length);
+
+/** Reads a file piece by piece. Each piece is overwritten by the next. */
+export function* chunksOf(path: string): Iterable<Uint8Array> {
+  const flags = constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK;
+  const file = attempt(() => openSync(path, flags));
+  if (file === undefined) return;
+  try {
+    for (;;) {
+      const length = attempt(() => readSync(file, CHUNK, 0, CHUNK.length, null));
+      if (!length) return;
+      yield CHUNK.subarray(0, length);
+    }
+  } finally {
+    closeSync(file);
+  }
+}
+
+/**
+ * Copies the regular files below a folder, the smallest first, with holes in place of zeros. Returns
+ * the files that are incomplete or missing because the budget was spent.
+ *
+ * @param budget Unit: bytes.
+ */
+export function copyFiles(
+  from: string,
+  to: string,
+  budget: number,
+  isWanted = (_path: string) => true,
+): string[] {
+  const files = [...filesOf(from)].filter(([path]) => isWanted(path)).sort(([, a], [, b]) =>
+    a.size - b.size
+  );
+  const incomplete = [];
+  let left = budget;
+  for (const [path] of files) {
+    if (left > 0) left -= copyFile(`${from}/${path}`, `${to}/${path}`, left);
+    if (left <= 0) incomplete.push(path);
+  }
+  return incomplete;
+}
+
+/** Returns the number of bytes that it has written. */
+function copyFile(from: string, to: string, budget: number): number {
+  mkdirSync(dirname(to), { recursive: true });
+  const file = openSync(to, "w");
+  let size = 0;
+  let written = 0;
+  try {
+    for (const chunk of chunksOf(from)) {
+      const isHole = ZEROS.subarray(0, chunk.length).equals(chunk);
+      if (!isHole) written += writeSync(file, chunk, 0, chunk.length, size);
+      size += chunk.length;
+      if (written >= budget) break;
+    }
+    ftruncateSync(file, size);
+    return written;
+  } finally {
+    closeSync(file);
+  }
+}

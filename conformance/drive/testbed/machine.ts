@@ -1,0 +1,167 @@
+/**
+ * One machine of the testbed: an address, processes, a disk, temporary folders and a folder for logs.
+ *
+ * @module
+ */
+import type { ChildProcess, StdioOptions } from "node:child_process";
+import { chmodSync, chownSync, mkdirSync, readdirSync, rmSync, writeFileSync } from "node:fs";
+import type { ChangedFile, Command } from "../protocol/protocol.ts";
+import {
+  CODE_CACHE,
+  type Confinement,
+  type MachineFolders,
+  TEMPORARY_FOLDERS,
+} from "./confinement.ts";
+import type { Disk, DiskKind } from "./disk.ts";
+import { copyFiles, filesOf } from "./files.ts";
+import type { Network } from "./network.ts";
+import type { Processes } from "./processes.ts";
+
+/** The saved copy of a disk from which every run starts. */
+export const TEMPLATE = "template";
+
+/** How much data is kept of a disk or of the logs after a failure. Unit: bytes. */
+const MAX_KEPT = 2 ** 27;
+
+/** The largest contents that are copied after every power cut. Unit: bytes. */
+const MAX_AFTER_CUT = 2 ** 22;
+
+/** The parts of a machine. */
+export interface MachineParts {
+  readonly host: string;
+  readonly port: number;
+  readonly folders: MachineFolders;
+  readonly disk: Disk;
+  readonly processes: Processes;
+  readonly confinement: Confinement;
+  readonly network: Network | undefined;
+}
+
+/** Makes the folders of the machine with a number. Only its user, if it has one, may write there. */
+export function makeFolders(home: string, number: number, user?: number): MachineFolders {
+  const own = `${home}/machines/${number}`;
+  const disk = `${own}/disk`;
+  const temporary = `${own}/temporary`;
+  const logs = `${own}/logs`;
+  for (const folder of [own, disk, temporary, `${temporary}/var`, `${temporary}/dev`]) {
+    mkdirSync(folder);
+    chmodSync(folder, 0o755);
+  }
+  for (const folder of [logs, ...TEMPORARY_FOLDERS.map((path) => temporary + path)]) {
+    mkdirSync(folder);
+    // The sticky bit protects the entries that root makes there.
+    chmodSync(folder, 0o1770);
+    if (user !== undefined) chownSync(folder, 0, user);
+  }
+  return { home, own, disk, data: `${disk}/data`, temporary, logs };
+}
+
+/** A machine. It outlives the runs on it. */
+export class Machine {
+  readonly host: string;
+  readonly port: number;
+  readonly folders: MachineFolders;
+  readonly disk: Disk;
+  readonly processes: Processes;
+  /** Undefined without namespaces. */
+  readonly network: Network | undefined;
+  /** For each power cut of this run, the files that it has changed. */
+  cuts: ChangedFile[][] = [];
+  /** When this run began. Unit: milliseconds since 1970. */
+  began = 0;
+  readonly #confinement: Confinement;
+  readonly #afterCut: string;
+
+  constructor(parts: MachineParts) {
+    this.host = parts.host;
+    this.port = parts.port;
+    this.folders = parts.folders;
+    this.disk = parts.disk;
+    this.processes = parts.processes;
+    this.network = parts.network;
+    this.#confinement = parts.confinement;
+    this.#afterCut = `${parts.folders.own}/after-cut`;
+  }
+
+  /** The user of the machine's programs, if that is not the testbed's. */
+  get user(): number | undefined {
+    return this.#confinement.user;
+  }
+
+  /** Starts a program in the data folder, whose files then all belong to the machine's user. */
+  spawn(program: Command, stdio: StdioOptions): ChildProcess {
+    const { command, ...options } = this.#confinement.confine(program);
+    return this.processes.spawn(command, { ...options, stdio });
+  }
+
+  /** Prepares a machine without processes for a new run. */
+  async reset(kind: DiskKind): Promise<void> {
+    this.cuts = [];
+    this.disk.kind = kind;
+    rmSync(this.#afterCut, { recursive: true, force: true });
+    removeEntries(this.folders.logs, (path) => path.endsWith(`/${CODE_CACHE}`));
+    await this.replaceDisk(TEMPLATE);
+    this.began = Date.now();
+  }
+
+  /** Boots a machine without processes from a saved copy of its disk. */
+  async replaceDisk(name: string): Promise<void> {
+    await Promise.all([this.disk.load(name), this.#loseMemory()]);
+  }
+
+  /** Makes a machine without processes lose all that it has not synced, and boots it. */
+  async cutPower(): Promise<void> {
+    const before = this.#sizes();
+    await Promise.all([this.disk.fileSystem?.cutPower(), this.#loseMemory()]);
+    const after = this.#sizes();
+    const paths = [...new Set([...before.keys(), ...after.keys()])].sort();
+    const changed = paths.filter((path) => before.get(path) !== after.get(path));
+    this.cuts.push(changed.map((path) => ({
+      path,
+      ...before.has(path) && { before: before.get(path)! },
+      ...after.has(path) && { after: after.get(path)! },
+    })));
+    rmSync(this.#afterCut, { recursive: true, force: true });
+    const total = after.values().reduce((sum, size) => sum + size, 0);
+    if (total <= MAX_AFTER_CUT) copyFiles(this.disk.dir, this.#afterCut, Infinity);
+  }
+
+  /** Copies the data to `to`, and the data as the last power cut left it to `to.after-cut`. */
+  keepDisk(to: string): void {
+    mkdirSync(to, { recursive: true });
+    keepFiles(this.disk.dir, to);
+    keepFiles(this.#afterCut, `${to}.after-cut`);
+  }
+
+  /** Copies what the store has written to the folder for logs. */
+  keepLogs(to: string): void {
+    keepFiles(this.folders.logs, to, (path) => !path.startsWith(`${CODE_CACHE}/`));
+  }
+
+  async #loseMemory(): Promise<void> {
+    const { view, clearSharedMemory } = this.#confinement;
+    for (const path of TEMPORARY_FOLDERS) {
+      removeEntries(this.folders.temporary + path, (entry) => view?.owns(entry) ?? false);
+    }
+    await clearSharedMemory?.();
+  }
+
+  /** The size of each file: by relative path on the disk, and by absolute path elsewhere. */
+  #sizes(): Map<string, number> {
+    const sizes = new Map<string, number>();
+    for (const [path, { size }] of filesOf(this.disk.dir)) sizes.set(path, size);
+    for (const [path, { size }] of filesOf(this.folders.temporary)) sizes.set(`/${path}`, size);
+    return sizes;
+  }
+}
+
+function removeEntries(folder: string, isSpared: (path: string) => boolean): void {
+  for (const path of readdirSync(folder).map((name) => `${folder}/${name}`)) {
+    if (!isSpared(path)) rmSync(path, { recursive: true, force: true });
+  }
+}
+
+function keepFiles(from: string, to: string, isWanted?: (path: string) => boolean): void {
+  const incomplete = copyFiles(from, to, MAX_KEPT, isWanted);
+  if (incomplete.length > 0) writeFileSync(`${to}.incomplete.txt`, `${incomplete.join("\n")}\n`);
+}

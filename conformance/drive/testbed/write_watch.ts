@@ -1,0 +1,77 @@
+/**
+ * Finds the files that a store changes while it serves. They are the evidence that a fault of the
+ * disk has reached the store's data.
+ *
+ * @module
+ */
+import { crc32 } from "node:zlib";
+import { chunksOf, filesOf } from "./files.ts";
+
+/**
+ * A write to a mapped page that is already dirty changes neither the size of the file nor its time,
+ * so the contents are compared too, up to this length. Unit: bytes.
+ */
+const COMPARED = 2 ** 20;
+
+/** How many changed files a watch remembers. */
+const MAX_CHANGED = 5;
+
+interface Fingerprint {
+  readonly stamp: string;
+  readonly checksum: number;
+}
+
+/** Watches one folder, in any number of periods. */
+export class WriteWatch {
+  /** Some of the files that have changed during a period, by relative path. */
+  readonly changed = new Set<string>();
+  readonly #folder: string;
+  #before: ReadonlyMap<string, Fingerprint> | undefined;
+
+  constructor(folder: string) {
+    this.#folder = folder;
+  }
+
+  /** Begins a period, unless one is open or a change is known. Returns true if it has. */
+  begin(): boolean {
+    if (this.#before !== undefined || this.changed.size > 0) return false;
+    this.#before = new Map(
+      this.#stamps().map(([path, stamp]) => [path, { stamp, checksum: this.#checksumOf(path) }]),
+    );
+    return true;
+  }
+
+  /** Adds the changes of the open period to {@link changed}. */
+  update(): void {
+    if (this.#before === undefined) return;
+    for (const [path, stamp] of this.#stamps()) {
+      if (this.changed.size === MAX_CHANGED) return;
+      const before = this.#before.get(path);
+      const isSame = before?.stamp === stamp && before.checksum === this.#checksumOf(path);
+      if (!isSame) this.changed.add(path);
+    }
+  }
+
+  /** Ends the period. Its changes since the last {@link update} do not count. */
+  end(): void {
+    this.#before = undefined;
+  }
+
+  #stamps(): (readonly [path: string, stamp: string])[] {
+    return [...filesOf(this.#folder)].map(([path, { size, mtimeMs }]) => [
+      path,
+      `${size} ${mtimeMs}`,
+    ]);
+  }
+
+  #checksumOf(path: string): number {
+    let checksum = 0;
+    let length = 0;
+    for (const chunk of chunksOf(`${this.#folder}/${path}`)) {
+      checksum = crc32(chunk, checksum);
+      length += chunk.length;
+      if (length >= COMPARED) break;
+    }
+    return checksum;
+  }
+}
