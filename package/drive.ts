@@ -6,15 +6,20 @@
  */
 export type {
   Adapter,
+  ChangedFile,
   ExpectedFailure,
   Handler,
   Hello,
+  KnownFailure,
   ListOperation,
+  NodeReport,
   OnConnection,
   Reply,
   Requests,
+  RoleDeclaration,
   StorageNode,
   Tolerance,
+  Tolerances,
 } from "../conformance/drive/protocol/protocol.ts";
 export {
   type DriveOptions,
@@ -30,8 +35,10 @@ export {
   type Node,
   type Reads,
   Rejected,
+  type Role,
   type ServerStore,
   type StoreBasics,
   type StoreDefinition,
   type TransactionOptions,
+  Unsupported,
 } from "../conformance/drive/store/define.ts";

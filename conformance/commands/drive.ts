@@ -242,8 +242,9 @@ async function chosenAdapter(
     throw new UsageError(`name one store (${shipping}, or your file), or a program after --`);
   }
   if (isFile) {
-    await readable(name, stat(name));
-    const source = { url: pathToFileURL(name).href };
+    const [path = "", variant] = name.split("#");
+    await readable(path, stat(path));
+    const source = { url: pathToFileURL(path).href, ...variant && { name: variant } };
     return { open: () => Promise.resolve(source), args: [...flags, name] };
   }
   if (!Object.hasOwn(ADAPTERS, name)) {

@@ -12,6 +12,12 @@ export type StoreModule =
   | { readonly url: string; readonly name?: string }
   | { readonly shipped: string; readonly misconfig?: string };
 
+/** The store that a file's URL names. A fragment, as in `store.ts#unsafe`, selects an export. */
+export function sourceOf({ href }: URL): StoreModule {
+  const [url, name] = href.split("#");
+  return { url: url!, ...name && { name: decodeURIComponent(name) } };
+}
+
 /** A store for the testbed, which may also be an adapter program. */
 export type StoreSource = StoreModule | { readonly program: Command };
 

@@ -7,6 +7,9 @@ import type { ShippedAdapters } from "./adapters/shipped.ts";
 import type { StoreModule } from "./host_task.ts";
 import { isStoreDefinition, type StoreDefinition } from "./store/define.ts";
 
+/** What Node.js and Deno say when a file that they take for CommonJS has `import` or `export`. */
+const READ_AS_COMMONJS = /Cannot use import statement|Unexpected token 'export'/;
+
 /**
  * Defines a store that ships, which must be one of `shipped`, or imports a store's file.
  *
@@ -20,10 +23,25 @@ export async function importStore(
     const { open } = await shipped[source.shipped]!.load();
     return await open(source) as StoreDefinition;
   }
-  // A literal `file://` prefix tells `deno publish` that this import needs no import map.
-  const exports = await import(`file://${source.url.slice("file://".length)}`);
-  const stores = Object.values(exports).filter(isStoreDefinition);
-  const store = exports[source.name ?? "default"] ?? (stores.length === 1 && stores[0]);
-  if (isStoreDefinition(store)) return store;
-  throw new Error("it must export one store: export default defineStore({ ... })");
+  const exports = await importFile(source.url);
+  const names = Object.keys(exports).filter((name) => isStoreDefinition(exports[name]));
+  const name = source.name ?? (names.length === 1 ? names[0]! : "default");
+  if (names.includes(name)) return exports[name] as StoreDefinition;
+  if (names.length === 0) {
+    throw new Error("it must export a store: export default defineStore({ ... })");
+  }
+  throw new Error(`name one of the stores that it exports, as FILE#NAME: ${names.join(", ")}`);
+}
+
+async function importFile(url: string): Promise<Record<string, unknown>> {
+  try {
+    // A literal `file://` prefix tells `deno publish` that this import needs no import map.
+    return await import(`file://${url.slice("file://".length)}`);
+  } catch (error) {
+    if (!READ_AS_COMMONJS.test(`${error}`)) throw error;
+    throw new Error(
+      'it was read as CommonJS, but must be an ES module: end its name in .mts or .mjs, or set "type": ' +
+        '"module" in the nearest package.json',
+    );
+  }
 }

@@ -6,13 +6,13 @@
 import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
 import process from "node:process";
-import { fileURLToPath, pathToFileURL } from "node:url";
+import { fileURLToPath } from "node:url";
 import { ROOT } from "../cli/installation.ts";
 import { runToEnd } from "../runtime/processes.ts";
 import type { HostTask, StoreSource } from "./host_task.ts";
 import { AdapterError } from "./protocol/protocol.ts";
 import type { FileSystem } from "./testbed/disk.ts";
-import type { Command, StoreDefinition } from "./store/define.ts";
+import type { Command } from "./store/define.ts";
 import { readableFor } from "./readable.ts";
 import { SETS_OWN_USER } from "./testbed/own_user.ts";
 import { type Isolation, missingTools, NAMESPACE_TOOLS } from "./testbed/system.ts";
@@ -111,30 +111,4 @@ function denoConfig(): string | undefined {
     if (config !== undefined || resolve(folder, "..") === folder) return config;
     folder = resolve(folder, "..");
   }
-}
-
-/**
- * Finds the file and the export of a store, so that the testbed's process can import it again.
- *
- * @throws {AdapterError} If the store is not exported by a file of its own.
- */
-export async function sourceOf(store: StoreDefinition): Promise<StoreSource> {
-  const { definedIn = "" } = store;
-  const url = definedIn.startsWith("file:") ? definedIn : pathToFileURL(definedIn).href;
-  // Importing a test or the main module again would run it again.
-  const isRunning = url === pathToFileURL(process.argv[1]!).href ||
-    /[._](test|spec)\.\w+$/.test(url);
-  const exports = definedIn === "" || isRunning
-    ? {}
-    : await import(`file://${url.slice("file://".length)}`);
-  // A test runner such as Vitest has its own instance of the module, with another object.
-  const namesakes = Object.keys(exports).filter((key) => exports[key]?.name === store.name);
-  const name = namesakes.length === 1
-    ? namesakes[0]
-    : namesakes.find((key) => exports[key] === store);
-  if (name !== undefined) return { url, name };
-  throw new AdapterError(
-    `the store ${store.name} must be exported by a file of its own, and imported from there, ` +
-      "because the testbed loads that file in another process",
-  );
 }

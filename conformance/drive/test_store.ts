@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { isStoreDefinition, type StoreDefinition } from "./store/define.ts";
+import { sourceOf } from "./host_task.ts";
 import { type Adapter, AdapterError, type ExpectedFailure } from "./protocol/protocol.ts";
 import type { ScenarioResult } from "./suite.ts";
 
@@ -40,25 +40,27 @@ export interface ScenarioStep {
  * does not apply, and a test runner must know that before the step begins. Failures are also printed
  * as they happen. If an error of the adapter ends the suite, a last step throws it.
  *
- * @param adapter A store from `defineStore`, a function that makes an adapter, or a program with its arguments.
+ * @param adapter The URL of a store's file, a function that makes an adapter, or a program with its arguments.
  * @throws {Error} If the adapter does not start, a name is unknown, or none applies.
  */
 export async function scenarioSteps(
-  adapter: StoreDefinition | (() => Adapter | Promise<Adapter>) | readonly string[],
+  adapter: URL | (() => Adapter | Promise<Adapter>) | readonly string[],
   options: DriveOptions = {},
 ): Promise<ScenarioStep[]> {
   // A store's file imports this module with `defineStore`, at every start of an embedded store.
-  const { sourceOf } = await import("./launch.ts");
   const { mistakeIn } = await import("./expectations.ts");
   const { runScenarios } = await import("./jobs.ts");
   const { testCaseOf } = await import("./report.ts");
   const { selectScenarios } = await import("./schedule/select.ts");
   const { DEFAULT_SECONDS } = await import("./suite.ts");
+  if ("isStoreDefinition" in adapter) {
+    throw new TypeError('name the store by its file, as in new URL("./store.ts", import.meta.url)');
+  }
   const { seconds = DEFAULT_SECONDS, expectedFailures: expected = [] } = options;
   const scenarios = selectScenarios(options.only);
   const mistake = await mistakeIn(expected);
   if (mistake !== undefined) throw new Error(`In expectedFailures, ${mistake}`);
-  const subject = isStoreDefinition(adapter) ? await sourceOf(adapter) : adapter;
+  const subject = adapter instanceof URL ? sourceOf(adapter) : adapter;
   const results = new Map<string, ScenarioResult>();
   let hasStarted = false;
   let adapterError: AdapterError | undefined;

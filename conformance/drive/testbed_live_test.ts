@@ -12,15 +12,20 @@ import { ROOT } from "../cli/installation.ts";
 import { runToEnd } from "../runtime/processes.ts";
 import { resultsOf } from "../testing/adapters.ts";
 import { emptyTempFolder, inTempFolder, leftovers, runCli } from "../testing/commands.ts";
-import { sourceOf, testbedCommand } from "./launch.ts";
+import { sourceOf } from "./host_task.ts";
+import { testbedCommand } from "./launch.ts";
 import { Connection } from "./store/connection.ts";
 import { AdapterError, type Requests } from "./protocol/protocol.ts";
 import { scenarioSteps } from "./test_store.ts";
 import type { FileSystem } from "./testbed/disk.ts";
 import { factsAbout, whyUnsafe } from "./testbed/shutdown.ts";
 import { until } from "./testbed/system.ts";
-import { checked, unchecked } from "./store/testing/mirrors.ts";
-import { lingering, probe, PROBES } from "./store/testing/probe.ts";
+import { PROBES } from "./store/testing/probe.ts";
+
+const probe = new URL("store/testing/probe.ts#probe", import.meta.url);
+const lingering = new URL("#lingering", probe);
+const checked = new URL("store/testing/mirrors.ts#checked", import.meta.url);
+const unchecked = new URL("#unchecked", checked);
 
 const CLI = fileURLToPath(new URL("conformance/cli.ts", ROOT));
 
@@ -39,8 +44,7 @@ async function openProbe(command: readonly string[], faults: string[] = []) {
   return Object.assign(stack, { ask, read, store: connection.store });
 }
 
-const probeCommand = async (fileSystem?: FileSystem) =>
-  testbedCommand(await sourceOf(probe), fileSystem);
+const probeCommand = (fileSystem?: FileSystem) => testbedCommand(sourceOf(probe), fileSystem);
 
 for (const fileSystem of ["ext4", "xfs"] as const) {
   Deno.test(`on ${fileSystem}, a crash keeps unsynced data, and a power cut only synced data`, async () => {
@@ -72,7 +76,7 @@ Deno.test("a database that fills a disk of the testbed by itself ends the run wi
 });
 
 Deno.test("a simulated power cut waits for a file that is still open on the node's disk to be closed", async () => {
-  await using bed = await openProbe(await testbedCommand(await sourceOf(lingering)));
+  await using bed = await openProbe(await testbedCommand(sourceOf(lingering)));
   await bed.ask("cut-power", { node: "n1" });
 });
 
@@ -133,7 +137,7 @@ Deno.test("a store that checks its files for corruption passes the corruption sc
 
 Deno.test("a store that serves corrupted data is caught, but only if the user turns on file corruption", async () => {
   const verdictWith = async (damageFiles: boolean) =>
-    (await resultsOf(await sourceOf(unchecked), ["damaged-node-returns-first"], { damageFiles }))[
+    (await resultsOf(sourceOf(unchecked), ["damaged-node-returns-first"], { damageFiles }))[
       0
     ]!
       .verdict;

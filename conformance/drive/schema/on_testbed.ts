@@ -16,6 +16,7 @@ export const Place = z.object({
   host: z.string().describe("The address at which clients and the other nodes reach the node."),
   port: z.int().describe("The port for clients. The next nine ports are also free."),
   dir: z.string().describe("The data folder, and the working folder of the node's programs."),
+  logs: z.string().describe("A folder for logs and traces, which no fault touches."),
   isRunning: z.boolean().describe("True while the node's servers run, even if they are paused."),
   isHealthy: z.boolean().describe("True if the node runs, has no fault, and is a member."),
   isWiped: z.boolean().describe("True from the loss of the node's disk until it is repaired."),

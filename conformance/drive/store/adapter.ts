@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { inspect } from "node:util";
 import { sleep } from "../../runtime/processes.ts";
 import {
   type Adapter,
@@ -13,20 +14,24 @@ import {
   type Reply,
   type Requests,
 } from "../protocol/protocol.ts";
-import { nodesOf, TestbedCluster } from "./cluster.ts";
+import { TestbedCluster } from "./cluster.ts";
 import { type Fault, FAULTS, requestOf } from "../faults/mod.ts";
 import { declareFaults } from "./declare_faults.ts";
 import { jobsFor, memoryFor } from "./resources.ts";
 import { messageOf, withAdviceOnFiles } from "./errors.ts";
 import type { TestbedNode } from "./node.ts";
 import { OpenTransactions } from "./open_transactions.ts";
-import { type Eventually, Rejected, type ServerStore } from "./define.ts";
+import { type Eventually, Rejected, type ServerStore, Unsupported } from "./define.ts";
+import { frontendsAmong, nodesOf, tolerancesOf } from "./roles.ts";
 import { runsAs, Testbed, type TestbedOptions } from "../testbed/testbed.ts";
 
 const RETRY_MS = 25;
 
 /** The least time between two searches for the writer that failed transactions cause. */
 const LOOKUP_MS = 100;
+
+/** The subject of the operator's calls on volumes, which take turns. */
+const VOLUMES = "volumes";
 
 /** Makes the adapter. The testbed is built by the first `reset`. */
 export function testbedAdapter(store: ServerStore, options: TestbedOptions): Adapter {
@@ -37,7 +42,8 @@ export function testbedAdapter(store: ServerStore, options: TestbedOptions): Ada
   ]);
   const action = <Name extends "mark" | "backtrack" | "clone" | "delete">(name: Name) => {
     const act = store[name] as (cluster: TestbedCluster, request: Requests[Name]) => unknown;
-    return (request: Requests[Name]) => driver.act((cluster) => act.call(store, cluster, request));
+    return (request: Requests[Name]) =>
+      driver.act(VOLUMES, (cluster) => act.call(store, cluster, request));
   };
   return {
     ...Object.fromEntries(faults),
@@ -56,35 +62,52 @@ export function testbedAdapter(store: ServerStore, options: TestbedOptions): Ada
     clone: action("clone"),
     delete: action("delete"),
     maintain: (request) =>
-      driver.act((cluster) => store.maintenance![request.operation]!(cluster, request)),
+      driver.act(VOLUMES, (cluster) => store.maintenance![request.operation]!(cluster, request)),
     close: () => driver.close(),
   };
 }
 
 function helloOf(store: ServerStore, options: TestbedOptions): Hello {
   const nodes = nodesOf(store);
+  const declared = declarationsOf(store);
+  const hasOneWriter = store.fixedLeader !== undefined || frontendsAmong(nodes).length === 1;
   const faults = declareFaults(nodes.length, store.repair !== undefined, options);
   const actions = ["writer", "failover", "mark", "backtrack", "clone", "delete"] as const;
-  const { tolerates = { down: "none", wiped: "none" } } = store;
-  const claims = Object.entries(store).filter(([key]) => key in HELLO_DEFAULTS);
   const maintenance = Object.keys(store.maintenance ?? {});
   return {
-    ...Object.fromEntries(claims),
-    name: store.name,
-    nodes,
-    tolerates,
-    readsOnEveryNode: store.replicas ?? false,
+    ...declared,
     maintenance,
     capabilities: [
       ...maintenance.length > 0 ? ["maintain"] : [],
       ...store.removeMember ? ["remove-member"] : [],
       ...store.addMember ? ["add-member"] : [],
       ...["inspect", "restart", "heal", ...faults.capabilities],
-      ...actions.filter((name) => store[name] || name === "writer" && nodes.length === 1),
+      ...actions.filter((name) => store[name] || name === "writer" && hasOneWriter),
     ],
     unavailable: faults.unavailable,
     untestable: faults.untestable,
     jobs: jobsFor(nodes.length),
+  };
+}
+
+/** The part of the hello that follows from the store's definition alone. */
+function declarationsOf(store: ServerStore): Hello {
+  const { name, fixedLeader, replicas = false, roles = {} } = store;
+  const all = nodesOf(store);
+  const placesWith = (holdsData: boolean) =>
+    all.filter((node) => node.holdsData === holdsData).map(({ name, az }) => ({ name, az }));
+  const instances = placesWith(false);
+  const claims = Object.entries(store).filter(([key]) => key in HELLO_DEFAULTS);
+  const roleClaims = Object.entries(roles).map(([name, { start: _, ...role }]) => [name, role]);
+  return {
+    readsOnEveryNode: replicas && frontendsAmong(all).length === all.length,
+    ...Object.fromEntries(claims),
+    name,
+    nodes: placesWith(true),
+    instances: instances.length > 0 ? instances : HELLO_DEFAULTS.instances,
+    roles: Object.fromEntries(roleClaims),
+    tolerates: tolerancesOf(store),
+    ...fixedLeader !== undefined && { fixedLeader },
   };
 }
 
@@ -100,8 +123,8 @@ class Driver {
   /** The node that was last seen as the writer. */
   #writer: TestbedNode | undefined;
   #isLooking = false;
-  /** The store's operator does one thing at a time. */
-  #actions: Promise<unknown> = Promise.resolve();
+  /** Present once the store's `writer` has named something that cannot be the writer. */
+  #wrongWriter: AdapterError | undefined;
   #turn = 0;
 
   constructor(store: ServerStore, options: TestbedOptions) {
@@ -124,7 +147,7 @@ class Driver {
       const testbed = await this.#testbed;
       if (isFirst) await TestbedCluster.install(this.#store, testbed, request.logs);
       this.cluster = await TestbedCluster.create(this.#store, testbed, request);
-      this.#writer = undefined;
+      this.#writer = this.cluster.nodes.find(({ name }) => name === this.#store.fixedLeader);
       await Promise.all(this.cluster.nodes.map((node) => node.start()));
       await this.#waitUntilReady(request.volume);
       await this.cluster.prepareFaults();
@@ -148,12 +171,14 @@ class Driver {
         await sleep(RETRY_MS);
       }
     };
-    await retry("`create`", () => this.act(() => this.#store.create?.(this.#anyNode(), cluster)));
+    const create = () => this.#store.create?.(this.#anyNode(), cluster);
+    await retry("`create`", () => this.act(VOLUMES, create));
     await retry("a read", () => this.transact({ volume, operations: [["read", 0]] }));
   }
 
   async transact(request: Requests["transact"]): Promise<Reply> {
     const reply = await this.#transact(request);
+    if (this.#wrongWriter !== undefined) throw this.#wrongWriter;
     if (reply.outcome !== "ok") this.cluster.assertDisksSuffice();
     return reply;
   }
@@ -185,13 +210,15 @@ class Driver {
   #route(name: string | undefined, isForReplica = false): TestbedNode {
     if (name !== undefined) return this.cluster.named(name);
     if (!isForReplica) return this.#writer ?? this.#anyNode();
-    const replicas = this.cluster.nodes.filter((node) => node !== this.#writer && node.isRunning);
+    const replicas = this.cluster.frontends.filter((node) =>
+      node !== this.#writer && node.isRunning
+    );
     return this.#next(this.#open.leastBusy(replicas)) ?? this.#anyNode();
   }
 
-  /** Takes the healthy nodes in turn, or if there are none those that run, or else any. */
+  /** Takes the healthy frontends in turn, or if there are none those that run, or else any. */
   #anyNode(): TestbedNode {
-    const { nodes } = this.cluster;
+    const nodes = this.cluster.frontends;
     return this.#next(nodes.filter((node) => node.isHealthy)) ??
       this.#next(nodes.filter((node) => node.isRunning)) ?? this.#next(nodes)!;
   }
@@ -204,8 +231,9 @@ class Driver {
   /** Answers with the last known writer while the store names none. */
   async writer(): Promise<Reply> {
     await this.#askForWriter();
-    const [only] = this.cluster.nodes.length === 1 ? this.cluster.nodes : [];
-    const node = this.#writer ?? only;
+    if (this.#wrongWriter !== undefined) throw this.#wrongWriter;
+    const { frontends } = this.cluster;
+    const node = frontends.length === 1 ? frontends[0] : this.#writer;
     return node ? { outcome: "ok", node: node.name } : { outcome: "failed", error: "no writer" };
   }
 
@@ -214,8 +242,12 @@ class Driver {
     const { cluster } = this;
     const ask = () => this.#store.writer?.(this.#anyNode(), cluster);
     const name = await within(this.#limits.transaction, ask).catch(() => undefined);
-    const node = cluster.nodes.find((one) => one.name === name);
-    if (node !== undefined && cluster === this.cluster) this.#writer = node;
+    if (!name || cluster !== this.cluster) return;
+    this.#writer = cluster.frontends.find((one) => one.name === name);
+    if (this.#writer !== undefined) return;
+    const names = cluster.frontends.map((one) => one.name).join(", ");
+    const named = inspect(name, { depth: -1 });
+    this.#wrongWriter = new AdapterError(`\`writer\` returned ${named}, and not one of ${names}`);
   }
 
   /** Looks for the writer in the background, after a transaction has failed. */
@@ -227,7 +259,7 @@ class Driver {
   }
 
   async failOver(): Promise<Reply> {
-    const reply = await this.act((cluster) => this.#store.failover!(cluster));
+    const reply = await this.act("failover", (cluster) => this.#store.failover!(cluster));
     if (reply.outcome !== "failed") await this.#askForWriter();
     return reply;
   }
@@ -235,8 +267,9 @@ class Driver {
   async removeMember(name: string): Promise<Reply> {
     const node = this.cluster.named(name);
     node.note("remove-member");
-    const reply = await this.act((cluster) => this.#store.removeMember!(node, cluster));
-    if (reply.outcome !== "failed") node.isRemoved = true;
+    const remove = (cluster: TestbedCluster) => this.#store.removeMember!(node, cluster);
+    const reply = await this.act(`removal of ${name}`, remove);
+    if (reply.outcome === "ok" || reply.outcome === "unknown") node.isRemoved = true;
     return reply;
   }
 
@@ -249,37 +282,36 @@ class Driver {
     return reply.outcome === "ok" ? reply : { ...reply, outcome: "failed" };
   }
 
-  /**
-   * Ends the faults of a node, and starts, repairs or adds its server. A failure can be retried. If
-   * the node is killed meanwhile, the request fails at once.
-   */
+  /** Ends the faults of a node, and starts, repairs or adds its server. A failure can be retried. */
   async restore(name: string): Promise<Reply> {
-    const node = this.cluster.named(name);
-    const { count, nextKill } = node.faults;
-    const isUndisturbed = () => node.faults.count === count;
-    const reply = await Promise.race([this.#bringBack(node, isUndisturbed), nextKill]);
-    if (reply?.outcome === "ok") return reply;
-    return { outcome: "failed", error: reply?.error ?? `${name} has been killed again` };
+    const { cluster } = this;
+    const node = cluster.named(name);
+    if (node.isRunning && node.faults.overcome === node.faults.count) return { outcome: "ok" };
+    const reply = await replyTo(() => this.#bringBack(node, cluster));
+    return reply.outcome === "unknown" ? { ...reply, outcome: "failed" } : reply;
   }
 
-  async #bringBack(node: TestbedNode, isUndisturbed: () => boolean): Promise<Reply> {
-    const { cluster } = this;
-    await cluster.endFaults(node);
-    const { isWiped } = node.faults;
-    const started = await replyTo(() => isWiped || node.start());
-    if (started.outcome !== "ok") return started;
-    const assertUndisturbed = () => {
-      if (!isUndisturbed()) throw new Error(`${node.name} has had another fault`);
+  async #bringBack(node: TestbedNode, cluster: TestbedCluster): Promise<void> {
+    const store = this.#store;
+    const { count, killedAt, isWiped } = node.faults;
+    const needsRepair = isWiped && node.holdsData;
+    // A call from before the node was killed can no longer use it, so no later call waits for that.
+    const step = async (what: string, work: () => unknown) => {
+      await cluster.operator.call(`${what} of ${node.name} after ${killedAt}`, work);
+      if (node.faults.count !== count) throw new Error(`${node.name} has had another fault`);
     };
-    return await this.act(async () => {
-      assertUndisturbed();
+    await cluster.endFaults(node);
+    await step("start", async () => {
+      if (!needsRepair) await node.start();
       await cluster.restoreSpares();
-      if (isWiped) await this.#store[node.isRemoved ? "addMember" : "repair"]!(node, cluster);
-      else if (!node.isRemoved) await this.#store.rejoin?.(node, cluster);
-      assertUndisturbed();
-      node.faults.isWiped = false;
-      if (isWiped) node.isRemoved = false;
     });
+    if (needsRepair) {
+      await step("repair", () => store[node.isRemoved ? "addMember" : "repair"]!(node, cluster));
+      node.isRemoved = false;
+    }
+    node.faults.isWiped = false;
+    if (!needsRepair && !node.isRemoved) await step("rejoin", () => store.rejoin?.(node, cluster));
+    node.faults.overcome = count;
   }
 
   async inspect({ keep }: Requests["inspect"]): Promise<Reply> {
@@ -288,15 +320,18 @@ class Driver {
     return { outcome: "ok", nodes, runsAs: runsAs(this.#options) };
   }
 
-  /** Runs a call of the store's operator, after the calls before it. */
-  act(action: (cluster: TestbedCluster) => unknown): Promise<Reply> {
+  /** Runs a call of the store's operator, after the earlier calls on the same subject. */
+  act(subject: string, action: (cluster: TestbedCluster) => unknown): Promise<Reply> {
     const { cluster } = this;
-    const turn = this.#actions.then(() => action(cluster));
-    const limited = within(this.#limits.action, () => turn);
-    this.#actions = limited.catch(() => {});
-    return replyTo(() => limited);
+    return replyTo(() => cluster.operator.call(subject, () => action(cluster)));
   }
 }
+
+/** The outcomes that a store states with an exception, by the exception's name. */
+const OUTCOMES = new Map<string, Reply["outcome"]>([
+  [Rejected.name, "failed"],
+  [Unsupported.name, "unsupported"],
+]);
 
 /** Turns the end of some work into a reply. An error of the testbed itself is thrown on. */
 async function replyTo(work: () => unknown): Promise<Reply> {
@@ -306,8 +341,7 @@ async function replyTo(work: () => unknown): Promise<Reply> {
   } catch (error) {
     if (error instanceof AdapterError) throw error;
     // Compare by name, because the store's file may import another copy of Redoubt.
-    const isRejected = (error as Error)?.name === Rejected.name;
-    return { outcome: isRejected ? "failed" : "unknown", error: messageOf(error) };
+    return { outcome: OUTCOMES.get((error as Error)?.name) ?? "unknown", error: messageOf(error) };
   }
 }
 

@@ -5,23 +5,30 @@
  */
 import {
   AdapterError,
+  HELLO_DEFAULTS,
   type NodeReport,
   type Requests,
-  type StorageNode,
 } from "../protocol/protocol.ts";
 import type { Fault, Victim } from "../faults/fault.ts";
 import { FAULTS, requestOf } from "../faults/mod.ts";
 import { DISK_GIB, type DiskKind } from "../testbed/disk.ts";
 import { TEMPLATE } from "../testbed/machine.ts";
 import { TestbedNode } from "./node.ts";
-import { type Cluster, IS_EMBEDDED, Rejected, type ServerStore } from "./define.ts";
+import { Operator } from "./operator.ts";
+import { frontendsAmong, MAIN_ROLE, nodesOf, type Placement, rolesOf } from "./roles.ts";
+import { Turns } from "./turns.ts";
+import {
+  type Cluster,
+  type Eventually,
+  IS_EMBEDDED,
+  type Node,
+  Rejected,
+  type ServerStore,
+} from "./define.ts";
 import { missingFeatures, type Testbed } from "../testbed/testbed.ts";
 
-/** The nodes that a store declares. */
-export function nodesOf({ nodes = 1 }: ServerStore): readonly StorageNode[] {
-  if (typeof nodes !== "number") return nodes.map(({ name, az }) => ({ name, az }));
-  return Array.from({ length: nodes }, (_, i) => ({ name: `n${i + 1}`, az: `az${i + 1}` }));
-}
+/** The saved copy of a disk as the store's `setUp` has left it. */
+const SET_UP = "set-up";
 
 /** The faults that a `reset` announces. */
 function faultsOf(requests: readonly string[]): Fault[] {
@@ -43,11 +50,14 @@ function diskKindFor(store: ServerStore, testbed: Testbed, faults: readonly Faul
 /** A cluster that lasts from one `reset` to the next. */
 export class TestbedCluster implements Cluster {
   readonly nodes: TestbedNode[] = [];
+  state: unknown;
+  readonly operator: Operator;
   readonly #store: ServerStore;
   readonly #testbed: Testbed;
   readonly #logs: string;
   readonly #spares = new Map<string, Promise<TestbedNode>>();
   readonly #faults: readonly Fault[];
+  readonly #turns = new Turns();
   #isRetired = false;
 
   private constructor(
@@ -60,18 +70,26 @@ export class TestbedCluster implements Cluster {
     this.#store = store;
     this.#testbed = testbed;
     this.#logs = logs;
+    this.operator = new Operator(1000 * (store.recoverySeconds ?? HELLO_DEFAULTS.recoverySeconds));
   }
 
-  /** Runs the store's `install` on empty disks, and saves them as the templates of all runs. */
+  /** Runs the store's `install` on empty disks and then its `setUp`, and saves the disks after each. */
   static async install(store: ServerStore, testbed: Testbed, logs: string): Promise<void> {
-    if (store.install === undefined) return;
+    if (store.install === undefined && store.setUp === undefined) return;
     const cluster = new TestbedCluster(store, testbed, logs);
-    await cluster.#addNodes();
-    for (const node of cluster.nodes) await store.install(node, cluster);
-    await Promise.all(cluster.nodes.map(async (node) => {
-      await node.stop();
-      await node.machine.disk.save(TEMPLATE);
-    }));
+    await cluster.#addNodes(TEMPLATE);
+    for (const node of cluster.nodes) await store.install?.(node, cluster);
+    await cluster.#saveDisks(TEMPLATE);
+    if (store.setUp !== undefined) {
+      await store.setUp(cluster);
+      await cluster.#saveDisks(SET_UP);
+    }
+    await cluster.retire();
+  }
+
+  async #saveDisks(copy: string): Promise<void> {
+    await Promise.all(this.nodes.map((node) => node.stop()));
+    await Promise.all(this.nodes.map((node) => node.machine.disk.save(copy)));
   }
 
   /** Makes a cluster on copies of the templates. No server runs yet. */
@@ -82,25 +100,36 @@ export class TestbedCluster implements Cluster {
   ): Promise<TestbedCluster> {
     await testbed.clear();
     const cluster = new TestbedCluster(store, testbed, logs, faultsOf(faults));
-    await cluster.#addNodes();
+    await cluster.#addNodes(store.setUp ? SET_UP : TEMPLATE);
     return cluster;
   }
 
-  async #addNodes() {
-    const nodes = nodesOf(this.#store).map((one, i) => this.#load(one, i, this.#faults));
+  async #addNodes(copy: string) {
+    const nodes = nodesOf(this.#store).map((one, i) => this.#load(one, i, copy, this.#faults));
     this.nodes.push(...await Promise.all(nodes));
+    this.state = this.#store.state?.(this);
   }
 
-  async #load(place: StorageNode, index: number, faults: readonly Fault[]) {
+  async #load(place: Placement, index: number, copy: string, faults: readonly Fault[]) {
     const machine = await this.#testbed.machine(index);
-    await machine.reset(diskKindFor(this.#store, this.#testbed, faults));
-    return new TestbedNode(place, machine, this.#logs, (node) => this.#store.start(node, this));
+    await machine.reset(diskKindFor(this.#store, this.#testbed, faults), copy);
+    const commandOf = (role: string, node: Node) => rolesOf(this.#store)[role]!.start(node, this);
+    return new TestbedNode(place, machine, this.#logs, commandOf);
   }
+
+  /** The nodes that take transactions. */
+  get frontends(): readonly TestbedNode[] {
+    return frontendsAmong(this.nodes);
+  }
+
+  /** A property, so that a store can take it out of the cluster as it does `nodes` and `state`. */
+  readonly inTurn = <T>(work: () => Eventually<T>): Promise<T> => this.#turns.take(work);
 
   spare(name: string): Promise<TestbedNode> {
     if (this.#isRetired) return Promise.reject(new Rejected("the run has ended"));
     const index = this.nodes.length + this.#spares.size;
-    const node = this.#spares.get(name) ?? this.#load({ name, az: name }, index, []);
+    const place = { name, az: name, roles: [MAIN_ROLE], holdsData: true };
+    const node = this.#spares.get(name) ?? this.#load(place, index, TEMPLATE, []);
     this.#spares.set(name, node);
     return node;
   }
@@ -151,7 +180,10 @@ export class TestbedCluster implements Cluster {
   async inject(fault: Fault, request: { readonly node: string }): Promise<void> {
     const strike = (node: TestbedNode) => node.faults.inject(fault, this.#asVictim(node), request);
     const striking = strike(this.named(request.node));
-    const isEverywhere = this.nodes.every(({ faults }) => faults.has(fault));
+    if (fault.effect !== "none") this.operator.interrupt();
+    const isEverywhere = this.nodes.every(({ holdsData, faults }) =>
+      !holdsData || faults.has(fault)
+    );
     const spares = fault.reachesSpares && isEverywhere ? [...this.#spares.values()] : [];
     await Promise.all([striking, ...spares.map(async (spare) => await strike(await spare))]);
   }
@@ -199,6 +231,9 @@ export class TestbedCluster implements Cluster {
   async inspect(keep: string | undefined): Promise<NodeReport[]> {
     const nodes = [...this.nodes, ...await Promise.all(this.#spares.values())];
     if (keep !== undefined) { for (const node of nodes) node.record.keep(keep); }
-    return nodes.map(({ record, exit }) => ({ ...record.report(), ...exit && { exit: exit.how } }));
+    return nodes.map(({ record, exit }) => ({
+      ...record.report(),
+      ...exit && { exit: exit.how, log: exit.log },
+    }));
   }
 }

@@ -10,8 +10,10 @@ import type {
   ListOperation,
   OnConnection,
   Requests,
+  RoleDeclaration,
   StorageNode,
 } from "../protocol/protocol.ts";
+import { mistakeInDefinition } from "./mistakes.ts";
 
 export type { Command };
 
@@ -23,6 +25,8 @@ export type Eventually<T> = T | Promise<T>;
 
 /** One machine of the testbed, with its own processes, address and disk. */
 export interface Node extends StorageNode {
+  /** The names of the node's roles. That of the store's own `start` is `server`. */
+  readonly roles: readonly string[];
   /** The address at which clients and the other nodes reach this node. */
   readonly host: string;
   /** The port for clients. The next nine ports are also free for this node. */
@@ -31,13 +35,17 @@ export interface Node extends StorageNode {
   readonly dir: string;
   /** A folder for logs and traces. No fault touches it, and it is kept with a failed run. */
   readonly logs: string;
-  /** True while the node's server runs, even if it is paused. */
+  /** True while the node's servers run, even if they are paused. False once one has exited. */
   readonly isRunning: boolean;
-  /** True if the server runs and the node has no fault and was not removed from the members. */
+  /** True if the node runs, has no fault, and was not removed from the members. */
   readonly isHealthy: boolean;
+  /** True from the loss of the node's disk until `repair` or `addMember` has succeeded. */
+  readonly isWiped: boolean;
   /**
-   * Starts the server unless it is running, by default with the command of the store's `start`.
-   * Returns when `port` accepts connections, or after two seconds. Throws if the server exits.
+   * Starts the server of each role unless it is running, and returns when `port` accepts
+   * connections, or after two seconds. Throws if a server exits, or if a fault has killed the node.
+   *
+   * @param command Replaces the command of the node's first role.
    */
   start(command?: Command): Promise<void>;
   /** Kills all processes of the node. Its disk keeps everything, synced or not. */
@@ -47,13 +55,20 @@ export interface Node extends StorageNode {
 }
 
 /** The nodes of one run. Each run has a new cluster. */
-export interface Cluster {
-  /** The nodes that the store declares. */
+export interface Cluster<State = unknown> {
+  /** The nodes of all roles, the store's own `nodes` first. */
   readonly nodes: readonly Node[];
+  /** What the store's `state` has returned for this run. */
+  readonly state: State;
+  /**
+   * Runs work after all work that was passed in earlier. Calls for different nodes overlap, so use
+   * this for steps that must not.
+   */
+  inTurn<T>(work: () => Eventually<T>): Promise<T>;
   /**
    * Returns the spare node of this name, which has an empty disk and no server at first. It is for
    * backups and clones: transactions on a volume go to the spare node of the same name, if there is
-   * one. Spare nodes lose power when all declared nodes do, and have no other faults.
+   * one. Spare nodes lose power when all storage nodes do, and have no other faults.
    */
   spare(name: string): Promise<Node>;
 }
@@ -68,7 +83,10 @@ export interface TransactionOptions extends OnConnection {
   readonly signal: AbortSignal;
 }
 
-/** What every store declares. `Target` is what its requests act on. */
+/**
+ * What every store declares. `Target` is what its requests act on. A request that a fault interrupts
+ * is made again with the same names, after the first call has returned or thrown.
+ */
 export interface StoreBasics<Target> extends
   Pick<
     Hello,
@@ -101,45 +119,68 @@ export interface StoreBasics<Target> extends
   >;
 }
 
-/** A store whose nodes are server programs. An exception means that the outcome is unknown. */
-export interface ServerStore extends StoreBasics<Cluster>, Pick<Hello, "replicas"> {
-  /** The nodes, or their number if each has its own availability zone. Default: 1. */
-  readonly nodes?: number | readonly StorageNode[];
-  /** The faults that the store claims to tolerate. Required if there are several nodes. */
-  readonly tolerates?: Hello["tolerates"];
+/** A kind of server: its start command, its nodes, and what it tolerates. */
+export interface Role<State = unknown> extends RoleDeclaration {
+  /** Returns the command of the server, which must stay in the foreground; or none for now. */
+  start(node: Node, cluster: Cluster<State>): Eventually<Command | undefined>;
+}
+
+/**
+ * A store whose nodes are server programs. Its own `nodes`, `start` and `tolerates` are its main
+ * role, which holds data. An exception means that the outcome is unknown.
+ */
+export interface ServerStore<State = unknown>
+  extends
+    StoreBasics<Cluster<NoInfer<State>>>,
+    Role<NoInfer<State>>,
+    Pick<Hello, "replicas" | "fixedLeader"> {
+  /** The main role always holds data. */
+  readonly holdsData?: never;
+  /** The further roles by name, such as instances without data, or a second daemon on a node. */
+  readonly roles?: Readonly<Record<string, Role<NoInfer<State>>>>;
+  /**
+   * True if every storage node answers reads as a replica. Default: true with `replicas`, if every
+   * storage node takes transactions.
+   */
+  readonly readsOnEveryNode?: boolean;
+  /** Makes the state of one run, which the other functions find in `cluster.state`. */
+  state?(cluster: Cluster): State;
   /**
    * Prepares a node's empty disk, for example with a configuration file. Called once for each node,
-   * in order. The result is synced, and every run starts from a copy of it.
+   * in order. The result is synced, and a wiped disk returns to it.
    */
-  install?(node: Node, cluster: Cluster): unknown;
-  /** Returns the command of a node's server, which must stay in the foreground; or none. */
-  start(node: Node, cluster: Cluster): Eventually<Command | undefined>;
+  install?(node: Node, cluster: Cluster<NoInfer<State>>): unknown;
+  /**
+   * Sets up the whole cluster, once, after `install`. It starts the nodes that it needs. They are
+   * then killed, their disks are synced, and every run starts from copies of those.
+   */
+  setUp?(cluster: Cluster<NoInfer<State>>): unknown;
   /** Creates the tables or streams of a run. Repeated until it does not throw. Nothing is synced. */
-  create?(node: Node, cluster: Cluster): unknown;
-  /** Runs the operations as one transaction on a node. */
+  create?(node: Node, cluster: Cluster<NoInfer<State>>): unknown;
+  /** Runs the operations as one transaction on a node: an instance, if the store has any. */
   transact(
     node: Node,
     operations: readonly ListOperation[],
-    options: TransactionOptions & { readonly cluster: Cluster },
+    options: TransactionOptions & { readonly cluster: Cluster<NoInfer<State>> },
   ): Eventually<Reads>;
   /** Asks a node for the name of the writer. Without this, transactions go to any healthy node. */
-  writer?(node: Node, cluster: Cluster): Eventually<string | undefined>;
+  writer?(node: Node, cluster: Cluster<NoInfer<State>>): Eventually<string | undefined>;
   /** Replaces the writer, which may be alive. Leave it out if the store does this by itself. */
-  failover?(cluster: Cluster): unknown;
+  failover?(cluster: Cluster<NoInfer<State>>): unknown;
   /** Called when a node's fault has ended, for example to make a former primary a replica. */
-  rejoin?(node: Node, cluster: Cluster): unknown;
+  rejoin?(node: Node, cluster: Cluster<NoInfer<State>>): unknown;
   /**
-   * Starts a wiped node, whose disk is as `install` left it, and waits until it holds all data
-   * again. Repeated until it does not throw. Without this, no disk is wiped.
+   * Starts a wiped node, and waits until it holds all data again. Its disk is as `install` left it,
+   * or as an interrupted repair did. Repeated until it does not throw. Without this, no disk is wiped.
    */
-  repair?(node: Node, cluster: Cluster): unknown;
+  repair?(node: Node, cluster: Cluster<NoInfer<State>>): unknown;
   /**
    * Takes a node out of the members, unless it is out already. The node may have a fault, or be the
    * writer. Leave its server running. Needs `addMember` and `repair`.
    */
-  removeMember?(node: Node, cluster: Cluster): unknown;
+  removeMember?(node: Node, cluster: Cluster<NoInfer<State>>): unknown;
   /** Like `repair`, for a wiped node that was removed from the members, and must join them again. */
-  addMember?(node: Node, cluster: Cluster): unknown;
+  addMember?(node: Node, cluster: Cluster<NoInfer<State>>): unknown;
 }
 
 /** A store that is a library. It runs in a process of its own, one request at a time. */
@@ -159,8 +200,8 @@ export interface EmbeddedStore<Database> extends StoreBasics<Database> {
 
 /** A store for the testbed, as {@link defineStore} returns it. */
 export type StoreDefinition = (ServerStore | EmbeddedStore<unknown>) & {
-  /** The file that was loading when the store was defined. The testbed imports it again. */
-  readonly definedIn: string | undefined;
+  /** Tells a store from the other exports of its file. */
+  readonly isStoreDefinition: true;
 };
 
 /** Marks the server that Redoubt makes of an embedded store. */
@@ -172,11 +213,11 @@ export class Rejected extends Error {
   override readonly name = "Rejected";
 }
 
-const BASICS = "name consistency survivesPowerCuts knownFailures transactionSize clients " +
-  "timeoutSeconds recoverySeconds connections inheritsMarks reusesNames " +
-  "transact mark backtrack clone delete maintenance";
-const OF_SERVERS = "nodes tolerates replicas install start create writer failover rejoin " +
-  "repair removeMember addMember";
+/** Says that the store cannot do what is requested, such as a backtrack to that mark. */
+export class Unsupported extends Error {
+  /** The name of this class. */
+  override readonly name = "Unsupported";
+}
 
 /**
  * Defines a store for `drive` and `scenarioSteps`. A file must export the result.
@@ -185,47 +226,14 @@ const OF_SERVERS = "nodes tolerates replicas install start create writer failove
  */
 export function defineStore<Database>(store: EmbeddedStore<Database>): StoreDefinition;
 /** Defines a store whose nodes are server programs. */
-export function defineStore(store: ServerStore): StoreDefinition;
+export function defineStore<State>(store: ServerStore<State>): StoreDefinition;
 export function defineStore(store: ServerStore | EmbeddedStore<unknown>): StoreDefinition {
-  const mistake = mistakeIn(store);
+  const mistake = mistakeInDefinition(store);
   if (mistake !== undefined) throw new TypeError(`defineStore: ${mistake}`);
-  return { ...store, definedIn: outermostCaller() };
+  return { ...store, isStoreDefinition: true };
 }
 
 /** Did {@link defineStore} return this value? */
 export function isStoreDefinition(value: unknown): value is StoreDefinition {
-  return typeof value === "object" && value !== null && "definedIn" in value;
-}
-
-function mistakeIn(store: ServerStore | EmbeddedStore<unknown>): string | undefined {
-  if (typeof store?.name !== "string") return "`name` is missing";
-  if (typeof store.transact !== "function") return "`transact` is missing";
-  const isEmbedded = "open" in store;
-  if (isEmbedded === "start" in store) {
-    return "give either `start`, for a server, or `open`, for an embedded store";
-  }
-  const fields = `${BASICS} ${isEmbedded ? "open" : OF_SERVERS}`.split(" ");
-  const stray = Object.keys(store).find((key) => !fields.includes(key));
-  if (stray !== undefined) return `\`${stray}\` is unknown; the fields are ${fields.join(", ")}`;
-  const wrong = Object.entries(store.maintenance ?? {}).find(([, run]) =>
-    typeof run !== "function"
-  );
-  if (wrong) {
-    return "`maintenance` maps names to functions, as in { compact: (db) => db.compact() }";
-  }
-  if (isEmbedded) return undefined;
-  const { nodes = 1, tolerates } = store;
-  const count = typeof nodes === "number" ? nodes : nodes.length;
-  if (!Number.isInteger(count) || count < 1 || count > 50) return "a store has 1 to 50 nodes";
-  if (count === 1 || tolerates !== undefined) return undefined;
-  return 'several nodes need `tolerates`, such as { down: "node", wiped: "none" }';
-}
-
-/** The file at the bottom of the call stack, whose top level is running. */
-function outermostCaller(): string | undefined {
-  const frames = new Error().stack!.split("\n").filter((line) => !line.includes("/node_modules/"));
-  const files = frames.flatMap((line) =>
-    /[( ]((?:file:\/)?\/.*):\d+:\d+\)?$/.exec(line)?.[1] ?? []
-  );
-  return files.at(-1);
+  return typeof value === "object" && value !== null && "isStoreDefinition" in value;
 }

@@ -5,18 +5,22 @@
  */
 import { kills } from "../../../spec/history/effects.ts";
 import type { Fault, Victim } from "../faults/fault.ts";
+import { Turns } from "./turns.ts";
 
 /** The faults that a node has, and what they have left for the store to do. */
 export class NodeFaults {
   /** How many faults have begun in this run. */
   count = 0;
+  /** How many faults the store has brought the node back from, by its `rejoin` or `repair`. */
+  overcome = 0;
+  /** When a fault last killed the node, as a value of `performance.now()`. */
+  killedAt = -Infinity;
   /** True from the erasure of the node's disk until the store has repaired the node. */
   isWiped = false;
   /** One entry for each injection that has not ended. */
   #present: readonly { readonly fault: Fault }[] = [];
   /** Faults and their ends use the same disk and network, so they take turns. */
-  #turns: Promise<unknown> = Promise.resolve();
-  #nextKill = Promise.withResolvers<void>();
+  readonly #turns = new Turns();
 
   /** True if the node has neither a fault nor an erased disk. */
   get isClear(): boolean {
@@ -26,11 +30,6 @@ export class NodeFaults {
   /** True from a fault that kills until its end. No program may start meanwhile. */
   get isKilled(): boolean {
     return this.#present.some(({ fault }) => kills(fault.effect));
-  }
-
-  /** Resolves when the next fault kills the node. */
-  get nextKill(): Promise<void> {
-    return this.#nextKill.promise;
   }
 
   /** Has this fault begun, and not ended? */
@@ -45,7 +44,7 @@ export class NodeFaults {
     victim.note(fault.name);
     await Promise.all([
       killing,
-      this.#inTurn(async () => {
+      this.#turns.take(async () => {
         await killing;
         await fault.inject(victim, fields);
       }),
@@ -55,7 +54,7 @@ export class NodeFaults {
   /** Ends the faults that have begun so far. A fault that begins meanwhile stays. */
   async heal(victim: Victim): Promise<void> {
     const faults = new Set(this.#present);
-    await this.#inTurn(async () => {
+    await this.#turns.take(async () => {
       if (faults.size > 0) victim.note("end of the fault");
       for (const { fault } of faults) await fault.heal?.(victim);
       this.#present = this.#present.filter((one) => !faults.has(one));
@@ -67,14 +66,6 @@ export class NodeFaults {
     this.count++;
     this.#present = [...this.#present, { fault }];
     if (fault.effect === "erasure") this.isWiped = true;
-    if (!kills(fault.effect)) return;
-    this.#nextKill.resolve();
-    this.#nextKill = Promise.withResolvers();
-  }
-
-  #inTurn(work: () => Promise<void>): Promise<void> {
-    const turn = this.#turns.then(work);
-    this.#turns = turn.catch(() => {});
-    return turn;
+    if (kills(fault.effect)) this.killedAt = performance.now();
   }
 }

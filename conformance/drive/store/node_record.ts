@@ -42,23 +42,27 @@ export class NodeRecord {
 
   /** Adds a line of the testbed to the log. */
   note(line: string): void {
-    appendFileSync(`${this.#stem}.log`, `${NOTE}${line.replaceAll("\n", " ")}\n`);
+    appendFileSync(this.#logOf(), `${NOTE}${line.replaceAll("\n", " ")}\n`);
   }
 
-  /** Opens the log for the output of a program. The caller closes it. */
-  openLog(): number {
-    const log = openSync(`${this.#stem}.log`, "a");
+  /** Opens the node's log, or that of a role, for the output of a program. The caller closes it. */
+  openLog(role?: string): number {
+    const log = openSync(this.#logOf(role), "a");
     const { user } = this.#machine;
     // A program can open `/dev/stdout` only if it may open the file behind it.
     if (user !== undefined) attempt(() => fchownSync(log, user, user));
     return log;
   }
 
-  /** The last lines that the node's programs have printed. */
-  lastLines(): string[] {
-    const lines = (attempt(() => tailOf(`${this.#stem}.log`)) ?? "").split("\n");
+  /** The last lines that the node's programs have printed to its log, or to that of a role. */
+  lastLines(role?: string): string[] {
+    const lines = (attempt(() => tailOf(this.#logOf(role))) ?? "").split("\n");
     const printed = lines.filter((line) => line.trim() !== "" && !line.startsWith(NOTE));
     return printed.slice(-LOG_LINES).map((line) => line.slice(0, LOG_COLUMNS));
+  }
+
+  #logOf(role?: string): string {
+    return `${this.#stem}${role === undefined ? "" : `.${encodeURIComponent(role)}`}.log`;
   }
 
   /** Counts changes of files from now on, unless it does so already. Returns true if it did not. */

@@ -1,52 +1,149 @@
 /**
- * Puts an adapter in any language on the testbed. The adapter has the capability `start`, and
- * answers it with the command of a node. Each request tells it where the nodes are.
+ * Puts an adapter in any language on the testbed. Each function of a store becomes a request that
+ * tells the adapter where the nodes are, and the adapter may call the nodes' methods before it replies.
  *
  * @module
  */
 import { spawn } from "node:child_process";
 import { createInterface } from "node:readline";
-import { mistakeIn, type Request } from "../schema/validate.ts";
 import type { Hello, Reply } from "../protocol/protocol.ts";
+import { mistakeIn, mistakeInCall, type Request } from "../schema/validate.ts";
+import {
+  type Cluster,
+  type Command,
+  type Node,
+  Rejected,
+  type ServerStore,
+  Unsupported,
+} from "./define.ts";
+import { messageOf } from "./errors.ts";
+import { MAIN_ROLE } from "./roles.ts";
 import { takeLine } from "./transport.ts";
-import { type Cluster, type Command, type Node, Rejected, type ServerStore } from "./define.ts";
 
-type Answer = Reply & { readonly id: number; readonly command?: Command };
+type Answer = Reply & { readonly command?: Command | null };
 
-const placeOf = ({ name, host, port, dir }: Node) => ({ name, host, port, dir });
+/** What the adapter asks of the testbed while a request is open. */
+interface Call {
+  readonly call: "start" | "stop" | "run" | "spare";
+  readonly node: string;
+  readonly command?: Command;
+}
 
 /** How many characters of a wrong line an error shows. */
 const LINE_SHOWN = 300;
 
-/** Starts an adapter. The function that it returns sends a request, and waits for a valid reply. */
-function startProgram([program, ...args]: Command, onFault: (message: string) => void) {
-  const child = spawn(program!, args, { stdio: ["pipe", "pipe", "inherit"] });
-  child.on("error", ({ message }) => onFault(`${program} cannot be started: ${message}`));
-  child.on("exit", (code, signal) => {
-    onFault(`${program} ended with ${signal ?? `exit code ${code}`}`);
+/** A running adapter. */
+class Program {
+  readonly #write: (message: object) => void;
+  /** The requests for which the adapter has to write the next line, by id. */
+  readonly #open = new Map<unknown, { request: Request; resolve: (line: Answer | Call) => void }>();
+  #ids = 0;
+
+  constructor([program, ...args]: Command, onFault: (message: string) => void) {
+    const child = spawn(program!, args, { stdio: ["pipe", "pipe", "inherit"] });
+    child.on("error", ({ message }) => onFault(`${program} cannot be started: ${message}`));
+    child.on("exit", (code, signal) => {
+      onFault(`${program} ended with ${signal ?? `exit code ${code}`}`);
+    });
+    child.stdin.on("error", () => {}); // The exit is reported.
+    this.#write = (message) => child.stdin.write(`${JSON.stringify(message)}\n`);
+    const lines = createInterface({ input: child.stdout });
+    const reject = (mistake: string, line = "") => {
+      // Take no more replies, because the errors that they lead to would hide this one.
+      lines.removeAllListeners("line");
+      onFault(`${program} ${mistake}\n  ${line.slice(0, LINE_SHOWN)}`);
+    };
+    const onReply = (id: unknown, message: unknown, line?: string) => {
+      const pending = this.#open.get(id);
+      const mistake = pending && "call" in Object(message)
+        ? mistakeInCall(message)
+        : mistakeIn(message, pending?.request);
+      if (mistake !== undefined) return reject(mistake, line);
+      this.#open.delete(id);
+      pending!.resolve(message as Answer | Call);
+    };
+    lines.on("line", (line) => takeLine(line, { onReply, onFault: reject }));
+  }
+
+  /** Sends a request, gives each of the adapter's calls to `perform`, and returns the valid reply. */
+  async ask(op: string, fields: object, perform: (call: Call) => Promise<object>): Promise<Answer> {
+    this.#ids++;
+    const request = { id: this.#ids, op, ...fields };
+    let line = await this.#exchange(request, request);
+    while ("call" in line) {
+      line = await this.#exchange(request, {
+        id: request.id,
+        op: "result",
+        ...await perform(line),
+      });
+    }
+    return line;
+  }
+
+  #exchange(request: Request, message: object): Promise<Answer | Call> {
+    this.#write(message);
+    return new Promise((resolve) => this.#open.set(request.id, { request, resolve }));
+  }
+}
+
+/** What the testbed keeps of one run of an adapter. */
+interface Run {
+  readonly number: number;
+  readonly spares: Map<string, Node>;
+}
+
+function placeOf(node: Node) {
+  const { name, az, roles, host, port, dir, logs, isRunning, isHealthy, isWiped } = node;
+  return { name, az, roles, host, port, dir, logs, isRunning, isHealthy, isWiped };
+}
+
+/** Carries out a call, and returns the fields of its result. */
+async function perform({ call, node: name, command }: Call, cluster: Cluster<Run>) {
+  const { nodes, state: { spares } } = cluster;
+  try {
+    if (call === "spare") spares.set(name, await cluster.spare(name));
+    const node = nodes.find((one) => one.name === name) ?? spares.get(name);
+    if (node === undefined) throw new Error(`there is no node ${name}`);
+    if (call === "start") await node.start(command);
+    if (call === "stop") await node.stop();
+    const output = call === "run" ? await node.run(command!) : undefined;
+    return { output, at: placeOf(node), nodes: nodes.map(placeOf) };
+  } catch (error) {
+    return { error: messageOf(error), nodes: nodes.map(placeOf) };
+  }
+}
+
+/** Makes a request, and throws unless its outcome is `ok`. */
+type Ask = (op: string, cluster: Cluster<Run>, at?: Node, fields?: object) => Promise<Answer>;
+
+const ERRORS = { failed: Rejected, unknown: Error, unsupported: Unsupported };
+
+/** The functions of a store that stand for each capability of an adapter. */
+function functionsByCapability(ask: Ask): Record<string, Partial<ServerStore<Run>>> {
+  const onVolume = (op: string) => ({
+    [op]: (cluster: Cluster<Run>, request: object) => ask(op, cluster, undefined, request),
   });
-  child.stdin.on("error", () => {}); // The exit is reported.
-  const open = new Map<unknown, { request: Request; resolve: (answer: Answer) => void }>();
-  const lines = createInterface({ input: child.stdout });
-  const reject = (mistake: string, line = "") => {
-    // Take no more replies, because the errors that they lead to would hide this one.
-    lines.removeAllListeners("line");
-    onFault(`${program} ${mistake}\n  ${line.slice(0, LINE_SHOWN)}`);
+  const afterStart = (op: string) => async (node: Node, cluster: Cluster<Run>) => {
+    await node.start();
+    await ask(op, cluster, node, { node: node.name });
   };
-  const onReply = (id: unknown, reply: unknown, line?: string) => {
-    const pending = open.get(id);
-    const mistake = mistakeIn(reply, pending?.request);
-    if (mistake !== undefined) return reject(mistake, line);
-    open.delete(id);
-    pending!.resolve(reply as Answer);
-  };
-  lines.on("line", (line) => takeLine(line, { onReply, onFault: reject }));
-  let id = 0;
-  return (op: string, fields: object) => {
-    id++;
-    const request = { id, op, ...fields };
-    child.stdin.write(`${JSON.stringify(request)}\n`);
-    return new Promise<Answer>((resolve) => open.set(request.id, { request, resolve }));
+  return {
+    install: { install: (node, cluster) => ask("install", cluster, node) },
+    "set-up": { setUp: (cluster) => ask("set-up", cluster) },
+    writer: {
+      writer: async (node, cluster) => (await ask("writer", cluster, node, { volume: "v1" })).node,
+    },
+    failover: { failover: (cluster) => ask("failover", cluster, undefined, { volume: "v1" }) },
+    rejoin: { rejoin: (node, cluster) => ask("rejoin", cluster, node) },
+    repair: { repair: afterStart("repair") },
+    "remove-member": {
+      removeMember: (node, cluster) => ask("remove-member", cluster, node, { node: node.name }),
+    },
+    "add-member": { addMember: afterStart("add-member") },
+    mark: onVolume("mark"),
+    backtrack: onVolume("backtrack"),
+    clone: onVolume("clone"),
+    delete: onVolume("delete"),
   };
 }
 
@@ -59,46 +156,40 @@ export async function programStore(
   command: Command,
   onFault: (message: string) => void,
 ): Promise<ServerStore> {
-  const send = startProgram(command, onFault);
-  const ask = async (op: string, { nodes }: Cluster, at?: Node, fields = {}) => {
-    const answer = await send(op, { ...fields, at: at && placeOf(at), nodes: nodes.map(placeOf) });
+  const program = new Program(command, onFault);
+  const ask: Ask = async (op, cluster, at, fields = {}) => {
+    const { nodes, state } = cluster;
+    const surroundings = { at: at && placeOf(at), nodes: nodes.map(placeOf), run: state.number };
+    const request = { ...fields, ...surroundings };
+    const answer = await program.ask(op, request, (call) => perform(call, cluster));
     if (answer.outcome === "ok") return answer;
-    const message = answer.error ?? answer.outcome;
-    throw answer.outcome === "unknown" ? new Error(message) : new Rejected(message);
+    throw new ERRORS[answer.outcome](answer.error ?? answer.outcome);
   };
-  const answer = await send("hello", { version: 1 }) as unknown as Hello;
-  const { capabilities = [], maintenance = [], ...hello } = answer;
-  const maintain = (cluster: Cluster, request: object) =>
+  const noNodes = () => Promise.resolve({ error: "no node exists yet", nodes: [] });
+  const hello: unknown = await program.ask("hello", { version: 1 }, noNodes);
+  const { capabilities = [], maintenance = [], roles = {}, ...declarations } = hello as Hello;
+  const startOf = (role: string) => async (node: Node, cluster: Cluster<Run>) =>
+    (await ask("start", cluster, node, { role })).command ?? undefined;
+  const maintain = (cluster: Cluster<Run>, request: object) =>
     ask("maintain", cluster, undefined, request);
-  const optional: Partial<ServerStore> = {
-    writer: async (node, cluster) => (await ask("writer", cluster, node, { volume: "v1" })).node,
-    failover: (cluster) => ask("failover", cluster, undefined, { volume: "v1" }),
-    async repair(node, cluster) {
-      await node.start();
-      await ask("repair", cluster, node);
-    },
-    mark: (cluster, request) => ask("mark", cluster, undefined, request),
-    backtrack: (cluster, request) => ask("backtrack", cluster, undefined, request),
-    clone: (cluster, request) => ask("clone", cluster, undefined, request),
-    delete: (cluster, request) => ask("delete", cluster, undefined, request),
-  };
-  const ofMembers: Partial<ServerStore> = {
-    removeMember: (node, cluster) => ask("remove-member", cluster, node, { node: node.name }),
-    async addMember(node, cluster) {
-      await node.start();
-      await ask("add-member", cluster, node, { node: node.name });
-    },
-  };
-  return {
-    ...hello,
-    ...capabilities.includes("remove-member") && ofMembers,
-    ...Object.fromEntries(Object.entries(optional).filter(([op]) => capabilities.includes(op))),
+  const functions = functionsByCapability(ask);
+  let runs = 0;
+  const store: ServerStore<Run> = {
+    ...declarations,
+    roles: Object.fromEntries(
+      Object.entries(roles).map(([name, role]) => [name, { ...role, start: startOf(name) }]),
+    ),
     maintenance: Object.fromEntries(maintenance.map((name) => [name, maintain])),
-    start: async (node, cluster) => (await ask("start", cluster, node)).command,
+    state() {
+      runs++;
+      return { number: runs, spares: new Map() };
+    },
+    start: startOf(MAIN_ROLE),
     create: (node, cluster) => ask("reset", cluster, node, { volume: "v1" }),
     async transact(node, operations, { cluster, volume, replica, connection }) {
       const fields = { volume, operations, connection, ...replica && { replica } };
       return (await ask("transact", cluster, node, fields)).reads ?? [];
     },
   };
+  return Object.assign(store, ...capabilities.map((name) => functions[name]));
 }

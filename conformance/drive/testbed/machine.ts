@@ -17,7 +17,7 @@ import { copyFiles, filesOf } from "./files.ts";
 import type { Network } from "./network.ts";
 import type { Processes } from "./processes.ts";
 
-/** The saved copy of a disk from which every run starts. */
+/** The saved copy of a disk as the store's `install` has left it. */
 export const TEMPLATE = "template";
 
 /** How much data is kept of a disk or of the logs after a failure. Unit: bytes. */
@@ -94,13 +94,13 @@ export class Machine {
     return this.processes.spawn(command, { ...options, stdio });
   }
 
-  /** Prepares a machine without processes for a new run. */
-  async reset(kind: DiskKind): Promise<void> {
+  /** Prepares a machine without processes for a new run, with a saved copy of its disk. */
+  async reset(kind: DiskKind, copy = TEMPLATE): Promise<void> {
     this.cuts = [];
     this.disk.kind = kind;
     rmSync(this.#afterCut, { recursive: true, force: true });
     removeEntries(this.folders.logs, (path) => path.endsWith(`/${CODE_CACHE}`));
-    await this.replaceDisk(TEMPLATE);
+    await this.replaceDisk(copy);
     this.began = Date.now();
   }
 

@@ -1,8 +1,7 @@
-import { assertEquals, assertMatch, assertThrows } from "@std/assert";
+import { assertEquals, assertMatch } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { NEEDS_ROOT } from "../protocol/protocol.ts";
 import { type MountFacts, type OwnMount, whyUnsafe } from "./shutdown.ts";
-import { defineStore, type ServerStore } from "../store/define.ts";
 import { missingTools } from "./system.ts";
 import { missingFeatures } from "./testbed.ts";
 
@@ -67,13 +66,4 @@ describe("the fault injector says which faults it cannot inject on this machine,
       "needs nbdfuse, xfs_io, mkfs.xfs (on Debian: apt-get install libnbd-bin xfsprogs)",
     );
   });
-});
-
-it("`defineStore` names the missing or misspelt field in the definition of a database to test", () => {
-  const store = { name: "s", start: () => ["true"], transact: () => [] };
-  const define = (change: object) => () => defineStore({ ...store, ...change } as ServerStore);
-  assertThrows(define({ transact: undefined }), TypeError, "`transact` is missing");
-  assertThrows(define({ open() {} }), TypeError, "either `start`");
-  assertThrows(define({ failOver() {} }), TypeError, "`failOver` is unknown");
-  assertThrows(define({ nodes: 3 }), TypeError, "need `tolerates`");
 });

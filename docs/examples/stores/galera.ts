@@ -6,7 +6,6 @@ import { type Cluster, defineStore, type Node } from "@redoubt/redoubt/drive";
 /** The time that the nodes get to form a cluster by themselves, before the operator steps in. */
 const PATIENCE_MS = 20_000;
 
-const created = new WeakSet<Cluster>();
 const pools = new Map<string, mysql.Pool>();
 
 function poolOf({ host, port }: Node): mysql.Pool {
@@ -93,6 +92,7 @@ export default defineStore({
   replicas: true,
   consistency: "snapshot-isolation",
   recoverySeconds: 90,
+  state: () => ({ isCreated: false }),
   async install(node) {
     // The script of a state transfer runs `sync`, which would also sync the disks of other nodes.
     writeFileSync(`${node.dir}/bashrc`, `sync() { command sync --file-system ${node.dir}; }`);
@@ -100,7 +100,7 @@ export default defineStore({
   },
   async start(node, cluster) {
     const command = server(node, cluster);
-    if (created.has(cluster)) {
+    if (cluster.state.isCreated) {
       return [...command, `--wsrep-start-position=${await positionOf(node, cluster)}`];
     }
     return node === cluster.nodes[0] ? [...command, "--wsrep-new-cluster"] : command;
@@ -110,7 +110,7 @@ export default defineStore({
     await poolOf(node).query(
       "CREATE TABLE IF NOT EXISTS test.lists (k INT PRIMARY KEY, v LONGTEXT)",
     );
-    created.add(cluster);
+    cluster.state.isCreated = true;
   },
   async transact(node, operations) {
     const connection = await poolOf(node).getConnection();
@@ -136,5 +136,6 @@ export default defineStore({
   async writer(_, { nodes }) {
     for (const node of nodes) if (node.isHealthy && await isSynced(node)) return node.name;
   },
-  rejoin,
+  // Only one call may bootstrap the cluster.
+  rejoin: (node, cluster) => cluster.inTurn(() => rejoin(node, cluster)),
 });

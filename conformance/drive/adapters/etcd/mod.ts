@@ -44,22 +44,22 @@ export async function open({ misconfig }: { misconfig?: string }): Promise<Store
   if (version === undefined) {
     throw new AdapterError("found no etcd: install it (on Debian: apt-get install etcd-server)");
   }
-  const operator = new Operator(misconfig);
   return defineStore({
     name: `etcd ${version}`,
     nodes: 3,
     tolerates: { down: "az", wiped: "az" },
     replicas: true,
-    start: (node, { nodes }) => operator.command(node, nodes),
+    state: () => new Operator(misconfig),
+    start: (node, { nodes, state }) => state.command(node, nodes),
     create: (_, { nodes }) => Promise.all(nodes.map(catchUp)),
     transact: (node, operations, { replica, signal }) =>
       transact(node, operations, replica, signal),
     writer: async (_, cluster) => (await leaderOf(cluster)).name,
-    failover: (cluster) => operator.failOver(cluster),
-    rejoin: (node, cluster) => operator.rejoin(node, cluster),
-    repair: (node, cluster) => operator.repair(node, cluster),
+    failover: (cluster) => cluster.state.failOver(cluster),
+    rejoin: (node, cluster) => cluster.state.rejoin(node, cluster),
+    repair: (node, cluster) => cluster.state.repair(node, cluster),
     removeMember,
-    addMember: (node, cluster) => operator.repair(node, cluster),
+    addMember: (node, cluster) => cluster.state.repair(node, cluster),
     maintenance: {
       compact: (cluster) => retry(async () => await compact(await leaderOf(cluster))),
       defragment: ({ nodes }) => Promise.all(nodes.filter((one) => one.isHealthy).map(defragment)),
@@ -86,7 +86,7 @@ async function removeMember(node: Node, { nodes }: Cluster): Promise<void> {
 class Operator {
   readonly #misconfig: string | undefined;
   /** The members that a forced new cluster has left out. */
-  readonly #excluded = new WeakSet<Node>();
+  readonly #excluded = new Set<Node>();
 
   constructor(misconfig: string | undefined) {
     this.#misconfig = misconfig;
@@ -140,16 +140,18 @@ class Operator {
   async rejoin(node: Node, cluster: Cluster): Promise<void> {
     if (!this.#excluded.has(node)) return;
     await node.stop();
-    await node.run(["rm", "-rf", "member"]);
     await this.repair(node, cluster);
   }
 
   /** Replaces the old ID of a member without data by a new one, and starts it. Safe to repeat. */
   async repair(node: Node, cluster: Cluster): Promise<void> {
-    await retry(async () => {
-      if (!node.isRunning) await this.#join(node, cluster);
-      await catchUp(node);
-    });
+    // etcd takes one new member at a time.
+    await cluster.inTurn(() =>
+      retry(async () => {
+        if (!node.isRunning) await this.#join(node, cluster);
+        await catchUp(node);
+      })
+    );
     this.#excluded.delete(node);
   }
 
@@ -159,6 +161,8 @@ class Operator {
     const old = memberOf(node, await membersOf(leader));
     if (old?.name) await call(leader, "cluster/member/remove", { ID: old.ID });
     if (old?.name || !old) await call(leader, "cluster/member/add", { peerURLs: [peerUrl(node)] });
+    // An interrupted repair may have left the data of the ID that is now removed.
+    await node.run(["rm", "-rf", "member"]);
     const members = await membersOf(leader);
     const peers = cluster.nodes.filter((peer) => memberOf(peer, members));
     await node.start(this.command(node, peers, "--initial-cluster-state=existing"));

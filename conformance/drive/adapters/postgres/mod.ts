@@ -57,42 +57,42 @@ export async function open({ misconfig }: { misconfig?: string }): Promise<Store
   const binaries = await findBinaries().catch(({ message }: Error) => {
     throw new AdapterError(message);
   });
-  const runs = new WeakMap<Cluster, Volumes>();
-  const of = (cluster: Cluster) => {
-    if (!runs.has(cluster)) {
-      runs.set(cluster, new Volumes(cluster, binaries, { ...SAFE, ...change }));
-    }
-    return runs.get(cluster)!;
-  };
-  const running = (sql: string) => (cluster: Cluster, { volume }: Requests["maintain"]) =>
-    of(cluster).named(volume).maintain(sql);
+  const running = (sql: string) =>
+    onVolumes((volumes, { volume }: Requests["maintain"]) => volumes.named(volume).maintain(sql));
   return defineStore({
     name: `PostgreSQL ${binaries.major}`,
     nodes: NODES.map((name) => ({ name, az: name[0]! })),
     tolerates: { down: "az", wiped: "az+1" },
     replicas: true,
+    state: (cluster: Cluster) => new Volumes(cluster, binaries, { ...SAFE, ...change }),
     install: (node, { nodes: [first] }) =>
       node === first ? initialize(binaries, node) : load(node, dataOf(first!)),
-    start: (node, cluster) => of(cluster).on(node)?.command(node),
+    start: (node, { state }) => state.on(node)?.command(node),
     transact: (node, operations, { cluster, volume, replica, signal }) =>
       replica
-        ? of(cluster).named(volume).readReplica(node, operations, signal)
+        ? cluster.state.named(volume).readReplica(node, operations, signal)
         : transact(node, operations, signal),
-    writer: (_, cluster) => of(cluster).named(FIRST).writer.name,
-    failover: (cluster) => of(cluster).named(FIRST).failOver(),
+    writer: (_, { state }) => state.named(FIRST).writer.name,
+    failover: ({ state, inTurn }) => inTurn(() => state.named(FIRST).failOver()),
     // A node that was out of service when its volume was deleted is erased on its return.
-    rejoin: (node, cluster) => of(cluster).on(node)?.rejoin(node) ?? erase(node),
-    repair: (node, cluster) => of(cluster).on(node)?.repair(node) ?? erase(node),
-    mark: (cluster, { volume, mark }) => of(cluster).named(volume).mark(mark),
-    backtrack: (cluster, { volume, mark }) => of(cluster).named(volume).backtrack(mark),
-    clone: (cluster, request) => of(cluster).clone(request),
-    delete: (cluster, { volume }) => of(cluster).delete(volume),
+    rejoin: (node, { state, inTurn }) => inTurn(() => state.on(node)?.rejoin(node) ?? erase(node)),
+    repair: (node, { state, inTurn }) => inTurn(() => state.on(node)?.repair(node) ?? erase(node)),
+    mark: onVolumes((volumes, { volume, mark }) => volumes.named(volume).mark(mark)),
+    backtrack: onVolumes((volumes, { volume, mark }) => volumes.named(volume).backtrack(mark)),
+    clone: onVolumes((volumes, request) => volumes.clone(request)),
+    delete: onVolumes((volumes, { volume }) => volumes.delete(volume)),
     maintenance: {
       vacuum: running("VACUUM list"),
       "vacuum-full": running("VACUUM FULL list"),
       checkpoint: running("CHECKPOINT"),
     },
   });
+}
+
+/** Makes a request take turns with the operator's other calls, which a volume needs. */
+function onVolumes<Request>(act: (volumes: Volumes, request: Request) => Promise<void>) {
+  return ({ state, inTurn }: Cluster<Volumes>, request: Request) =>
+    inTurn(() => act(state, request));
 }
 
 /** The volumes of one run. The first has six nodes, and each clone is one server on a spare node. */

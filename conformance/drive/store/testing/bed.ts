@@ -1,0 +1,48 @@
+/**
+ * A store on a testbed without namespaces, inside the test's own process.
+ *
+ * @module
+ */
+import { emptyTempFolder } from "../../../testing/commands.ts";
+import type { Adapter } from "../../protocol/protocol.ts";
+import { testbedAdapter } from "../adapter.ts";
+import type { Command, Node, ServerStore } from "../define.ts";
+
+const LISTEN = `import signal, socket, sys
+server = socket.create_server((sys.argv[1], int(sys.argv[2])))
+signal.pause()`;
+
+/** The command of a server that only accepts connections. */
+export function listen({ host, port }: Node): Command {
+  return ["/usr/bin/python3", "-c", LISTEN, host, `${port}`];
+}
+
+/** An adapter with all requests. `nextRun` resets it. */
+type Bed = Required<Adapter> & AsyncDisposable & { nextRun(): Promise<void> };
+
+/** Makes the adapter of a store, and begins its first run. */
+export async function openBed(store: ServerStore): Promise<Bed> {
+  const logs = await emptyTempFolder();
+  const options = {
+    isolation: "none",
+    outerNamespace: "",
+    fileSystem: "ext4",
+    isRoot: false,
+    readable: { files: [], folders: [] },
+  } as const;
+  const adapter = testbedAdapter(store, options) as Required<Adapter>;
+  const nextRun = async () => {
+    const request = { volume: "v1", seed: 1, logs: logs.folder, events: false, faults: [] };
+    const { outcome, error } = await adapter.reset(request);
+    if (outcome !== "ok") throw new Error(error);
+  };
+  await nextRun();
+  return {
+    ...adapter,
+    nextRun,
+    async [Symbol.asyncDispose]() {
+      await adapter.close();
+      await logs[Symbol.asyncDispose]();
+    },
+  };
+}
