@@ -8,7 +8,7 @@ import process from "node:process";
 import { EMBEDDED } from "./adapters/embedded.ts";
 import type { EmbedTask } from "./host_task.ts";
 import { importStore } from "./import_store.ts";
-import { serveEmbedded } from "./store/embedded.ts";
+import { serveEmbedded } from "./store/embedded/serve.ts";
 import { messageOf } from "./store/errors.ts";
 import { setOwnUser } from "./testbed/own_user.ts";
 import type { EmbeddedStore } from "./store/define.ts";

@@ -13,7 +13,7 @@ import type { HostTask, StoreSource } from "./host_task.ts";
 import { importStore } from "./import_store.ts";
 import { serve } from "./store/serve.ts";
 import { testbedAdapter } from "./store/adapter.ts";
-import { asServer } from "./store/embedded.ts";
+import { asServer } from "./store/embedded/as_server.ts";
 import type { EmbeddedStore, ServerStore } from "./store/define.ts";
 
 /** Rejects when the host must end before its input does. */

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { Place } from "./store/embedded.ts";
+import type { Place } from "./store/embedded/calls.ts";
 import type { Command } from "./store/define.ts";
 import type { TestbedOptions } from "./testbed/testbed.ts";
 

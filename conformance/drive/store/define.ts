@@ -183,8 +183,13 @@ export interface ServerStore<State = unknown>
   addMember?(node: Node, cluster: Cluster<NoInfer<State>>): unknown;
 }
 
-/** A store that is a library. It runs in a process of its own, one request at a time. */
-export interface EmbeddedStore<Database> extends StoreBasics<Database> {
+/** A store that is a library. It runs in processes of its own, one call at a time on a connection. */
+export interface EmbeddedStore<Database> extends Omit<StoreBasics<Database>, "connections"> {
+  /**
+   * `true` tests several connections, whose calls overlap in two processes. With `"one-process"`, for
+   * a store that two processes cannot open, they overlap as promises. Default: one connection.
+   */
+  readonly connections?: boolean | "one-process";
   /**
    * Opens the store in a folder, and creates it if the folder is empty. With `connections`, it is
    * called once for each connection, and the results stay open side by side.

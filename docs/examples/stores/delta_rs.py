@@ -36,6 +36,7 @@ class Connection:
 
     def mark(self, volume, mark):
         self.table.update_incremental()
+        (self.marks / mark).unlink(missing_ok=True)
         (self.marks / mark).symlink_to(str(self.table.version()))
 
     def backtrack(self, volume, mark):

@@ -2,6 +2,7 @@
 import { DatabaseSync } from "npm:@dolthub/doltlite@0.50.12";
 import { defineStore } from "@redoubt/redoubt/drive";
 import { SCHEMA, transact } from "./sql.ts";
+import { takingTurns } from "./turns.ts";
 
 /** Turns the working set into a Dolt commit, which a tag or a branch can refer to. */
 const COMMIT = "SELECT dolt_commit('-A', '--allow-empty', '-m', 'commit')";
@@ -19,9 +20,8 @@ function open(dir: string) {
   };
 }
 
-export default defineStore({
+export default defineStore(takingTurns({
   name: "DoltLite 0.50.12",
-  connections: true,
   inheritsMarks: true,
   reusesNames: true,
   open,
@@ -41,4 +41,4 @@ export default defineStore({
     vacuum: (run, { volume }) => run(volume, "VACUUM"),
     checkpoint: (run, { volume }) => run(volume, "PRAGMA wal_checkpoint"),
   },
-});
+}));

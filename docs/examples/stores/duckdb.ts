@@ -1,14 +1,15 @@
 import { DuckDBInstance } from "@duckdb/node-api";
 import { defineStore } from "@redoubt/redoubt/drive";
 import { SCHEMA, transact } from "./sql.ts";
+import { takingTurns } from "./turns.ts";
 
-/** All connections of a process share one instance, as DuckDB advises. */
-let instance: DuckDBInstance | undefined;
+/** All connections to a folder share one instance, as DuckDB advises. */
+const instances = new Map<string, DuckDBInstance>();
 
 /** Each volume and each mark is a database file, attached to the instance. */
 async function open(dir: string) {
-  instance ??= await DuckDBInstance.create();
-  const connection = await instance.connect();
+  if (!instances.has(dir)) instances.set(dir, await DuckDBInstance.create());
+  const connection = await instances.get(dir)!.connect();
   const query = async (sql: string) => (await connection.runAndReadAll(sql)).getRowObjects();
   async function attach(volume: string, mark?: string) {
     const name = mark ? `${volume}.${mark}` : volume;
@@ -16,29 +17,29 @@ async function open(dir: string) {
     return `"${name}"`;
   }
   await query(`USE ${await attach("v1")}; ${SCHEMA}`);
-  return { query, attach };
+  /** Replaces the table of a database, which an interrupted copy may have left. */
+  const copy = (from: string, to: string) =>
+    query(`CREATE OR REPLACE TABLE ${to}.lists AS FROM ${from}.lists`);
+  return { query, attach, copy };
 }
 
-export default defineStore({
+export default defineStore(takingTurns({
   name: "DuckDB 1.5.6",
-  connections: true,
   open,
   async transact({ query, attach }, operations, { volume }) {
     await query(`USE ${await attach(volume)}`);
     return transact(query, operations);
   },
-  mark: async ({ query, attach }, { volume, mark }) =>
-    query(`COPY FROM DATABASE ${await attach(volume)} TO ${await attach(volume, mark)}`),
-  async backtrack({ query, attach }, { volume, mark }) {
-    const [target, source] = [await attach(volume), await attach(volume, mark)];
-    await query(`CREATE OR REPLACE TABLE ${target}.lists AS FROM ${source}.lists`);
-  },
-  clone: async ({ query, attach }, { volume, as, mark }) =>
-    query(`COPY FROM DATABASE ${await attach(volume, mark)} TO ${await attach(as)}`),
+  mark: async ({ copy, attach }, { volume, mark }) =>
+    copy(await attach(volume), await attach(volume, mark)),
+  backtrack: async ({ copy, attach }, { volume, mark }) =>
+    copy(await attach(volume, mark), await attach(volume)),
+  clone: async ({ copy, attach }, { volume, as, mark }) =>
+    copy(await attach(volume, mark), await attach(as)),
   maintenance: {
     checkpoint: async ({ query, attach }, { volume }) =>
       query(`CHECKPOINT ${await attach(volume)}`),
     "force-checkpoint": async ({ query, attach }, { volume }) =>
       query(`FORCE CHECKPOINT ${await attach(volume)}`),
   },
-});
+}));

@@ -27,3 +27,9 @@ export function deleteFiles(dir: string, volume: string): void {
   for (const name of names) rmSync(`${dir}/${name}`, { recursive: true });
   sync(dir);
 }
+
+/** Removes what an interrupted mark or clone has left under a name, with its journals and locks. */
+export function removeCopy(dir: string, name: string): void {
+  const names = readdirSync(dir).filter((one) => one.startsWith(name));
+  for (const one of names) rmSync(`${dir}/${one}`, { recursive: true });
+}

@@ -41,6 +41,7 @@ class Connection:
 
     def mark(self, volume, mark):
         (self.marks / volume).mkdir(parents=True, exist_ok=True)
+        (self.marks / volume / mark).unlink(missing_ok=True)
         (self.marks / volume / mark).symlink_to(str(self.head(volume)))
 
     def marked(self, pattern):

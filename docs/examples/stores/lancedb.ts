@@ -1,5 +1,6 @@
 import { connect, type Table } from "npm:@lancedb/lancedb@0.40.0";
 import { defineStore, type EmbeddedStore, Rejected } from "@redoubt/redoubt/drive";
+import { takingTurns } from "./turns.ts";
 
 /** A connection, which keeps a handle for each volume that it has used. */
 interface Handles {
@@ -22,7 +23,6 @@ function prune(deleteUnverified: boolean) {
 /** The requests on one volume, which `lancedb_branches.ts` shares. A mark is a tag. */
 export const ON_TABLES: Omit<EmbeddedStore<Handles>, "name" | "open"> = {
   transactionSize: 1,
-  connections: true,
   reusesNames: true,
   async transact({ table }, [operation], { volume }) {
     const [kind, key, value] = operation!;
@@ -68,7 +68,7 @@ async function open(dir: string) {
   return { db, dir, tables, table };
 }
 
-export default defineStore<Awaited<ReturnType<typeof open>>>({
+export default defineStore(takingTurns<Awaited<ReturnType<typeof open>>>({
   ...ON_TABLES,
   name: "LanceDB 0.40.0",
   open,
@@ -78,4 +78,4 @@ export default defineStore<Awaited<ReturnType<typeof open>>>({
     await db.dropTable(volume);
     tables.delete(volume);
   },
-});
+}));

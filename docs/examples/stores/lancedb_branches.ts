@@ -1,6 +1,7 @@
 import { connect, type Table } from "npm:@lancedb/lancedb@0.40.0";
 import { defineStore } from "@redoubt/redoubt/drive";
 import { ON_TABLES, rejected } from "./lancedb.ts";
+import { takingTurns } from "./turns.ts";
 
 /** A volume is a branch of one table. By default, a handle is refreshed only on request. */
 async function open(dir: string) {
@@ -16,7 +17,7 @@ async function open(dir: string) {
   return { branches, tables, table };
 }
 
-export default defineStore<Awaited<ReturnType<typeof open>>>({
+export default defineStore(takingTurns<Awaited<ReturnType<typeof open>>>({
   ...ON_TABLES,
   name: "LanceDB 0.40.0 with branches",
   // `lancedb.ts` shows what a power cut does.
@@ -35,4 +36,4 @@ export default defineStore<Awaited<ReturnType<typeof open>>>({
     if (!isParent) await branches.delete(volume);
     tables.delete(volume);
   },
-});
+}));

@@ -1,6 +1,6 @@
 import { open } from "npm:lmdb@3.5.9";
 import { defineStore } from "@redoubt/redoubt/drive";
-import { volumesOf } from "./folder.ts";
+import { removeCopy, volumesOf } from "./folder.ts";
 
 /** Each volume and each mark is a database file. `backup` makes the copies. */
 function openVolumes(dir: string) {
@@ -8,8 +8,10 @@ function openVolumes(dir: string) {
   const { get } = volumesOf((name) =>
     open<(number | string)[], number>({ path: `${dir}/${name}.mdb`, overlappingSync: false })
   );
-  const copy = async (from: string, to: string) =>
-    (await get(from)).backup(`${dir}/${to}.mdb`, false);
+  async function copy(from: string, to: string) {
+    removeCopy(dir, `${to}.mdb`);
+    await (await get(from)).backup(`${dir}/${to}.mdb`, false);
+  }
   return { get, copy };
 }
 

@@ -29,7 +29,7 @@ for line in sys.stdin:
     print(json.dumps(answer), flush=True)
 `;
 
-/** Starts the `python3` on the path. The function that it returns takes one call at a time. */
+/** Starts the `python3` on the path. It answers the calls of the returned function in turn. */
 function start(file: URL) {
   const args = ["-c", SERVER, fileURLToPath(file)];
   const { stdin, stdout } = spawn("python3", args, { stdio: ["pipe", "pipe", "inherit"] });
@@ -55,7 +55,7 @@ export function python(file: URL) {
   let send: ReturnType<typeof start> | undefined;
   let opened = 0;
   return {
-    connections: true,
+    connections: "one-process" as const,
     transactionSize: 1,
     // Python is slow to start, and answers one call at a time.
     clients: 2,

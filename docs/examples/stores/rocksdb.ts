@@ -1,6 +1,6 @@
 import { backups, RocksDatabase } from "npm:@harperfast/rocksdb-js@2.15.0";
 import { defineStore, type Reads, Rejected } from "@redoubt/redoubt/drive";
-import { deleteFiles, volumesOf } from "./folder.ts";
+import { deleteFiles, removeCopy, volumesOf } from "./folder.ts";
 
 /** A volume is a database, a mark is a backup, and a clone is a checkpoint or a restored backup. */
 function open(dir: string) {
@@ -11,7 +11,7 @@ function open(dir: string) {
   }
   async function restore(volume: string, mark: string, into: string) {
     const folder = `${dir}/${volume}.backups`;
-    const backup = (await backups.list(folder)).find(({ appMetadata }) => appMetadata === mark);
+    const backup = (await backups.list(folder)).findLast(({ appMetadata }) => appMetadata === mark);
     if (backup === undefined) throw new Rejected(`the backup of ${mark} is gone or corrupt`);
     close(into);
     await backups.restore(folder, `${dir}/${into}.db`, { backupId: backup.backupId });
@@ -39,8 +39,11 @@ export default defineStore({
   mark: async ({ dir, get }, { volume, mark }) =>
     (await get(volume)).backup(`${dir}/${volume}.backups`, { metadata: mark }),
   backtrack: ({ restore }, { volume, mark }) => restore(volume, mark, volume),
-  clone: async ({ dir, get, restore }, { volume, as, mark }) =>
-    mark ? restore(volume, mark, as) : (await get(volume)).createCheckpoint(`${dir}/${as}.db`),
+  async clone({ dir, get, restore }, { volume, as, mark }) {
+    removeCopy(dir, `${as}.db`);
+    if (mark) await restore(volume, mark, as);
+    else await (await get(volume)).createCheckpoint(`${dir}/${as}.db`);
+  },
   delete({ dir, close }, { volume }) {
     close(volume);
     deleteFiles(dir, volume);

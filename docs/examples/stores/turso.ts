@@ -1,7 +1,8 @@
 import { connect } from "npm:@tursodatabase/database@0.8.4";
 import { defineStore } from "@redoubt/redoubt/drive";
-import { volumesOf } from "./folder.ts";
+import { removeCopy, volumesOf } from "./folder.ts";
 import { type Query, SCHEMA, transact } from "./sql.ts";
+import { takingTurns } from "./turns.ts";
 
 /** Each volume and each mark is a database file. `VACUUM INTO` makes the copies. */
 function open(dir: string) {
@@ -10,8 +11,10 @@ function open(dir: string) {
     await db.exec(`PRAGMA synchronous = FULL; ${SCHEMA}`);
     return async (sql) => (await db.prepare(sql)).all();
   });
-  const copy = async (from: string, to: string) =>
-    (await get(from))(`VACUUM INTO '${dir}/${to}.db'`);
+  async function copy(from: string, to: string) {
+    removeCopy(dir, `${to}.db`);
+    await (await get(from))(`VACUUM INTO '${dir}/${to}.db'`);
+  }
   return { get, copy };
 }
 
@@ -19,9 +22,8 @@ const checkpoint =
   (mode: string) => async ({ get }: ReturnType<typeof open>, { volume }: { volume: string }) =>
     (await get(volume))(`PRAGMA wal_checkpoint(${mode})`);
 
-export default defineStore({
+export default defineStore(takingTurns({
   name: "Turso 0.8.4",
-  connections: true,
   open,
   transact: async ({ get }, operations, { volume }) => transact(await get(volume), operations),
   mark: ({ copy }, { volume, mark }) => copy(volume, `${volume}.${mark}`),
@@ -31,4 +33,4 @@ export default defineStore({
     "checkpoint-restart": checkpoint("RESTART"),
     "checkpoint-truncate": checkpoint("TRUNCATE"),
   },
-});
+}));

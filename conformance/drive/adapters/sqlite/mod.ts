@@ -23,6 +23,9 @@ const KNOWN_FAILURES = [
   { kind: "loss", after: ["fail-sync", "cut-power"], cause: AFTER_FAILED_SYNC },
 ] as const;
 
+/** How long a connection waits for a lock of the other process. */
+const BUSY_MS = 1000;
+
 /** Defines the store. */
 export function open({ misconfig }: { misconfig?: string }): StoreDefinition {
   const synchronous = misconfig === "synchronous-normal" ? "NORMAL" : "FULL";
@@ -58,7 +61,7 @@ function transact(database: DatabaseSync, operations: readonly ListOperation[]):
   const append = database.prepare("INSERT INTO lists (key, value) VALUES (?, ?)");
   const read = database.prepare("SELECT value FROM lists WHERE key = ? ORDER BY rowid");
   const reads: (number | string)[][] = [];
-  database.exec("BEGIN");
+  begin(database, operations.some(([kind]) => kind === "append"));
   try {
     for (const [kind, key, value, padded] of operations) {
       if (kind === "append") append.run(key, padded ?? value);
@@ -69,6 +72,15 @@ function transact(database: DatabaseSync, operations: readonly ListOperation[]):
   } finally {
     // After a disk error, SQLite may or may not have rolled back by itself.
     if (database.isTransaction) database.exec("ROLLBACK");
+  }
+}
+
+/** A writer takes its lock at once, because SQLite does not wait when a reader asks for it later. */
+function begin(database: DatabaseSync, isWriter: boolean): void {
+  try {
+    database.exec(isWriter ? "BEGIN IMMEDIATE" : "BEGIN");
+  } catch (error) {
+    throw new Rejected((error as Error).message);
   }
 }
 
@@ -89,7 +101,8 @@ class Volumes {
     if (known !== undefined) return known;
     const database = new DatabaseSync(this.#path(volume));
     try {
-      database.exec(`PRAGMA journal_mode = WAL; PRAGMA synchronous = ${this.#synchronous};
+      database.exec(`PRAGMA busy_timeout = ${BUSY_MS};
+        PRAGMA journal_mode = WAL; PRAGMA synchronous = ${this.#synchronous};
         CREATE TABLE IF NOT EXISTS lists (id INTEGER PRIMARY KEY, key INTEGER, value INTEGER);
         CREATE INDEX IF NOT EXISTS by_key ON lists (key)`);
     } catch (error) {
@@ -128,6 +141,8 @@ class Volumes {
    * folder, a power cut brings the journal back, and the first reader empties the backup.
    */
   #backUp(source: DatabaseSync, path: string): void {
+    // An interrupted attempt may have left a part of the backup.
+    for (const file of [path, `${path}-journal`]) rmSync(file, { force: true });
     source.prepare("VACUUM INTO ?").run(path);
     this.#syncFolder();
   }

@@ -1,0 +1,89 @@
+/**
+ * Turns an embedded store into a server, so that its processes can crash and its disk can lose power
+ * like any other.
+ *
+ * @module
+ */
+import { HELLO_DEFAULTS } from "../../protocol/protocol.ts";
+import {
+  type Cluster,
+  type Command,
+  type EmbeddedStore,
+  IS_EMBEDDED,
+  type Node,
+  type Reads,
+  type ServerStore,
+} from "../define.ts";
+import { ACTIONS, type Call, FIRST_CONNECTION, type Place } from "./calls.ts";
+import { keepLink, Link } from "./link.ts";
+import { SharingCheck, startSecond } from "./second_process.ts";
+
+/** Returns the command of a process that calls `serveEmbedded`. */
+type CommandOf = (place: Place) => Command;
+
+/** Describes an embedded store as a store of one server. */
+export function asServer(embedded: EmbeddedStore<unknown>, commandOf: CommandOf): ServerStore {
+  const { open: _, connections = false, ...store } = embedded;
+  const processes = new StoreProcesses(embedded, commandOf);
+  const forward = (name: Call[0]) => ({ nodes }: Cluster, request: object) =>
+    processes.call(nodes[0]!, [name, request] as Call);
+  const actions = ACTIONS.filter((name) => store[name]).map((name) => [name, forward(name)]);
+  const operations = Object.keys(store.maintenance ?? {});
+  return {
+    ...store,
+    ...Object.fromEntries(actions),
+    [IS_EMBEDDED]: true,
+    connections: connections === "one-process" ? true : connections,
+    maintenance: Object.fromEntries(operations.map((name) => [name, forward("maintain")])),
+    start: ({ host, port, dir }) => commandOf({ host, port, dir }),
+    transact: (node, operations, { volume, connection }) =>
+      processes.call(node, ["transact", { volume, operations, ...connection && { connection } }]),
+  };
+}
+
+/** The links to the two processes on a node. The second starts when its link is first asked for. */
+type Links = Readonly<Record<"first" | "second", () => Promise<Link>>>;
+
+/** Takes each call to the process of its connection. */
+class StoreProcesses {
+  readonly #hasSecond: boolean;
+  readonly #commandOf: CommandOf;
+  readonly #sharing: SharingCheck;
+  readonly #links = new WeakMap<Node, Links>();
+
+  constructor(store: EmbeddedStore<unknown>, commandOf: CommandOf) {
+    const { connections, recoverySeconds = HELLO_DEFAULTS.recoverySeconds } = store;
+    this.#hasSecond = connections === true;
+    this.#commandOf = commandOf;
+    // The check must end well before `drive` takes the failed calls for a stall.
+    this.#sharing = new SharingCheck(1000 * recoverySeconds / 4);
+  }
+
+  async call(node: Node, call: Call): Promise<Reads> {
+    if (this.#sharing.mistake !== undefined) throw this.#sharing.mistake;
+    const { dir } = node;
+    const { first, second } = this.#linksOf(node);
+    const { volume, connection = FIRST_CONNECTION } = call[1];
+    if (!this.#hasSecond || !isEven(connection)) return await (await first()).ask(dir, call);
+    const readOn = (get: Links["first"], name: string) => async () =>
+      await (await get()).ask(dir, ["transact", { volume, connection: name, operations: READ }]);
+    await this.#sharing.pass(node, readOn(first, FIRST_CONNECTION), readOn(second, connection));
+    return await (await second()).ask(dir, call);
+  }
+
+  #linksOf(node: Node): Links {
+    const links = this.#links.get(node) ?? {
+      first: keepLink(() => Link.to(node)),
+      second: keepLink(() => startSecond(node, this.#commandOf)),
+    };
+    this.#links.set(node, links);
+    return links;
+  }
+}
+
+const READ = [["read", 0]] as const;
+
+/** Connections are named `c1`, `c2` and so on. The second process has those with even numbers. */
+function isEven(connection: string): boolean {
+  return /[02468]$/.test(connection);
+}

@@ -1,0 +1,36 @@
+/**
+ * The messages between the testbed and a process that holds an embedded store. Each is a line of
+ * JSON on a TCP connection.
+ *
+ * @module
+ */
+import type { Requests } from "../../protocol/protocol.ts";
+import type { Node, Reads } from "../define.ts";
+
+/** The optional functions of a store that take a request of the same name. */
+export const ACTIONS = ["mark", "backtrack", "clone", "delete"] as const;
+
+type Name = "transact" | "maintain" | typeof ACTIONS[number];
+
+/** A request to the store, with its name. */
+export type Call = { [One in Name]: readonly [One, Requests[One]] }[Name];
+
+/** A call on the store in a folder. One process serves the folders of all runs of a batch. */
+export interface Question {
+  readonly id: number;
+  readonly dir: string;
+  readonly call: Call;
+}
+
+/** The result of a call, or its exception. */
+export interface Answer {
+  readonly id: number;
+  readonly reads?: Reads;
+  readonly error?: { readonly name: string; readonly message: string };
+}
+
+/** The connection of a request that names none. */
+export const FIRST_CONNECTION = "c1";
+
+/** Where a process listens. With `dir`, it first opens {@link FIRST_CONNECTION} in that folder. */
+export type Place = Pick<Node, "host" | "port"> & { readonly dir?: string };

@@ -1,0 +1,75 @@
+/**
+ * The testbed's end of the TCP connection to one process of an embedded store.
+ *
+ * @module
+ */
+import { once } from "node:events";
+import { connect, type Socket } from "node:net";
+import { type Reads, Rejected } from "../define.ts";
+import type { Answer, Call, Place, Question } from "./calls.ts";
+import { onLines } from "./lines.ts";
+
+/** A connection that ends with its process, so that no call reaches a later process. */
+export class Link {
+  /** Resolves when the process has ended. */
+  readonly closed: Promise<void>;
+  readonly #socket: Socket;
+  readonly #open = new Map<number, PromiseWithResolvers<Reads>>();
+  #ids = 0;
+
+  private constructor(socket: Socket) {
+    this.#socket = socket;
+    socket.on("error", () => socket.destroy());
+    onLines(socket, (line) => this.#settle(JSON.parse(line)));
+    this.closed = new Promise((resolve) => socket.on("close", () => resolve()));
+    socket.on("close", () => {
+      for (const { reject } of this.#open.values()) reject(new Error(ENDED));
+    });
+  }
+
+  /** Connects to a process. Throws a {@link Rejected} if none listens. */
+  static async to({ host, port }: Place): Promise<Link> {
+    const socket = connect({ host, port, noDelay: true });
+    try {
+      await once(socket, "connect");
+    } catch {
+      throw new Rejected("the store is not open");
+    }
+    return new Link(socket);
+  }
+
+  /** Makes a call on the store in a folder. Throws the store's exception. */
+  ask(dir: string, call: Call): Promise<Reads> {
+    if (!this.#socket.writable) return Promise.reject(new Rejected(ENDED));
+    this.#ids++;
+    const question: Question = { id: this.#ids, dir, call };
+    const answer = Promise.withResolvers<Reads>();
+    this.#open.set(question.id, answer);
+    this.#socket.write(`${JSON.stringify(question)}\n`);
+    return answer.promise;
+  }
+
+  #settle({ id, reads, error }: Answer): void {
+    const { resolve, reject } = this.#open.get(id)!;
+    this.#open.delete(id);
+    if (error === undefined) resolve(reads ?? []);
+    else reject(Object.assign(new Error(), error));
+  }
+}
+
+const ENDED = "the store's process has ended";
+
+/** Returns a function that gives the present link, and makes a new one if there is none. */
+export function keepLink(make: () => Promise<Link>): () => Promise<Link> {
+  let present: Promise<Link> | undefined;
+  const forget = () => {
+    present = undefined;
+  };
+  return () => {
+    if (present === undefined) {
+      present = make();
+      present.then((link) => link.closed).then(forget, forget);
+    }
+    return present;
+  };
+}

@@ -1,0 +1,85 @@
+/**
+ * Serves an embedded store, in a process on its node.
+ *
+ * @module
+ */
+import { once } from "node:events";
+import { createServer } from "node:net";
+import type { EmbeddedStore } from "../define.ts";
+import { messageOf } from "../errors.ts";
+import { Turns } from "../turns.ts";
+import { type Answer, type Call, FIRST_CONNECTION, type Place, type Question } from "./calls.ts";
+import { onLines } from "./lines.ts";
+
+/** Opens the store, and then answers calls until the process is killed. */
+export async function serveEmbedded(store: EmbeddedStore<unknown>, place: Place): Promise<void> {
+  const connections = new Connections(store);
+  if (place.dir !== undefined) await connections.open(place.dir, FIRST_CONNECTION);
+  const server = createServer({ noDelay: true }, (socket) => {
+    socket.on("error", () => socket.destroy());
+    onLines(socket, async (line) => {
+      const answer = await connections.answer(JSON.parse(line));
+      socket.write(`${answer}\n`);
+    });
+  });
+  await once(server.listen(place.port, place.host), "listening");
+}
+
+/** The open connections of this process. */
+class Connections {
+  readonly #store: EmbeddedStore<unknown>;
+  readonly #databases = new Map<string, unknown>();
+  readonly #queues = new Map<string, Turns>();
+
+  constructor(store: EmbeddedStore<unknown>) {
+    this.#store = store;
+  }
+
+  /** Returns the database of a connection, which is opened on its first use. */
+  async open(dir: string, connection: string): Promise<unknown> {
+    const key = `${connection} ${dir}`;
+    if (!this.#databases.has(key)) this.#databases.set(key, await this.#store.open(dir));
+    return this.#databases.get(key);
+  }
+
+  /** Returns an {@link Answer} as JSON. */
+  async answer({ id, dir, call }: Question): Promise<string> {
+    const { connection = FIRST_CONNECTION } = call[1];
+    try {
+      const reads = await this.#queueOf(dir, connection).take(async () =>
+        await perform(this.#store, await this.open(dir, connection), call)
+      );
+      return JSON.stringify({ id, reads }, asNumbers);
+    } catch (error) {
+      const { name = "Error" } = Object(error);
+      const message = messageOf(error);
+      console.error(`${JSON.stringify(call)}: ${message}`);
+      return JSON.stringify({ id, error: { name, message } } satisfies Answer);
+    }
+  }
+
+  /**
+   * Where the store has two processes, the calls inside each take turns: a call that blocks on a lock
+   * would stop the whole process, and with it the holder of the lock.
+   */
+  #queueOf(dir: string, connection: string): Turns {
+    const key = this.#store.connections === "one-process" ? `${connection} ${dir}` : dir;
+    const queue = this.#queues.get(key) ?? new Turns();
+    this.#queues.set(key, queue);
+    return queue;
+  }
+}
+
+async function perform(store: EmbeddedStore<unknown>, database: unknown, [name, request]: Call) {
+  if (name === "transact") {
+    return await store.transact(database, request.operations, { volume: request.volume });
+  }
+  if (name === "maintain") await store.maintenance![request.operation]!(database, request);
+  else await store[name]!(database, request as never);
+  return undefined;
+}
+
+/** Database drivers often return integers as `bigint`, which JSON lacks. */
+function asNumbers(_key: string, value: unknown): unknown {
+  return typeof value === "bigint" ? Number(value) : value;
+}
