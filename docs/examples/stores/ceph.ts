@@ -1,0 +1,119 @@
+// Ceph RBD in Aurora's shape: six copies in three AZs, and in each AZ a monitor and a writer without
+// data. Needs Debian's ceph-mon, ceph-osd and python3-rbd.
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
+import { connect } from "node:net";
+import { text } from "node:stream/consumers";
+import { type Cluster, defineStore, type Node, Rejected } from "@redoubt/redoubt/drive";
+
+type Ceph = Cluster<{ writer: string }>;
+
+const FSID = "00000000-0000-4000-8000-000000000001";
+const OSDS = ["a1", "a2", "b1", "b2", "c1", "c2"];
+const WRITER = ["/usr/bin/python3", `${import.meta.dirname}/ceph_writer.py`];
+
+const placed = (names: string[]) => names.map((name) => ({ name, az: name[0]! }));
+const inRole = (role: string, { nodes }: Ceph) => nodes.filter((one) => one.roles.includes(role));
+const writerOf = ({ nodes, state }: Ceph) => nodes.find(({ name }) => name === state.writer)!;
+const monitorAt = ({ host, port }: Node) => `[v2:${host}:${port + 9}]`;
+const shell = (node: Node, script: string) => node.run(["timeout", "20", "sh", "-ec", script]);
+
+/** Process ids repeat on the testbed, so a daemon must tell its incarnations apart by a nonce. */
+const daemon = (line: string) => `env CEPH_USE_RANDOM_NONCE=1 ${line} -d`.split(" ");
+
+async function install(node: Node, cluster: Ceph) {
+  const monitors = inRole("monitor", cluster);
+  const own = `fsid = ${FSID}\nmon_host = ${monitors.map(monitorAt)}\n[osd]
+    public_addr = ${node.host}\nms_bind_port_min = ${node.port}\nms_bind_port_max = ${node.port + 8}`;
+  writeFileSync(`${node.dir}/ceph.conf`, `${readFileSync(`${import.meta.dirname}/ceph.conf`)}${own}\n`);
+  if (!monitors.includes(node)) return;
+  const peers = monitors.map((one) => `--addv ${one.name} '${monitorAt(one)}'`).join(" ");
+  await shell(node, `monmaptool --create --fsid ${FSID} ${peers} monmap`);
+  await shell(node, `ceph-mon -i ${node.name} --mkfs --monmap monmap`);
+}
+
+/** Makes an empty object storage daemon (OSD) in place of the one that the node may have had. */
+async function addOsd(node: Node) {
+  const id = OSDS.indexOf(node.name);
+  const uuid = crypto.randomUUID();
+  if (node.isWiped) await shell(node, `ceph osd down ${id} --definitely-dead; ceph osd destroy ${id} --force`);
+  await shell(node, `rm -rf osd; mkdir osd; ceph-osd --no-mon-config -i ${id} --mkfs --osd-uuid ${uuid}`);
+  await shell(node, `ceph osd new ${uuid} ${id}; touch osd/added; sync -f osd`);
+  await node.start();
+}
+
+async function repair(node: Node) {
+  await node.start();
+  if (!existsSync(`${node.dir}/osd/added`)) await addOsd(node);
+  const { state, acting } = JSON.parse(await shell(node, "ceph pg 1.0 query"));
+  const isWhole = acting.includes(OSDS.indexOf(node.name)) && /^active(?!.*(recover|backfill))/.test(state);
+  if (!isWhole) throw new Error(`the placement group is ${state} on ${acting}`);
+}
+
+async function ask({ host, port }: Node, request: object, signal = AbortSignal.timeout(20_000)) {
+  const socket = connect({ host, port, signal });
+  socket.write(`${JSON.stringify(request)}\n`);
+  const { result, error, isRejected } = JSON.parse(await text(socket));
+  if (error) throw isRejected ? new Rejected(error) : new Error(error);
+  return result;
+}
+
+const onWriter = (op: string) => (cluster: Ceph, fields = {}) => ask(writerOf(cluster), { ...fields, op });
+const promote = onWriter("promote");
+
+/** @param minSize How many copies must be in service for a commit. */
+function ceph(minSize: number) {
+  return defineStore({
+    name: `Ceph RBD with min_size ${minSize}`,
+    nodes: placed(OSDS),
+    tolerates: { down: "az", wiped: "az+1" },
+    start: ({ name, dir }) =>
+      existsSync(`${dir}/osd/added`) ? daemon(`ceph-osd --no-mon-config -i ${OSDS.indexOf(name)}`) : undefined,
+    roles: {
+      monitor: {
+        nodes: placed(["a2", "b2", "c2"]),
+        tolerates: { down: "az", wiped: "az" },
+        start: ({ name }) => daemon(`ceph-mon -i ${name}`),
+      },
+      writer: {
+        nodes: placed(["aw", "bw", "cw"]),
+        holdsData: false,
+        start: ({ host, port }) => [...WRITER, host, `${port}`],
+      },
+    },
+    transactionSize: 1,
+    clients: 2,
+    timeoutSeconds: 2,
+    recoverySeconds: 60,
+    reusesNames: true,
+    state: () => ({ writer: "aw" }),
+    install,
+    async setUp(cluster) {
+      await Promise.all(inRole("monitor", cluster).map((node) => node.start()));
+      await Promise.all(inRole("server", cluster).map(addOsd));
+      const pool = `ceph osd pool create rbd 1 --size 6; ceph osd pool set rbd min_size ${minSize}`;
+      await shell(writerOf(cluster), `${pool}; rbd create v1 --size 256K --object-size 8K`);
+    },
+    create: (_, cluster) => promote(cluster),
+    transact: (node, [operation], { volume, signal }) => ask(node, { op: "transact", volume, operation }, signal),
+    writer: (_, { state }) => state.writer,
+    failover(cluster) {
+      const next = inRole("writer", cluster).find((one) => one.isHealthy && one !== writerOf(cluster));
+      if (next === undefined) throw new Rejected("no other writer is healthy");
+      cluster.state.writer = next.name;
+      return promote(cluster);
+    },
+    // A writer that returns has lost its locks, or may finish an old promotion and take them.
+    rejoin: (node, cluster) => node.roles.includes("writer") && writerOf(cluster).isHealthy && promote(cluster),
+    repair,
+    mark: onWriter("mark"),
+    backtrack: onWriter("backtrack"),
+    clone: onWriter("clone"),
+    delete: onWriter("delete"),
+    maintenance: { flatten: onWriter("flatten"), sparsify: onWriter("sparsify") },
+  });
+}
+
+export default ceph(4);
+
+/** Unsafe: one copy commits alone. Select it as `ceph.ts#minSize1`. */
+export const minSize1 = ceph(1);
