@@ -14,14 +14,16 @@ import {
   type Reply,
   type Requests,
 } from "../protocol/protocol.ts";
+import { Batch } from "./batch.ts";
 import { TestbedCluster } from "./cluster.ts";
+import { crash } from "../faults/crash.ts";
 import { type Fault, FAULTS, requestOf } from "../faults/mod.ts";
 import { declareFaults } from "./declare_faults.ts";
 import { jobsFor, memoryFor } from "./resources.ts";
 import { messageOf, withAdviceOnFiles } from "./errors.ts";
 import type { TestbedNode } from "./node.ts";
 import { OpenTransactions } from "./open_transactions.ts";
-import { type Eventually, Rejected, type ServerStore, Unsupported } from "./define.ts";
+import { type Eventually, IS_EMBEDDED, Rejected, type ServerStore, Unsupported } from "./define.ts";
 import { frontendsAmong, nodesOf, tolerancesOf } from "./roles.ts";
 import { runsAs, Testbed, type TestbedOptions } from "../testbed/testbed.ts";
 
@@ -51,6 +53,7 @@ export function testbedAdapter(store: ServerStore, options: TestbedOptions): Ada
     reset: (request) => driver.reset(request),
     transact: (request) => driver.transact(request),
     writer: () => driver.writer(),
+    resume: (request) => driver.resume(request),
     inspect: (request) => driver.inspect(request),
     restart: ({ node }) => driver.restore(node),
     heal: ({ node }) => driver.restore(node),
@@ -79,6 +82,7 @@ function helloOf(store: ServerStore, options: TestbedOptions): Hello {
     maintenance,
     capabilities: [
       ...maintenance.length > 0 ? ["maintain"] : [],
+      ...IS_EMBEDDED in store ? ["resume"] : [],
       ...store.removeMember ? ["remove-member"] : [],
       ...store.addMember ? ["add-member"] : [],
       ...["inspect", "restart", "heal", ...faults.capabilities],
@@ -120,6 +124,8 @@ class Driver {
   readonly #limits: { readonly transaction: number; readonly action: number };
   readonly #open = new OpenTransactions<TestbedNode>();
   #testbed: Promise<Testbed> | undefined;
+  /** Present if the last `reset` had a slot. */
+  #batch: Batch | undefined;
   /** The node that was last seen as the writer. */
   #writer: TestbedNode | undefined;
   #isLooking = false;
@@ -141,13 +147,9 @@ class Driver {
 
   async reset(request: Requests["reset"]): Promise<Reply> {
     const { outcome, error } = await replyTo(async () => {
-      await this.cluster?.retire();
-      const isFirst = this.#testbed === undefined;
-      this.#testbed ??= Testbed.create(this.#options, memoryFor(nodesOf(this.#store).length));
-      const testbed = await this.#testbed;
-      if (isFirst) await TestbedCluster.install(this.#store, testbed, request.logs);
-      this.cluster = await TestbedCluster.create(this.#store, testbed, request);
-      this.#writer = this.cluster.nodes.find(({ name }) => name === this.#store.fixedLeader);
+      const { slot = 0, logs } = request;
+      if (slot === 0) await this.#replaceCluster(request);
+      else this.#requireBatch().begin(slot, logs);
       await Promise.all(this.cluster.nodes.map((node) => node.start()));
       await this.#waitUntilReady(request.volume);
       await this.cluster.prepareFaults();
@@ -155,6 +157,28 @@ class Driver {
     if (outcome === "ok") return { outcome };
     (await this.#testbed)?.assertMemorySuffices();
     return { outcome: "failed", error: withAdviceOnFiles(error!) };
+  }
+
+  async #replaceCluster(request: Requests["reset"]): Promise<void> {
+    await this.cluster?.retire();
+    const isFirst = this.#testbed === undefined;
+    this.#testbed ??= Testbed.create(this.#options, memoryFor(nodesOf(this.#store).length));
+    const testbed = await this.#testbed;
+    if (isFirst) await TestbedCluster.install(this.#store, testbed, request.logs);
+    this.cluster = await TestbedCluster.create(this.#store, testbed, request);
+    const { nodes } = this.cluster;
+    this.#writer = nodes.find(({ name }) => name === this.#store.fixedLeader);
+    this.#batch = request.slot === undefined ? undefined : new Batch(nodes[0]!);
+  }
+
+  resume({ slot }: Requests["resume"]): Reply {
+    this.#requireBatch().resume(slot);
+    return { outcome: "ok" };
+  }
+
+  #requireBatch(): Batch {
+    if (this.#batch === undefined) throw new AdapterError("a batch begins with a reset in slot 0");
+    return this.#batch;
   }
 
   /** Creates the store's tables, and waits until it answers a read. */
@@ -275,6 +299,7 @@ class Driver {
 
   /** Begins a fault at once, whatever else is under way. */
   async inject(fault: Fault, request: { readonly node: string }): Promise<Reply> {
+    if (fault === crash && this.#batch?.takeEarlierKill()) return { outcome: "ok" };
     const injecting = replyTo(() => this.cluster.inject(fault, request));
     const reply = await injecting.finally(async () =>
       (await this.#testbed)!.assertMemorySuffices()

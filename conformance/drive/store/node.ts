@@ -30,7 +30,6 @@ export class TestbedNode implements Node, Placement {
   readonly holdsData: boolean;
   readonly host: string;
   readonly port: number;
-  readonly dir: string;
   readonly machine: Machine;
   readonly logs: string;
   readonly faults = new NodeFaults();
@@ -54,12 +53,15 @@ export class TestbedNode implements Node, Placement {
     this.holdsData = holdsData;
     this.host = machine.host;
     this.port = machine.port;
-    this.dir = machine.disk.dir;
     this.machine = machine;
     this.#commandOf = commandOf;
     this.logs = machine.folders.logs;
     this.record = new NodeRecord(name, machine, logs);
     this.#daemons = roles.map((role) => new Daemon(role, this));
+  }
+
+  get dir(): string {
+    return this.record.dir;
   }
 
   /** Present while one of the node's servers has exited by itself. */

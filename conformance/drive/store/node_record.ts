@@ -21,6 +21,8 @@ const NOTE = "== testbed: ";
 
 /** The record of a node. */
 export class NodeRecord {
+  /** The folder of the run's data. */
+  readonly dir: string;
   readonly #name: string;
   readonly #machine: Machine;
   /** The path of the log, without its extension. */
@@ -28,11 +30,9 @@ export class NodeRecord {
   readonly #onDisk: WriteWatch;
   readonly #elsewhere: WriteWatch;
 
-  /**
-   * @param logs The run's folder for logs.
-   * @param dir The folder of the run's data.
-   */
+  /** @param logs The run's folder for logs. */
   constructor(name: string, machine: Machine, logs: string, dir = machine.disk.dir) {
+    this.dir = dir;
     this.#name = name;
     this.#machine = machine;
     this.#stem = `${logs}/${encodeURIComponent(name)}`;
@@ -100,7 +100,7 @@ export class NodeRecord {
 
   /** Copies the node's disk into a folder, and its folder for logs beside its log. */
   keep(folder: string): void {
-    this.#machine.keepDisk(`${folder}/${encodeURIComponent(this.#name)}`);
+    this.#machine.keepData(this.dir, `${folder}/${encodeURIComponent(this.#name)}`);
     this.#machine.keepLogs(this.#stem);
   }
 }

@@ -5,6 +5,7 @@
  */
 import { chmodSync, existsSync, mkdirSync, rmSync, statfsSync } from "node:fs";
 import process from "node:process";
+import { removeEntries } from "./files.ts";
 import { LoopFileSystem, type MountSite } from "./loop_file_system.ts";
 import { attempt, run } from "./system.ts";
 
@@ -66,7 +67,7 @@ export class Disk {
     this.fileSystem = undefined;
     this.wasFilled = false;
     await fileSystem?.remove();
-    rmSync(this.dir, { recursive: true, force: true });
+    removeEntries(this.root);
   }
 
   /** Has the store's own data taken all the space? */

@@ -15,6 +15,7 @@ import {
   openSync,
   readdirSync,
   readSync,
+  rmSync,
   type Stats,
   writeSync,
 } from "node:fs";
@@ -41,6 +42,13 @@ export function filesOf(folder: string): Map<string, Stats> {
 export function giveTo(user: number, folder: string): void {
   for (const [path, { uid }] of [[".", lstatSync(folder)] as const, ...entriesOf(folder)]) {
     if (uid !== user) attempt(() => lchownSync(`${folder}/${path}`, user, user));
+  }
+}
+
+/** Removes all that is in a folder, except the entries that are spared. */
+export function removeEntries(folder: string, isSpared = (_path: string) => false): void {
+  for (const path of readdirSync(folder).map((name) => `${folder}/${name}`)) {
+    if (!isSpared(path)) rmSync(path, { recursive: true, force: true });
   }
 }
 

@@ -4,7 +4,7 @@
  * @module
  */
 import type { ChildProcess, StdioOptions } from "node:child_process";
-import { chmodSync, chownSync, mkdirSync, readdirSync, rmSync, writeFileSync } from "node:fs";
+import { chmodSync, chownSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import type { ChangedFile, Command } from "../protocol/protocol.ts";
 import {
   CODE_CACHE,
@@ -13,7 +13,7 @@ import {
   TEMPORARY_FOLDERS,
 } from "./confinement.ts";
 import type { Disk, DiskKind } from "./disk.ts";
-import { copyFiles, filesOf } from "./files.ts";
+import { copyFiles, filesOf, removeEntries } from "./files.ts";
 import type { Network } from "./network.ts";
 import type { Processes } from "./processes.ts";
 
@@ -104,6 +104,14 @@ export class Machine {
     this.began = Date.now();
   }
 
+  /** Makes a further empty data folder on the disk, and returns its path. */
+  addDataFolder(number: number): string {
+    const dir = `${this.disk.dir}-${number}`;
+    mkdirSync(dir, { mode: 0o700 });
+    if (this.user !== undefined) chownSync(dir, this.user, this.user);
+    return dir;
+  }
+
   /** Boots a machine without processes from a saved copy of its disk. */
   async replaceDisk(name: string): Promise<void> {
     await Promise.all([this.disk.load(name), this.#loseMemory()]);
@@ -126,10 +134,10 @@ export class Machine {
     if (total <= MAX_AFTER_CUT) copyFiles(this.disk.dir, this.#afterCut, Infinity);
   }
 
-  /** Copies the data to `to`, and the data as the last power cut left it to `to.after-cut`. */
-  keepDisk(to: string): void {
+  /** Copies a data folder to `to`, and the data as the last power cut left it to `to.after-cut`. */
+  keepData(dir: string, to: string): void {
     mkdirSync(to, { recursive: true });
-    keepFiles(this.disk.dir, to);
+    keepFiles(dir, to);
     keepFiles(this.#afterCut, `${to}.after-cut`);
   }
 
@@ -152,12 +160,6 @@ export class Machine {
     for (const [path, { size }] of filesOf(this.disk.dir)) sizes.set(path, size);
     for (const [path, { size }] of filesOf(this.folders.temporary)) sizes.set(`/${path}`, size);
     return sizes;
-  }
-}
-
-function removeEntries(folder: string, isSpared: (path: string) => boolean): void {
-  for (const path of readdirSync(folder).map((name) => `${folder}/${name}`)) {
-    if (!isSpared(path)) rmSync(path, { recursive: true, force: true });
   }
 }
 
