@@ -5,14 +5,17 @@
  * @module
  */
 import process from "node:process";
-import { run } from "../conformance/cli.ts";
-import { EXIT } from "../conformance/cli/command.ts";
-import { realIo } from "../conformance/cli/terminal.ts";
+import { whyNodeIsTooOld } from "../conformance/runtime/node_version.ts";
 
-// npm only warns about an old Node.js version, so reject it here before a command fails midway.
-if (parseInt(process.versions.node) < 22) {
-  console.error(`error: redoubt needs Node.js 22 or later; this is ${process.versions.node}`);
-  process.exit(EXIT.unreadable);
+/** The exit code for input that cannot be used. The module that names it needs a newer Node.js. */
+const UNREADABLE = 3;
+
+const tooOld = whyNodeIsTooOld();
+if (tooOld !== undefined) {
+  console.error(`error: ${tooOld}`);
+  process.exit(UNREADABLE);
 }
 
+const { run } = await import("../conformance/cli.ts");
+const { realIo } = await import("../conformance/cli/terminal.ts");
 process.exit(await run(process.argv.slice(2), realIo()));

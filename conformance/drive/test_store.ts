@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { whyNodeIsTooOld } from "../runtime/node_version.ts";
 import { sourceOf } from "./host_task.ts";
 import { type Adapter, AdapterError, type ExpectedFailure } from "./protocol/protocol.ts";
 import type { ScenarioResult } from "./suite.ts";
@@ -47,6 +48,8 @@ export async function scenarioSteps(
   adapter: URL | (() => Adapter | Promise<Adapter>) | readonly string[],
   options: DriveOptions = {},
 ): Promise<ScenarioStep[]> {
+  const tooOld = whyNodeIsTooOld();
+  if (tooOld !== undefined) throw new Error(tooOld);
   // A store's file imports this module with `defineStore`, at every start of an embedded store.
   const { mistakeIn } = await import("./expectations.ts");
   const { runScenarios } = await import("./jobs.ts");

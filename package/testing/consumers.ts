@@ -37,6 +37,8 @@ const FILES: Readonly<Record<string, string>> = {
   }),
   "run.trace": Deno.readTextFileSync("docs/examples/first_broken.trace"),
   "src/store.mts": Deno.readTextFileSync("docs/examples/log_file_store.ts"),
+  "commonjs/package.json": '{ "type": "commonjs" }',
+  "commonjs/store.ts": Deno.readTextFileSync("docs/examples/log_file_store.ts"),
   "src/own.ts": Deno.readTextFileSync("docs/examples/own_invariants.ts"),
   "test/own.mts": Deno.readTextFileSync("docs/examples/own_invariants.ts"),
   "test/types.mts": `
@@ -102,7 +104,8 @@ Deno.test("the npm package works when it is installed in a fresh project", async
     "on Node.js 20, the installed command exits and says that it needs Node.js 22",
     async () => {
       const older =
-        `data:text/javascript,Object.defineProperty(process.versions,"node",{value:"20.1"})`;
+        `data:text/javascript,Object.defineProperty(process.versions,"node",{value:"20.1"});` +
+        "delete Object.groupBy;delete Map.groupBy;delete globalThis.Iterator";
       const said = await sh(`node --import '${older}' node_modules/.bin/redoubt --version`, 3);
       assertStringIncludes(said, "needs Node.js 22 or later; this is 20.1");
     },
@@ -207,6 +210,9 @@ async function testHeavyCommands(t: Deno.TestContext, sh: Shell): Promise<void> 
       await sh(`${NPX} drive postgres --only writer-crashes`);
     },
   );
+  await t.step("`drive` says how to name a store's file in a CommonJS project", async () => {
+    assertStringIncludes(await sh(`${NPX} drive commonjs/store.ts`, 3), "end its name in .mts");
+  });
   for (const redoubt of [NPX, DENO_RUN]) {
     await t.step(
       `\`${redoubt} drive\` catches a user's embedded store that never syncs`,
