@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { writeFile } from "node:fs/promises";
 import { publishedSchema } from "./json_schema.ts";
 import { protocolPage } from "./page.ts";
 import { messagesModule } from "./typescript.ts";
@@ -19,6 +20,6 @@ export function protocolFiles(): ReadonlyMap<string, string> {
 
 if (import.meta.main) {
   for (const [path, text] of protocolFiles()) {
-    await Deno.writeTextFile(new URL(`../../../${path}`, import.meta.url), text);
+    await writeFile(new URL(`../../../${path}`, import.meta.url), text);
   }
 }

@@ -35,7 +35,7 @@ async function install(node: Node, cluster: Ceph) {
 async function addOsd(node: Node) {
   const id = OSDS.indexOf(node.name);
   const uuid = crypto.randomUUID();
-  if (node.isWiped) await shell(node, `ceph osd down ${id} --definitely-dead; ceph osd destroy ${id} --force`);
+  if (node.isWiped) await shell(node, `ceph osd down ${id} --definitely-dead; ceph osd destroy-actual ${id} --yes-i-really-mean-it`);
   await shell(node, `rm -rf osd; mkdir osd; ceph-osd --no-mon-config -i ${id} --mkfs --osd-uuid ${uuid}`);
   await shell(node, `ceph osd new ${uuid} ${id}; touch osd/added; sync -f osd`);
   await node.start();

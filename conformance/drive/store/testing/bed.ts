@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { emptyTempFolder } from "../../../testing/commands.ts";
+import { temporaryFolder } from "../../../runtime/file_system.ts";
 import type { Adapter } from "../../protocol/protocol.ts";
 import { testbedAdapter } from "../adapter.ts";
 import type { Command, Node, ServerStore } from "../define.ts";
@@ -22,7 +22,7 @@ type Bed = Required<Adapter> & AsyncDisposable & { nextRun(): Promise<void> };
 
 /** Makes the adapter of a store, and begins its first run. */
 export async function openBed(store: ServerStore): Promise<Bed> {
-  const logs = await emptyTempFolder();
+  const logs = await temporaryFolder();
   const options = {
     isolation: "none",
     outerNamespace: "",
@@ -32,7 +32,7 @@ export async function openBed(store: ServerStore): Promise<Bed> {
   } as const;
   const adapter = testbedAdapter(store, options) as Required<Adapter>;
   const nextRun = async () => {
-    const request = { volume: "v1", seed: 1, logs: logs.folder, events: false, faults: [] };
+    const request = { volume: "v1", seed: 1, logs: logs.path, events: false, faults: [] };
     const { outcome, error } = await adapter.reset(request);
     if (outcome !== "ok") throw new Error(error);
   };
