@@ -14,12 +14,12 @@ import { resultsOf } from "../testing/adapters.ts";
 import { emptyTempFolder, inTempFolder, leftovers, runCli } from "../testing/commands.ts";
 import { sourceOf } from "./host_task.ts";
 import { testbedCommand } from "./launch.ts";
-import { Connection } from "./store/connection.ts";
-import { AdapterError, type Requests } from "./protocol/protocol.ts";
+import { AdapterError } from "./protocol/protocol.ts";
 import { scenarioSteps } from "./test_store.ts";
 import type { FileSystem } from "./testbed/disk.ts";
 import { factsAbout, whyUnsafe } from "./testbed/shutdown.ts";
 import { until } from "./testbed/system.ts";
+import { openProbe } from "./store/testing/open_probe.ts";
 import { PROBES } from "./store/testing/probe.ts";
 
 const probe = new URL("store/testing/probe.ts#probe", import.meta.url);
@@ -28,21 +28,6 @@ const checked = new URL("store/testing/mirrors.ts#checked", import.meta.url);
 const unchecked = new URL("#unchecked", checked);
 
 const CLI = fileURLToPath(new URL("conformance/cli.ts", ROOT));
-
-/** The probe store after a `reset`: `ask` sends a request that must succeed, `read` runs a probe. */
-async function openProbe(command: readonly string[], faults: string[] = []) {
-  const stack = new AsyncDisposableStack();
-  const { folder: logs } = stack.use(await emptyTempFolder());
-  const connection = stack.use(await Connection.open(command));
-  const ask = async <Name extends keyof Requests>(op: Name, fields: Requests[Name]) => {
-    const { outcome, error } = await connection.call(op, fields);
-    assertEquals(outcome, "ok", error);
-  };
-  const read = (key: number) =>
-    connection.call("transact", { volume: "v1", node: "n1", operations: [["read", key]] });
-  await ask("reset", { volume: "v1", seed: 1, logs, events: false, faults });
-  return Object.assign(stack, { ask, read, store: connection.store });
-}
 
 const probeCommand = (fileSystem?: FileSystem) => testbedCommand(sourceOf(probe), fileSystem);
 
@@ -94,21 +79,6 @@ Deno.test("an injected network partition drops packets only in the requested dir
     await bed.ask("partition", { node: "n1", peers, direction });
     assertEquals((await bed.read(PROBES.packets)).reads, [heard], `${peers} ${direction}`);
     await bed.ask("heal", { node: "n1" });
-  }
-});
-
-Deno.test("a database under test runs as user `nobody` and cannot change kernel settings", async () => {
-  const command = await probeCommand();
-  const plain = command.slice(command.indexOf(Deno.execPath()))
-    .map((word) => word.replace('"isolation":"root"', '"isolation":"none"'));
-  for (const one of [command, plain]) {
-    await using bed = await openProbe(one);
-    assertEquals(bed.store.capabilities.includes("cut-power"), one === command);
-    for (const [fault, remedy] of [["pause", "heal"], ["crash", "restart"]] as const) {
-      await bed.ask(fault, { node: "n1" });
-      await bed.ask(remedy, { node: "n1" });
-    }
-    assertEquals((await bed.read(PROBES.user)).reads, [[65534, 0]]);
   }
 });
 

@@ -7,8 +7,7 @@
 import type * as Zod from "zod";
 import type { Effect } from "../../../spec/history/effects.ts";
 import type { Store } from "../protocol/protocol.ts";
-import type { Machine } from "../testbed/machine.ts";
-import type { Feature } from "../testbed/testbed.ts";
+import type { Feature, Machine } from "../testbed/machine.ts";
 
 /** A node of the testbed, as a fault sees it. */
 export interface Victim {

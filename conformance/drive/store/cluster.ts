@@ -179,7 +179,12 @@ export class TestbedCluster implements Cluster {
   /** Begins a fault on a declared node. */
   async inject(fault: Fault, request: { readonly node: string }): Promise<void> {
     const strike = (node: TestbedNode) => node.faults.inject(fault, this.#asVictim(node), request);
-    const striking = strike(this.named(request.node));
+    const victim = this.named(request.node);
+    if (fault.needs !== undefined && !victim.machine.has(fault.needs)) {
+      const missing = missingFeatures(this.#testbed.options)[fault.needs];
+      throw new AdapterError(`${fault.name} ${missing ?? "must be announced by `reset`"}`);
+    }
+    const striking = strike(victim);
     if (fault.effect !== "none") this.operator.interrupt();
     const isEverywhere = this.nodes.every(({ holdsData, faults }) =>
       !holdsData || faults.has(fault)

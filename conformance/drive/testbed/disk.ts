@@ -21,6 +21,9 @@ export type DiskKind = "folder" | "loop" | "strict";
 /** A disk with a smaller share of free blocks counts as full. */
 const MIN_FREE = 0.01;
 
+/** Only the owner has access, and new files get the folder's group. */
+const DATA_MODE = 0o2700;
+
 const COPY = process.platform === "linux" ? ["-a", "--sparse=always"] : ["-Rp"];
 
 /** A disk. It has no contents until it is loaded. */
@@ -51,7 +54,10 @@ export class Disk {
       chmodSync(this.root, 0o755);
     }
     if (existsSync(this.#copy(name))) await run("cp", ...COPY, this.#copy(name), this.dir);
-    else mkdirSync(this.dir, { mode: 0o700 });
+    else {
+      mkdirSync(this.dir);
+      chmodSync(this.dir, DATA_MODE);
+    }
     if (this.fileSystem !== undefined) await run("sync", "-f", this.dir);
   }
 

@@ -26,6 +26,9 @@ const MAX_KEPT = 2 ** 27;
 /** The largest contents that are copied after every power cut. Unit: bytes. */
 const MAX_AFTER_CUT = 2 ** 22;
 
+/** What a fault may need of a machine: a network of its own, or a kind of disk. */
+export type Feature = "network" | "loop" | "strict";
+
 /** The parts of a machine. */
 export interface MachineParts {
   readonly host: string;
@@ -86,6 +89,12 @@ export class Machine {
   /** The user of the machine's programs, if that is not the testbed's. */
   get user(): number | undefined {
     return this.#confinement.user;
+  }
+
+  /** Has the machine a feature in this run? */
+  has(feature: Feature): boolean {
+    if (feature === "network") return this.network !== undefined;
+    return this.disk.kind === "strict" || this.disk.kind === feature;
   }
 
   /** Starts a program in the data folder, whose files then all belong to the machine's user. */

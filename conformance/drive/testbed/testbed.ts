@@ -4,8 +4,17 @@
  * @module
  */
 import { randomInt } from "node:crypto";
-import { chmodSync, existsSync, mkdirSync, mkdtempSync, realpathSync, rmSync } from "node:fs";
+import {
+  chmodSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  realpathSync,
+  rmSync,
+  statSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
+import { dirname } from "node:path";
 import process from "node:process";
 import { AdapterError, NEEDS_ROOT } from "../protocol/protocol.ts";
 import {
@@ -18,7 +27,7 @@ import {
   type Readable,
 } from "./confinement.ts";
 import { Disk, type FileSystem, isFull } from "./disk.ts";
-import { Machine, makeFolders } from "./machine.ts";
+import { type Feature, Machine, makeFolders } from "./machine.ts";
 import { Network } from "./network.ts";
 import { NamespaceProcesses, PlainProcesses } from "./processes.ts";
 import { type Isolation, missingTools, NAMESPACE_TOOLS, run, shell } from "./system.ts";
@@ -33,9 +42,6 @@ export interface TestbedOptions {
   readonly isRoot: boolean;
   readonly readable: Readable;
 }
-
-/** What a fault may need of a machine: a network of its own, or a kind of disk. */
-export type Feature = "network" | "loop" | "strict";
 
 /** The number of ports that belong to each machine. */
 const PORTS = 10;
@@ -69,6 +75,13 @@ export function runsAs({ isolation, isRoot }: TestbedOptions): string {
     : "a user of its own on each node, which can also write where all users can";
 }
 
+/** Without a view of their own, the nodes' users must be able to reach the testbed's folder. */
+function parentFor({ isolation, isRoot }: TestbedOptions): string {
+  const isOpen = (folder: string): boolean =>
+    folder === "/" || (statSync(folder).mode & 0o001) !== 0 && isOpen(dirname(folder));
+  return isRoot && isolation === "none" && !isOpen(realpathSync(tmpdir())) ? "/tmp" : tmpdir();
+}
+
 /** The machines of one testbed, in a temporary folder. */
 export class Testbed {
   readonly options: TestbedOptions;
@@ -83,11 +96,13 @@ export class Testbed {
   private constructor(options: TestbedOptions, memoryMib: number) {
     this.options = options;
     this.#memoryMib = memoryMib;
-    this.#home = realpathSync(mkdtempSync(`${tmpdir()}/redoubt-testbed-`));
+    this.#home = realpathSync(mkdtempSync(`${parentFor(options)}/redoubt-testbed-`));
   }
 
   /** @param memoryMib The limit on all disks, their copies, temporary folders and logs together. */
   static async create(options: TestbedOptions, memoryMib: number): Promise<Testbed> {
+    // What a store's file makes in a data folder has the node's group, and so the node can write to it.
+    if (options.isRoot) process.umask(0o002);
     const testbed = new Testbed(options, memoryMib);
     if (options.isolation === "none") {
       mkdirSync(`${testbed.#home}/machines`);

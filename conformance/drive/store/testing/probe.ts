@@ -10,7 +10,7 @@ import { sleep } from "../../../runtime/processes.ts";
 import { type Cluster, defineStore, type Node, type StoreDefinition } from "../define.ts";
 
 /** The keys that select a probe. */
-export const PROBES = { user: 1, packets: 2, write: 3, files: 4, flood: 5 } as const;
+export const PROBES = { packets: 2, write: 3, files: 4, flood: 5 } as const;
 
 /** Notes the digit in each UDP packet, and accepts TCP connections so that the start is quick. */
 const SERVER = `
@@ -59,12 +59,37 @@ export const probe: StoreDefinition = defineStore({
     const [, key] = operations[0]!;
     if (key === PROBES.packets) return [await packets(cluster)];
     const scripts: Record<number, string> = {
-      [PROBES.user]: "id -u; [ -w /proc/sys/vm/swappiness ] && echo 1 || echo 0",
       [PROBES.write]: WRITE,
       [PROBES.files]: FILES,
       [PROBES.flood]: "fallocate -l 2G flood",
     };
     return [await numbersFrom(node, scripts[key] ?? ":")];
+  },
+});
+
+/** Writes a file as it starts, and accepts connections. */
+const STARTER = `import os, signal, socket, sys
+open("pid", "w").write(str(os.getpid()))
+print("ready", flush=True)
+server = socket.create_server((sys.argv[1], int(sys.argv[2])))
+signal.pause()`;
+
+/**
+ * Two nodes. A transaction runs the name of its volume as a shell script, and reads the numbers that
+ * it prints. `LOGS` there stands for the node's folder for logs, and `PEER` for the other node's data.
+ */
+export const scripted: StoreDefinition = defineStore({
+  name: "scripted",
+  nodes: 2,
+  tolerates: { down: "none", wiped: "node", reverted: "node" },
+  timeoutSeconds: 10,
+  install: ({ dir }) => writeFileSync(`${dir}/installed`, "", { mode: 0o600 }),
+  start: ({ host, port }) => ["/usr/bin/python3", "-c", STARTER, host, `${port}`],
+  repair: (node) => node.start(),
+  async transact(node, _, { volume, cluster }) {
+    const peer = cluster.nodes.find((one) => one !== node)!;
+    const script = volume.replaceAll("LOGS", node.logs).replaceAll("PEER", peer.dir);
+    return [volume === "v1" ? [] : await numbersFrom(node, script)];
   },
 });
 

@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { sleep } from "../../../runtime/processes.ts";
 import type { ListOperation } from "../../protocol/protocol.ts";
 import { defineStore, type Reads, type StoreDefinition } from "../define.ts";
 
@@ -63,28 +64,31 @@ export const locked: StoreDefinition = defineStore({
   },
 });
 
-/** The locks of this process, by folder. */
-const held = new Map<string, Deno.FsFile>();
+/** Locks its folder for as long as its process lives, but does not declare `"one-process"`. */
+export const undeclaredOneProcess: StoreDefinition = defineStore({
+  name: "a file of one process",
+  connections: true,
+  recoverySeconds: 4,
+  open(dir) {
+    const lock = openLock(dir);
+    if (!lock.tryLockSync(true)) throw new Error("another process has the lock");
+    return { dir, lock };
+  },
+  transact: ({ dir }, operations) => transact(dir, operations),
+});
 
-/** Locks its folder for as long as its process lives. */
-function exclusive(connections: true | "one-process"): StoreDefinition {
-  return defineStore({
-    name: "a file of one process",
-    connections,
-    recoverySeconds: 4,
-    open(dir) {
-      if (held.has(dir)) return dir;
-      const lock = openLock(dir);
-      if (!lock.tryLockSync(true)) throw new Error("another process has the lock");
-      held.set(dir, lock);
-      return dir;
-    },
-    transact,
-  });
-}
+let openCalls = 0;
 
-/** Allows one process only, and says so. */
-export const oneProcess: StoreDefinition = exclusive("one-process");
-
-/** Allows one process only, but does not say so. */
-export const undeclaredOneProcess: StoreDefinition = exclusive(true);
+/** Keeps no data. A read returns the number of calls that are open in its process. */
+export const counting: StoreDefinition = defineStore({
+  name: "a counter of calls",
+  connections: "one-process",
+  open() {},
+  async transact() {
+    openCalls++;
+    const seen = openCalls;
+    await sleep(100);
+    openCalls--;
+    return [[seen]];
+  },
+});
