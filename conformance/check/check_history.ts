@@ -6,7 +6,6 @@
 import {
   type Anomaly,
   checkHistory,
-  DEFAULT_LEVEL,
   EventReader,
   History,
   HistoryError,
@@ -101,9 +100,9 @@ async function* textOf(bytes: ReadableStream<Uint8Array>, reader: EventReader) {
 export function historyReport(
   history: History,
   file: string,
-  level: Level = DEFAULT_LEVEL,
+  asked?: Level,
 ): FileReport {
-  const { verdicts, passesAt, unread } = checkHistory(history, level);
+  const { verdicts, level, passesAt, unread, lost } = checkHistory(history, asked);
   const violated = verdicts.filter(({ anomaly }) => anomaly);
   const invariants = verdicts.map((verdict) => ruleReport(verdict, violated.indexOf(verdict)));
   const triggered = verdicts.some(({ verdict }) => verdict !== "not-applicable");
@@ -116,6 +115,7 @@ export function historyReport(
     events: history.events,
     consistency: { level, passesAt, ...uninvoked > 0 && { uninvoked } },
     ...unread > 0 && { unread },
+    ...lost > 0 && { lost },
     ...unknown > 0 && { unpromised: { unknown, async: 0 } },
     invariants,
   };
@@ -139,7 +139,7 @@ function ruleReport(
 }
 
 /** Converts an anomaly to a violation. The excerpt lists the operations involved. */
-export function violationOf(
+function violationOf(
   { name, why, operations, given, so }: Omit<Anomaly, "rule">,
   rank: number,
 ): ReportedViolation {

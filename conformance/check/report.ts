@@ -133,6 +133,8 @@ export interface FileReport {
   readonly consistency?: Consistency;
   /** For a client history, the acknowledged commits that no read has shown, if there are any. */
   readonly unread?: number;
+  /** For a client history: how many acknowledged commits the last reads show to be lost. */
+  readonly lost?: number;
   /** Counts of the commits without a durability promise; absent if there are none. */
   readonly unpromised?: UnpromisedCommits;
   /** The `system` of the header. */

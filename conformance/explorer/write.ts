@@ -5,7 +5,7 @@
  */
 import { existsSync } from "node:fs";
 import { readFile } from "node:fs/promises";
-import { basename, dirname, join } from "node:path";
+import { basename, join } from "node:path";
 import { brotliDecompressSync } from "node:zlib";
 import { inflated } from "../../traces/mod.ts";
 import { UsageError } from "../cli/command.ts";
@@ -16,7 +16,6 @@ import type { Level } from "../../spec/history/mod.ts";
 import { checkHistoryBytes } from "../check/check_history.ts";
 import type { FileReport } from "../check/report.ts";
 import type { Io } from "../cli/terminal.ts";
-import { levelOfRun } from "../drive/run/folder.ts";
 import { addressOf } from "./address.ts";
 import type { Opening, TextFile } from "./frame.ts";
 import { explorerHtml, type Parts } from "./html.ts";
@@ -116,13 +115,10 @@ export async function recordings(paths: readonly string[], io: Io): Promise<Page
         : [[path, path] as const]
     ),
   );
-  const inputs = await inMemory(await findTraces([...names.keys()], io));
-  const files = await Promise.all(
-    inputs.map(async (file) => ({ ...file, consistency: await levelOfRun(dirname(file.name)) })),
-  );
-  const traces = files.map(({ name, text, consistency }) => ({
+  const files = await inMemory(await findTraces([...names.keys()], io));
+  const traces = files.map(({ name, text }) => ({
     name: names.get(name) ?? name,
-    files: [{ name, text, consistency }],
+    files: [{ name, text }],
   }));
   // A run may fail on its protocol events alone, before any client observes an anomaly.
   const isHarmless = isRun(paths[0]!) &&
@@ -131,8 +127,8 @@ export async function recordings(paths: readonly string[], io: Io): Promise<Page
   return { start: addressOf({ trace: traces[isHarmless ? 1 : 0]!.name }), traces };
 }
 
-async function hasAnomaly({ name, open, consistency }: InputTrace & TextFile): Promise<boolean> {
-  const { verdict, error } = await checkHistoryBytes(await open(), { file: name, consistency });
+async function hasAnomaly({ name, open }: InputTrace): Promise<boolean> {
+  const { verdict, error } = await checkHistoryBytes(await open(), { file: name });
   if (error) throw new UsageError(error.message);
   return verdict === "violated";
 }

@@ -13,7 +13,7 @@ import type { History } from "./history.ts";
 import { allowsStaleReads, DEFAULT_LEVEL, type Level, LEVELS } from "./levels.ts";
 import { type List, listsOf } from "./list.ts";
 import type { Operation } from "./operations.ts";
-import { RULE_OF_LEVEL, type RuleName, rulesAt } from "./rules.ts";
+import { CLAIMED_RULES, RULE_OF_LEVEL, type RuleName, rulesAt } from "./rules.ts";
 import { orderedLists } from "./values.ts";
 
 /** The verdict on one rule. */
@@ -40,6 +40,10 @@ export interface HistoryResult {
   readonly passesAt: readonly Level[];
   /** The number of acknowledged commits of which no read has returned a value. */
   readonly unread: number;
+  /** The number of acknowledged commits of which the last reads show a value to be lost. */
+  readonly lost: number;
+  /** The level at which the history was checked. */
+  readonly level: Level;
 }
 
 /** The rules that need no commit order. */
@@ -50,17 +54,40 @@ const LOCAL_RULES: readonly RuleName[] = [
 ];
 
 /**
- * Checks a history at a consistency level.
+ * Checks a history at a consistency level: by default the level that it claims, or the strongest.
  *
  * @throws {HistoryError} If a value is appended to a key twice.
  */
-export function checkHistory(history: History, level: Level = DEFAULT_LEVEL): HistoryResult {
+export function checkHistory(
+  history: History,
+  level: Level = history.claimCheck?.claims.consistency ?? DEFAULT_LEVEL,
+): HistoryResult {
   const check = new Check(history, level);
   const hasValidValues = check.values();
   const levels = LEVELS.slice(LEVELS.indexOf(level));
   const strongest = levels.findIndex((one) => check.order(one));
   const passesAt = hasValidValues && strongest >= 0 ? levels.slice(strongest) : [];
-  return { verdicts: check.verdicts(), passesAt, unread: check.unread() };
+  const verdicts = [...check.verdicts(), ...verdictsOnClaims(history)];
+  return { verdicts, level, passesAt, unread: check.unread(), lost: check.lost };
+}
+
+function verdictsOnClaims({ claimCheck }: History): RuleVerdict[] {
+  if (claimCheck === undefined) return [];
+  return CLAIMED_RULES.map((rule) => {
+    const checks = claimCheck.checks[rule];
+    const anomaly = claimCheck.anomalies.get(rule);
+    if (anomaly) return { rule, verdict: "violated", checks, violations: 1, anomaly };
+    return { rule, verdict: checks === 0 ? "not-applicable" : "holds", checks, violations: 0 };
+  });
+}
+
+/** Nodes that have not shown all commits may have lost some. */
+function doubtOfLag({ lag, claimCheck }: History): Doubt | undefined {
+  if (lag === undefined) return undefined;
+  const { event: { nodes = [], volume }, line } = lag;
+  const reason = `reads on ${nodes.join(", ")} did not show all commits of ${volume} in ` +
+    `${claimCheck!.claims.recoverySeconds} s`;
+  return { line, reason };
 }
 
 /** The checks of one history, and their tally. */
@@ -79,6 +106,11 @@ class Check {
     this.#history = history;
     this.#level = level;
     this.#durability = new Durability(history, level);
+    this.#doubt = doubtOfLag(history);
+  }
+
+  get lost(): number {
+    return this.#durability.lost.size;
   }
 
   /** Could the unread rest of a history that is cut off make a finding void? */

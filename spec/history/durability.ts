@@ -95,14 +95,18 @@ function* inheritance({ branch }: List, lists: Lists): Iterable<Append> {
 
 /** The survival of the commits of a history. Pass all lists to `note`, and then to `check`. */
 export class Durability {
+  /** The ids of the acknowledged transactions that have lost a value. */
+  readonly lost: Set<number> = new Set();
   readonly #faults: Faults;
   readonly #level: Level;
+  readonly #awaitedValues: ReadonlyMap<Branch, number>;
   /** For each transaction, 1 if a read has returned one of its values. */
   readonly #isShown: Uint8Array;
 
-  constructor({ operations, faults }: History, level: Level) {
+  constructor({ operations, faults, awaitedValues }: History, level: Level) {
     this.#level = level;
     this.#faults = faults;
+    this.#awaitedValues = awaitedValues;
     this.#isShown = new Uint8Array(operations.now);
   }
 
@@ -145,7 +149,11 @@ export class Durability {
     }
     if (missing.length === 0) return;
     const evidence = evidenceOf(list, last, lists);
-    for (const append of missing) take(this.#fateOf(append, evidence));
+    for (const append of missing) {
+      const fate = this.#fateOf(append, evidence);
+      if (fate !== "kept" && "lost" in fate) this.lost.add(append.by.id);
+      take(fate);
+    }
   }
 
   /**
@@ -182,11 +190,15 @@ export class Durability {
     }
     const isSeen = order.has(value) || sightings.has(value);
     const wasAtRisk = this.#wasAtRisk(append, evidence);
-    if (isSeen && !wasAtRisk) return "kept";
+    const wasAwaited = by.id < (this.#awaitedValues.get(list.branch) ?? -Infinity);
+    // A final read that lacks a value leaves it open whether any read would show the value again.
+    const isMerelyStale = !isFinal(last.by) || shownMeanwhile.has(value);
+    if (isSeen && !wasAtRisk && isMerelyStale) return "kept";
     const isFresh = !allowsStaleReads(this.#level) && (isInherited || !this.isShown(by));
     // A branch that was left may have had no final reads.
     const neverArrived = isInherited && list.branch.isCurrent;
-    const isConclusive = wasAtRisk || isRepeated || isFresh || neverArrived;
+    const isConclusive = wasAtRisk || wasAwaited ||
+      !isSeen && (isRepeated || isFresh || neverArrived);
     if (isFinal(last.by) && isConclusive && !shownMeanwhile.has(value)) {
       return { lost: anomalies.lost([list, last, value]) };
     }

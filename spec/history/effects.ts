@@ -15,15 +15,19 @@
  * - `damage`: kills the node and damages its data. Counts against `tolerates.wiped`.
  * - `rollback`: kills the node and leaves it older data. Counts against `tolerates.reverted`.
  */
-export type Effect =
-  | "none"
-  | "absence"
-  | "network"
-  | "disk"
-  | "death"
-  | "erasure"
-  | "damage"
-  | "rollback";
+export type Effect = typeof EFFECTS[number];
+
+/** Every {@link Effect}. */
+export const EFFECTS = [
+  "none",
+  "absence",
+  "network",
+  "disk",
+  "death",
+  "erasure",
+  "damage",
+  "rollback",
+] as const;
 
 /** Does a node with this effect lose data that it had synced? */
 export function losesData(effect: Effect): boolean {

@@ -4,6 +4,8 @@
  *
  * @module
  */
+import type { Claims } from "./claims.ts";
+import type { Effect } from "./effects.ts";
 
 /** The key of a list, or one of its elements. */
 export type Scalar = number | string;
@@ -18,10 +20,30 @@ export type Step =
  */
 export type Outcome = "ok" | "failed" | "unknown";
 
-/** The invocation or completion of an operation. Events are listed in real-time order. */
+/**
+ * What the operator of a run can wait for: a `commit` or a `read` on a volume, the `restore` of a
+ * mark, the `return` of nodes after a fault, all acknowledged `values` in the writer's reads of a
+ * volume, or the `catch-up` of the reads on some nodes.
+ */
+export const AWAITED = ["commit", "read", "restore", "return", "values", "catch-up"] as const;
+
+/** The invocation or completion of an operation, or a note of the operator. Events are listed in real-time order. */
 export interface HistoryEvent {
-  /** `fail` and `info` are Jepsen's words for `failed` and `unknown`. */
-  readonly type: "invoke" | Outcome | "fail" | "info";
+  /**
+   * `fail` and `info` are Jepsen's words for `failed` and `unknown`. `claims` may be the first event.
+   * `timeout` says that the operator has waited in vain for the store's time to recover.
+   */
+  readonly type: "invoke" | Outcome | "fail" | "info" | "claims" | "timeout";
+  /** For `claims`: what the store claims. */
+  readonly claims?: Claims;
+  /** For `timeout`: what the operator has waited for. */
+  readonly awaited?: typeof AWAITED[number];
+  /** For `timeout`: the nodes that did not return, or did not catch up. */
+  readonly nodes?: readonly string[];
+  /** For `timeout`: how the servers have ended that did so by themselves. It is not checked. */
+  readonly exits?: Readonly<Record<string, string>>;
+  /** What a fault does to its node. With this field, `f` may be any name. */
+  readonly effect?: Effect;
   /** The client or operator. A process runs one operation at a time. Default: 0. */
   readonly process?: Scalar;
   /**
@@ -58,7 +80,10 @@ export interface HistoryEvent {
 /** The volume that exists when a history begins. It is empty. */
 export const FIRST_VOLUME = "v1";
 
-/** The fault operations, which must not change anything that a client can see. */
+/** The operations that end the fault of a node. */
+export const REMEDIES: readonly string[] = ["restart", "heal", "add-member"];
+
+/** The faults and remedies that are known by name, for histories that state no `effect`. */
 const FAULTS: readonly string[] = [
   "crash",
   "cut-power",
@@ -86,9 +111,9 @@ export const OPERATOR_VERBS: readonly string[] = [
   ...FAULTS,
 ];
 
-/** Is this the name of a fault, or of its remedy? */
-export function isFault(verb: string): boolean {
-  return FAULTS.includes(verb);
+/** Is this event a fault or a remedy, which must not change anything that a client can see? */
+export function isFault({ f = "", effect }: HistoryEvent): boolean {
+  return effect !== undefined || FAULTS.includes(f);
 }
 
 /** What an event does: `txn` for a transaction, and otherwise its `f`. */

@@ -4,9 +4,7 @@
  * @module
  */
 import { Column } from "./column.ts";
-import type { HistoryEvent, Outcome } from "./event.ts";
-
-const REMEDIES: readonly unknown[] = ["restart", "heal", "add-member"];
+import { type HistoryEvent, type Outcome, REMEDIES } from "./event.ts";
 
 /** The faults of a history so far. */
 export class Faults {
@@ -19,7 +17,10 @@ export class Faults {
   readonly #faulty = new Set<string>();
 
   /** Begins a fault or a remedy, and returns the function that completes it. */
-  begin({ f, node }: HistoryEvent, began: number): (outcome: Outcome, time: number) => void {
+  begin(
+    { f = "", node, effect }: HistoryEvent,
+    began: number,
+  ): (outcome: Outcome, time: number) => void {
     const pending = node === undefined ? {} : { node };
     this.#pending.add(pending);
     this.#times.push(began);
@@ -28,7 +29,8 @@ export class Faults {
       this.#times.push(time);
       this.#ends.set(node, time);
       if (!REMEDIES.includes(f)) {
-        if (node !== undefined && f !== "failover" && outcome !== "failed") this.#faulty.add(node);
+        const isLasting = f !== "failover" && effect !== "none" && outcome !== "failed";
+        if (node !== undefined && isLasting) this.#faulty.add(node);
       } else if (outcome === "ok") {
         if (node === undefined) this.#faulty.clear();
         else this.#faulty.delete(node);

@@ -4,7 +4,11 @@
  * @module
  */
 import { nearest } from "../../traces/mod.ts";
+import { ClaimCheck } from "./claim_check.ts";
+import { wrongFieldOf } from "./claims.ts";
+import { EFFECTS } from "./effects.ts";
 import {
+  AWAITED,
   FIRST_VOLUME,
   HistoryError,
   type HistoryEvent,
@@ -61,11 +65,21 @@ export class History {
   hasSnapshots = false;
   /** Set this if the rest cannot be read. An anomaly that the rest could undo is then not reported. */
   isCutOff = false;
+  /** Present if the history begins with the claims of its store. */
+  claimCheck: ClaimCheck | undefined;
+  /** For each branch, the last time at which the operator gave up waiting for its values. */
+  readonly awaitedValues: Map<Branch, number> = new Map();
+  /** The first timeout of nodes that had not shown all commits. */
+  lag: { readonly event: HistoryEvent; readonly line: number } | undefined;
   #lastLine = 0;
   /** The branch of each volume, or why the volume cannot be used. */
   readonly #volumes = new Map<string, Branch | string>();
   /** The volumes whose name is free again. */
   readonly #deleted = new Set<string>();
+  /** The last known branch of each volume. */
+  readonly #branches = new Map<string, Branch>();
+  /** The fork points of the clones whose outcome is unknown, by the name of the clone. */
+  readonly #unfinishedClones = new Map<string, Operation>();
   readonly #marks = new Map<unknown, Operation>();
   /** Entries are never deleted: the tables that a map then discards would fill the old heap. */
   readonly #pending = new Map<Scalar, Pending | undefined>();
@@ -88,6 +102,8 @@ export class History {
     }
     const { type, process = 0 } = event;
     if (process === "nemesis") return this.faults.addNemesis(this.#now);
+    if (type === "claims") return this.#addClaims(event, line);
+    if (type === "timeout") return this.#addTimeout(event, line);
     const pending = this.#pending.get(process);
     const verb = verbOf(event);
     if (type === "invoke" && pending === undefined) {
@@ -115,15 +131,47 @@ export class History {
     return this.operations.now;
   }
 
+  #addClaims({ claims }: HistoryEvent, line: number): void {
+    if (this.events > 1) throw new HistoryError(line, "the claims must be the first event");
+    const wrong = wrongFieldOf(claims);
+    if (wrong) throw new HistoryError(line, `in "claims", "${wrong}" is missing or malformed`);
+    this.claimCheck = new ClaimCheck(claims!);
+  }
+
+  #addTimeout(event: HistoryEvent, line: number): void {
+    const { awaited, nodes = [] } = event;
+    if (this.claimCheck === undefined) {
+      throw new HistoryError(line, "a timeout needs the store's claims as the first event");
+    }
+    if (!AWAITED.includes(awaited!) || !Array.isArray(nodes)) {
+      throw new HistoryError(line, `a timeout needs "awaited": ${AWAITED.join(", ")}`);
+    }
+    if (awaited === "values") this.awaitedValues.set(this.#branchOf(event, line), this.#now);
+    if (awaited === "catch-up") this.lag ??= { event, line };
+    this.claimCheck.addTimeout(event);
+  }
+
   #begin(verb: string, event: HistoryEvent, line: number): Completion {
     if (verb === "txn") return this.#beginTransaction(event, line);
+    const end = this.#beginAction(verb, event, line);
+    const endForClaims = this.claimCheck?.beginAction(event);
+    return (outcome, line, event) => {
+      end(outcome, line, event);
+      endForClaims?.(outcome, line);
+    };
+  }
+
+  #beginAction(verb: string, event: HistoryEvent, line: number): Completion {
     if (verb === "mark") return this.#beginMark(event, line);
     if (verb === "backtrack") return this.#beginBacktrack(event, line);
     if (verb === "clone") return this.#beginClone(event, line);
     if (verb === "delete") return this.#beginDeletion(event);
     // Maintenance must not change what clients see, and so excuses nothing.
     if (verb === "maintain") return () => {};
-    if (!isFault(verb)) return beginIdle(verb, event, line);
+    if (!isFault(event)) return beginIdle(verb, event, line);
+    if (!EFFECTS.includes(event.effect ?? "none")) {
+      throw new HistoryError(line, `"effect" is one of ${EFFECTS.join(", ")}`);
+    }
     const end = this.faults.begin(event, this.#now);
     return (outcome) => end(outcome, this.#now);
   }
@@ -165,7 +213,10 @@ export class History {
       this.transactions.unknown--;
       this.transactions[outcome]++;
       this.operations.end(transaction, outcome, line);
-      if (outcome === "ok") this.#acknowledge(transaction, steps, event.node ?? invocation.node);
+      if (outcome !== "ok") return;
+      this.#acknowledge(transaction, steps, event.node ?? invocation.node);
+      if (kind === "replica read") return;
+      this.claimCheck?.acknowledge(transaction.branch.volume, steps, began, line);
     };
   }
 
@@ -186,8 +237,14 @@ export class History {
     this.sessions.get(name)!.reads.push(id);
   }
 
+  /** A mark whose outcome is unknown may be repeated. Both attempts then are one operation. */
   #beginMark(event: HistoryEvent, line: number): Completion {
     const earlier = this.#marks.get(event.mark);
+    if (earlier?.outcome === "unknown" && earlier.branch === this.#branchOf(event, line)) {
+      return (outcome, line) => {
+        if (outcome === "ok") this.operations.end(earlier, outcome, line);
+      };
+    }
     if (typeof event.mark !== "string" || earlier && earlier.outcome !== "failed") {
       throw new HistoryError(line, 'a mark needs a new name in "mark"');
     }
@@ -198,14 +255,14 @@ export class History {
 
   #markOf({ mark: name, volume = FIRST_VOLUME }: HistoryEvent, line: number): Operation {
     const mark = this.#marks.get(name);
-    const branch = this.#volumes.get(volume);
-    const isInherited = mark && branch instanceof Branch && branch.departureFrom(mark.branch);
+    const isInherited = mark && this.#branches.get(volume)?.departureFrom(mark.branch);
     if (mark?.outcome === "ok" && (mark.branch.volume === volume || isInherited)) return mark;
     throw new HistoryError(line, `volume ${volume} has no mark ${name}`);
   }
 
   /**
    * Begins a backtrack. Open transactions stay on the old branch, and none may begin until it ends.
+   * After an unknown outcome, the volume can be used again once another backtrack has succeeded.
    */
   #beginBacktrack(event: HistoryEvent, began: number): Completion {
     const fork = this.#markOf(event, began);
@@ -231,20 +288,31 @@ export class History {
     };
   }
 
+  /** A clone whose outcome is unknown may be repeated. Both attempts then are one operation. */
   #beginClone(event: HistoryEvent, began: number): Completion {
-    const { as: volume, mark } = event;
-    const isTaken = this.#volumes.has(volume!) && !this.#deleted.has(volume!);
-    if (typeof volume !== "string" || isTaken) {
+    const { as: volume = "", mark } = event;
+    const kind = mark === undefined ? "clone" : "restore";
+    const earlier = this.#unfinishedClones.get(volume);
+    const isRepeated = earlier !== undefined &&
+      (kind === "clone"
+        ? earlier.kind === kind && earlier.branch === this.#branchOf(event, began)
+        : earlier.id === this.#markOf(event, began).id);
+    const isTaken = this.#volumes.has(volume) && !this.#deleted.has(volume) && !isRepeated;
+    if (typeof event.as !== "string" || isTaken) {
       throw new HistoryError(began, 'a clone needs the name of a new or deleted volume in "as"');
     }
     this.#deleted.delete(volume);
-    const kind = mark === undefined ? "clone" : "restore";
-    const fork = kind === "clone"
+    const fork = isRepeated
+      ? earlier
+      : kind === "clone"
       ? this.#operation(kind, event, began)
       : this.#markOf(event, began);
     this.#volumes.set(volume, `the clone of line ${began} has not succeeded`);
     return (outcome, line) => {
+      if (isRepeated && outcome !== "ok") return;
       if (kind === "clone") this.operations.end(fork, outcome, line);
+      if (outcome === "unknown") this.#unfinishedClones.set(volume, fork);
+      else this.#unfinishedClones.delete(volume);
       if (outcome === "failed") this.#volumes.delete(volume);
       if (outcome === "ok") this.#addBranch(volume, { fork, kind, line });
     };
@@ -254,6 +322,7 @@ export class History {
     const { branches } = this.operations;
     branches.push(new Branch(branches.length, volume, origin));
     this.#volumes.set(volume, branches.at(-1)!);
+    this.#branches.set(volume, branches.at(-1)!);
     this.#deleted.delete(volume);
     this.hasSnapshots ||= origin !== undefined;
   }

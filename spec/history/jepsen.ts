@@ -22,6 +22,7 @@ export function* toJepsen(events: Iterable<HistoryEvent>): Iterable<string> {
   let index = 0;
   let isOnFirstBranch = true;
   for (const { type, process = 0, f = "txn", value, volume, replica, node, time = 0 } of events) {
+    if (type === "claims" || type === "timeout") continue;
     const isOnFirstVolume = (volume ?? FIRST_VOLUME) === FIRST_VOLUME;
     if ((f === "backtrack" || f === "delete") && isOnFirstVolume) isOnFirstBranch = false;
     const isIncluded = type === "invoke"

@@ -6,6 +6,9 @@
  */
 export { checkHistory, type HistoryResult, type RuleVerdict } from "./check.ts";
 export type { Anomaly, CitedOperation } from "./citation.ts";
+export { type Claims, covers, namedInstances, type Placement, type Tolerance } from "./claims.ts";
+export { type Effect, kills, losesData } from "./effects.ts";
+export { Health } from "./health.ts";
 export { EventReader, readEvents } from "./edn.ts";
 export {
   FIRST_VOLUME,

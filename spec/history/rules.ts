@@ -76,7 +76,21 @@ export const RULES = {
     statement: "While a replica has no fault, each of its reads shows all that it showed before.",
     source: `Terry et al., "Session Guarantees", PDIS 1994, section 3.2 (monotonic reads)`,
   },
+  "commit-needs-quorum": {
+    statement: "No commit is acknowledged while only nodes run that the store claims it can lose.",
+    source: `${AURORA}, section 2.1`,
+  },
+  "store-makes-progress": {
+    statement: "A store commits under the faults that it claims to tolerate, and after all faults.",
+    source: `${AURORA}, section 2.1`,
+  },
 } as const satisfies Readonly<Record<string, Rule>>;
+
+/** The rules that apply only to a history that begins with the claims of its store. */
+export const CLAIMED_RULES = ["commit-needs-quorum", "store-makes-progress"] as const;
+
+/** One of the {@link CLAIMED_RULES}. */
+export type ClaimedRule = typeof CLAIMED_RULES[number];
 
 /** The name of one of the {@link RULES}. */
 export type RuleName = keyof typeof RULES;
@@ -89,8 +103,9 @@ export const RULE_OF_LEVEL: Readonly<Record<Level, RuleName>> = {
   "read-committed": "writer-is-read-committed",
 };
 
-/** The rules that are checked at a level, in the order of {@link RULES}. */
+/** The rules that are checked by value at a level, in the order of {@link RULES}. */
 export function rulesAt(level: Level): RuleName[] {
   const others = Object.values(RULE_OF_LEVEL).filter((rule) => rule !== RULE_OF_LEVEL[level]);
-  return (Object.keys(RULES) as RuleName[]).filter((rule) => !others.includes(rule));
+  const excluded = [...others, ...CLAIMED_RULES];
+  return (Object.keys(RULES) as RuleName[]).filter((rule) => !excluded.includes(rule));
 }

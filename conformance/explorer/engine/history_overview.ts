@@ -146,6 +146,7 @@ function overviewOf({ text, consistency }: TextFile): HistoryOverview {
   let index = 0;
   readEvents(text, (event, line) => {
     history.add(event, line);
+    if (event.type === "claims" || event.type === "timeout") return;
     const span = event.type === "invoke" ? undefined : open.get(event.process);
     if (span) Object.assign(span, { last: index, line, event });
     else spans.push({ first: index, last: index, line, event });
