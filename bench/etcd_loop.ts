@@ -8,7 +8,7 @@ import { Random } from "../checker/mod.ts";
 import { leaderOf, transact } from "../conformance/drive/adapters/etcd/client.ts";
 import { open } from "../conformance/drive/adapters/etcd/mod.ts";
 import { READ_SHARE, REPLICA_SHARE } from "../conformance/drive/run/clients.ts";
-import { Workload } from "../conformance/drive/run/workload.ts";
+import { Workload } from "../conformance/drive/workload/workload.ts";
 import type { Cluster } from "../conformance/drive/store/define.ts";
 
 /** The lengths of the runs. Unit: seconds. */

@@ -7,7 +7,6 @@
 export type {
   Adapter,
   ChangedFile,
-  ExpectedFailure,
   Handler,
   Hello,
   KnownFailure,

@@ -3,7 +3,8 @@
  *
  * @module
  */
-import { stat } from "node:fs/promises";
+import { stat, writeFile } from "node:fs/promises";
+import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import {
   EXIT,
@@ -17,29 +18,29 @@ import {
   UsageError,
 } from "../cli/command.ts";
 import { redoubt, shipped } from "../cli/installation.ts";
-import { type Io, pageFor, shellQuoted } from "../cli/terminal.ts";
+import { type Io, pageFor, PLAIN_PAGE, shellQuoted, textOf } from "../cli/terminal.ts";
 import { ADAPTERS, openShipped } from "../drive/adapters/mod.ts";
-import { readExpectations } from "../drive/expectations.ts";
 import type { StoreSource } from "../drive/host_task.ts";
 import { runScenarios } from "../drive/jobs.ts";
-import { printedProgress } from "../drive/progress.ts";
+import { printedProgress } from "../drive/report/progress.ts";
 import type { Store, Target } from "../drive/store/connection.ts";
-import { AdapterError, type ExpectedFailure } from "../drive/protocol/protocol.ts";
-import {
-  type DriveReport,
-  driveReport,
-  driveReportText,
-  type Findings,
-  scenarioText,
-  testCasesOf,
-} from "../drive/report.ts";
+import { AdapterError, type KnownFailure } from "../drive/protocol/protocol.ts";
+import { failureLines } from "../drive/report/failure.ts";
+import { type DriveReport, driveReport, type Findings } from "../drive/report/report.ts";
+import { testCasesOf } from "../drive/report/test_cases.ts";
+import { driveReportText, scenarioText } from "../drive/report/text.ts";
+import type { ScenarioResult } from "../drive/result.ts";
+import { ACTIONS } from "../drive/schedule/actions.ts";
+import { readKnownFailures } from "../drive/schedule/known_failures.ts";
+import { replayScenario } from "../drive/schedule/replay.ts";
+import { stepText } from "../drive/schedule/step.ts";
 import { readPlan } from "../drive/run/folder.ts";
-import { type Plan, WORKLOAD_LIMITS, type WorkloadSettings } from "../drive/schedule/plan.ts";
-import { MECHANISMS, type Scenario } from "../drive/schedule/scenario.ts";
-import { SCENARIOS, selectScenarios } from "../drive/schedule/select.ts";
-import { SOAK, soak } from "../drive/schedule/soak.ts";
+import { WORKLOAD_LIMITS, type WorkloadSettings } from "../drive/schedule/plan.ts";
+import type { Scenario } from "../drive/schedule/scenario.ts";
+import { selectScenarios } from "../drive/schedule/select.ts";
+import { soak } from "../drive/schedule/soak.ts";
 import { openPart } from "../drive/shard.ts";
-import { DEFAULT_SECONDS, type ScenarioResult } from "../drive/suite.ts";
+import { SHRINK_SECONDS } from "../drive/suite.ts";
 import { FILE_SYSTEMS, type FileSystem } from "../drive/testbed/disk.ts";
 import { recordings, writePage } from "../explorer/write.ts";
 import { toJunit } from "../reports/junit.ts";
@@ -52,22 +53,35 @@ import {
   writeOutput,
 } from "../runtime/files.ts";
 import { untilInterrupted } from "../runtime/interrupts.ts";
-import { ProcessError } from "../runtime/processes.ts";
+import { Interrupted, ProcessError } from "../runtime/processes.ts";
 import { verdictOfJobs } from "../runtime/shards.ts";
+
+const GROUPS = [...new Set(ACTIONS.map(({ group }) => group))].join(", ");
 
 export const options = {
   only: {
     type: "list",
     value: "NAME,...",
     summary:
-      "Runs only these: scenarios, mechanisms such as quorum-writes, power-cuts, disk-faults, partitions, maintenance, stale-connections, members, named or random",
+      `Runs only these: scenarios, mechanisms such as quorum-writes, ${GROUPS}, named or random`,
   },
-  seconds: {
+  skip: { type: "list", value: "NAME,...", summary: "Leaves these out, in the words of --only" },
+  runs: {
     type: "number",
     value: "N",
-    fraction: true,
+    to: 1_000_000,
+    summary: "The runs of each random scenario, or of a replay (default: by the size of the store)",
+  },
+  shrink: {
+    type: "number",
+    value: "SECONDS",
     from: 0,
-    summary: `Total duration of the random scenarios (default: ${DEFAULT_SECONDS})`,
+    summary:
+      `The time for shrinking a failure (default: ${SHRINK_SECONDS}; none for a replay or a soak)`,
+  },
+  "allow-unknown": {
+    type: "boolean",
+    summary: "Exits with 0 even if a scenario is unknown, or this machine cannot test a claim",
   },
   seed: { type: "number", value: "N", from: 0, summary: "The random seed (default: 1)" },
   soak: {
@@ -111,14 +125,18 @@ export const options = {
   expect: {
     type: "string",
     value: "FILE",
-    summary: "Lists expected failures: a scenario and a rule on each line",
+    summary: "Lists known failures, in lines such as: loss after fail-sync crash cut-power",
   },
   "fail-fast": { type: "boolean", summary: "Stops after the first unexpected failure" },
   replay: {
     type: "string",
     value: "DIR",
-    summary: "Replays the schedule of a saved run",
+    summary: "Replays the schedule of a saved run several times, and says how often it failed",
     besides: [
+      "runs",
+      "shrink",
+      "jobs",
+      "allow-unknown",
       "mutant",
       "misconfig",
       "disk",
@@ -136,8 +154,12 @@ export const options = {
   keep: { type: "boolean", summary: "Also saves runs that pass, each with its history for Jepsen" },
   json: { type: "boolean", summary: "Prints the report as JSON" },
   junit: { type: "string", value: "FILE", summary: "Also writes the report as JUnit XML" },
-  html: { type: "string", value: "FILE", summary: "Also writes the saved runs as timelines" },
-  list: { type: "boolean", summary: "Lists the scenarios", besides: ["only", "json"] },
+  html: {
+    type: "string",
+    value: "FILE",
+    summary: "Also writes the report as a page, with timelines",
+  },
+  list: { type: "boolean", summary: "Lists the scenarios", besides: ["only", "skip", "json"] },
   ...SHARD_OPTIONS,
   campaign: { type: "boolean", summary: "Gives each shard all scenarios and a seed of its own" },
 } as const satisfies Options;
@@ -158,14 +180,13 @@ interface Chosen {
 
 /** Drives the store that `args` name. Throws a {@link UsageError} for wrong arguments. */
 export async function run(args: string[], terminal: Io): Promise<number> {
-  const end = [...args, "--"].indexOf("--");
-  const { values, positionals } = readArguments(args.slice(0, end), options);
+  const { own, program } = splitAtDashes(args);
+  const { values, positionals } = readArguments(own, options);
   const io = reportingBeside([values.junit, values.html], terminal);
-  if (values.list) return list(selectScenarios(values.only), values, io);
-  const adapter = await chosenAdapter(positionals, args.slice(end + 1), values);
-  const plan = values.replay === undefined ? undefined : await readPlan(values.replay);
-  const scenarios = plan ? [replayed(plan)] : chosenScenarios(values);
-  const expected = values.expect === undefined ? [] : await readExpectations(values.expect);
+  if (values.list) return list(selectScenarios(values.only, values.skip), values, io);
+  const adapter = await chosenAdapter(positionals, program, values);
+  const scenarios = await chosenScenarios(values);
+  const expected = values.expect === undefined ? [] : await readKnownFailures(values.expect);
   if (values.junit !== undefined) await tryOutput(values.junit, "JUnit report");
   if (values.html !== undefined) await tryOutput(values.html, "page of the explorer");
   if (values.out !== undefined) await tryFolder(values.out);
@@ -174,27 +195,43 @@ export async function run(args: string[], terminal: Io): Promise<number> {
     redoubt(["drive", "--replay", folder, ...adapter.args].map(shellQuoted).join(" "));
   return await untilInterrupted(
     io,
-    "the store is stopped, and there is no verdict",
+    "the store is stopped, and the report is incomplete",
     async (signal) => {
-      const driving = { values, seed: part.seed, plan, expected, replayOf, signal };
+      const driving = { values, seed: part.seed, expected, replayOf, signal };
       const selected = part.scenarios;
       const findings = await driveAll(adapter, selected, driving, io);
       const again = redoubt(["drive", ...args].map(shellQuoted).join(" "));
       const report = driveReport(selected, findings, again);
-      await printReport(report, driving, io);
+      await printReport(report, findings.interruption, driving, io);
       if (values.html !== undefined) await writeTimelines(values.html, report.scenarios, io);
       const jobs = await part.finish(report, replayOf, io);
+      if (findings.interruption !== undefined) throw findings.interruption;
       if (findings.error !== undefined) throw new AdapterError(findings.error);
       return EXIT[verdictOfJobs(jobs)];
     },
   );
 }
 
+/** Separates the arguments of `drive` from the program that follows `--`. */
+function splitAtDashes(args: readonly string[]): { own: string[]; program: string[] } {
+  const dashes = args.indexOf("--");
+  if (dashes < 0) return { own: [...args], program: [] };
+  return { own: args.slice(0, dashes), program: args.slice(dashes + 1) };
+}
+
 const SECONDS_PER_UNIT: Readonly<Record<string, number>> = { s: 1, m: 60, h: 3600 };
 const MAX_SOAK_HOURS = 72;
 
-function chosenScenarios({ only, soak: duration }: Values): Scenario[] {
-  if (duration === undefined) return selectScenarios(only);
+async function chosenScenarios(
+  { only, skip, replay, soak: duration }: Values,
+): Promise<Scenario[]> {
+  if (replay !== undefined) {
+    const { scenario, ...plan } = await readPlan(replay);
+    return [replayScenario(plan, scenario)];
+  }
+  const selected = selectScenarios(only, skip);
+  if (selected.length === 0) throw new UsageError("--only and --skip leave no scenario");
+  if (duration === undefined) return selected;
   if (only !== undefined) throw new UsageError("--soak runs no scenarios, so it takes no --only");
   const [, count, unit = ""] = /^(\d+(?:\.\d+)?)([smh])$/.exec(duration) ?? [];
   const seconds = Number(count) * SECONDS_PER_UNIT[unit]!;
@@ -208,8 +245,12 @@ function workloadOf({ keys, clients, "value-size": valueSize }: Values): Workloa
   return { ...keys && { keys }, ...clients && { clients }, ...valueSize && { valueSize } };
 }
 
+function listed({ name, summary, mechanisms, script }: Scenario) {
+  return { name, summary, mechanisms, ...script && { steps: script.map(stepText) } };
+}
+
 function list(scenarios: readonly Scenario[], { json }: Values, io: Io): number {
-  if (json) io.out(resultsAsJson(scenarios));
+  if (json) io.out(resultsAsJson(scenarios.map(listed)));
   else io.out(scenarios.map((one) => scenarioText(one, pageFor(io))).join("\n"));
   return EXIT.holds;
 }
@@ -263,30 +304,27 @@ async function chosenAdapter(
   return { open: () => openShipped(name, setting), args };
 }
 
-/** Converts a saved run to a scenario. A user-written schedule may test any mechanism. */
-function replayed({ scenario, steps }: Plan & { readonly scenario?: string }): Scenario {
-  if (scenario === SOAK) return soak(0);
-  const own = { name: "replay", summary: "", mechanisms: MECHANISMS, steps };
-  return SCENARIOS.find(({ name }) => name === scenario) ?? own;
+/** Each attempt to shrink a soak is as long as the soak, and a saved run is mostly shrunk already. */
+function shrinkSecondsOf({ shrink, soak, replay }: Values): number | undefined {
+  if (shrink === 0) return undefined;
+  return shrink ?? (soak === undefined && replay === undefined ? SHRINK_SECONDS : undefined);
 }
 
 interface Driving {
   readonly values: Values;
   readonly seed: number;
-  readonly plan: Plan | undefined;
-  readonly expected: readonly ExpectedFailure[];
+  readonly expected: readonly KnownFailure[];
   readonly replayOf: (folder: string) => string;
   readonly signal: AbortSignal;
 }
 
-/** Runs the scenarios, and prints their results as they come. An error of the adapter ends them. */
+/** Runs the scenarios, and prints their results as they come. An error or an interrupt ends them. */
 async function driveAll(
   adapter: Chosen,
   scenarios: readonly Scenario[],
   { values, ...driving }: Driving,
   io: Io,
-): Promise<Findings> {
-  const { seconds = DEFAULT_SECONDS } = values;
+): Promise<Findings & { readonly interruption?: Interrupted }> {
   const progress = printedProgress(io, scenarios.length, values.json ?? false, driving.replayOf);
   const results: ScenarioResult[] = [];
   let store: Store | undefined;
@@ -294,7 +332,8 @@ async function driveAll(
     return await runScenarios(await adapter.open(), scenarios, {
       ...driving,
       ...progress,
-      seconds,
+      runs: values.runs,
+      skip: values.skip,
       jobs: values.jobs,
       failFast: values["fail-fast"],
       fileSystem: values.disk as FileSystem | undefined,
@@ -303,8 +342,7 @@ async function driveAll(
       out: values.out ?? "counterexamples",
       keep: values.keep,
       workload: workloadOf(values),
-      // Each attempt to shrink a soak is as long as the soak, so the user has to ask for that.
-      shrinkSeconds: driving.plan ? undefined : values.soak ? values.seconds : seconds,
+      shrinkSeconds: shrinkSecondsOf(values),
       onStart: (started) => store = started,
       onResult(result) {
         results.push(result);
@@ -312,6 +350,7 @@ async function driveAll(
       },
     });
   } catch (error) {
+    if (error instanceof Interrupted) return { store, results, interruption: error };
     if (!(error instanceof AdapterError || error instanceof ProcessError)) throw error;
     return { store, results, error: error.message };
   } finally {
@@ -319,18 +358,27 @@ async function driveAll(
   }
 }
 
+/** Writes the files first, because Ctrl-C may also have ended the reader of standard output. */
 async function printReport(
   report: DriveReport,
-  { values: { json, junit, expect }, replayOf }: Driving,
+  interruption: Interrupted | undefined,
+  { values: { json, junit, expect, "allow-unknown": allowUnknown }, replayOf }: Driving,
   io: Io,
 ): Promise<void> {
+  for (const scenario of report.scenarios) {
+    if (!scenario.failure || !scenario.folder) continue;
+    const explanation = textOf(failureLines(scenario, PLAIN_PAGE, replayOf));
+    await writeFile(join(scenario.folder, "explanation.txt"), explanation);
+  }
+  if (junit !== undefined) {
+    const cases = testCasesOf(report, { allowUnknown, replayOf }, interruption?.message);
+    await writeOutput(junit, "JUnit report", toJunit([cases]), io);
+  }
   if (json) io.out(resultsAsJson(report));
   else if (report.scenarios.some(({ runs }) => runs > 0) || !report.error) {
     io.out(driveReportText(report, pageFor(io), expect));
   }
-  if (junit === undefined) return;
-  await writeOutput(junit, "JUnit report", toJunit([testCasesOf(report, replayOf)]), io);
-  reportWritten([junit], io);
+  if (junit !== undefined) reportWritten([junit], io);
 }
 
 /** Writes an HTML page with the timelines of the saved runs, failed runs first. */

@@ -7,7 +7,7 @@ import { diskStore, majorityStore, resultOf, runOf } from "../testing/stores.ts"
 import { laggingStore, snapshotStore } from "../testing/weak_stores.ts";
 import { runScenarios } from "./jobs.ts";
 import type { Adapter, Reply } from "./protocol/protocol.ts";
-import { failureLines } from "./report.ts";
+import { failureLines } from "./report/report.ts";
 import type { Run } from "./run/run.ts";
 import { SCENARIOS } from "./schedule/select.ts";
 

@@ -5,19 +5,15 @@
  */
 import type { StoreSource } from "./host_task.ts";
 import type { Store, Target } from "./store/connection.ts";
+import type { ScenarioResult } from "./result.ts";
 import type { Plan } from "./schedule/plan.ts";
 import type { Scenario } from "./schedule/scenario.ts";
-import { secondsOfEach } from "./schedule/select.ts";
-import { type ScenarioResult, Suite, type SuiteOptions } from "./suite.ts";
+import { Suite, type SuiteOptions } from "./suite.ts";
 
 /** How a list of scenarios is run. */
 export interface JobOptions extends SuiteOptions {
-  /** The time that the random scenarios share. Unit: seconds. */
-  readonly seconds: number;
   /** How many scenarios run at once. Default: what the adapter's hello says. */
   readonly jobs?: number | undefined;
-  /** Replaces the plans of the scenarios, to replay a run. */
-  readonly plan?: Plan | undefined;
   /** True to stop after the first unexpected failure. */
   readonly failFast?: boolean | undefined;
   /** Receives what the store says about itself, before any scenario runs. */
@@ -101,14 +97,18 @@ export async function runScenarios(
   const first = await Suite.open(subject, { ...options, signal, onFailure });
   const { store } = first;
   options.onStart?.(store);
-  const applicable = scenarios.filter((one) => first.whySkipped(one) === undefined);
-  const seconds = secondsOfEach(applicable, options.seconds);
+  const tasks = scenarios.map((scenario, index) => ({
+    scenario,
+    index,
+    plans: first.plansOf(scenario),
+  }));
+  const applicable = tasks.filter(({ plans }) => typeof plans !== "string");
   const jobs = "hello" in subject ? 1 : Math.min(options.jobs ?? store.jobs, applicable.length);
-  const queue = (jobs > 1 ? longFirst(scenarios) : [...scenarios.entries()]).values();
+  const queue = (jobs > 1 ? longFirst(tasks) : tasks).values();
   const work = async (opening: Suite | Promise<Suite>) => {
     await using suite = await opening;
-    for (const [i, scenario] of queue) {
-      results.add(i, await suite.test(scenario, { seconds, plan: options.plan }));
+    for (const { scenario, index, plans } of queue) {
+      results.add(index, await suite.test(scenario, plans));
       if (!options.failFast || !results.hasFailure) continue;
       if (!results.isShrinking) stop.abort(FAILED_FAST);
       break;
@@ -121,14 +121,22 @@ export async function runScenarios(
   return { store, results: all };
 }
 
-/** The number of steps from which a schedule counts as long. */
-const LONG_SCHEDULE = 16;
+/** A scenario, its place among the results, and its plans or the reason why it has none. */
+interface Task {
+  readonly scenario: Scenario;
+  readonly index: number;
+  readonly plans: readonly Plan[] | string;
+}
+
+/** The number of steps in all runs from which a scenario counts as long. */
+const LONG_SCENARIO = 200;
 
 /**
- * Moves the long schedules to the front, with their indexes, so that none runs alone at the end. The
- * others keep their order, in which their results are due.
+ * Moves the long scenarios to the front, so that none runs alone at the end. The others keep their
+ * order, in which their results are due.
  */
-function longFirst(scenarios: readonly Scenario[]): [number, Scenario][] {
-  const isLong = ({ steps = [] }: Scenario) => steps.length >= LONG_SCHEDULE;
-  return [...scenarios.entries()].sort(([, a], [, b]) => Number(isLong(b)) - Number(isLong(a)));
+function longFirst(tasks: readonly Task[]): Task[] {
+  const isLong = ({ plans }: Task) =>
+    typeof plans !== "string" && plans.flatMap(({ steps }) => steps).length >= LONG_SCENARIO;
+  return tasks.toSorted((a, b) => Number(isLong(b)) - Number(isLong(a)));
 }

@@ -4,7 +4,7 @@ import { capturedIo } from "../cli/terminal.ts";
 import { temporaryFolder } from "../runtime/file_system.ts";
 import { diskStore, majorityStore } from "../testing/stores.ts";
 import { runScenarios } from "./jobs.ts";
-import { printedProgress } from "./progress.ts";
+import { printedProgress } from "./report/progress.ts";
 import { AdapterError, type Hello } from "./protocol/protocol.ts";
 import type { Scenario } from "./schedule/scenario.ts";
 import { selectScenarios } from "./schedule/select.ts";

@@ -6,10 +6,12 @@
 import { UsageError } from "../cli/command.ts";
 import { type Io, PLAIN_PAGE } from "../cli/terminal.ts";
 import { type JobResult, openShard, placeOf, type ShardValues } from "../runtime/shards.ts";
-import { type DriveReport, failureLines, scenarioLine } from "./report.ts";
-import { type Hazard, HAZARDS } from "./schedule/faults.ts";
-import type { Scenario } from "./schedule/scenario.ts";
-import { type ScenarioResult, SEED_STRIDE } from "./suite.ts";
+import { failureLines } from "./report/failure.ts";
+import type { DriveReport } from "./report/report.ts";
+import { scenarioLine } from "./report/text.ts";
+import type { ScenarioResult } from "./result.ts";
+import { ACTIONS } from "./schedule/actions.ts";
+import { type Scenario, SEED_STRIDE } from "./schedule/scenario.ts";
 
 /** The part of the work that this process does. Without `--shard`, that is all of it. */
 export interface Part {
@@ -29,7 +31,11 @@ type ReplayOf = (folder: string) => string;
  */
 export async function openPart(
   args: readonly string[],
-  values: ShardValues & { readonly seed?: number; readonly campaign?: boolean },
+  values: ShardValues & {
+    readonly seed?: number;
+    readonly campaign?: boolean;
+    readonly "allow-unknown"?: boolean;
+  },
   scenarios: readonly Scenario[],
 ): Promise<Part> {
   const { seed: first = 1, campaign } = values;
@@ -49,7 +55,7 @@ export async function openPart(
     scenarios: jobs.map(({ scenario }) => scenario),
     async finish(report, replayOf, io) {
       const results = [
-        ...report.scenarios.map((one) => resultOf(one, replayOf)),
+        ...report.scenarios.map((one) => resultOf(one, replayOf, values["allow-unknown"])),
         ...unfinishedIn(report),
       ].map((one) => ({ ...one, job: `${one.job} (seed ${seed})` }));
       await shard?.save(results, io);
@@ -61,21 +67,29 @@ export async function openPart(
 const JOB_VERDICTS = {
   failed: "violated",
   unknown: "unknown",
+  untested: "unknown",
   expected: "holds",
   passed: "holds",
   skipped: "skipped",
 } as const;
 
-function resultOf(scenario: ScenarioResult, replayOf: ReplayOf): JobResult {
+function resultOf(scenario: ScenarioResult, replayOf: ReplayOf, allowUnknown = false): JobResult {
   const { name, verdict, failure, runs, commits, faults } = scenario;
   const why = failure ? failureLines(scenario, PLAIN_PAGE, replayOf) : [];
   const text = [scenarioLine(scenario, PLAIN_PAGE), ...why].join("\n");
   const counts: Record<string, number> = { runs, commits };
-  for (const [verb, count] of Object.entries(faults)) {
-    const { title } = HAZARDS[verb as Hazard];
-    counts[title] = (counts[title] ?? 0) + count;
+  for (const { name, title } of ACTIONS) {
+    if (name in faults) counts[title] = (counts[title] ?? 0) + faults[name]!;
   }
-  return { job: name, verdict: JOB_VERDICTS[verdict], text, counts, report: scenario };
+  const isAllowed = allowUnknown && JOB_VERDICTS[verdict] === "unknown";
+  const allowed = runs > 0 ? "holds" : "skipped";
+  return {
+    job: name,
+    verdict: isAllowed ? allowed : JOB_VERDICTS[verdict],
+    text,
+    counts,
+    report: scenario,
+  };
 }
 
 /** The scenarios that were not run, and the adapter's error if that was the cause. */

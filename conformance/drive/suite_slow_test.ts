@@ -6,7 +6,7 @@ import { resultOf, runOf } from "../testing/stores.ts";
 import schema from "./protocol/adapter.schema.json" with { type: "json" };
 import { open } from "./adapters/model/mod.ts";
 import { CATCHES } from "./adapters/model/catches.ts";
-import { NAMED } from "./schedule/named.ts";
+import { NAMED } from "./schedule/stories/mechanisms.ts";
 import { selectScenarios } from "./schedule/select.ts";
 import { Suite } from "./suite.ts";
 

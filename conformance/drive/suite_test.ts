@@ -6,7 +6,7 @@ import { snapshotStore } from "../testing/weak_stores.ts";
 import { type Adapter, AdapterError, type Reply } from "./protocol/protocol.ts";
 import { Layout } from "./schedule/node_sets.ts";
 import { isStep } from "./schedule/schedule.ts";
-import { NAMED } from "./schedule/named.ts";
+import { NAMED } from "./schedule/stories/mechanisms.ts";
 import { MECHANISMS } from "./schedule/scenario.ts";
 import { Suite } from "./suite.ts";
 import { scenarioSteps } from "./test_store.ts";

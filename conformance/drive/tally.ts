@@ -1,49 +1,105 @@
 /**
- * Adds up the runs of one scenario, and compares their violations with the expected ones.
+ * Adds up the runs of one scenario.
  *
  * @module
  */
-import type { ExpectedFailure } from "./protocol/protocol.ts";
+import type { KnownFailure, Store } from "./protocol/protocol.ts";
+import { requestOf } from "./faults/mod.ts";
+import type { ScenarioResult } from "./result.ts";
 import type { Run } from "./run/run.ts";
-import type { Hazard } from "./schedule/faults.ts";
-import type { Mechanism } from "./schedule/scenario.ts";
+import { hasChain } from "./schedule/known_failures.ts";
+import type { Plan } from "./schedule/plan.ts";
+import type { Mechanism, Scenario } from "./schedule/scenario.ts";
+import { faultsIn } from "./schedule/step.ts";
+import { whyUntestable } from "./schedule/support.ts";
+import { type RunVerdict, testable } from "./verdict.ts";
 
-/** The runs that count towards the verdict of a scenario: those that passed or violated a rule. */
+/** Of the verdicts on the runs of a scenario, the one that comes first here stands. */
+const PRECEDENCE: readonly RunVerdict["verdict"][] = ["unknown", "passed", "skipped", "idle"];
+
+/** What the runs of a scenario have shown so far. */
 export class Tally {
-  readonly totals;
-  /** The mechanisms that a run has exercised. */
-  readonly exercised = new Set<Mechanism>();
-  readonly #expected: readonly ExpectedFailure[];
-  readonly #violated = new Set<string>();
+  /** The number of runs that passed or violated a rule. */
+  runs = 0;
+  /** The number of runs that violated a rule. */
+  failures = 0;
+  /** The known failures that a run has shown. */
+  readonly seen = new Set<KnownFailure>();
+  readonly #scenario: Scenario;
+  readonly #store: Store;
+  readonly #faults: Record<string, number> = {};
+  readonly #exercised = new Set<Mechanism>();
+  /** The known failures whose chain a run has had. */
+  readonly #tried = new Set<KnownFailure>();
+  readonly #untested: Plan[] = [];
+  #commits = 0;
+  #last: Run | undefined;
+  #verdict: RunVerdict | undefined;
 
-  /** @param expected The expected failures of all scenarios. */
-  constructor(name: string, store: string, expected: readonly ExpectedFailure[]) {
-    const faults: Partial<Record<Hazard, number>> = {};
-    this.totals = { name, store, runs: 0, commits: 0, faults };
-    this.#expected = expected.filter(({ scenario }) => scenario === name);
+  constructor(scenario: Scenario, store: Store) {
+    this.#scenario = scenario;
+    this.#store = store;
   }
 
-  add(run: Run): void {
-    const { totals, totals: { faults } } = this;
-    totals.runs++;
-    totals.commits += run.commits;
-    for (const [fault, count] of run.faults) faults[fault] = (faults[fault] ?? 0) + count;
-    for (const mechanism of run.exercised) this.exercised.add(mechanism);
-    for (const { id } of run.violated) this.#violated.add(id);
+  /** The last run that was added. */
+  get last(): Run | undefined {
+    return this.#last;
   }
 
-  /** The names of the rules that a run has violated, and that are not expected. */
-  unexpectedIn({ violated }: Run): string[] {
-    const rules = violated.map(({ id }) => id);
-    return rules.filter((id) => !this.#expected.some(({ rule }) => rule === id));
+  /** Notes a plan that this machine cannot run. */
+  addUntested(plan: Plan): void {
+    this.#untested.push(plan);
   }
 
-  /** The field `expected` of the scenario's result, if any failure is expected. */
-  get expectations(): { expected?: (ExpectedFailure & { happened: boolean })[] } {
-    const expected = this.#expected.map((one) => ({
-      ...one,
-      happened: this.#violated.has(one.rule),
-    }));
-    return expected.length > 0 ? { expected } : {};
+  /** Adds a run with its verdict, or without one if it has violated a rule. */
+  add(run: Run, verdict?: RunVerdict): void {
+    const rank = (one: RunVerdict) => PRECEDENCE.indexOf(one.verdict);
+    this.#last = run;
+    if (verdict && (!this.#verdict || rank(verdict) < rank(this.#verdict))) this.#verdict = verdict;
+    if (verdict && verdict.verdict !== "passed") return;
+    this.runs++;
+    if (verdict === undefined) this.failures++;
+    this.#commits += run.commits;
+    for (const [action, count] of run.happened) {
+      this.#faults[action] = (this.#faults[action] ?? 0) + count;
+    }
+    for (const mechanism of run.exercised) this.#exercised.add(mechanism);
+    for (const known of this.#store.knownFailures) {
+      if (hasChain(run.plan.steps, known)) this.#tried.add(known);
+    }
+  }
+
+  /** The result, as far as it follows from the runs without a violation. */
+  get result(): ScenarioResult {
+    const { verdict, reason } = this.#conclusion;
+    const expected = [...this.#tried].map((one) => ({ ...one, happened: this.seen.has(one) }));
+    const lacking = faultsIn(this.#untested.flatMap(({ steps }) => steps))
+      .filter((fault) => requestOf(fault) in this.#store.untestable);
+    const { runsAs, plan } = this.#last ?? {};
+    return {
+      name: this.#scenario.name,
+      store: this.#store.name,
+      verdict,
+      ...reason && { reason },
+      mechanisms:
+        (verdict === "skipped" ? this.#scenario.mechanisms : testable(this.#scenario, this.#store))
+          .filter((one) => verdict !== "passed" || this.#exercised.has(one)),
+      runs: this.runs,
+      commits: this.#commits,
+      faults: this.#faults,
+      ...plan?.position && { reached: plan.position },
+      ...lacking.length > 0 && { untested: lacking.map(({ name }) => name) },
+      ...expected.length > 0 && { expected },
+      ...runsAs && { runsAs },
+    };
+  }
+
+  get #conclusion(): Pick<ScenarioResult, "verdict" | "reason"> {
+    const { verdict = "passed", reason = "" } = this.#verdict ?? {};
+    const [untested] = this.#untested;
+    if (untested !== undefined && verdict !== "unknown") {
+      return { verdict: "untested", reason: whyUntestable(untested.steps, this.#store)! };
+    }
+    return { verdict: verdict === "idle" ? "unknown" : verdict, reason };
   }
 }

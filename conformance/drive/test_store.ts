@@ -5,19 +5,23 @@
  */
 import { whyNodeIsTooOld } from "../runtime/node_version.ts";
 import { sourceOf } from "./host_task.ts";
-import { type Adapter, AdapterError, type ExpectedFailure } from "./protocol/protocol.ts";
-import type { ScenarioResult } from "./suite.ts";
+import { type Adapter, AdapterError, type KnownFailure } from "./protocol/protocol.ts";
+import type { ScenarioResult } from "./result.ts";
 
 /** How a store is tested. */
 export interface DriveOptions {
   /** Scenarios, mechanisms such as `quorum-writes`, faults such as `power-cuts`, `named` or `random`. Default: all. */
   readonly only?: readonly string[];
-  /** How long the random scenarios run together. Unit: seconds. Default: 30. */
-  readonly seconds?: number;
+  /** What to leave out, in the same words as `only`. No schedule has the faults of a group here. */
+  readonly skip?: readonly string[];
+  /** The number of runs of each random scenario. Default: by the size of the store. */
+  readonly runs?: number;
+  /** True to ignore a scenario that is unknown, or that this machine cannot test. Default: false. */
+  readonly allowUnknown?: boolean;
   /** The seed of the workload and of the random schedules. Default: 1. */
   readonly seed?: number;
-  /** The rules that scenarios may violate, besides the store's `knownFailures`. */
-  readonly expectedFailures?: readonly ExpectedFailure[];
+  /** The failures that are known, besides the store's `knownFailures`. */
+  readonly expectedFailures?: readonly KnownFailure[];
   /** The folder in which failed runs are kept. Default: `counterexamples`. */
   readonly out?: string;
   /** The file system of the testbed's disks. Default: `ext4`. */
@@ -32,7 +36,7 @@ export interface ScenarioStep {
   readonly name: string;
   /** True if the scenario does not apply to the store, or has failed as expected. */
   readonly ignore: boolean;
-  /** Throws if the scenario has failed, or its verdict is unknown. */
+  /** Throws if the scenario has failed, its verdict is unknown, or this machine cannot test it. */
   readonly fn: () => Promise<void>;
 }
 
@@ -51,30 +55,28 @@ export async function scenarioSteps(
   const tooOld = whyNodeIsTooOld();
   if (tooOld !== undefined) throw new Error(tooOld);
   // A store's file imports this module with `defineStore`, at every start of an embedded store.
-  const { mistakeIn } = await import("./expectations.ts");
   const { runScenarios } = await import("./jobs.ts");
-  const { testCaseOf } = await import("./report.ts");
+  const { testCaseOf } = await import("./report/test_cases.ts");
   const { selectScenarios } = await import("./schedule/select.ts");
-  const { DEFAULT_SECONDS } = await import("./suite.ts");
+  const { SHRINK_SECONDS } = await import("./suite.ts");
   if ("isStoreDefinition" in adapter) {
     throw new TypeError('name the store by its file, as in new URL("./store.ts", import.meta.url)');
   }
-  const { seconds = DEFAULT_SECONDS, expectedFailures: expected = [] } = options;
-  const scenarios = selectScenarios(options.only);
-  const mistake = await mistakeIn(expected);
-  if (mistake !== undefined) throw new Error(`In expectedFailures, ${mistake}`);
+  const { skip, runs, expectedFailures: expected = [] } = options;
+  const scenarios = selectScenarios(options.only, skip);
   const subject = adapter instanceof URL ? sourceOf(adapter) : adapter;
   const results = new Map<string, ScenarioResult>();
   let hasStarted = false;
   let adapterError: AdapterError | undefined;
   await runScenarios(typeof subject === "function" ? await subject() : subject, scenarios, {
-    seconds,
+    skip,
+    runs,
     expected,
     seed: options.seed ?? 1,
     out: options.out ?? "counterexamples",
     damageFiles: options.damageFiles,
     fileSystem: options.disk,
-    shrinkSeconds: seconds,
+    shrinkSeconds: SHRINK_SECONDS,
     onStart: () => hasStarted = true,
     onFailure: ({ name, failure }) => console.error(`${name} violates ${failure!.rules[0]}`),
     onResult: (result) => results.set(result.name, result),
@@ -83,13 +85,17 @@ export async function scenarioSteps(
     adapterError = error;
   });
   if (scenarios.every(({ name }) => results.get(name)?.verdict === "skipped")) {
-    throw new Error("No scenario applies to this adapter");
+    const reasons = new Set(results.values().map(({ reason }) => reason));
+    throw new Error(`No scenario applies to this adapter: ${[...reasons].join("; ")}`);
   }
   const steps = scenarios.flatMap(({ name }) => results.get(name) ?? []).map((result) => {
-    const { name, outcome, message, text } = testCaseOf(result);
-    const hasNote = outcome === "skipped" || outcome === "passed" && result.expected !== undefined;
+    const { name, outcome, message, text } = testCaseOf(result, options);
     const error = outcome === "failed" ? new Error(text.join("\n")) : undefined;
-    return stepOf(hasNote ? `${name} (${message})` : name, outcome === "skipped", error);
+    return stepOf(
+      outcome === "skipped" ? `${name} (${message})` : name,
+      outcome === "skipped",
+      error,
+    );
   });
   return adapterError ? [...steps, stepOf("the adapter works", false, adapterError)] : steps;
 }

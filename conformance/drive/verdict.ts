@@ -4,13 +4,15 @@
  * @module
  */
 import { RULE_OF_LEVEL } from "../../spec/history/mod.ts";
-import type { Store } from "./store/connection.ts";
+import type { KnownFailure, Store } from "./protocol/protocol.ts";
 import type { Run } from "./run/run.ts";
 import { hasMechanism, type Mechanism, MECHANISMS, type Scenario } from "./schedule/scenario.ts";
+import { actionsIn, stepText } from "./schedule/step.ts";
 
 /** The verdict on a run that has violated no rule. */
 export interface RunVerdict {
-  readonly verdict: "passed" | "unknown" | "skipped";
+  /** `idle` if nothing is wrong with the run, but it has none of what its scenario is about. */
+  readonly verdict: "passed" | "unknown" | "skipped" | "idle";
   /** Why the run has not passed. */
   readonly reason?: string;
 }
@@ -40,20 +42,44 @@ export function blamed(
   return orOrderedCommit(needed.filter((one) => isShrunk || scenario.mechanisms.includes(one)));
 }
 
+/** The mechanism of each operation that can be a link of a known failure's chain. */
+const MECHANISM_OF: Readonly<Record<string, Mechanism>> = {
+  "remove-member": "quorum writes",
+  "add-member": "quorum writes",
+  failover: "failover",
+  mark: "backtrack",
+  backtrack: "backtrack",
+  clone: "clones",
+  delete: "clones",
+};
+
+/** The mechanisms that known failures count against: those of their chains, whatever else a run did. */
+export function blamedFor(all: Iterable<KnownFailure>): readonly Mechanism[] {
+  const links = [...all].flatMap(({ after }) => after).map((link) => MECHANISM_OF[link]);
+  return orOrderedCommit(MECHANISMS.filter((one) => links.includes(one)));
+}
+
 /**
- * Decides the verdict of a run without a violation. To pass, a named scenario must take all its
- * steps, and a random scenario must exercise its mechanism and have one of its faults. A scenario
- * that makes its own plans must take the steps that the store's claims promise.
+ * Decides the verdict of a run without a violation. To pass, a run of a script must take all its
+ * steps. Any other run must take the steps that the store's claims promise, and one of the actions
+ * that its scenario is about.
  */
 export function verdictOf(scenario: Scenario, run: Run, store: Store): RunVerdict {
-  const misses = run.misses.filter(({ isUnsupported }) => !scenario.plans || !isUnsupported);
-  const miss = misses.find(({ isUnsupported }) => isUnsupported) ?? misses[0];
-  if (!scenario.phrases && miss !== undefined) {
-    const reason = `"${miss.step}" did not happen: ${miss.reason}`;
-    return miss.isUnsupported ? { verdict: "skipped", reason } : unknown(reason, run);
+  const { script, about } = scenario;
+  const isIdle = !script && about.length > 0 && !about.some((action) => run.happened.has(action));
+  const misses = run.misses.filter(({ wasPromised, kind, step }) =>
+    script || wasPromised ||
+    isIdle && kind === "unsupported" && actionsIn([step]).some((one) => about.includes(one))
+  );
+  const miss = misses.find(({ kind }) => kind === "unsupported") ?? misses[0];
+  if (miss !== undefined) {
+    const reason = `"${stepText(miss.step)}" did not happen: ${miss.reason}`;
+    return miss.kind === "unsupported" ? { verdict: "skipped", reason } : unknown(reason, run);
   }
   const reason = gapIn(scenario, run, store);
-  return reason === undefined ? { verdict: "passed" } : unknown(reason, run);
+  if (reason !== undefined) return unknown(reason, run);
+  if (!isIdle) return { verdict: "passed" };
+  return { ...unknown(`no run has had any of: ${about.join(", ")}`, run), verdict: "idle" };
 }
 
 /** Adds to the reason the adapter's errors for the kinds of request that never worked. */
@@ -64,14 +90,7 @@ function unknown(reason: string, { answers }: Run): RunVerdict {
 }
 
 /** What a run lacks to be evidence for its scenario, if anything. */
-function gapIn(scenario: Scenario, run: Run, store: Store): string | undefined {
-  const { phrases, faults, mechanisms, triggers } = scenario;
-  const [own] = testable(scenario, store);
-  if (phrases && !run.exercised.includes(own!)) return `no run has exercised ${own}`;
-  const hasFault = faults
-    ? faults.some((fault) => run.faults.has(fault))
-    : !mechanisms.includes("quorum writes") || run.faults.size > 0;
-  if (phrases && !hasFault) return "none of its faults has happened";
+function gapIn({ triggers }: Scenario, run: Run, store: Store): string | undefined {
   if (run.commits === 0) return "nothing was committed";
   if (run.doubt !== undefined) return run.doubt;
   const required = triggers === "consistency" ? RULE_OF_LEVEL[store.consistency] : triggers;

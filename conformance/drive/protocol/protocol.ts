@@ -9,16 +9,6 @@ import type { Hello, Reply, Requests } from "./messages.ts";
 
 export * from "./messages.ts";
 
-/** A rule that a scenario may violate without failing the suite. Any other rule still fails it. */
-export interface ExpectedFailure {
-  /** The name of the scenario, such as `sync-fails`. */
-  readonly scenario: string;
-  /** The name of the rule, such as `commit-is-never-lost`. */
-  readonly rule: string;
-  /** Why the store violates the rule. The report shows it. */
-  readonly cause?: string;
-}
-
 /** What a store says about itself, with the defaults filled in. */
 export type Store = Required<Omit<Hello, "fixedLeader">> & Pick<Hello, "fixedLeader">;
 

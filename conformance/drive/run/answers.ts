@@ -4,33 +4,59 @@
  *
  * @module
  */
-import type { Reply, Requests } from "../protocol/protocol.ts";
+import type { ListOperation, Reply } from "../protocol/protocol.ts";
 
-/** A request of the operator, or what a transaction does. */
-export type Kind = Exclude<keyof Requests, "transact"> | "append" | "read" | "replica read";
+/** The last failure of a shape of transaction. */
+interface Failure {
+  readonly operations: readonly ListOperation[];
+  readonly error: string;
+}
 
-/** The replies of one run, by the kind of their request. */
+/** Transactions have one shape if they agree in all that an adapter may treat differently. */
+function shapeOf(operations: readonly ListOperation[]): string {
+  const appends = operations.filter(([kind]) => kind === "append").length;
+  const reads = operations.length - appends;
+  const repeatsKey = new Set(operations.map(([, key]) => key)).size < operations.length;
+  return `${Math.min(appends, 2)} ${Math.min(reads, 2)} ${repeatsKey}`;
+}
+
+/** The replies of one run, by kind: the name of a request, `append`, `read` or `replica read`. */
 export class Answers {
-  readonly #working = new Set<Kind>();
-  readonly #errors = new Map<Kind, string>();
+  readonly #working = new Set<string>();
+  readonly #errors = new Map<string, string>();
+  readonly #shapes = new Map<string, Failure | "works">();
 
-  add(kind: Kind, { outcome, error }: Reply): void {
+  add(kind: string, { outcome, error }: Reply): void {
     if (outcome === "ok") this.#working.add(kind);
     else this.#errors.set(kind, error ?? outcome);
   }
 
+  /** Adds the reply to a transaction on the writer. */
+  addTransaction(operations: readonly ListOperation[], reply: Reply): void {
+    for (const [kind] of operations) this.add(kind, reply);
+    const shape = shapeOf(operations);
+    if (this.#shapes.get(shape) === "works") return;
+    const { outcome, error = outcome } = reply;
+    this.#shapes.set(shape, outcome === "ok" ? "works" : { operations, error });
+  }
+
   /** Has a request of this kind been `ok`? */
-  works(kind: Kind): boolean {
+  works(kind: string): boolean {
     return this.#working.has(kind);
   }
 
   /** The last error of a kind of request. */
-  errorOf(kind: Kind): string | undefined {
+  errorOf(kind: string): string | undefined {
     return this.#errors.get(kind);
   }
 
   /** The kinds of request that were sent and never `ok`, each with its last error. */
-  get broken(): [Kind, string][] {
+  get broken(): [string, string][] {
     return [...this.#errors].filter(([kind]) => !this.works(kind));
+  }
+
+  /** The shapes of transaction that were sent and never `ok`. */
+  get failingShapes(): Failure[] {
+    return [...this.#shapes.values()].filter((one) => one !== "works");
   }
 }

@@ -14,9 +14,9 @@ import type { Connection } from "../store/connection.ts";
 import type { ListOperation, Reply, Requests } from "../protocol/protocol.ts";
 import type { Plan } from "../schedule/plan.ts";
 import { Answers } from "./answers.ts";
-import { ClientConnections } from "./client_connections.ts";
+import { ClientConnections } from "../workload/client_connections.ts";
 import type { Journal } from "./journal.ts";
-import { Workload } from "./workload.ts";
+import { Workload } from "../workload/workload.ts";
 
 /** The share of reads among operations. */
 export const READ_SHARE = 0.4;
@@ -25,6 +25,9 @@ export const REPLICA_SHARE = 0.2;
 
 /** The maximum number of open transactions per client, however slow the store is. */
 const MAX_OPEN = 12;
+
+/** The most transactions on a volume in one timeout period, so that a fast store's history stays small. */
+const ALLOWANCE = 100;
 
 /** The fraction of the timeout that a client waits after a transaction that is not `ok`. */
 const REST = 0.1;
@@ -70,8 +73,8 @@ export class Clients {
 
   /** The number of active clients per volume. */
   active: number;
-  /** How many more transactions may begin. */
-  allowance = Infinity;
+  /** True if the clients may begin any number of transactions. */
+  isFullLoad = false;
   /** True if each transaction on the writer appends to one key, and reads the other keys. */
   hasCrossReads = false;
   /** How the adapter has answered the clients and the operator. */
@@ -79,10 +82,17 @@ export class Clients {
   readonly connections: ClientConnections;
   readonly workload: Workload;
   readonly #connection: Connection;
-  readonly #onCommit: (transaction: Transaction) => void;
+  readonly #onCommit: (line: number) => void;
   readonly #random: Random;
   readonly #began: number;
   readonly #clients = new Map<string, Client[]>();
+  /** The volumes that are in the middle of a backtrack or a deletion, each with its clients. */
+  readonly #suspended = new Map<string, Client[]>();
+  /** How many transactions have begun on each volume in the present period. */
+  readonly #begun = new Map<string, number>();
+  #periodEnd = -Infinity;
+  /** The latest history line on which a transaction began that has committed. */
+  #newestCommit = 0;
   readonly #open = new Set<Transaction>();
   /**
    * The process ids without an open transaction. As in Jepsen, an unknown outcome retires the id.
@@ -91,11 +101,12 @@ export class Clients {
   #processes = 0;
   #formerWriter: Client | undefined;
 
+  /** @param onCommit Called for each commit, with the history line on which it began. */
   constructor(
     connection: Connection,
     readonly history: Journal,
     { seed, workload = {} }: Plan,
-    onCommit: (one: Transaction) => void,
+    onCommit: (line: number) => void,
   ) {
     this.#connection = connection;
     this.#onCommit = onCommit;
@@ -112,6 +123,16 @@ export class Clients {
     return [...this.#clients.keys()];
   }
 
+  /** Does a volume exist, even if it is in the middle of a backtrack? */
+  hasVolume(volume: string): boolean {
+    return this.#clients.has(volume) || this.#suspended.has(volume);
+  }
+
+  /** Has a transaction committed that began after a history line? */
+  hasCommittedAfter(line: number): boolean {
+    return this.#newestCommit > line;
+  }
+
   /** Adds an event to the history and returns its line number. */
   record(event: HistoryEvent): number {
     const time = Math.round((this.#connection.now - this.#began) * 1e3) * 1e3;
@@ -122,6 +143,7 @@ export class Clients {
   connect(volume: string): void {
     const clients = Array.from({ length: this.count }, () => ({ volume, due: -Infinity }));
     this.#clients.set(volume, clients);
+    this.#suspended.delete(volume);
   }
 
   /**
@@ -137,9 +159,41 @@ export class Clients {
     return this.volumes.filter((volume) => this.#clients.get(volume)!.length > 0);
   }
 
-  /** Stops starting transactions on a volume. */
-  disconnect(volume: string): void {
+  /** Stops using a volume, until it is resumed or connected again. */
+  suspend(volume: string): void {
+    this.#suspended.set(volume, this.#clients.get(volume)!);
     this.#clients.delete(volume);
+  }
+
+  /** Uses a volume again as before, if it is suspended. */
+  resume(volume: string): void {
+    const clients = this.#suspended.get(volume);
+    if (clients !== undefined) this.#clients.set(volume, clients);
+    this.#suspended.delete(volume);
+  }
+
+  /** Forgets a suspended volume, which has been deleted. */
+  disconnect(volume: string): void {
+    this.#suspended.delete(volume);
+  }
+
+  /** Lets at least one client work on each volume, until the result is disposed of. */
+  atLeastOne(): Disposable {
+    const { active } = this;
+    this.active ||= 1;
+    return { [Symbol.dispose]: () => this.active = active };
+  }
+
+  /** Lets the clients begin as many transactions as they may in one timeout period. */
+  renewAllowance(): void {
+    this.#begun.clear();
+  }
+
+  /** Ends the rest of the clients whose last transaction has failed, because its cause has ended. */
+  wake(): void {
+    for (const client of [...this.#clients.values()].flat()) {
+      if (client.open !== undefined && !this.#open.has(client.open)) client.due = -Infinity;
+    }
   }
 
   /**
@@ -156,7 +210,11 @@ export class Clients {
 
   /** Starts a transaction for each client that is due. */
   work(): void {
-    const { now } = this.#connection;
+    const { now, store } = this.#connection;
+    if (now >= this.#periodEnd) {
+      this.#periodEnd = now + store.timeoutSeconds * 1000;
+      this.renewAllowance();
+    }
     for (const clients of this.#clients.values()) {
       for (let i = 0; i < this.active && i < clients.length; i++) this.#offer(clients[i]!, now);
     }
@@ -166,14 +224,16 @@ export class Clients {
 
   #offer(client: Client, now: number): void {
     const { replicas, timeoutSeconds } = this.#connection.store;
-    if (client.due > now || this.allowance <= 0 || this.#open.size >= MAX_OPEN * this.count) return;
+    if (client.due > now || this.#open.size >= MAX_OPEN * this.count) return;
     const { volume, node } = client;
+    const begun = this.#begun.get(volume) ?? 0;
+    if (begun >= ALLOWANCE && !this.isFullLoad) return;
     const isOnReplica = replicas && node === undefined && this.#random.fraction() < REPLICA_SHARE;
     const operations = this.hasCrossReads && !isOnReplica
       ? this.workload.crossReads()
       : this.workload.mixed(isOnReplica ? 1 : READ_SHARE);
     const target = isOnReplica ? { replica: true } as const : node !== undefined && { node };
-    this.allowance--;
+    this.#begun.set(volume, begun + 1);
     client.due = now + timeoutSeconds * 1000;
     const request = { volume, operations, ...target, ...this.connections.next() };
     const transaction = this.run(request, (completion) => {
@@ -208,11 +268,8 @@ export class Clients {
     const { request, request: { operations, volume }, process } = transaction;
     this.#open.delete(transaction);
     // A former writer is expected to refuse.
-    if (request.node === undefined) {
-      for (const [kind] of operations) {
-        this.answers.add(request.replica ? "replica read" : kind, reply);
-      }
-    }
+    if (request.node === undefined && request.replica) this.answers.add("replica read", reply);
+    else if (request.node === undefined) this.answers.addTransaction(operations, reply);
     if (outcome !== "unknown") this.#idle.push(process);
     if (outcome !== "ok") {
       const type = outcome === "unknown" ? outcome : "failed";
@@ -229,7 +286,8 @@ export class Clients {
     if (operations.some(([kind]) => kind === "append")) {
       this.commits.set(volume, (this.commits.get(volume) ?? 0) + 1);
       this.lastCommitAt.set(volume, this.#connection.now);
-      this.#onCommit(transaction);
+      this.#newestCommit = Math.max(this.#newestCommit, transaction.line);
+      this.#onCommit(transaction.line);
     }
     return { volume, steps: value, line };
   }
@@ -239,7 +297,11 @@ export class Clients {
       const value = this.workload.unpadded(read);
       if (value !== undefined) return value;
       throw this.#connection.error(
-        "returns no padding: for --value-size, store and return the fourth element of an append",
+        typeof read === "number"
+          ? "returns no padding: for --value-size, store and return the fourth element of an append"
+          : `returns the text ${
+            JSON.stringify(read.slice(0, 40))
+          } for a value: return numbers, as they were appended`,
       );
     });
   }

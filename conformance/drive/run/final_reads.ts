@@ -4,10 +4,9 @@
  * @module
  */
 import type { Scalar } from "../../../spec/history/mod.ts";
+import type { Schedule, Step } from "../schedule/step.ts";
 import { acknowledgedOn } from "./acknowledged.ts";
-import type { Claims } from "./claims.ts";
 import type { Completion } from "./clients.ts";
-import type { Health } from "./health.ts";
 import { NodeReads } from "./node_reads.ts";
 import { RETRY, type Session } from "./session.ts";
 
@@ -19,22 +18,22 @@ import { RETRY, type Session } from "./session.ts";
  */
 export async function readAll(
   session: Session,
-  claims: Claims,
-  health: Health,
   volume: string,
   patience: number,
 ): Promise<boolean> {
-  const { clients: { commits }, connection: { store } } = session;
+  const { clients: { commits }, health, connection: { store } } = session;
   const nodeReads = new NodeReads(session, volume);
   const readWriter = () =>
-    readOnWriter(session, claims, volume, patience, (read) => nodeReads.expect(read));
+    readOnWriter(session, volume, patience, (read) => nodeReads.expect(read));
   if (!await readWriter()) return false;
   if (!store.readsOnEveryNode) return true;
   const before = commits.get(volume);
-  const isLive = health.hasQuorum && !claims.hasStalled;
+  const isLive = health.hasQuorum && !session.hasStalled;
   const behind = await nodeReads.run(health.inService, isLive ? session.recovery : session.timeout);
   // During a fault, a store does not claim that the other nodes catch up.
-  if (isLive && health.outOfService.size === 0) claims.doubtNodes(behind, volume);
+  if (behind.length > 0 && isLive && health.outOfService.size === 0) {
+    await session.giveUp({ awaited: "catch-up", volume, nodes: behind });
+  }
   // Only a read after the last commit can show that a value is lost.
   return commits.get(volume) === before || await readWriter();
 }
@@ -45,9 +44,9 @@ export async function readAll(
  */
 export async function compareNodes(
   session: Session,
-  health: Health,
   volume: string,
 ): Promise<void> {
+  const { health } = session;
   if (!session.connection.store.readsOnEveryNode) return;
   const nodeReads = new NodeReads(session, volume);
   await nodeReads.expectLongestOn(health.inService);
@@ -56,12 +55,10 @@ export async function compareNodes(
 
 /**
  * Reads every key on the writer. Below strict serializability a read may be stale, so one that lacks
- * an acknowledged value is repeated, until the store's time to recover has passed. The value then
- * counts as lost.
+ * an acknowledged value is repeated, until the store's time to recover has passed.
  */
 async function readOnWriter(
   session: Session,
-  claims: Claims,
   volume: string,
   patience: number,
   onRead: (read: Completion) => void,
@@ -72,12 +69,13 @@ async function readOnWriter(
   let open = 0;
   let due = -Infinity;
   let answers = 0;
+  let hasGivenUp = false;
   const awaited = session.mayReadStale ? acknowledgedOn(volume, clients.history) : undefined;
   const isSettled = (read: Completion, isLastTry: boolean) => {
     const [missing] = read.steps.flatMap(([, key, list]) =>
       awaited?.get(key)?.filter(({ value }) => !(list as Scalar[]).includes(value)) ?? []
     );
-    if (missing !== undefined && isLastTry) claims.lose(missing, read);
+    hasGivenUp ||= missing !== undefined && isLastTry;
     return missing === undefined || isLastTry;
   };
   const offer = () => {
@@ -106,5 +104,25 @@ async function readOnWriter(
     });
     if (answers === old) return false;
   }
+  if (hasGivenUp) await session.giveUp({ awaited: "values", volume });
   return true;
+}
+
+/**
+ * The volumes that the `later` steps may backtrack or delete while a node is still out of service
+ * because of `first`. Only `heal all` and `add-member all` certainly bring a node back.
+ */
+export function discardedDuring(first: Step, later: Schedule): string[] {
+  const volumes: string[] = [];
+  const remedies = new Set<string>();
+  for (const step of [first, ...later]) {
+    if (step.do === "inject" && step.fault.effect !== "none") remedies.add("heal");
+    // A node that has a fault can also be removed, and then stays out when the fault ends.
+    if (step.do === "remove-member") remedies.add("add-member");
+    if ("on" in step && step.on.kind === "all") remedies.delete(step.do);
+    if (remedies.size === 0) break;
+    const operation = step.do === "interrupt" ? step.operation : step;
+    if (operation.do === "backtrack" || operation.do === "delete") volumes.push(operation.volume);
+  }
+  return volumes;
 }

@@ -1,19 +1,23 @@
 /**
- * The saved folder of a run: its plan, its history in two formats, and the logs of the store.
+ * The saved folder of a run: its plan, its history in two formats, and the logs and disks of the store.
  *
  * @module
  */
 import { cp, mkdir, readFile, rm, writeFile } from "node:fs/promises";
-import { join } from "node:path";
-import { type Level, LEVELS, toJepsen } from "../../../spec/history/mod.ts";
+import { existsSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { toJepsen } from "../../../spec/history/mod.ts";
 import { UsageError } from "../../cli/command.ts";
 import { readable } from "../../runtime/files.ts";
 import { type Plan, WORKLOAD_LIMITS, type WorkloadSettings } from "../schedule/plan.ts";
+import { type Step, stepText } from "../schedule/step.ts";
+import { parseStep } from "../schedule/step_grammar.ts";
 import { HISTORY_FILE, type Run, TRACE_FILE } from "./run.ts";
 
-import { isStep } from "../schedule/schedule.ts";
-
 const PLAN_FILE = "run.json";
+
+/** The folder beside a run's logs, and in a saved run, that has the contents of the disks. */
+export const DISKS = "disks";
 
 /** Unit: characters. */
 const BLOCK_SIZE = 1 << 20;
@@ -21,8 +25,6 @@ const BLOCK_SIZE = 1 << 20;
 /** What is kept beside a run's own results. */
 interface Circumstances {
   readonly scenario: string;
-  /** The level of the store, at which the history is to be checked. */
-  readonly consistency: Level;
   /** The adapter's standard error. */
   readonly stderr: string;
   /** The command that replays the run. */
@@ -33,10 +35,11 @@ interface Circumstances {
 export async function keepRun(
   folder: string,
   { plan, history, protocol, logs }: Run,
-  { scenario, consistency, stderr, replay }: Circumstances,
+  { scenario, stderr, replay }: Circumstances,
 ): Promise<void> {
+  const steps = plan.steps.map(stepText);
   const files = {
-    [PLAN_FILE]: `${JSON.stringify({ scenario, consistency, ...plan, replay }, null, 2)}\n`,
+    [PLAN_FILE]: `${JSON.stringify({ scenario, ...plan, steps, replay }, null, 2)}\n`,
     [HISTORY_FILE]: inBlocks(Iterator.from(history).map((event) => `${JSON.stringify(event)}\n`)),
     "jepsen.edn": inBlocks(toJepsen(history)),
     [TRACE_FILE]: protocol?.trace,
@@ -47,8 +50,10 @@ export async function keepRun(
     const path = join(folder, name);
     await (text === undefined ? rm(path, { force: true }) : writeFile(path, text));
   }
-  await rm(join(folder, "logs"), { recursive: true, force: true });
-  await cp(logs, join(folder, "logs"), { recursive: true });
+  for (const [name, source] of [["logs", logs], [DISKS, join(dirname(logs), DISKS)]] as const) {
+    await rm(join(folder, name), { recursive: true, force: true });
+    if (existsSync(source)) await cp(source, join(folder, name), { recursive: true });
+  }
 }
 
 /** Joins lines into blocks. A long history fits no single string, and a write per line is slow. */
@@ -63,12 +68,6 @@ function* inBlocks(lines: Iterable<string>): Iterable<string> {
   yield block;
 }
 
-/** The consistency level of the saved run in a folder, if it has a readable `run.json` that names one. */
-export async function levelOfRun(folder: string): Promise<Level | undefined> {
-  const saved = await readFile(join(folder, PLAN_FILE), "utf8").then(JSON.parse).catch(() => null);
-  return LEVELS.find((level) => level === saved?.consistency);
-}
-
 /**
  * Reads the plan of a saved run from its folder or its `run.json`.
  *
@@ -79,7 +78,7 @@ export async function readPlan(place: string): Promise<Plan & { readonly scenari
   const text = await readable(path, readFile(path, "utf8"));
   const { scenario, seed, steps, workload } =
     await Promise.resolve(text).then(JSON.parse).catch(() => ({})) ?? {};
-  if (!Number.isSafeInteger(seed) || !Array.isArray(steps)) {
+  if (!Number.isSafeInteger(seed) || seed < 0 || !Array.isArray(steps)) {
     throw new UsageError(`${path} is no run: expected JSON with "seed" and "steps"`);
   }
   for (const [name, value] of Object.entries<number>(workload ?? {})) {
@@ -87,9 +86,15 @@ export async function readPlan(place: string): Promise<Plan & { readonly scenari
     if (Number.isInteger(value) && value >= limits?.from && value <= limits?.to) continue;
     throw new UsageError(`${path}: a workload cannot have "${name}": ${JSON.stringify(value)}`);
   }
-  const wrong = steps.findIndex((step) => !isStep(step));
-  if (wrong < 0) return { scenario, seed, steps, ...workload && { workload } };
-  throw new UsageError(
-    `${path}: step ${wrong + 1}, ${JSON.stringify(steps[wrong])}, is not a step`,
-  );
+  const parsed = steps.map((text, i) => stepAt(`${path}: step ${i + 1}`, text));
+  return { scenario, seed, steps: parsed, ...workload && { workload } };
+}
+
+function stepAt(place: string, text: unknown): Step {
+  try {
+    return parseStep(String(text));
+  } catch (error) {
+    if (!(error instanceof SyntaxError)) throw error;
+    throw new UsageError(`${place}, ${JSON.stringify(text)}, is not a step: ${error.message}`);
+  }
 }

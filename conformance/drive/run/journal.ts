@@ -12,7 +12,7 @@ const EVENTS_PER_FILE = 2000;
 
 /** The events of a run, in order. Lines count from 1. */
 export class Journal implements Iterable<HistoryEvent> {
-  /** The operator's events, each with its line. */
+  /** The events of the operator's requests, each with its line. */
   readonly actions: (HistoryEvent & { readonly line: number })[] = [];
   readonly #folder: string | undefined;
   #files = 0;
@@ -31,7 +31,7 @@ export class Journal implements Iterable<HistoryEvent> {
   /** Adds an event, and returns its line. */
   add(event: HistoryEvent): number {
     this.#recent.push(event);
-    if (event.f !== "txn") this.actions.push({ ...event, line: this.length });
+    if ((event.f ?? "txn") !== "txn") this.actions.push({ ...event, line: this.length });
     if (this.#folder !== undefined && this.#recent.length === EVENTS_PER_FILE) {
       mkdirSync(this.#folder, { recursive: true });
       writeFileSync(this.#path(this.#files), JSON.stringify(this.#recent));

@@ -110,9 +110,9 @@ export class NodeReads {
       }
       return true;
     };
-    if (this.#probe === undefined || await this.#session.retry(lag, isShown)) return;
+    if (this.#probe === undefined || await this.#session.retry(() => lag, isShown)) return;
     await this.#sendProbe();
-    await this.#session.retry(lag, isShown);
+    await this.#session.retry(() => lag, isShown);
   }
 
   async #sendProbe(): Promise<void> {

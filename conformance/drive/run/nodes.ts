@@ -3,12 +3,15 @@
  *
  * @module
  */
-import { FIRST_VOLUME } from "../../../spec/history/mod.ts";
+import { FIRST_VOLUME, type Health, kills, losesData } from "../../../spec/history/mod.ts";
+import { crash } from "../faults/crash.ts";
+import { type Fault, requestOf } from "../faults/mod.ts";
+import { wipe } from "../faults/wipe.ts";
 import type { Reply } from "../protocol/protocol.ts";
-import { type Fault, FAULTS, kills } from "../schedule/faults.ts";
-import type { Claims } from "./claims.ts";
-import type { Health } from "./health.ts";
-import { type Miss, missed, missOf, type Session, unsupported } from "./session.ts";
+import { Layout, type NodeSet } from "../schedule/node_sets.ts";
+import { admits } from "../schedule/world.ts";
+import { impossible, type Miss, missOf, unsupported } from "./miss.ts";
+import type { Session } from "./session.ts";
 
 /** The number of timeouts without progress after which nodes that may have given up are revived. */
 const TIMEOUTS_BEFORE_REVIVAL = 3;
@@ -17,41 +20,45 @@ const TIMEOUTS_BEFORE_REVIVAL = 3;
 export class Nodes {
   /** The nodes that were seen as the writer. */
   readonly writers = new Set<string>();
-  /** The last history line at which the first writer was seen, before any other. */
-  #firstWriterSeenAt = 0;
-  /** How often each fault has happened. */
-  readonly faults = new Map<Fault, number>();
   /** The history line at which a fault first hit some storage nodes and spared others. */
   hitSomeAt = Infinity;
+  /** True once a fault has been requested. */
+  hasHadFault = false;
+  layout: Layout;
+  /** The last history line at which the first writer was seen, before any other. */
+  #firstWriterSeenAt = 0;
+  /** The last node that a step has meant by `writer`. */
+  #harmedWriter: string | undefined;
   readonly #session: Session;
-  readonly #claims: Claims;
+  readonly #health: Health;
   readonly #seed: number;
 
-  constructor(session: Session, readonly health: Health, claims: Claims, seed: number) {
+  constructor(session: Session, seed: number) {
     this.#session = session;
-    this.#claims = claims;
+    this.#health = session.health;
     this.#seed = seed;
+    this.layout = new Layout(session.connection.store);
   }
 
-  /**
-   * How long to wait for progress. A store may reject requests while it has no quorum.
-   * Unit: milliseconds.
-   */
-  get patience(): number {
-    return this.health.hasQuorum ? this.#session.recovery : this.#session.timeout;
+  /** Numbers the nodes starting with the writer. */
+  async begin(): Promise<void> {
+    const { connection: { store }, recovery } = this.#session;
+    const writer = await this.#session.retry(() => recovery, () => this.writer());
+    this.layout = new Layout(store, writer ?? store.fixedLeader);
   }
 
   /** Repeats an action while its outcome is one of `retried`, and returns the last reply. */
   async insist(
     action: () => Promise<Reply>,
     retried: readonly Reply["outcome"][] = ["failed"],
+    patience = () => this.#session.patience,
   ): Promise<Reply> {
     let reply: Reply;
     const attempt = async () => {
       reply = await action();
       return !retried.includes(reply.outcome);
     };
-    await this.#session.retry(this.patience, attempt, (since) => this.revive(since));
+    await this.#session.retry(patience, attempt, (since) => this.revive(since));
     return reply!;
   }
 
@@ -72,16 +79,6 @@ export class Nodes {
     return this.writers.size > 1 && this.#firstWriterSeenAt < line;
   }
 
-  /**
-   * Is a node left that could be the writer? Where writers are instances without data, one must be
-   * declared or have been the writer.
-   */
-  get hasWriterLeft(): boolean {
-    const { faulty, faultyInstances } = this.health;
-    return faultyInstances < Number(this.#session.connection.store.instances) ||
-      this.writers.values().some((node) => !faulty.has(node));
-  }
-
   /** Requests a failover once. One client stays with the old writer. */
   async failOver(): Promise<Reply> {
     const writer = await this.writer();
@@ -95,98 +92,93 @@ export class Nodes {
    */
   async replaceFaultyWriter(): Promise<void> {
     const { connection, clients } = this.#session;
-    if (!connection.can("failover") || !clients.volumes.includes(FIRST_VOLUME)) return;
+    if (!connection.can("failover") || !clients.hasVolume(FIRST_VOLUME)) return;
     const writer = await this.writer();
-    if (!writer || this.health.outOfService.has(writer)) await this.failOver();
+    if (!writer || this.#health.outOfService.has(writer)) await this.failOver();
   }
 
   // Faults.
 
-  /** Resolves a node set of a schedule. */
-  async select(set: string): Promise<readonly string[]> {
-    const { layout, faulty } = this.health;
-    const { clients } = this.#session;
-    if (set === "all") return [...new Set([...layout.all, ...faulty.keys()])];
-    if (set !== "writer") return layout.select(set);
-    if (!clients.volumes.includes(FIRST_VOLUME)) return [];
-    const writer = await this.#session.retry(this.patience, () => this.writer());
+  /** The members of a set. `all` has every faulty instance too. */
+  async select(set: NodeSet): Promise<readonly string[]> {
+    const session = this.#session;
+    if (set.kind === "all") {
+      return [...new Set([...this.layout.all, ...this.#health.faulty.keys()])];
+    }
+    if (set.kind !== "writer") return this.layout.select(set);
+    if (!session.clients.hasVolume(FIRST_VOLUME)) return [];
+    const writer = await session.retry(() => session.patience, () => this.writer());
     if (writer === undefined) return [];
-    clients.stayWith(writer);
+    session.clients.stayWith(writer);
+    this.#harmedWriter = writer;
     return [writer];
+  }
+
+  /** The members of a set that is to be healed. `writer` is the node that a fault has hit as such. */
+  async selectToHeal(set: NodeSet): Promise<readonly string[]> {
+    if (set.kind !== "writer") return await this.select(set);
+    return this.#harmedWriter === undefined ? [] : [this.#harmedWriter];
   }
 
   /** Injects a fault into those of the named nodes that can have it. */
   async harm(fault: Fault, named: readonly string[]): Promise<Miss | undefined> {
-    const { health } = this;
+    const health = this.#health;
+    const { storage } = this.layout;
+    // A node that is being restarted counts as faulty, and may be killed again.
+    const mayBeRunning = (node: string) => fault.effect === "death" && !health.dead.has(node);
+    const nodes = named.filter((node) =>
+      admits(health, node, fault) || mayBeRunning(node) && health.isBusy(node)
+    );
     // The writer may be the only node of its AZ, so two steps may name the same node.
-    if (named.length > 0 && named.every((node) => health.faulty.get(node) === fault)) {
-      return undefined;
-    }
-    const nodes = named.filter((node) => health.admits(node, fault));
-    if (nodes.length === 0) return missed("no such node is in service");
-    if (FAULTS[fault].effect === "data" && !health.canLose(nodes)) {
+    const hasIt = (node: string) => health.faulty.get(node)?.name === requestOf(fault);
+    if (nodes.length === 0 && named.length > 0 && named.every(hasIt)) return undefined;
+    if (nodes.length === 0) return impossible("no such node is in service");
+    if (losesData(fault.effect) && !health.canLose(nodes, fault.effect)) {
       return unsupported("the store does not claim to survive that");
     }
-    if (FAULTS[fault].request === "partition" && this.#peersOf(fault, nodes).length === 0) {
+    const hit = storage.filter((node) => named.includes(node));
+    if (storage.length - hit.length < (fault.spares ?? 0)) {
       return unsupported("the store has too few nodes");
     }
     const line = this.#session.clients.history.length + 1;
     const miss = await this.#inject(fault, nodes);
     if (miss !== undefined) return miss;
-    this.faults.set(fault, (this.faults.get(fault) ?? 0) + 1);
-    const hit = health.layout.all.filter((node) => named.includes(node));
-    const hasSpared = hit.length > 0 && hit.length < health.layout.all.length;
+    this.#session.count(fault.name);
+    const hasSpared = hit.length > 0 && hit.length < storage.length && fault.effect !== "none";
     if (hasSpared) this.hitSomeAt = Math.min(this.hitSomeAt, line);
     return undefined;
   }
 
   async #inject(fault: Fault, nodes: readonly string[]): Promise<Miss | undefined> {
-    const { health } = this;
-    const { history } = this.#session.clients;
-    const { request } = FAULTS[fault];
-    const replies = await this.#session.actOn(nodes, () => request, this.#detailsOf(fault, nodes));
-    for (const [i, node] of nodes.entries()) {
-      const { outcome } = replies[i]!;
-      if (outcome === "ok" || outcome === "unknown") health.harm(node, fault);
-      const isKilled = outcome === "ok" && kills(fault);
-      if (isKilled && !health.dead.has(node)) health.dead.set(node, history.length);
-    }
+    const others = this.layout.all.filter((node) => !nodes.includes(node));
+    const seed = this.#seed + this.#session.clients.history.length;
+    const details = fault.fieldsFor?.({ others, seed });
+    const { effect } = fault;
+    this.hasHadFault ||= nodes.length > 0;
+    const replies = await this.#session.actAtOnce(
+      nodes.map((node) => ({ f: requestOf(fault), fields: { node, ...details }, effect })),
+    );
     return replies.map(missOf).find(Boolean);
   }
 
-  /** Empties the disks of nodes that already count as lost, unless they are wiped. */
+  /** Empties the disks of nodes that already count as lost, unless they are empty. */
   wipe(nodes: readonly string[]): Promise<Miss | undefined> {
-    return this.#inject("wipe", nodes.filter((node) => this.health.faulty.get(node) !== "wipe"));
-  }
-
-  /** The fields that the request for a fault has besides its node. */
-  #detailsOf(fault: Fault, nodes: readonly string[]): object {
-    if (fault === "damage") return { seed: this.#seed + this.#session.clients.history.length };
-    if (FAULTS[fault].request !== "partition") return {};
-    const direction = fault === "block-in" ? "in" : fault === "block-out" ? "out" : "both";
-    return { peers: this.#peersOf(fault, nodes), direction };
-  }
-
-  /** The storage nodes from which a partition separates `nodes`. */
-  #peersOf(fault: Fault, nodes: readonly string[]): string[] {
-    const others = this.health.layout.all.filter((node) => !nodes.includes(node));
-    // The first of the other nodes is the bridge, which sees both sides.
-    return fault === "bridge" ? others.slice(1) : others;
+    return this.#inject(wipe, nodes.filter((node) => !this.#health.erased.has(node)));
   }
 
   // Remedies.
 
   /**
    * Heals nodes, with retries, because a node may be unable to return until the others have, or
-   * until there is a new writer. Reports a stall if these are all faulty nodes, and one stays out.
+   * until there is a new writer. If these are all faulty nodes, they get the store's time to recover.
    */
   async heal(named: readonly string[]): Promise<Miss | undefined> {
-    const { faulty, damaged, removed } = this.health;
-    const { recovery, timeout } = this.#session;
+    const { faulty, impaired, removed } = this.#health;
+    const session = this.#session;
     const nodes = new Set(named);
     const left = () => [...nodes].filter((node) => faulty.has(node));
-    const isComplete = left().length === faulty.size;
-    const mayRefuse = damaged.union(removed);
+    const isComplete = () => left().length === faulty.size;
+    const mayRefuse = new Set([...impaired.keys(), ...removed.keys()]);
     let miss: Miss | undefined;
     const attempt = async () => {
       miss = await this.#tryToHeal(left());
@@ -194,36 +186,60 @@ export class Nodes {
     };
     // A node cannot be repaired from nodes that have given up.
     const rescue = async (since: number) => {
-      const killed = isComplete ? await this.#killSuspects(since, recovery) : [];
+      const killed = isComplete() ? await this.#killSuspects(since, session.recovery) : [];
       for (const node of killed) nodes.add(node);
       return killed.length > 0;
     };
-    await this.#session.retry(isComplete ? recovery : timeout, attempt, rescue);
-    if (miss && isComplete) this.#claims.stall(`${left().join(", ")} did not return`, miss.reason);
+    await session.retry(() => isComplete() ? session.recovery : session.timeout, attempt, rescue);
+    session.clients.wake();
+    if (miss === undefined || left().length === 0) return undefined;
+    if (isComplete()) {
+      await session.giveUp({ awaited: "return", nodes: left(), error: miss.reason });
+      return miss;
+    }
     // A node that refused to start and was wiped may have to wait until the others are back.
-    return !isComplete && left().every((node) => mayRefuse.has(node)) ? undefined : miss;
+    return left().every((node) => mayRefuse.has(node)) ? undefined : miss;
+  }
+
+  /** The next request that a faulty node needs. A node is added only after a certain removal. */
+  #remedyOf(node: string): string {
+    const { faulty, erased, removed } = this.#health;
+    if (!erased.has(node) || !removed.has(node)) {
+      return erased.has(node) || kills(faulty.get(node)!.effect) ? "restart" : "heal";
+    }
+    return removed.get(node) === "ok" ? "add-member" : "remove-member";
   }
 
   async #tryToHeal(nodes: readonly string[]): Promise<Miss | undefined> {
-    const { health, health: { faulty, dead, removed } } = this;
-    for (const node of nodes) dead.delete(node);
-    const misses = (await this.#session.actOn(nodes, (node) => health.remedyOf(node))).map(missOf);
-    for (const [i, node] of nodes.entries()) if (!misses[i]) health.recover(node);
-    const miss = misses.find(Boolean);
-    const left = nodes.filter((node) => faulty.has(node));
+    const health = this.#health;
+    const free = nodes.filter((node) => !health.isBusy(node));
+    const replies = await this.#session.actAtOnce(
+      free.map((node) => ({ f: this.#remedyOf(node), fields: { node } })),
+    );
+    const miss = replies.map(missOf).find(Boolean);
+    const left = nodes.filter((node) => health.faulty.has(node));
+    if (miss === undefined && left.some((node) => health.isBusy(node))) {
+      return impossible("another request for the node has not ended");
+    }
     if (miss === undefined) return left.length > 0 ? await this.#tryToHeal(left) : undefined;
     // A damaged or removed node may refuse to start. It is then wiped, for the next attempt.
-    await this.wipe(left.filter((node) => faulty.get(node) === "damage" || removed.has(node)));
+    const mayRefuse = (node: string) => health.impaired.has(node) || health.removed.has(node);
+    await this.#wipeIfClaimed(left.filter((node) => mayRefuse(node) && !health.isBusy(node)));
     await this.replaceFaultyWriter();
     return miss;
   }
 
+  async #wipeIfClaimed(nodes: readonly string[]): Promise<void> {
+    if (!this.#session.connection.can("wipe") || !this.#health.canLose(nodes, "erasure")) return;
+    await this.wipe(nodes);
+  }
+
   /**
    * Does what an operator would if a store has made no progress since a time: restarts the nodes that
-   * have had a disk fault, and wipes and repairs those with a damaged file. Returns whether it did.
+   * have had a disk fault, and wipes and repairs those with bad data. Returns whether it did.
    */
   async revive(since: number): Promise<boolean> {
-    const killed = await this.#killSuspects(since, this.patience);
+    const killed = await this.#killSuspects(since, this.#session.patience);
     if (killed.length === 0) return false;
     await this.heal(killed);
     return true;
@@ -232,13 +248,12 @@ export class Nodes {
   /** Kills the running nodes that may have given up, once the wait is long. Returns those killed. */
   async #killSuspects(since: number, patience: number): Promise<string[]> {
     const { connection, timeout } = this.#session;
-    const { faulty, shaken, damaged } = this.health;
+    const { faulty, shaken, impaired } = this.#health;
     if (connection.now - since < Math.min(TIMEOUTS_BEFORE_REVIVAL * timeout, patience)) return [];
-    const suspects = [...shaken.union(damaged)].filter((node) => !faulty.has(node));
-    const toWipe = suspects.filter((node) => damaged.has(node));
-    const toCrash = suspects.filter((node) => !damaged.has(node));
-    if (connection.can("crash")) await this.#inject("crash", toCrash);
-    await this.#inject("wipe", toWipe);
+    const suspects = [...shaken.union(impaired)].filter((node) => !faulty.has(node));
+    const toCrash = suspects.filter((node) => !impaired.has(node));
+    if (connection.can("crash")) await this.#inject(crash, toCrash);
+    await this.#wipeIfClaimed(suspects.filter((node) => impaired.has(node)));
     return suspects.filter((node) => faulty.has(node));
   }
 }

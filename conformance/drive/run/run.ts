@@ -1,35 +1,50 @@
 /**
- * One run: resets a store, takes a schedule, heals, reads everything, and checks the history.
+ * One run, in three parts. *Record* resets a store, takes a schedule and reads everything. *Recover*
+ * restarts all nodes and reads again. *Check* needs only the history.
  *
  * @module
  */
-import { FIRST_VOLUME, History, type Level, RULES } from "../../../spec/history/mod.ts";
-import { historyReport, violationOf } from "../../check/check_history.ts";
+import { FIRST_VOLUME, History } from "../../../spec/history/mod.ts";
+import { historyReport } from "../../check/check_history.ts";
 import { type FileReport, type InvariantReport, violatedIn } from "../../check/report.ts";
-import type { Connection, Store } from "../store/connection.ts";
-import { Answers } from "./answers.ts";
-import { CLAIMED_RULES } from "./claims.ts";
-import { Operator } from "./operator.ts";
-import type { Miss } from "./session.ts";
-import { hasMechanism, type Mechanism, MECHANISMS } from "../schedule/scenario.ts";
-import { ALONE, type Seat } from "./crowd.ts";
-import { FAULTS, type Hazard } from "../schedule/faults.ts";
-import { faultsIn, whyUnsupported, withNamedMaintenance } from "../schedule/schedule.ts";
-import { Journal } from "./journal.ts";
+import { requestOf } from "../faults/mod.ts";
+import type { NodeReport } from "../protocol/protocol.ts";
 import type { Plan } from "../schedule/plan.ts";
+import type { Mechanism } from "../schedule/scenario.ts";
+import { faultsIn, type Step } from "../schedule/step.ts";
+import { withNamedMaintenance } from "../schedule/support.ts";
+import type { Connection } from "../store/connection.ts";
+import { Answers } from "./answers.ts";
+import { ALONE, type Seat } from "./crowd.ts";
+import { brokenShapeText, unusedDisksText } from "./fitness.ts";
+import { Journal } from "./journal.ts";
+import { mechanismsOf } from "./mechanisms.ts";
+import { type MissedStep, Operator } from "./operator.ts";
 
 /** The names of the files that the reports of a run refer to. */
 export const HISTORY_FILE = "history.jsonl";
 export const TRACE_FILE = "events.trace";
 
-/** A run of a plan. Its history can be read even if {@link execute} throws. */
+/** How a run is recorded. */
+export interface RunOptions {
+  /** True if the monitor checks the protocol events that an adapter offers. */
+  readonly wantsEvents?: boolean;
+  /** The run's share of the machine, if other runs are beside it. */
+  readonly seat?: Seat | undefined;
+  /** The run's number in a batch. All runs of a batch are recorded before the first recovers. */
+  readonly slot?: number;
+  /** Called before each step, with its index and the seconds that have passed. */
+  readonly onStep?: (index: number, seconds: number) => void;
+}
+
+/** A run of a plan. Its history can be read even if one of its parts throws. */
 export class Run {
-  /** Called before each step of a plan that has `seconds`, with the seconds that have passed. */
-  onProgress: ((seconds: number) => void) | undefined;
   /** The steps that did not happen. */
-  readonly misses: (Miss & { readonly step: string })[] = [];
+  misses: readonly MissedStep[] = [];
   /** How many transactions with an append were acknowledged. */
   commits = 0;
+  /** How often each fault and each operation happened, without the closing restart. */
+  happened: ReadonlyMap<string, number> = new Map();
   /** The mechanisms that the run exercised. Failover needs an `ok` request or a new writer. */
   exercised: readonly Mechanism[] = [];
   /**
@@ -43,12 +58,17 @@ export class Run {
   doubt: string | undefined;
   /** How the adapter has answered. */
   answers = new Answers();
-  /** How often each fault, and each other hazard, happened. */
-  faults: ReadonlyMap<Hazard, number> = new Map();
+  /** What has become of each node, if the adapter can tell. */
+  nodes: readonly NodeReport[] = [];
+  /** Whose rights the store has, if the adapter can tell. */
+  runsAs: string | undefined;
   /** The verdicts on what the clients saw. */
   values: FileReport | undefined;
   /** The trace that the adapter passed along, and the verdicts of the monitor on it. */
   protocol: { readonly trace: string; readonly report: FileReport } | undefined;
+  #operator!: Operator;
+  #options: RunOptions = {};
+  #hasLostWriter = false;
 
   /**
    * @param plan The run names each maintenance operation in it, and removes the steps for which its
@@ -68,134 +88,116 @@ export class Run {
   }
 
   /**
-   * @param wantsEvents Whether the monitor checks the protocol events that an adapter offers.
-   * @param seat The run's share of the machine, if other runs are beside it.
-   * @throws {AdapterError} If the adapter cannot reset, hangs, dies or breaks the protocol.
+   * Records, recovers and checks.
+   *
+   * @throws {AdapterError} If the adapter cannot reset, hangs, dies, breaks the protocol, or is unfit
+   * to be tested.
    */
-  async execute(connection: Connection, wantsEvents: boolean, seat: Seat = ALONE): Promise<void> {
+  async execute(connection: Connection, options: RunOptions = {}): Promise<void> {
+    await this.record(connection, options);
+    await this.recover();
+    this.check();
+  }
+
+  /** Resets the store, takes the schedule, heals every node and reads everything. */
+  async record(connection: Connection, options: RunOptions = {}): Promise<void> {
+    const { seat = ALONE, slot } = options;
     const steps = withNamedMaintenance(this.plan.steps, connection.store);
     this.plan = { ...this.plan, steps };
+    this.#options = { ...options, wantsEvents: !!options.wantsEvents && connection.can("events") };
     connection.claimMachine = () => seat.claim();
-    const events = wantsEvents && connection.can("events");
     const reset = await connection.call("reset", {
       volume: FIRST_VOLUME,
       seed: this.plan.seed,
       logs: this.logs,
-      events,
-      faults: [...new Set(faultsIn(steps).map((fault) => FAULTS[fault].request))],
+      events: this.#options.wantsEvents!,
+      faults: [...new Set(faultsIn(steps).map(requestOf))],
+      ...slot !== undefined && { slot },
     });
     if (reset.outcome !== "ok") {
       throw connection.error(`cannot reset: ${reset.error ?? reset.outcome}`);
     }
     const operator = new Operator(connection, this.plan, this.history, seat);
-    this.answers = operator.clients.answers;
+    const { session, nodes } = operator;
+    this.#operator = operator;
+    this.answers = session.clients.answers;
+    this.misses = operator.misses;
     await operator.begin();
-    await this.#takeSteps(operator, connection);
-    const hasLostWriter = operator.claims.hasStalled &&
-      operator.nodes.writers.values().some((node) => operator.nodes.health.faulty.has(node));
+    await this.#takeSteps();
+    this.#hasLostWriter = session.hasStalled &&
+      nodes.writers.values().some((node) => session.health.faulty.has(node));
     await operator.finish();
     // Every run ends with a restart, so that restart is no evidence of a fault or a mechanism.
-    this.faults = new Map([...operator.nodes.faults, ...operator.hazards]);
-    const evidence = { type: "ok", until: Infinity, hasLostWriter: false } as const;
-    this.exercised = mechanismsOf(operator, connection.store, evidence);
+    this.happened = new Map(session.happened);
+    this.exercised = mechanismsOf(operator, { type: "ok", until: Infinity, hasLostWriter: false });
     this.endOfSchedule = this.history.length;
-    await operator.readAfterRestart();
-    this.doubt = operator.claims.doubt;
-    this.commits = operator.clients.commits.values().reduce((sum, count) => sum + count, 0);
-    this.values = valuesReport(operator, connection.store.consistency);
-    if (events) this.protocol = await monitored(connection);
-    this.suspects = new Map(this.violated.map((rule) => {
-      const until = Math.min(this.#endOf(rule), this.endOfSchedule);
-      const isProvoked = this.history.actions.some(({ line }) => line <= until) ||
-        operator.nodes.mayHaveNewWriter(until);
-      const attempts = { type: "invoke", until, hasLostWriter } as const;
-      return [rule.id, isProvoked ? mechanismsOf(operator, connection.store, attempts) : []];
-    }));
   }
 
-  async #takeSteps(operator: Operator, connection: Connection): Promise<void> {
+  async #takeSteps(): Promise<void> {
+    const { session } = this.#operator;
     const { seconds, ...plan } = this.plan;
-    const began = connection.now;
-    const taken: string[] = [];
+    const began = session.connection.now;
+    const taken: Step[] = [];
     if (seconds !== undefined) this.plan = { ...plan, steps: taken };
     for (const [i, step] of plan.steps.entries()) {
-      const passed = (connection.now - began) / 1000;
-      if (passed >= (seconds ?? Infinity)) return;
-      if (seconds !== undefined) this.onProgress?.(passed);
+      const passed = (session.connection.now - began) / 1000;
+      if (passed >= (seconds ?? Infinity) || session.hasStalled) return;
+      this.#options.onStep?.(i, passed);
       taken.push(step);
-      const reason = whyUnsupported(step, connection.store);
-      const later = plan.steps.slice(i + 1);
-      const miss = reason ? { isUnsupported: true, reason } : await operator.take(step, later);
-      if (miss !== undefined) this.misses.push({ step, ...miss });
-      if (operator.claims.hasStalled) return;
+      await this.#operator.take(step, plan.steps.slice(i + 1));
     }
   }
 
-  /**
-   * The history line by which a rule was violated. A stall lasts beyond the line that it cites, and a
-   * protocol rule cites a line of the trace.
-   */
-  #endOf(rule: InvariantReport): number {
-    const isCited = rule.id !== "store-makes-progress" && this.values!.invariants.includes(rule);
-    return isCited ? rule.violation!.line : Infinity;
+  /** Restarts every node, reads everything again, and asks the adapter what else it knows. */
+  async recover(): Promise<void> {
+    const { connection, clients } = this.#operator.session;
+    const { slot, wantsEvents } = this.#options;
+    if (slot !== undefined) {
+      const { outcome, error = outcome } = await connection.call("resume", { slot });
+      if (outcome !== "ok") throw connection.error(`cannot resume: ${error}`);
+    }
+    this.doubt = await this.#operator.recover();
+    this.commits = clients.commits.values().reduce((sum, count) => sum + count, 0);
+    if (wantsEvents) this.protocol = await monitored(connection);
+    if (!connection.can("inspect")) return;
+    const { nodes = [], runsAs } = await connection.call("inspect", {});
+    this.nodes = nodes;
+    this.runsAs = runsAs;
   }
-}
 
-/** What counts as evidence of a mechanism. */
-interface Evidence {
-  /** Which events of the operator's requests count. */
-  readonly type: "ok" | "invoke";
-  /** The last history line that counts. */
-  readonly until: number;
-  /** True to count failover although there was no new writer. */
-  readonly hasLostWriter: boolean;
-}
+  /**
+   * Checks the history, as `check` does a saved one.
+   *
+   * @throws {AdapterError} If the run shows that the store is unfit to be tested.
+   */
+  check(): void {
+    const history = new History();
+    for (const [line, event] of this.history.entries()) history.add(event, line);
+    this.values = historyReport(history, HISTORY_FILE);
+    this.suspects = new Map(this.violated.map((rule) => [rule.id, this.#suspectsOf(rule)]));
+    const unfitness = this.#unfitness();
+    if (unfitness !== undefined) throw this.#operator.session.connection.error(unfitness);
+  }
 
-/** The mechanisms of which a run has evidence. */
-function mechanismsOf(
-  { clients: { history }, nodes }: Operator,
-  store: Store,
-  { type, until, hasLostWriter }: Evidence,
-): Mechanism[] {
-  const requests = history.actions.filter((one) => one.type === type && one.line <= until);
-  const has = (verb: string) => requests.some(({ f }) => f === verb);
-  const evidence: Record<Mechanism, boolean> = {
-    "quorum writes": nodes.hitSomeAt < until || has("remove-member"),
-    "ordered commit": true,
-    failover: has("failover") || nodes.mayHaveNewWriter(until) || hasLostWriter,
-    backtrack: has("backtrack") || requests.some(({ f, mark }) => f === "clone" && mark),
-    clones: has("clone"),
-  };
-  return MECHANISMS.filter((mechanism) => evidence[mechanism] && hasMechanism(store, mechanism));
-}
+  #unfitness(): string | undefined {
+    const isClean = this.violated.length === 0;
+    const { brokenShape } = this.#operator;
+    if (isClean && brokenShape) return brokenShapeText(brokenShape);
+    const hadDiskFault = faultsIn(this.plan.steps).some(({ name, isOnDisk }) =>
+      isOnDisk && this.happened.has(name)
+    );
+    return this.commits > 0 ? unusedDisksText(this.nodes, isClean && hadDiskFault) : undefined;
+  }
 
-/** Checks the history, and adds the broken claims that the history alone does not show. */
-function valuesReport({ clients, claims }: Operator, level: Level): FileReport {
-  const history = new History();
-  for (const [line, event] of clients.history.entries()) history.add(event, line);
-  const report = historyReport(history, HISTORY_FILE, level);
-  const shown = violatedIn(report).map(({ id }) => id);
-  const unshown = [...claims.broken.values()].filter(({ rule }) => !shown.includes(rule));
-  if (unshown.length === 0) return report;
-  const broken = unshown.map((claim, i): InvariantReport => ({
-    id: claim.rule,
-    code: claim.rule,
-    ...{ ...RULES, ...CLAIMED_RULES }[claim.rule],
-    verdict: "violated",
-    checks: 0,
-    violations: 1,
-    unknowns: 0,
-    violation: violationOf(claim, report.invariants.length + i),
-  }));
-  const others = report.invariants.filter(({ id }) => !broken.some((one) => one.id === id));
-  // A loss that the history alone does not show would make the levels that it passes misleading.
-  const { consistency: _, ...withoutLevels } = report;
-  const isLost = unshown.some(({ rule }) => rule === "commit-is-never-lost");
-  return {
-    ...isLost ? withoutLevels : report,
-    verdict: "violated",
-    invariants: [...others, ...broken],
-  };
+  #suspectsOf(rule: InvariantReport): readonly Mechanism[] {
+    // A stall lasts beyond the line that it cites, and a protocol rule cites a line of the trace.
+    const isCited = rule.id !== "store-makes-progress" && this.values!.invariants.includes(rule);
+    const until = Math.min(isCited ? rule.violation!.line : Infinity, this.endOfSchedule);
+    const isProvoked = this.history.actions.some(({ line }) => line <= until) ||
+      this.#operator.nodes.mayHaveNewWriter(until);
+    const attempts = { type: "invoke", until, hasLostWriter: this.#hasLostWriter } as const;
+    return isProvoked ? mechanismsOf(this.#operator, attempts) : [];
+  }
 }
 
 async function monitored(connection: Connection): Promise<Run["protocol"]> {

@@ -1,54 +1,54 @@
 /**
  * The operator's end of a connection: it waits, sends requests and records them, and keeps the
- * clients at work meanwhile.
+ * clients at work meanwhile. Several of its waits may overlap.
  *
  * @module
  */
-import type { Connection } from "../store/connection.ts";
+import { type Effect, Health, type HistoryEvent } from "../../../spec/history/mod.ts";
 import type { Reply, Requests } from "../protocol/protocol.ts";
+import type { Connection } from "../store/connection.ts";
 import type { Clients } from "./clients.ts";
 import type { Seat } from "./crowd.ts";
 
-/** Why a step did not happen. */
-export interface Miss {
-  readonly isUnsupported: boolean;
-  readonly reason: string;
-}
-
 /** A request that is recorded in the history. */
-export type Action = Exclude<keyof Requests, "reset" | "transact" | "writer" | "tick" | "events">;
-
-/**
- * The maximum number of transactions per timeout period, so that a fast store's history stays
- * small.
- */
-const TRANSACTIONS_PER_TIMEOUT = 100;
+export interface Action {
+  /** The name of the request. */
+  readonly f: string;
+  readonly fields: object;
+  /** For a fault: what it does to its node. */
+  readonly effect?: Effect;
+}
 
 /** The fraction of a timeout after which the operator retries a request. */
 export const RETRY = 0.2;
 
-/** A step that the state of the run rules out. */
-export const missed = (reason: string): Miss => ({ isUnsupported: false, reason });
-
-/** A step that cannot apply to the store. */
-export const unsupported = (reason: string): Miss => ({ isUnsupported: true, reason });
-
-/** Why a request took no effect, unless its reply is `ok`. */
-export function missOf({ outcome, error }: Reply): Miss | undefined {
-  if (outcome === "ok") return undefined;
-  const reason = `the adapter answered "${outcome}"${error ? `: ${error}` : ""}`;
-  return { isUnsupported: outcome === "unsupported", reason };
-}
+/** The fraction of a timeout for which the operator waits for a store whose nodes are all dead. */
+const PATIENCE_WITHOUT_NODES = 0.05;
 
 /** The requests of one run. All times are in milliseconds, on the clock of the connection. */
 export class Session {
-  /** True if the clients may begin any number of transactions. */
-  isFullLoad = false;
+  /** The health of the nodes, by the requests that are recorded so far. */
+  readonly health: Health;
+  /** How often each fault, and each operation, has happened. */
+  readonly happened = new Map<string, number>();
+  /** True once the store has missed a deadline that its claims promise. */
+  hasStalled = false;
+  /** Called whenever a recorded request is sent. */
+  onAction: ((action: Action) => void) | undefined;
+  /** A time at which the present wait must end, if it is in the future. */
+  alarm = -Infinity;
   readonly #seat: Seat;
-  /** The start of the period in which transactions are being counted. */
-  #counted = -Infinity;
+  /** The processes of the history that have an open request of the operator. */
+  readonly #busy = new Set<string>();
+  /** The one wait for replies, which overlapping waits share. */
+  #waiting: Promise<void> | undefined;
 
   constructor(readonly connection: Connection, readonly clients: Clients, seat: Seat) {
+    const { consistency, nodes, instances, fixedLeader, tolerates, recoverySeconds } =
+      connection.store;
+    const claims = { consistency, nodes, instances, fixedLeader, tolerates, recoverySeconds };
+    clients.record({ type: "claims", claims });
+    this.health = new Health(claims);
     this.#seat = seat;
   }
 
@@ -62,9 +62,20 @@ export class Session {
     return this.connection.store.recoverySeconds * 1000;
   }
 
+  /** How long to wait for progress now. A store may reject requests while it has no quorum. */
+  get patience(): number {
+    if (this.health.hasQuorum) return this.recovery;
+    return this.health.areAllDead ? PATIENCE_WITHOUT_NODES * this.timeout : this.timeout;
+  }
+
   /** May a read on the writer lack a commit that was acknowledged before the read began? */
   get mayReadStale(): boolean {
     return this.connection.store.consistency !== "strict-serializable";
+  }
+
+  /** Counts a fault or an operation that has happened. */
+  count(action: string): void {
+    this.happened.set(action, (this.happened.get(action) ?? 0) + 1);
   }
 
   /**
@@ -79,44 +90,42 @@ export class Session {
 
   /** Runs the workload for `duration`, or until `isDone`. Returns whether `isDone` became true. */
   async work(duration: number, isDone = () => false): Promise<boolean> {
-    const connection = this.connection;
+    const { connection } = this;
     const deadline = connection.now + duration;
     while (!isDone()) {
       const { now } = connection;
       if (now >= deadline) return false;
-      if (now >= this.#counted + this.timeout) {
-        this.#counted = now;
-        this.renewAllowance();
-      }
       this.clients.work();
-      await connection.wait();
+      this.#waiting ??= connection.wait(this.alarm > now ? this.alarm - now : Infinity)
+        .finally(() => this.#waiting = undefined);
+      await this.#waiting;
     }
     return true;
   }
 
-  /** Lets the clients begin as many transactions as they may in one timeout period. */
-  renewAllowance(): void {
-    this.clients.allowance = this.isFullLoad ? Infinity : TRANSACTIONS_PER_TIMEOUT;
-  }
-
   /**
-   * Repeats `attempt` while it returns false. Returns its result, or undefined after `duration`.
+   * Repeats `attempt` while it returns false. Returns its result, or undefined once `patience` has
+   * passed.
    *
    * @param rescue Called after each failed attempt, with the time at which the wait began. If it
    * returns true, the wait begins anew.
    */
   async retry<T>(
-    duration: number,
+    patience: () => number,
     attempt: () => Promise<T | undefined | false>,
     rescue?: (since: number) => Promise<boolean>,
   ): Promise<T | undefined> {
     let since = this.connection.now;
+    let allowed = patience();
     for (;;) {
       const result = await attempt();
       if (result !== false) return result;
+      // A store whose quorum has just returned gets its whole time to recover.
+      if (patience() > allowed) since = this.connection.now;
+      allowed = patience();
       if (await rescue?.(since)) since = this.connection.now;
-      else if (this.isOverdue(since, duration)) return undefined;
-      await this.work(RETRY * this.timeout);
+      else if (this.isOverdue(since, allowed)) return undefined;
+      await this.work(Math.min(RETRY * this.timeout, allowed));
     }
   }
 
@@ -125,17 +134,8 @@ export class Session {
     await this.work(Infinity, () => !this.clients.isBusy(volume));
   }
 
-  /** Sends a request, and records it in the history. The clients work until it is answered. */
-  async act<Name extends Action>(f: Name, fields: Requests[Name]): Promise<Reply> {
-    const process = "operator";
-    this.clients.record({ type: "invoke", process, f, ...fields });
-    const reply = await this.ask(f, fields);
-    this.#recordEnd(process, f, fields, reply);
-    return reply;
-  }
-
-  /** Sends a request without recording it. */
-  async ask<Name extends Action | "writer">(op: Name, fields: Requests[Name]): Promise<Reply> {
+  /** Sends a request without recording it. The clients work until it is answered. */
+  async ask<Name extends "writer" | "inspect">(op: Name, fields: Requests[Name]): Promise<Reply> {
     let reply: Reply | undefined;
     this.connection.send(op, fields, (answer) => reply = answer);
     await this.work(Infinity, () => reply !== undefined);
@@ -143,30 +143,62 @@ export class Session {
     return reply!;
   }
 
-  #recordEnd(process: string, f: string, fields: object, { outcome, error }: Reply): number {
-    const type = outcome === "unsupported" ? "failed" : outcome;
-    return this.clients.record({ type, process, f, ...fields, ...error && { error } });
+  /** Sends a request, and records it in the history. The clients work until it is answered. */
+  async act<Name extends keyof Requests>(f: Name, fields: Requests[Name]): Promise<Reply> {
+    const [reply] = await this.actAtOnce([{ f, fields }]);
+    return reply!;
   }
 
-  /** Sends one request per node concurrently, records them, and returns the replies in order. */
-  async actOn(
-    nodes: readonly string[],
-    actionFor: (node: string) => Action,
-    details: object = {},
-  ): Promise<Reply[]> {
-    const replies = new Map<string, Reply>();
-    for (const node of nodes) {
-      const f = actionFor(node);
-      const process = `operator of ${node}`;
-      const fields = { node, ...details };
-      this.clients.record({ type: "invoke", process, f, ...fields });
-      this.connection.send(f, fields, (reply) => {
-        replies.set(node, reply);
-        this.clients.answers.add(f, reply);
-        this.#recordEnd(process, f, fields, reply);
-      });
-    }
-    await this.work(Infinity, () => replies.size === nodes.length);
-    return nodes.map((node) => replies.get(node)!);
+  /** Sends requests concurrently, records them, and returns the replies in order. */
+  async actAtOnce(actions: readonly Action[]): Promise<Reply[]> {
+    const replies = new Map<Action, Reply>();
+    for (const action of actions) this.#send(action, (reply) => replies.set(action, reply));
+    await this.work(Infinity, () => replies.size === actions.length);
+    return actions.map((action) => replies.get(action)!);
+  }
+
+  #send(action: Action, onReply: (reply: Reply) => void): void {
+    const { f, fields, effect } = action;
+    const process = this.#freeProcess();
+    const request = { process, f, ...fields, ...effect && { effect } };
+    this.#busy.add(process);
+    this.clients.record({ type: "invoke", ...request });
+    const end = this.health.begin({ type: "invoke", ...request });
+    this.onAction?.(action);
+    this.connection.send(f as never, fields as never, (reply) => {
+      const { outcome, error } = reply;
+      const type = outcome === "unsupported" ? "failed" : outcome;
+      this.#busy.delete(process);
+      this.clients.answers.add(f, reply);
+      end(type, this.clients.record({ type, ...request, ...error && { error } }));
+      onReply(reply);
+    });
+  }
+
+  #freeProcess(): string {
+    let process = "operator";
+    for (let nth = 2; this.#busy.has(process); nth++) process = `operator ${nth}`;
+    return process;
+  }
+
+  /**
+   * Records that the operator has waited for the store's whole time to recover, in vain. The checker
+   * decides what that shows.
+   */
+  async giveUp(
+    { error, ...what }:
+      & Pick<HistoryEvent, "awaited" | "volume" | "mark" | "nodes">
+      & { readonly error?: string | undefined },
+  ): Promise<void> {
+    const { nodes = [] } = this.connection.can("inspect") ? await this.ask("inspect", {}) : {};
+    const exits = nodes.flatMap(({ name, exit }) => exit === undefined ? [] : [[name, exit]]);
+    const event: HistoryEvent = {
+      type: "timeout",
+      ...what,
+      ...error && { error },
+      ...exits.length > 0 && { exits: Object.fromEntries(exits) },
+    };
+    this.clients.record(event);
+    this.hasStalled ||= this.health.isStall(event);
   }
 }

@@ -1,15 +1,16 @@
 /**
- * What the operator does to volumes: it marks, backtracks, clones and deletes them.
+ * What the operator does to volumes: it marks, backtracks, clones, deletes and maintains them.
  *
  * @module
  */
 import { FIRST_VOLUME } from "../../../spec/history/mod.ts";
-import type { Reply, Requests } from "../protocol/protocol.ts";
-import type { Claims } from "./claims.ts";
+import type { Reply } from "../protocol/protocol.ts";
+import type { VolumeOperation } from "../schedule/step.ts";
 import type { Clients } from "./clients.ts";
 import { compareNodes, readAll } from "./final_reads.ts";
+import { impossible, isRefusal, type Miss, missOf } from "./miss.ts";
 import type { Nodes } from "./nodes.ts";
-import { type Action, type Miss, missed, missOf, type Session } from "./session.ts";
+import type { Session } from "./session.ts";
 
 /** A mark that has been set. */
 interface Mark {
@@ -19,61 +20,131 @@ interface Mark {
   readonly past: readonly string[];
 }
 
-/** The volumes of one run. Each action returns the reason if it did not happen. */
+type Of<Verb> = VolumeOperation & { readonly do: Verb };
+
+/** The volumes of one run. Each operation returns the reason if it did not happen. */
 export class Volumes {
   readonly #session: Session;
   readonly #clients: Clients;
   readonly #nodes: Nodes;
-  readonly #claims: Claims;
-  /** The marks that were requested. A mark that has failed has only its name. */
+  /** The marks that were requested. A mark that has not succeeded has only its name. */
   readonly #marks = new Map<string, Mark | undefined>();
   /** For each volume whose name is taken, the marks on the way to its state. */
   readonly #pasts = new Map<string, readonly string[]>([[FIRST_VOLUME, []]]);
 
-  constructor(session: Session, nodes: Nodes, claims: Claims) {
+  constructor(session: Session, nodes: Nodes) {
     this.#session = session;
     this.#clients = session.clients;
     this.#nodes = nodes;
-    this.#claims = claims;
   }
 
-  /** Requests a volume action. After a failure, replaces a faulty writer, or else the connection. */
-  async #attempt<Name extends Action>(f: Name, fields: Requests[Name]): Promise<Reply> {
-    const { connections } = this.#clients;
-    const reply = await this.#session.act(f, { ...fields, ...connections.next() });
-    if (reply.outcome !== "failed") return reply;
-    await this.#nodes.replaceFaultyWriter();
-    if (this.#nodes.health.faulty.size === 0) connections.renew();
-    return reply;
+  /** Carries out an operation, and retries it while the store rejects it. */
+  async perform(operation: VolumeOperation): Promise<Miss | undefined> {
+    const reason = this.#whyImpossible(operation);
+    if (reason !== undefined) return impossible(reason);
+    if (operation.do === "backtrack" || operation.do === "delete") {
+      this.#clients.suspend(operation.volume);
+      await this.#read(operation.volume);
+    }
+    // No store claims that maintenance works during a fault.
+    const isTriedOnce = operation.do === "maintain" && this.#session.health.outOfService.size > 0;
+    const attempt = () => this.#attempt(operation);
+    const reply = await (isTriedOnce ? attempt() : this.#nodes.insist(attempt));
+    const isUnchanged = reply.outcome === "failed" || reply.outcome === "unsupported";
+    if (isUnchanged) this.#clients.resume(operation.volume);
+    return await this.#conclude(operation, reply, reply.outcome === "failed");
   }
 
-  /** Retries a volume action while it fails. */
-  #act<Name extends Action>(f: Name, fields: Requests[Name]): Promise<Reply> {
-    return this.#nodes.insist(() => this.#attempt(f, fields));
+  /**
+   * Carries out an operation again that a fault has interrupted. A backtrack must succeed in the
+   * store's time to recover, because its volume is of no use until then. Any other operation is
+   * repeated on a store that has committed again, so it gets only one timeout.
+   */
+  async repeat(operation: VolumeOperation): Promise<Miss | undefined> {
+    const session = this.#session;
+    const attempt = () => this.#attempt(operation);
+    if (operation.do !== "backtrack") {
+      const reply = await this.#nodes.insist(attempt, ["failed"], () => session.timeout);
+      const miss = await this.#conclude(operation, reply, false);
+      // A store may reject the name that the interrupted attempt has taken.
+      const isExcused = isRefusal(miss) && operation.do !== "maintain";
+      return isExcused ? impossible(`it could not be repeated: ${miss!.reason}`) : miss;
+    }
+    const reply = await this.#nodes.insist(attempt, ["failed", "unknown"]);
+    // An exception from a backtrack that has never worked may be a mistake in the adapter.
+    const isLost = reply.outcome === "failed" || this.#clients.answers.works("backtrack");
+    return await this.#conclude(operation, reply, isLost);
   }
 
-  /** Runs a maintenance operation. No store claims that it works during a fault. */
-  async maintain(volume: string, operation: string): Promise<Miss | undefined> {
-    const fields = { volume, operation };
-    const isHealthy = this.#nodes.health.outOfService.size === 0;
-    return missOf(
-      await (isHealthy ? this.#act("maintain", fields) : this.#attempt("maintain", fields)),
-    );
-  }
-
-  async mark(volume: string, mark: string): Promise<Miss | undefined> {
-    if (this.#marks.has(mark)) return missed(`${mark} exists`);
-    const reply = await this.#act("mark", { volume, mark });
-    const past = [...this.#pasts.get(volume)!, mark];
-    this.#marks.set(mark, reply.outcome === "ok" ? { volume, past } : undefined);
-    if (reply.outcome === "ok") this.#pasts.set(volume, past);
-    return missOf(reply);
+  #whyImpossible(operation: VolumeOperation): string | undefined {
+    const { volume } = operation;
+    if (!this.#clients.volumes.includes(volume)) return `there is no volume ${volume}`;
+    if (operation.do === "maintain") return undefined;
+    if (operation.do === "delete") {
+      return this.#clients.volumes.length === 1 ? `${volume} is the last volume` : undefined;
+    }
+    const { mark } = operation;
+    if (operation.do === "mark") return this.#marks.has(mark!) ? `${mark} exists` : undefined;
+    if (operation.do === "clone" && this.#pasts.has(operation.as)) {
+      return `the name ${operation.as} is taken`;
+    }
+    return mark && !this.#has(volume, mark) ? `${volume} has no mark ${mark}` : undefined;
   }
 
   /** Can a volume be restored to a mark: one of its own, or one that it has inherited? */
   #has(volume: string, mark: string): boolean {
     return this.#marks.get(mark)?.volume === volume ||
       this.#session.connection.store.inheritsMarks && this.#pasts.get(volume)!.includes(mark);
+  }
+
+  /** Sends one request. After a failure, replaces a faulty writer, or else the connection. */
+  async #attempt({ do: f, ...fields }: VolumeOperation): Promise<Reply> {
+    const { connections } = this.#clients;
+    const reply = await this.#session.act(f, { ...fields, ...connections.next() });
+    if (reply.outcome === "ok" || reply.outcome === "unsupported") return reply;
+    await this.#nodes.replaceFaultyWriter();
+    if (this.#session.health.faulty.size === 0) connections.renew();
+    return reply;
+  }
+
+  /** @param isExhausted True if the store has had its whole time to carry out the operation. */
+  async #conclude(operation: VolumeOperation, reply: Reply, isExhausted: boolean) {
+    const miss = missOf(reply);
+    if (operation.do === "mark") this.#endMark(operation as Of<"mark">, reply);
+    if (operation.do === "clone") this.#endClone(operation, reply);
+    if (miss === undefined) {
+      this.#session.count(operation.do);
+      if (operation.do === "backtrack") this.#endBacktrack(operation as Of<"backtrack">);
+      if (operation.do === "delete") this.#forget(operation.volume);
+    }
+    const mark = operation.do !== "mark" && "mark" in operation ? operation.mark : undefined;
+    const isHealthy = this.#session.health.outOfService.size === 0;
+    if (mark && isRefusal(miss) && isExhausted && isHealthy) {
+      await this.#session.giveUp({ awaited: "restore", mark, error: reply.error });
+    }
+    return miss;
+  }
+
+  #endMark({ volume, mark }: Of<"mark">, { outcome }: Reply): void {
+    const past = [...this.#pasts.get(volume)!, mark];
+    this.#marks.set(mark, outcome === "ok" ? { volume, past } : undefined);
+    if (outcome === "ok") this.#pasts.set(volume, past);
+  }
+
+  #endBacktrack({ volume, mark }: Of<"backtrack">): void {
+    this.#pasts.set(volume, this.#marks.get(mark)!.past);
+    this.#clients.connect(volume);
+  }
+
+  #endClone({ volume, as, mark }: Of<"clone">, { outcome }: Reply): void {
+    this.#pasts.set(as, mark ? this.#marks.get(mark)!.past : this.#pasts.get(volume)!);
+    if (outcome === "ok") this.#clients.connect(as);
+  }
+
+  #forget(volume: string): void {
+    this.#clients.disconnect(volume);
+    for (const mark of this.#marks.values()) if (mark?.volume === volume) mark.volume = undefined;
+    if (this.#session.connection.store.reusesNames) this.#pasts.delete(volume);
   }
 
   /**
@@ -90,61 +161,13 @@ export class Volumes {
     return result;
   }
 
-  /** Stops the clients of a volume, and reads it. */
-  async #quiesce(volume: string): Promise<void> {
-    this.#clients.disconnect(volume);
-    await this.#read(volume);
-  }
-
   /** Waits for the open transactions of a volume, and reads every key on every node. */
   async #read(volume: string): Promise<void> {
     const session = this.#session;
     await session.drain(volume);
-    const { health } = this.#nodes;
     // Under faults that it does not tolerate, a store that may read stale need never catch up.
-    if (session.mayReadStale && !health.isTolerated) await compareNodes(session, health, volume);
-    else await readAll(session, this.#claims, health, volume, session.timeout);
+    if (session.mayReadStale && !session.health.isTolerated) await compareNodes(session, volume);
+    else await readAll(session, volume, session.timeout);
     await session.drain(volume);
-  }
-
-  /** Backtracks a volume. If the outcome is unknown, the volume is not used again. */
-  async backtrack(volume: string, mark: string): Promise<Miss | undefined> {
-    if (!this.#has(volume, mark)) return missed(`${volume} has no mark ${mark}`);
-    await this.#quiesce(volume);
-    const reply = await this.#act("backtrack", { volume, mark });
-    this.#checkRestored(mark, reply);
-    if (reply.outcome === "ok") this.#pasts.set(volume, this.#marks.get(mark)!.past);
-    if (reply.outcome !== "unknown") this.#clients.connect(volume);
-    return missOf(reply);
-  }
-
-  async clone(volume: string, as: string, mark: string | undefined): Promise<Miss | undefined> {
-    if (this.#pasts.has(as)) return missed(`the name ${as} is taken`);
-    if (mark && !this.#has(volume, mark)) return missed(`${volume} has no mark ${mark}`);
-    this.#pasts.set(as, mark ? this.#marks.get(mark)!.past : this.#pasts.get(volume)!);
-    const reply = await this.#act("clone", { volume, as, ...mark && { mark } });
-    if (mark) this.#checkRestored(mark, reply);
-    if (reply.outcome === "ok") this.#clients.connect(as);
-    return missOf(reply);
-  }
-
-  /** A mark that cannot be restored although every node is in service has been lost. */
-  #checkRestored(mark: string, { outcome, error }: Reply): void {
-    if (outcome !== "failed" || this.#nodes.health.outOfService.size > 0) return;
-    this.#claims.stall(`the mark ${mark} could not be restored`, error);
-  }
-
-  async delete(volume: string): Promise<Miss | undefined> {
-    if (this.#clients.volumes.length === 1) return missed(`${volume} is the last volume`);
-    await this.#quiesce(volume);
-    const reply = await this.#act("delete", { volume });
-    if (/failed|unsupported/.test(reply.outcome)) this.#clients.connect(volume);
-    if (reply.outcome === "ok") this.#forget(volume);
-    return missOf(reply);
-  }
-
-  #forget(volume: string): void {
-    for (const mark of this.#marks.values()) if (mark?.volume === volume) mark.volume = undefined;
-    if (this.#session.connection.store.reusesNames) this.#pasts.delete(volume);
   }
 }

@@ -1,56 +1,106 @@
 /**
- * Sets of nodes: how a schedule names them for any store, and which of them a store tolerates.
+ * Sets of nodes, as a schedule names them for any store.
  *
  * @module
  */
-import type { StorageNode, Tolerance } from "../protocol/protocol.ts";
+import {
+  type Claims,
+  covers,
+  namedInstances,
+  type Placement,
+  type Tolerance,
+} from "../../../spec/history/mod.ts";
 
-/** The tolerances, from weakest to strongest. */
-export const TOLERANCES: readonly Tolerance[] = ["none", "node", "az", "az+1"];
+/** A set of nodes whose members follow from the store's declarations and its first writer. */
+export interface NumberedSet {
+  /** `losable` and `revertible` are the largest sets that the store claims can be wiped or reverted. */
+  readonly kind: "node" | "az" | "losable" | "revertible";
+  /** Counts from 1, and wraps around. */
+  readonly number: number;
+  /** For an availability zone (AZ): one more node, counted from the first node of the next AZ. */
+  readonly plus?: number;
+  /** True for all nodes but those. */
+  readonly isInverted?: boolean;
+}
 
-/** The syntax of a node set, except `writer` and `losable`. See {@link Layout.select}. */
-export const NODE_SET = /^(all-but-)?(?:all|node([1-9]\d*)|az([1-9]\d*)(\+1)?)$/;
+/** The target of a step. */
+export type NodeSet = NumberedSet | { readonly kind: "all" } | { readonly kind: "writer" };
 
-/** The storage nodes of a store, numbered starting with the first writer. */
+/** The text of a set, such as `all-but-az2+1`. */
+export function nodeSetText(set: NodeSet): string {
+  if (set.kind === "all" || set.kind === "writer") return set.kind;
+  const { kind, number, plus, isInverted } = set;
+  return `${isInverted ? "all-but-" : ""}${kind}${number}${plus ? `+${plus}` : ""}`;
+}
+
+function nth<T>(items: readonly T[], number: number): T[] {
+  return items.length === 0 ? [] : [items[(number - 1) % items.length]!];
+}
+
+const namesOf = (nodes: readonly Placement[]) => nodes.map(({ name }) => name);
+
+/** The nodes of a store, numbered starting with the first writer and its availability zone (AZ). */
 export class Layout {
-  /** The nodes of each availability zone (AZ). */
-  readonly #zones: readonly (readonly string[])[];
+  /** The names of the storage nodes. */
+  readonly storage: readonly string[];
+  /** The names of the storage nodes, and then of the named instances. */
   readonly all: readonly string[];
+  readonly #claims: Claims;
+  /** The storage nodes of each AZ. */
+  readonly #zones: readonly (readonly Placement[])[];
 
-  constructor(nodes: readonly StorageNode[], writer?: string) {
-    const first = nodes.filter(({ name }) => name === writer);
-    const zones = Map.groupBy(new Set([...first, ...nodes]), ({ az }) => az);
-    this.#zones = [...zones.values()].map((zone) => zone.map(({ name }) => name));
-    this.all = this.#zones.flat();
+  constructor(claims: Claims, writer?: string) {
+    const { nodes } = claims;
+    const instances = namedInstances(claims);
+    const home = [...nodes, ...instances].find(({ name }) => name === writer)?.az;
+    const ordered = new Set([
+      ...nodes.filter(({ name }) => name === writer),
+      ...nodes.filter(({ az }) => az === home),
+      ...nodes,
+    ]);
+    this.#claims = claims;
+    this.#zones = [...Map.groupBy(ordered, ({ az }) => az).values()];
+    this.storage = namesOf(this.#zones.flat());
+    this.all = [...this.storage, ...namesOf(instances)];
   }
 
-  /**
-   * Resolves a node set: `all`, `node3`, `az2`, `az2+1` (an AZ plus the first node of the next AZ),
-   * or any of these prefixed with `all-but-`. Numbers wrap around.
-   */
-  select(set: string): readonly string[] {
-    const [, isInverted, node, az, plusOne] = NODE_SET.exec(set)!;
-    const nth = <T>(items: readonly T[], number: number) => items[(number - 1) % items.length];
-    const named = node
-      ? [nth(this.all, Number(node))]
-      : az
-      ? [...nth(this.#zones, Number(az)) ?? [], plusOne && nth(this.#zones, Number(az) + 1)?.[0]]
-      : this.all;
-    return this.all.filter((name) => named.includes(name) !== Boolean(isInverted));
+  /** Every largest set of storage nodes that a tolerance covers. */
+  setsOf(tolerance: Tolerance): NumberedSet[] {
+    if (tolerance === "none") return [];
+    if (tolerance === "node") return this.storage.map((_, i) => ({ kind: "node", number: i + 1 }));
+    const zones = this.#zones.map((_, i) => ({ kind: "az", number: i + 1 } as const));
+    if (tolerance === "az" || zones.length === 1) return zones;
+    return this.storage.flatMap((_, outside) =>
+      zones.filter((_, i) => outside < this.storage.length - this.#zones[i]!.length)
+        .map((zone) => ({ ...zone, plus: outside + 1 }))
+    );
   }
 
-  /**
-   * Does `tolerance` cover the loss of these nodes? Names that are not storage nodes are ignored.
-   *
-   * @param instances How many instances without data are lost too. Each counts as a node. Their AZs
-   * are not declared, so one is taken to be in the AZ that has lost most, and the others outside it.
-   */
-  isWithin(names: Iterable<string>, tolerance: Tolerance, instances = 0): boolean {
-    const set = new Set(names);
-    const counts = this.#zones.map((zone) => zone.filter((name) => set.has(name)).length);
-    const total = counts.reduce((sum, count) => sum + count, instances);
-    const outsideOneAz = total - Math.max(0, ...counts) - Math.min(1, instances);
-    if (tolerance === "none" || tolerance === "node") return total <= TOLERANCES.indexOf(tolerance);
-    return outsideOneAz <= (tolerance === "az" ? 0 : 1);
+  /** Does the store claim to commit while any set of nodes of a tolerance is down? */
+  toleratesDown(tolerance: Tolerance): boolean {
+    const { nodes, tolerates: { down } } = this.#claims;
+    if (down === "none") return tolerance === "none";
+    return this.setsOf(tolerance).every((set) => covers(down, nodes, this.select(set)));
+  }
+
+  /** The members of a set. An AZ has its instances too, and a set to be wiped or reverted does not. */
+  select(set: Exclude<NodeSet, { kind: "writer" }>): readonly string[] {
+    if (set.kind === "all") return this.all;
+    const named = this.#named(set);
+    const pool = set.kind === "az" ? this.all : this.storage;
+    return pool.filter((name) => named.includes(name) !== (set.isInverted ?? false));
+  }
+
+  #named({ kind, number, plus }: NumberedSet): readonly string[] {
+    if (kind === "node") return nth(this.storage, number);
+    if (kind !== "az") {
+      const { wiped, reverted = "none" } = this.#claims.tolerates;
+      const sets = this.setsOf(kind === "losable" ? wiped : reverted);
+      return nth(sets, number).flatMap((set) => this.#named(set));
+    }
+    const index = (number - 1) % this.#zones.length;
+    const [zone = [], ...others] = [...this.#zones.slice(index), ...this.#zones.slice(0, index)];
+    const instances = namedInstances(this.#claims).filter(({ az }) => az === zone[0]?.az);
+    return namesOf([...zone, ...instances, ...plus ? nth(others.flat(), plus) : []]);
   }
 }

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { Schedule } from "./schedule.ts";
+import type { Schedule } from "./step.ts";
 
 /** The inputs that fully determine a run in virtual time. */
 export interface Plan {

@@ -1,16 +1,16 @@
 /**
- * What a scenario is, and whether it applies to a store. The scenarios themselves are in `named.ts`,
- * `disks.ts`, `maintenance.ts`, `members.ts`, `random.ts`, `sequences.ts` and `soak.ts`.
+ * What a scenario is: a name for the plans of some runs. The plans follow from the store's
+ * declarations and the seed, so they are the same on every machine.
  *
  * @module
  */
-import type { RuleName } from "../../../spec/history/mod.ts";
-import type { Store } from "../store/connection.ts";
+import type { RuleName, Tolerance } from "../../../spec/history/mod.ts";
+import type { Store } from "../protocol/protocol.ts";
+import { Layout } from "./node_sets.ts";
 import type { Plan } from "./plan.ts";
-import type { Hazard } from "./faults.ts";
-import { TOLERANCES } from "./node_sets.ts";
-import type { Tolerance } from "../protocol/protocol.ts";
-import { type Schedule, whyUnsupported } from "./schedule.ts";
+import { actionsIn, type Schedule } from "./step.ts";
+import { parseSchedule } from "./step_grammar.ts";
+import { whyUnsupported } from "./support.ts";
 
 /** The five mechanisms, as the report lists them. */
 export const MECHANISMS = [
@@ -24,12 +24,15 @@ export const MECHANISMS = [
 /** One of the {@link MECHANISMS}. */
 export type Mechanism = typeof MECHANISMS[number];
 
-/** The claims of a hello that a scenario may need, and why the scenario is skipped without each. */
-const WITHOUT = {
-  connections: "the adapter has no connections",
-  inheritsMarks: "the store does not claim that clones inherit marks",
-  reusesNames: "the store does not claim that names can be used again",
-} as const;
+/** The distance between the seeds of a scenario's runs with the same schedule. */
+export const SEED_STRIDE = 1000;
+
+/** How much a scenario runs. */
+export interface Budget {
+  readonly seed: number;
+  /** The number of runs of a random scenario. Default: what the scenario chooses for the store. */
+  readonly runs?: number | undefined;
+}
 
 /** A test of a store. */
 export interface Scenario {
@@ -37,33 +40,65 @@ export interface Scenario {
   /** What the scenario tests, in one sentence. */
   readonly summary: string;
   readonly mechanisms: readonly Mechanism[];
-  /** The fixed schedule. A random scenario has none, and draws a schedule for each run. */
-  readonly steps?: Schedule;
-  /** For a random scenario, the templates of the steps that it is about. See `random.ts`. */
-  readonly phrases?: readonly string[];
-  /** For a scenario with neither steps nor phrases: the plans of its runs. */
-  readonly plans?: (store: Store, seed: number) => Iterable<Plan>;
-  /** What the store must claim for the scenario to apply. */
+  /** The actions that the scenario is about. A run counts only if one of them has happened. */
+  readonly about: readonly string[];
+  /** True if the budget decides how many runs the scenario has. */
+  readonly isRandom?: boolean;
+  /** True if all runs have one plan, and a failure does not end them. */
+  readonly isReplay?: boolean;
+  /** The schedule, if it is the same for every store. A run then counts only if all steps happen. */
+  readonly script?: Schedule;
+  /** What a run must trigger besides `commit-is-never-lost`: a rule, or that of the store's level. */
+  readonly triggers?: RuleName | "consistency";
+  /** The plans of the runs, or the reason why the scenario does not apply to the store. */
+  plans(store: Store, budget: Budget): readonly Plan[] | string;
+}
+
+/** The claims of a hello that a story may need, and why the story is skipped without each. */
+const WITHOUT = {
+  inheritsMarks: "the store does not claim that clones inherit marks",
+  reusesNames: "the store does not claim that names can be used again",
+  replicas: "the store has no replicas",
+} as const;
+
+/** The settings of a story. */
+export interface StoryOptions extends Pick<Scenario, "triggers"> {
+  /** What the store must claim. */
   readonly needs?: keyof typeof WITHOUT;
-  /** For a random scenario about some hazards: a run counts only if one of them happens. */
-  readonly faults?: readonly Hazard[];
-  /** The least `tolerates.down` that the store must claim for the scenario to apply. */
+  /** The nodes that the store must claim to commit without. */
   readonly down?: Tolerance;
   /** The number of seeds to run on a store with virtual time. Default: 1. */
   readonly seeds?: number;
-  /** What the run must trigger besides `commit-is-never-lost`: a rule, or that of the store's level. */
-  readonly triggers?: RuleName | "consistency";
 }
 
 /** Makes a scenario with a fixed schedule, whose steps are separated by semicolons. */
-export function scenario(
+export function story(
   name: string,
   mechanisms: readonly Mechanism[],
   summary: string,
   steps: string,
-  more: Pick<Scenario, "down" | "needs" | "triggers" | "seeds"> = {},
+  { needs, down = "none", seeds = 1, triggers }: StoryOptions = {},
 ): Scenario {
-  return { name, summary, mechanisms, steps: steps.split(/;\s*/), ...more };
+  const script = parseSchedule(steps);
+  return {
+    name,
+    summary,
+    mechanisms,
+    script,
+    about: actionsIn(script),
+    ...triggers && { triggers },
+    plans(store, { seed }) {
+      const unclaimed = needs !== undefined && !store[needs] ? WITHOUT[needs] : undefined;
+      const reason = whyUnsupported(script, store) ?? unclaimed ??
+        whyNoMechanism(store, mechanisms) ?? whyNotTolerated(store, down);
+      if (reason !== undefined) return reason;
+      const length = hasVirtualTime(store) ? seeds : 1;
+      return Array.from(
+        { length },
+        (_, nth) => ({ seed: seed + SEED_STRIDE * nth, steps: script }),
+      );
+    },
+  };
 }
 
 /** Repeats some steps. */
@@ -71,28 +106,29 @@ export function times(count: number, steps: string): string {
   return Array(count).fill(steps).join("; ");
 }
 
+/** Does a store have a clock of its own, so that its runs are cheap and repeat exactly? */
+export function hasVirtualTime({ capabilities }: Store): boolean {
+  return capabilities.includes("tick");
+}
+
 /** Can a store have a mechanism, by what it claims? The requests that it lacks are not considered. */
 export function hasMechanism(store: Store, mechanism: Mechanism): boolean {
-  const { nodes, tolerates: { down, wiped }, capabilities } = store;
-  if (mechanism === "failover") return down !== "none" || capabilities.includes("failover");
+  const { nodes, tolerates: { down, wiped }, capabilities, fixedLeader } = store;
+  if (mechanism === "failover") {
+    return fixedLeader === undefined && (down !== "none" || capabilities.includes("failover"));
+  }
   return mechanism !== "quorum writes" || nodes.length > 1 && (down !== "none" || wiped !== "none");
 }
 
-/** Why a scenario does not apply to a store, if it does not. */
-export function whySkipped(
-  { steps = [], mechanisms, down = "none", needs, triggers }: Scenario,
-  store: Store,
-): string | undefined {
-  // Marks alone do not exercise the mechanism, and a random scenario has no steps that say so.
-  const implied = mechanisms.join() === "backtrack" ? ["mark v1 m1", "backtrack v1 m1"] : [];
-  const required = [...steps, ...implied];
-  const unsupported = required.map((step) => whyUnsupported(step, store)).find(Boolean);
-  if (unsupported !== undefined) return unsupported;
-  if (needs !== undefined && !store[needs]) return WITHOUT[needs];
-  if (triggers === "replica-shows-a-prefix" && !store.replicas) return "the store has no replicas";
-  if (mechanisms.join() === "failover" && !hasMechanism(store, "failover")) {
-    return "the store has no failover";
-  }
-  const isClaimed = TOLERANCES.indexOf(store.tolerates.down) >= TOLERANCES.indexOf(down);
-  return isClaimed ? undefined : `the store does not claim to commit with "${down}" down`;
+/** Why a scenario about failover alone does not apply to a store, if it does not. */
+export function whyNoMechanism(store: Store, mechanisms: readonly Mechanism[]): string | undefined {
+  const isAboutFailover = mechanisms.length === 1 && mechanisms[0] === "failover";
+  if (!isAboutFailover || hasMechanism(store, "failover")) return undefined;
+  return "the store has no failover";
+}
+
+/** Says that a store does not claim to commit with some nodes down, if that is so. */
+export function whyNotTolerated(store: Store, down: Tolerance): string | undefined {
+  if (new Layout(store).toleratesDown(down)) return undefined;
+  return `the store does not claim to commit with "${down}" down`;
 }

@@ -1,57 +1,64 @@
 /**
- * Chooses scenarios by name, by mechanism or by fault.
+ * Chooses scenarios by name, by mechanism or by a group of faults.
  *
  * @module
  */
 import { unknownName } from "../../cli/command.ts";
-import type { Hazard } from "./faults.ts";
-import { hazardsIn } from "./schedule.ts";
-import { NAMED } from "./named.ts";
+import { ACTIONS } from "./actions.ts";
+import { MATRIX } from "./matrix.ts";
 import { RANDOM } from "./random.ts";
 import { MECHANISMS, type Scenario } from "./scenario.ts";
 import { SHORT_SEQUENCES } from "./sequences.ts";
+import { ON_DISKS } from "./stories/disks.ts";
+import { WITH_MAINTENANCE } from "./stories/maintenance.ts";
+import { OF_MECHANISMS } from "./stories/mechanisms.ts";
+import { WITH_MEMBER_CHANGES } from "./stories/members.ts";
 
 /** Every scenario, in the order in which they run. */
-export const SCENARIOS: readonly Scenario[] = [...NAMED, ...RANDOM, SHORT_SEQUENCES];
+export const SCENARIOS: readonly Scenario[] = [
+  ...OF_MECHANISMS,
+  ...ON_DISKS,
+  ...WITH_MAINTENANCE,
+  ...WITH_MEMBER_CHANGES,
+  ...MATRIX,
+  ...RANDOM,
+  SHORT_SEQUENCES,
+];
 
 const hyphenated = (mechanism: string) => mechanism.replace(" ", "-");
 
-/** The groups of scenarios by fault. A scenario is in the first group of which it has a fault. */
-const BY_FAULT: Readonly<Record<string, readonly Hazard[]>> = {
-  members: ["remove-member", "add-member"],
-  "stale-connections": ["use"],
-  "damaged-files": ["damage"],
-  "disk-faults": ["fill-disk", "fail-sync"],
-  "power-cuts": ["cut-power"],
-  partitions: ["isolate", "partition", "bridge", "block-in", "block-out"],
-  maintenance: ["maintain"],
-};
-
-const GROUPS = ["named", "random", ...MECHANISMS.map(hyphenated), ...Object.keys(BY_FAULT)];
+const GROUPS = [
+  "named",
+  "random",
+  ...MECHANISMS.map(hyphenated),
+  ...new Set(ACTIONS.map(({ group }) => group)),
+];
 
 /** The words that select a scenario. */
-function wordsOf({ name, steps, faults = hazardsIn(steps ?? []), mechanisms }: Scenario): string[] {
-  const group = Object.keys(BY_FAULT).find((one) =>
-    BY_FAULT[one]!.some((fault) => faults.includes(fault))
-  );
-  return [name, steps ? "named" : "random", ...mechanisms.map(hyphenated), ...group ? [group] : []];
+function wordsOf({ name, isRandom, about, mechanisms }: Scenario): string[] {
+  const group = ACTIONS.findLast((action) => about.includes(action.name))?.group;
+  return [name, isRandom ? "random" : "named", ...mechanisms.map(hyphenated), group ?? name];
 }
 
 /**
- * Selects scenarios by name, by a mechanism such as `quorum-writes`, by a fault such as
- * `power-cuts`, or by `named` or `random`. Default: all.
+ * Selects scenarios by name, by a mechanism such as `quorum-writes`, by a group of faults such as
+ * `power-cuts`, or by `named` or `random`.
  *
+ * @param only The words that select. Default: all scenarios.
+ * @param skip The words that leave scenarios out again.
  * @throws {UsageError} If a word matches nothing.
  */
-export function selectScenarios(words: readonly string[] = GROUPS): Scenario[] {
-  if (typeof words === "string") throw new TypeError(`expected an array of names, not "${words}"`);
+export function selectScenarios(
+  only: readonly string[] = GROUPS,
+  skip: readonly string[] = [],
+): Scenario[] {
   const names = [...GROUPS, ...SCENARIOS.map(({ name }) => name)];
-  const wrong = words.find((word) => !names.includes(word));
-  if (wrong !== undefined) throw unknownName("scenario", wrong, names);
-  return SCENARIOS.filter((one) => wordsOf(one).some((word) => words.includes(word)));
-}
-
-/** Divides a time budget among the random scenarios. Unit: seconds. */
-export function secondsOfEach(scenarios: readonly Scenario[], seconds: number): number {
-  return seconds / Math.max(1, scenarios.filter(({ steps }) => !steps).length);
+  for (const words of [only, skip]) {
+    if (!Array.isArray(words)) throw new TypeError(`expected an array of names, not "${words}"`);
+    const wrong = words.find((word) => !names.includes(word));
+    if (wrong !== undefined) throw unknownName("scenario", wrong, names);
+  }
+  const matches = (scenario: Scenario, words: readonly string[]) =>
+    wordsOf(scenario).some((word) => words.includes(word));
+  return SCENARIOS.filter((one) => matches(one, only) && !matches(one, skip));
 }

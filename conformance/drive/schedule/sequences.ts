@@ -5,29 +5,38 @@
  *
  * @module
  */
-import fc from "fast-check";
-import type { Store } from "../store/connection.ts";
+import { Random } from "../../../checker/mod.ts";
+import type { Store } from "../protocol/protocol.ts";
+import type { Plan } from "./plan.ts";
+import { defaultRuns } from "./random.ts";
 import type { Scenario } from "./scenario.ts";
-import { type Schedule, whyUnsupported } from "./schedule.ts";
+import type { Schedule, Step } from "./step.ts";
+import { parseSchedule } from "./step_grammar.ts";
+import { supportedSteps, whyUnavailable } from "./support.ts";
 
 /** Opens both connections, and leaves `c2` stale. The mark is one commit old. */
-const START = "clients 0; use c2; commit 1; use c1; commit 1; mark v1 m1; commit 1".split("; ");
+const START = "clients 0; use c2; commit 1; use c1; commit 1; mark v1 m1; commit 1";
 
 const MAX_LENGTH = 3;
+
+/** By default, a sequence counts as this fraction of a random run. */
+const SHARE_OF_A_RUN = 1 / 16;
 
 /** The volumes that exist after some steps, each with its latest mark if it has one. */
 type Volumes = ReadonlyMap<string, string | undefined>;
 
 /** The operations that are possible next, each with the volumes after it. `n` makes new names. */
-function* operationsOn(volumes: Volumes, n: number, store: Store): Iterable<[string, Volumes]> {
-  yield ["commit 1", volumes];
+function* operationsOn(volumes: Volumes, n: number, store: Store): Iterable<[Step, Volumes]> {
+  yield [{ do: "commit", count: 1 }, volumes];
   for (const [volume, mark] of volumes) {
-    for (const name of store.maintenance) yield [`maintain ${volume} ${name}`, volumes];
-    yield [`mark ${volume} m${n}`, new Map(volumes).set(volume, `m${n}`)];
-    if (mark) yield [`backtrack ${volume} ${mark}`, volumes];
-    yield [`clone ${volume} v${n}`, new Map(volumes).set(`v${n}`, undefined)];
+    for (const operation of store.maintenance) {
+      yield [{ do: "maintain", volume, operation }, volumes];
+    }
+    yield [{ do: "mark", volume, mark: `m${n}` }, new Map(volumes).set(volume, `m${n}`)];
+    if (mark) yield [{ do: "backtrack", volume, mark }, volumes];
+    yield [{ do: "clone", volume, as: `v${n}` }, new Map(volumes).set(`v${n}`, undefined)];
     const others = new Map([...volumes].filter(([name]) => name !== volume));
-    if (others.size > 0) yield [`delete ${volume}`, others];
+    if (others.size > 0) yield [{ do: "delete", volume }, others];
   }
 }
 
@@ -37,9 +46,25 @@ function* sequences(length: number, volumes: Volumes, store: Store): Iterable<Sc
     return;
   }
   for (const [step, after] of operationsOn(volumes, length + 1, store)) {
-    if (whyUnsupported(step, store)) continue;
+    if (supportedSteps([step], store).length === 0) continue;
     for (const rest of sequences(length - 1, after, store)) {
-      for (const connection of ["c1", "c2"]) yield [`use ${connection}`, step, ...rest];
+      for (const connection of ["c1", "c2"]) yield [{ do: "use", connection }, step, ...rest];
+    }
+  }
+}
+
+function* plansOf(store: Store, seed: number): Generator<Plan> {
+  const start = supportedSteps(parseSchedule(START), store);
+  const random = new Random(seed);
+  for (let length = 1; length <= MAX_LENGTH; length++) {
+    // The budget may end within this length, so each seed has its own order.
+    const all = [...sequences(length, new Map([["v1", "m1"]]), store)]
+      .map((steps) => ({ steps, rank: random.next() }))
+      .sort((a, b) => a.rank - b.rank);
+    for (const [i, { steps }] of all.entries()) {
+      const shorter = length > 1 ? "all shorter sequences and " : "";
+      const position = `${shorter}${i + 1} of ${all.length} of length ${length}`;
+      yield { seed, steps: [...start, ...steps], position };
     }
   }
 }
@@ -47,22 +72,11 @@ function* sequences(length: number, volumes: Volumes, store: Store): Iterable<Sc
 /** The scenario that takes all sequences of one operation, then of two, and so on. */
 export const SHORT_SEQUENCES: Scenario = {
   name: "short-sequences",
-  summary: `All sequences of up to ${MAX_LENGTH} operations over two connections, the shortest ` +
-    "first, for as long as there is time.",
+  summary:
+    `All sequences of up to ${MAX_LENGTH} operations over two connections, the shortest first.`,
   mechanisms: ["ordered commit"],
-  faults: ["use"],
-  needs: "connections",
-  *plans(store, seed) {
-    const start = START.filter((step) => !whyUnsupported(step, store));
-    for (let length = 1; length <= MAX_LENGTH; length++) {
-      const all = [...sequences(length, new Map([["v1", "m1"]]), store)];
-      // The time may end within this length, so each seed has its own order.
-      const orders = fc.noBias(fc.shuffledSubarray(all, { minLength: all.length }));
-      for (const [i, steps] of fc.sample(orders, { seed, numRuns: 1 })[0]!.entries()) {
-        const shorter = length > 1 ? "all shorter sequences and " : "";
-        const position = `${shorter}${i + 1} of ${all.length} of length ${length}`;
-        yield { seed, steps: [...start, ...steps], position };
-      }
-    }
-  },
+  about: ["use"],
+  isRandom: true,
+  plans: (store, { seed, runs = defaultRuns(store) / SHARE_OF_A_RUN }) =>
+    whyUnavailable("use", store) ?? plansOf(store, seed).take(runs).toArray(),
 };

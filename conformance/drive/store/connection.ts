@@ -108,17 +108,6 @@ export class Connection implements AsyncDisposable {
     return this.store.capabilities.includes(name);
   }
 
-  /** Makes no use of a request that the adapter answers. The report shows the reason. */
-  withhold(name: string, reason: string): void {
-    if (!this.can(name)) return;
-    const { capabilities, unavailable } = this.store;
-    this.store = {
-      ...this.store,
-      capabilities: capabilities.filter((one) => one !== name),
-      unavailable: { ...unavailable, [name]: reason },
-    };
-  }
-
   /** Real or virtual time. Virtual time starts again with each `reset`. Unit: milliseconds. */
   get now(): number {
     return this.can("tick") ? this.#virtualTime : performance.now();

@@ -9,8 +9,8 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import process from "node:process";
 import { mutantsOfFiveMechanisms } from "../../../../spec/verification.ts";
-import { SCENARIOS, secondsOfEach } from "../../schedule/select.ts";
-import { DEFAULT_SECONDS, Suite } from "../../suite.ts";
+import { SCENARIOS } from "../../schedule/select.ts";
+import { Suite } from "../../suite.ts";
 import { MISCONFIGURATIONS, open } from "./mod.ts";
 import { type Catch, HARMLESS } from "./catches.ts";
 
@@ -20,10 +20,8 @@ async function catchOf(mutant: string): Promise<Catch> {
   const began = process.cpuUsage();
   const spent = () => Math.round(process.cpuUsage(began).user / 1e5) / 10;
   await using suite = await Suite.open(open({ misconfig: mutant }), { seed: 1, valuesOnly: true });
-  const applicable = SCENARIOS.filter((one) => suite.whySkipped(one) === undefined);
-  const seconds = secondsOfEach(applicable, DEFAULT_SECONDS);
-  for (const scenario of applicable) {
-    const { failure } = await suite.test(scenario, { seconds });
+  for (const scenario of SCENARIOS) {
+    const { failure } = await suite.test(scenario);
     if (failure) return { scenario: scenario.name, rule: failure.rules[0]!, seconds: spent() };
   }
   return { seconds: spent() };

@@ -4,51 +4,51 @@
  *
  * @module
  */
-import { type Mechanism, MECHANISMS, type Scenario, scenario, times } from "./scenario.ts";
+import { type Mechanism, MECHANISMS, type Scenario, story, times } from "../scenario.ts";
 
 const [QUORUM, ORDER, FAILOVER, BACKTRACK, CLONES] = MECHANISMS;
 
 const MAINTENANCE: readonly Scenario[] = [
-  scenario(
+  story(
     "maintenance-under-load",
     [ORDER],
     "Maintenance among transactions changes nothing that clients read, also after a restart.",
     "commit 30; maintain v1 all; commit 10; maintain v1 all; commit 1",
   ),
-  scenario(
+  story(
     "maintenance-with-a-node-down",
     [QUORUM, FAILOVER],
     "A node that was down during maintenance catches up, and can then take over.",
     "commit 5; crash node2; commit 30; maintain v1 all; heal all; commit 5; crash writer; commit 5",
     { down: "node" },
   ),
-  scenario(
+  story(
     "maintenance-keeps-marks",
     [BACKTRACK],
     "A mark can be restored after maintenance, and so can an older one after more maintenance.",
     "commit 5; mark v1 m1; commit 5; mark v1 m2; commit 10; maintain v1 all; backtrack v1 m2; " +
       "maintain v1 all; commit 5; backtrack v1 m1; commit 5",
   ),
-  scenario(
+  story(
     "maintenance-of-a-source",
     [CLONES],
     "Maintenance of a source takes nothing from its clone.",
     "commit 10; clone v1 v2; commit 10; maintain v1 all; commit 5",
   ),
-  scenario(
+  story(
     "maintenance-of-a-clone",
     [CLONES],
     "Maintenance of a clone takes nothing from its source.",
     "commit 10; clone v1 v2; commit 10; maintain v2 all; commit 5",
   ),
-  scenario(
+  story(
     "maintenance-after-deletes",
     [CLONES],
     "Maintenance after a deletion keeps what the deleted volume shared with the others.",
     "commit 10; clone v1 v2; commit 5; clone v2 v3; commit 5; delete v2; maintain v1 all; " +
       "commit 2; delete v1; maintain v3 all; commit 2",
   ),
-  scenario(
+  story(
     "maintenance-under-an-idle-clone",
     [BACKTRACK, CLONES],
     "After a source goes back, its maintenance keeps the undone commits that a clone has.",
@@ -78,7 +78,7 @@ const ROUNDS = 3;
 const STALE_CONNECTIONS: readonly Scenario[] = MISSED.flatMap(([missed, mechanism, steps]) =>
   Object.entries(FIRST_ACTS).map(([act, first]) => {
     const round = `use c2; commit 2; use c1; ${steps}; use c2; ${first}`;
-    return scenario(
+    return story(
       `stale-${act}-after-${missed}`,
       [mechanism],
       `A connection sits idle during ${missed.replace("-", " ")}. Its next ${act} does no harm.`,
@@ -96,7 +96,7 @@ const STALE_CONNECTIONS: readonly Scenario[] = MISSED.flatMap(([missed, mechanis
 /** The scenarios with a fixed schedule that need maintenance or named connections. */
 export const WITH_MAINTENANCE: readonly Scenario[] = [
   ...MAINTENANCE,
-  scenario(
+  story(
     "two-connections",
     [ORDER],
     "Transactions on two connections keep the consistency level of the store.",
@@ -104,28 +104,28 @@ export const WITH_MAINTENANCE: readonly Scenario[] = [
     { triggers: "consistency" },
   ),
   ...STALE_CONNECTIONS,
-  scenario(
+  story(
     "stale-commit-on-a-new-clone",
     [CLONES],
     "A connection sits idle on a source, and then commits on its new clone. That does no harm.",
     "clients 0; use c2; commit 2; use c1; commit 1; clone v1 v2; commit 3; idle v1; use c2; " +
       "commit 2",
   ),
-  scenario(
+  story(
     "stale-mark-after-commits",
     [BACKTRACK],
     "A connection sits idle during commits. Its next mark has those commits, and does no harm.",
     "clients 0; use c2; commit 2; use c1; commit 5; use c2; mark v1 m1; use c1; commit 2; " +
       "backtrack v1 m1; commit 2",
   ),
-  scenario(
+  story(
     "stale-maintenance-after-a-restore",
     [BACKTRACK, CLONES],
     "A connection sits idle while a restore replaces a volume. Its maintenance does no harm.",
     "clients 0; commit 2; mark v1 m1; commit 2; use c2; commit 2; use c1; clone v1 v2 m1; " +
       "delete v1; use c2; maintain v2 all; use c1; commit 2",
   ),
-  scenario(
+  story(
     "stale-commit-after-a-name-is-reused",
     [CLONES],
     "A connection sits idle while its volume is deleted and cloned again. Its commit does no harm.",

@@ -1,14 +1,11 @@
 /**
- * The named scenarios of the suite. Many reproduce a mutant of the model using only client and
+ * The stories of the five mechanisms. Many reproduce a mutant of the model using only client and
  * operator actions. Every run ends by healing all nodes and reading all keys, so schedules omit
  * those steps.
  *
  * @module
  */
-import { ON_DISKS } from "./disks.ts";
-import { WITH_MAINTENANCE } from "./maintenance.ts";
-import { WITH_MEMBER_CHANGES } from "./members.ts";
-import { MECHANISMS, type Scenario, scenario, times } from "./scenario.ts";
+import { MECHANISMS, type Scenario, story, times } from "../scenario.ts";
 
 const [QUORUM, ORDER, FAILOVER, BACKTRACK, CLONES] = MECHANISMS;
 
@@ -17,224 +14,230 @@ const RACE = 32;
 /** The number of seeds for a scenario that needs a common race. */
 const FEW = 6;
 
-/** The scenarios with a fixed schedule: each mechanism, each pair, partitions, and disks. */
-export const NAMED: readonly Scenario[] = [
-  scenario(
+/** The scenarios with a fixed schedule: each mechanism, each pair, and partitions. */
+export const OF_MECHANISMS: readonly Scenario[] = [
+  story(
     "node-down",
     [QUORUM],
     "Commits go on while a node is down, and while the next one is.",
     "commit 5; crash node2; commit 10; heal all; commit 5; crash node3; commit 10",
     { down: "node" },
   ),
-  scenario(
+  story(
     "az-down",
     [QUORUM],
     "Commits go on while an availability zone (AZ) is down.",
     "commit 5; crash az2; commit 20",
     { down: "az" },
   ),
-  scenario(
+  story(
     "no-commit-without-quorum",
     [QUORUM],
     "No commit is acknowledged while only nodes run that may all be lost: for Aurora, with AZ+1 down.",
-    "commit 5; crash all-but-losable1; commit 5",
+    "commit 5; crash all-but-losable1; outlast",
     { seeds: FEW },
   ),
-  scenario(
+  story(
+    "cut-off-minority-is-wiped",
+    [QUORUM],
+    "The writer's side of a partition has time to give up on its peers. It is then wiped, and nothing is lost.",
+    "commit 5; isolate all-but-losable1; outlast; crash losable1; wipe losable1",
+  ),
+  story(
     "disks-wiped",
     [QUORUM],
     "Every commit survives when as many disks are wiped as the store tolerates: for Aurora, AZ+1.",
     "commit 20; wipe losable2",
   ),
-  scenario(
+  story(
     "disks-wiped-in-turn",
     [QUORUM],
     "A repaired node is a whole copy: commits survive when all disks are wiped, one set at a time.",
     "commit 20; clients 0; wipe losable2; heal all; wipe losable3; heal all; wipe losable1",
   ),
-  scenario(
+  story(
     "concurrent-commits",
     [ORDER],
     "Concurrent transactions are atomic, and keep the consistency level of the store.",
     "commit 100; cross-reads; commit 20",
     { triggers: "consistency" },
   ),
-  scenario(
+  story(
     "replica-reads",
     [ORDER],
     "A replica shows a prefix of the commit order.",
     "commit 60; wait 20",
-    { triggers: "replica-shows-a-prefix" },
+    { needs: "replicas", triggers: "replica-shows-a-prefix" },
   ),
-  scenario(
+  story(
     "all-nodes-crash",
     [ORDER],
     "When all nodes crash at once, each transaction survives whole or not at all.",
     times(2, "commit 5; crash all; heal all"),
   ),
-  scenario(
+  story(
     "writer-crashes",
     [FAILOVER],
     "A new writer takes over with every acknowledged commit.",
     "commit 20; crash writer; commit 10; heal all; commit 5; crash writer; commit 10",
     { down: "node" },
   ),
-  scenario(
+  story(
     "old-writer-returns",
     [FAILOVER],
     "A writer that was cut off and replaced comes back, and commits nothing of its own.",
     "commit 10; isolate writer; commit 10; heal all; commit 10; wait 50",
     { down: "node" },
   ),
-  scenario(
+  story(
     "paused-writer-wakes",
     [FAILOVER],
     "A writer that was frozen and replaced wakes up, and commits nothing of its own.",
     "commit 10; pause writer; commit 10; heal all; commit 10; wait 50",
     { down: "node" },
   ),
-  scenario(
+  story(
     "healthy-writer-replaced",
     [FAILOVER],
     "A failover fences a writer that is alive and busy.",
     times(6, "commit 1; failover"),
     { seeds: RACE },
   ),
-  scenario(
+  story(
     "writers-crash-in-turn",
     [FAILOVER],
     "Each writer dies after its first commit, and the next keeps what the last has recovered.",
     times(6, "crash writer; commit 1; heal all"),
     { seeds: RACE, down: "node" },
   ),
-  scenario(
+  story(
     "failovers-overtake-each-other",
     [FAILOVER],
     "A writer dies during its recovery or just after it, and the next must agree with it.",
     times(8, "crash writer; failover; wait 35; heal all"),
     { seeds: RACE, down: "node" },
   ),
-  scenario(
+  story(
     "failovers-in-a-row",
     [FAILOVER],
     "Failovers with no commit between them forget nothing of each other.",
     "commit 10; failover; commit 3; clients 0; failover; wait 30; failover; wait 30; failover; wait 30",
   ),
-  scenario(
+  story(
     "backtrack-to-a-mark",
     [BACKTRACK],
     "After a backtrack the volume has exactly the state of the mark.",
     "commit 10; mark v1 m1; commit 10; backtrack v1 m1; commit 10",
   ),
-  scenario(
+  story(
     "backtrack-to-a-quiet-mark",
     [BACKTRACK],
     "A mark that is set while no transaction runs has neither one commit more nor one less.",
     "clients 0; commit 5; wait 20; mark v1 m1; commit 3; backtrack v1 m1",
   ),
-  scenario(
+  story(
     "backtrack-twice",
     [BACKTRACK],
     "A second backtrack goes to a mark on the new branch, and a third to one before it.",
     "commit 5; mark v1 m1; commit 5; mark v1 m2; commit 5; backtrack v1 m2; commit 5; mark v1 m3; " +
       "commit 5; backtrack v1 m3; commit 5; backtrack v1 m1; commit 5",
   ),
-  scenario(
+  story(
     "backtrack-forward",
     [BACKTRACK],
     "A backtrack reaches a mark on a branch that an earlier backtrack has abandoned.",
     "commit 5; mark v1 m1; commit 10; mark v1 m2; commit 5; backtrack v1 m1; commit 10; " +
       "backtrack v1 m2; commit 5",
   ),
-  scenario(
+  story(
     "clone-diverges",
     [CLONES],
     "A clone and its source both commit, and neither sees the other.",
     "commit 10; clone v1 v2; commit 15",
   ),
-  scenario(
+  story(
     "idle-clones",
     [CLONES],
     "A source and a clone commit, and the clones that share their pages do not change.",
     "commit 10; clients 0; clone v1 v2; idle v2; clone v1 v3; commit 3; clone v3 v4; idle v4; commit 5",
     { seeds: FEW },
   ),
-  scenario(
+  story(
     "idle-source",
     [CLONES],
     "A clone commits, and the source that shares its pages does not change.",
     "commit 10; idle v1; clone v1 v2; commit 10",
     { seeds: FEW },
   ),
-  scenario(
+  story(
     "clone-of-a-clone",
     [CLONES],
     "A clone of a clone inherits from both, and all three stay apart.",
     "commit 10; clone v1 v2; commit 5; clone v2 v3; commit 10",
     { seeds: FEW },
   ),
-  scenario(
+  story(
     "clone-outlives-source",
     [CLONES],
     "A clone keeps its data when its source is deleted.",
     "commit 40; clone v1 v2; commit 5; delete v1; commit 10",
     { seeds: FEW },
   ),
-  scenario(
+  story(
     "source-outlives-clone",
     [CLONES],
     "A source and a second clone keep their data when the first clone is deleted.",
     "commit 40; clone v1 v2; clone v1 v3; commit 5; delete v2; commit 10",
   ),
-  scenario(
+  story(
     "slow-nodes",
     [QUORUM, ORDER],
     "Commits keep their order while frozen nodes fall behind and catch up.",
     "commit 5; pause node2; commit 15; heal all; pause node3; commit 15; heal all; commit 5",
     { down: "node" },
   ),
-  scenario(
+  story(
     "writer-az-down",
     [QUORUM, FAILOVER],
     "The AZ of the writer goes down, and another writer takes over.",
     "commit 10; crash writer; crash az1; commit 10",
     { down: "az" },
   ),
-  scenario(
+  story(
     "lagging-node-at-failover",
     [QUORUM, FAILOVER],
     "A node misses commits, and returns just as the writer dies.",
     "commit 5; crash node2; commit 20; crash writer; heal node2; commit 10",
     { down: "node" },
   ),
-  scenario(
+  story(
     "lagging-node-returns-alone",
     [QUORUM, FAILOVER],
     "A node misses commits, and is the first to return after all have crashed. It must not take over.",
     "commit 5; crash node2; commit 20; crash all; heal node2; commit 5",
     { down: "node" },
   ),
-  scenario(
+  story(
     "writer-wiped-with-its-quorum",
     [QUORUM, FAILOVER],
     "The writer runs with a minority, whose disks are then wiped: what it acknowledged survives.",
     "commit 10; crash all-but-losable1; wait 100; crash writer; wipe losable1",
   ),
-  scenario(
+  story(
     "failover-during-repair",
     [QUORUM, FAILOVER],
     "A new writer takes over while a wiped node is being replaced.",
     "commit 10; wipe node2; wait 5; failover; commit 5; heal all; failover; commit 5",
     { down: "node" },
   ),
-  scenario(
+  story(
     "writer-dies-with-commits-in-flight",
     [ORDER, FAILOVER],
     "Transactions that have reached only some nodes are kept whole and in order, or dropped.",
     times(3, "commit 2; crash writer; crash all; heal all"),
     { seeds: RACE },
   ),
-  scenario(
+  story(
     "commit-behind-a-gap",
     [ORDER, FAILOVER],
     "The network loses one transaction and delivers the next ones. They wait for it.",
@@ -244,7 +247,7 @@ export const NAMED: readonly Scenario[] = [
     ),
     { seeds: RACE, down: "node" },
   ),
-  scenario(
+  story(
     "dropped-tail-returns",
     [QUORUM, FAILOVER],
     "Records on one AZ are dropped by a failover without it. They stay dropped when the AZ is back.",
@@ -252,7 +255,7 @@ export const NAMED: readonly Scenario[] = [
       "crash writer; heal all; commit 1; crash az2; crash writer; commit 1",
     { seeds: RACE, down: "az" },
   ),
-  scenario(
+  story(
     "recovered-tail-is-wiped",
     [QUORUM, FAILOVER],
     "Records on one AZ are kept by a failover. Later commits survive when that AZ is wiped.",
@@ -260,7 +263,7 @@ export const NAMED: readonly Scenario[] = [
       "crash writer; wipe losable1",
     { seeds: RACE, down: "az" },
   ),
-  scenario(
+  story(
     "overruled-failover-returns",
     [QUORUM, FAILOVER],
     "A failover that drops records dies, and the next keeps them. A third must follow the second.",
@@ -268,14 +271,14 @@ export const NAMED: readonly Scenario[] = [
       "wait 25; crash writer; crash az3; heal az1; commit 1; crash writer; crash az1; heal az3; commit 1",
     { seeds: RACE, down: "az" },
   ),
-  scenario(
+  story(
     "disks-wiped-under-load",
     [QUORUM, ORDER],
     "The writer dies and disks are wiped at the moment of an acknowledgement.",
     "commit 3; crash writer; wipe losable1; heal all; commit 1; crash writer; wipe losable2",
     { seeds: RACE },
   ),
-  scenario(
+  story(
     "backtrack-with-a-node-down",
     [QUORUM, BACKTRACK],
     "A node that misses a backtrack does not bring the undone commits back.",
@@ -283,33 +286,33 @@ export const NAMED: readonly Scenario[] = [
       "commit 5; crash node2; commit 5",
     { down: "node" },
   ),
-  scenario(
+  story(
     "backtrack-without-an-az",
     [QUORUM, BACKTRACK],
     "An AZ misses a backtrack, and serves no undone commit in the many reads after its return.",
     "commit 5; mark v1 m1; commit 10; crash az3; backtrack v1 m1; heal all; commit 60",
     { down: "az" },
   ),
-  scenario(
+  story(
     "clone-then-disks-wiped",
     [QUORUM, CLONES],
     "A clone and its source both survive wiped disks.",
     "commit 10; clone v1 v2; commit 5; wipe losable2",
   ),
-  scenario(
+  story(
     "marks-under-load",
     [ORDER, BACKTRACK],
     "A mark that is set among concurrent transactions lies between two of them.",
     "commit 10; mark v1 m1; mark v1 m2; mark v1 m3; commit 5; backtrack v1 m3; commit 3; " +
       "backtrack v1 m2; commit 3; backtrack v1 m1",
   ),
-  scenario(
+  story(
     "clones-under-load",
     [ORDER, CLONES],
     "A clone that is made among concurrent transactions starts between two of them.",
     "commit 3; clone v1 v2; clone v1 v3",
   ),
-  scenario(
+  story(
     "backtrack-across-a-failover",
     [FAILOVER, BACKTRACK],
     "A backtrack undoes the commits of two writers, and the next failover does not repeat it.",
@@ -317,21 +320,21 @@ export const NAMED: readonly Scenario[] = [
       "crash writer; commit 5",
     { down: "node" },
   ),
-  scenario(
+  story(
     "clone-across-a-failover",
     [FAILOVER, CLONES],
     "Clones that are made before and after a failover keep what they inherit.",
     "commit 5; clone v1 v2; crash writer; commit 5; heal all; clone v1 v3; commit 5",
     { down: "node" },
   ),
-  scenario(
+  story(
     "source-backtracks",
     [BACKTRACK, CLONES],
     "A source goes back to before its clone was made, and the clone does not.",
     "commit 5; mark v1 m1; commit 10; clone v1 v2; commit 5; backtrack v1 m1; commit 10",
     { seeds: FEW },
   ),
-  scenario(
+  story(
     "source-backtracks-under-idle-clones",
     [BACKTRACK, CLONES],
     "A source goes back while only a clone of its deleted clone shares its pages.",
@@ -339,14 +342,14 @@ export const NAMED: readonly Scenario[] = [
       "backtrack v1 m1",
     { seeds: FEW },
   ),
-  scenario(
+  story(
     "clone-backtracks",
     [BACKTRACK, CLONES],
     "A clone goes back to a mark of its own after its source is deleted.",
     "commit 40; clone v1 v2; commit 5; mark v2 m1; commit 5; delete v1; commit 5; " +
       "backtrack v2 m1; commit 5",
   ),
-  scenario(
+  story(
     "backtrack-to-an-inherited-mark",
     [BACKTRACK, CLONES],
     "A clone goes back to a mark of its source, and to an older one after the source is deleted.",
@@ -354,7 +357,7 @@ export const NAMED: readonly Scenario[] = [
       "backtrack v2 m2; commit 5; delete v1; commit 2; backtrack v2 m1; commit 5",
     { needs: "inheritsMarks" },
   ),
-  scenario(
+  story(
     "name-of-a-deleted-volume",
     [CLONES],
     "A clone that takes the name of a deleted volume has none of that volume's data.",
@@ -362,41 +365,38 @@ export const NAMED: readonly Scenario[] = [
       "commit 2; clone v2 v1; commit 5",
     { needs: "reusesNames" },
   ),
-  scenario(
+  story(
     "restore-from-a-mark",
     [BACKTRACK, CLONES],
     "A new volume starts with exactly the state of a mark.",
     "commit 10; mark v1 m1; commit 10; clone v1 v2 m1; commit 10",
   ),
-  scenario(
+  story(
     "writer-in-the-minority",
     [QUORUM, FAILOVER],
     "A complete partition cuts off the first writer's AZ, and the other side goes on.",
     "commit 10; partition az1; commit 10; heal all; commit 5",
     { down: "az" },
   ),
-  scenario(
+  story(
     "partial-partition",
     [QUORUM, FAILOVER],
     "The writer reaches only one node, which still reaches all others.",
     "commit 10; bridge writer; commit 10; wait 50; heal all; commit 5",
     { down: "node" },
   ),
-  scenario(
+  story(
     "writer-cannot-receive",
     [QUORUM, FAILOVER],
     "The writer's packets reach the other nodes, and theirs do not reach the writer.",
     "commit 10; block-in writer; commit 10; heal all; commit 5",
     { down: "node" },
   ),
-  scenario(
+  story(
     "writer-cannot-send",
     [QUORUM, FAILOVER],
     "The packets of the other nodes reach the writer, and the writer's do not reach them.",
     "commit 10; block-out writer; commit 10; heal all; commit 5",
     { down: "node" },
   ),
-  ...ON_DISKS,
-  ...WITH_MAINTENANCE,
-  ...WITH_MEMBER_CHANGES,
 ];

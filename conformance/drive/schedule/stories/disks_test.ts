@@ -1,8 +1,8 @@
 import { assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import { diskStore, type Quirks, resultOf, SYNCING } from "../../testing/stores.ts";
-import { Suite } from "../suite.ts";
-import { selectScenarios } from "./select.ts";
+import { diskStore, type Quirks, resultOf, SYNCING } from "../../../testing/stores.ts";
+import { Suite } from "../../suite.ts";
+import { selectScenarios } from "../select.ts";
 
 /** The named scenarios that some words select. */
 const named = (...words: string[]) => selectScenarios(words).filter(({ steps }) => steps);

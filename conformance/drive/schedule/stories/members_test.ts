@@ -1,12 +1,12 @@
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import { historyOverview } from "../../explorer/engine/history_overview.ts";
-import { replicatedStore } from "../../testing/replicated_stores.ts";
-import { majorityStore, resultOf, runOf, scheduledActions } from "../../testing/stores.ts";
-import type { Adapter } from "../protocol/protocol.ts";
-import type { Run } from "../run/run.ts";
-import { Suite } from "../suite.ts";
-import { selectScenarios } from "./select.ts";
+import { historyOverview } from "../../../explorer/engine/history_overview.ts";
+import { replicatedStore } from "../../../testing/replicated_stores.ts";
+import { majorityStore, resultOf, runOf, scheduledActions } from "../../../testing/stores.ts";
+import type { Adapter } from "../../protocol/protocol.ts";
+import type { Run } from "../../run/run.ts";
+import { Suite } from "../../suite.ts";
+import { selectScenarios } from "../select.ts";
 
 const rulesOf = ({ violated }: Run) => violated.map(({ id }) => id);
 

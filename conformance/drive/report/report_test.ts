@@ -1,12 +1,12 @@
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import { PLAIN_PAGE } from "../cli/terminal.ts";
-import { diskStore } from "../testing/stores.ts";
-import { snapshotStore } from "../testing/weak_stores.ts";
-import { runScenarios } from "./jobs.ts";
-import { type Adapter, NEEDS_ROOT } from "./protocol/protocol.ts";
+import { PLAIN_PAGE } from "../../cli/terminal.ts";
+import { diskStore } from "../../testing/stores.ts";
+import { snapshotStore } from "../../testing/weak_stores.ts";
+import { runScenarios } from "../jobs.ts";
+import { type Adapter, NEEDS_ROOT } from "../protocol/protocol.ts";
 import { driveReport, driveReportText, failureLines, testCaseOf } from "./report.ts";
-import { selectScenarios } from "./schedule/select.ts";
+import { selectScenarios } from "../schedule/select.ts";
 
 async function reportOn(adapter: Adapter, ...names: string[]) {
   const options = { seed: 1, seconds: 0 };

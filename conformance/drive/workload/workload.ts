@@ -31,6 +31,7 @@ export class Workload {
   readonly #noise: string;
   readonly #slots: readonly Slot[];
   #values = 0;
+  #hasReadNumber = false;
 
   constructor(random: Random, transactionSize: number, { keys = 4, valueSize }: WorkloadSettings) {
     this.keys = keys;
@@ -62,10 +63,15 @@ export class Workload {
 
   /**
    * The value that a read has returned, without padding. A text with wrong padding becomes a value
-   * that nobody has appended, such as `corrupt-17`. Undefined if the adapter ignores the padding.
+   * that nobody has appended, such as `corrupt-17`. Undefined if the adapter returns the wrong
+   * type: numbers for padded values, or text for plain ones from the start.
    */
   unpadded(read: number | string): Scalar | undefined {
-    if (typeof read === "number") return this.#valueSize === undefined ? read : undefined;
+    if (typeof read === "number") {
+      this.#hasReadNumber = true;
+      return this.#valueSize === undefined ? read : undefined;
+    }
+    if (this.#valueSize === undefined && !this.#hasReadNumber) return undefined;
     const value = Number.parseInt(read);
     const isIntact = this.#valueSize !== undefined && read === this.#padded(value);
     return isIntact ? value : `corrupt-${/^\d{1,12}/.exec(read) ?? "text"}`;
@@ -83,6 +89,11 @@ export class Workload {
     slot.appends++;
     if (slot.appends === APPENDS_PER_KEY) Object.assign(slot, { key: this.newKey(), appends: 0 });
     return this.appendTo(key);
+  }
+
+  /** The same operations on the same keys, with new values. */
+  like(operations: readonly ListOperation[]): ListOperation[] {
+    return operations.map((one) => one[0] === "append" ? this.appendTo(one[1]) : one);
   }
 
   /** Returns a key that has never been used. */

@@ -1,18 +1,22 @@
 /**
- * What `drive` prints while it runs: progress, a line for each scenario, and each new kind of failure.
+ * What `drive` prints while it runs: progress, a line for each scenario, and its failures.
  *
  * @module
  */
-import { type Io, pageFor, statusLine, textOf } from "../cli/terminal.ts";
-import type { JobOptions } from "./jobs.ts";
-import { failureLines, scenarioLine } from "./report.ts";
-import type { ScenarioResult } from "./suite.ts";
+import { type Io, pageFor, statusLine, textOf } from "../../cli/terminal.ts";
+import type { JobOptions } from "../jobs.ts";
+import type { ScenarioResult } from "../result.ts";
+import { failureLines } from "./failure.ts";
+import { isSummedUp, scenarioLine } from "./text.ts";
+
+/** The number of failures that are explained in any case. A later one must violate another rule. */
+const FAILURES_EXPLAINED = 5;
 
 /** The least time between two lines of progress in a pipe. Unit: milliseconds. */
 const PIPE_MS = 5000;
 
 /** How long a pipe may stay silent before it gets a line of progress. Unit: milliseconds. */
-const SILENCE_MS = 20_000;
+const SILENCE_MS = 10_000;
 
 /** The callbacks that print a suite's progress, and `done`, which clears the progress line. */
 export type Progress =
@@ -35,10 +39,11 @@ export function printedProgress(
   const announced = new Set<string>();
   const explained = new Set<string>();
   let finished = 0;
+  let failures = 0;
   let lastLine = -Infinity;
   let silentSince = now();
   const announce = (result: ScenarioResult) => {
-    if (announced.has(result.name)) return;
+    if (announced.has(result.name) || isSummedUp(result)) return;
     announced.add(result.name);
     if (isJson && result.verdict !== "failed") return;
     silentSince = now();
@@ -67,7 +72,8 @@ export function printedProgress(
       announce(result);
       if (isJson || result.verdict !== "failed") return;
       const rule = result.failure!.rules[0]!;
-      if (explained.has(rule) && !result.failure!.shrunk) return;
+      failures++;
+      if (failures > FAILURES_EXPLAINED && explained.has(rule) && !result.failure!.shrunk) return;
       explained.add(rule);
       status.done();
       io.out(textOf(["", ...failureLines(result, page, replayOf), ""]));

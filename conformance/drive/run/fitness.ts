@@ -1,0 +1,100 @@
+/**
+ * Checks that a store is fit to be tested. A store that fails one of these has a mistake in its
+ * adapter, and its runs could pass or fail for no good reason.
+ *
+ * @module
+ */
+import { FIRST_VOLUME } from "../../../spec/history/mod.ts";
+import type { ListOperation, NodeReport } from "../protocol/protocol.ts";
+import type { Completion } from "./clients.ts";
+import { awaitCommits } from "./commits.ts";
+import type { Nodes } from "./nodes.ts";
+import type { Session } from "./session.ts";
+
+/** The number of keys that must be empty after a reset. Every run writes to some of them. */
+const FIRST_KEYS = 4;
+
+/** How often a shape of transaction must fail alone to count as broken. */
+const TRIES_ALONE = 3;
+
+/** A transaction that the store has failed each time, and the last error. */
+export interface BrokenShape {
+  readonly operations: readonly ListOperation[];
+  readonly error: string;
+}
+
+async function runAlone(session: Session, operations: readonly ListOperation[], volume: string) {
+  const { clients } = session;
+  let result: Completion | undefined;
+  clients.run({ volume, operations, ...clients.connections.next() }, (end) => result = end);
+  await session.drain(volume);
+  return result;
+}
+
+/** @throws {AdapterError} If the store has values before the run has appended any. */
+export async function assertEmpty(session: Session): Promise<void> {
+  const { connection } = session;
+  const reads = Array.from({ length: FIRST_KEYS }, (_, key) => ["read", key] as const);
+  while (reads.length > 0) {
+    const batch = reads.splice(0, connection.store.transactionSize);
+    const read = await runAlone(session, batch, FIRST_VOLUME);
+    if (read === undefined) return;
+    const [, key, list] = read.steps.find(([, , list]) => (list as unknown[]).length > 0) ?? [];
+    if (list === undefined) continue;
+    throw connection.error(
+      `is not empty after a reset: key ${key} has ${JSON.stringify(list).slice(0, 60)}\n` +
+        "  keep all data in the folder that each run is given, and none in a fixed place",
+    );
+  }
+}
+
+/**
+ * Finds a shape of transaction that has failed throughout the run, and that still fails alone on a
+ * store that commits. The clients must be at rest.
+ */
+export async function findBrokenShape(
+  session: Session,
+  nodes: Nodes,
+): Promise<BrokenShape | undefined> {
+  const { clients, clients: { answers, workload } } = session;
+  const [volume] = clients.busyVolumes;
+  const failsAlone = async (example: readonly ListOperation[]) => {
+    for (let tries = 0; tries < TRIES_ALONE; tries++) {
+      if (session.hasStalled || await runAlone(session, workload.like(example), volume!)) {
+        return false;
+      }
+      await awaitCommits(session, nodes, 1);
+      await session.drain();
+    }
+    return !session.hasStalled;
+  };
+  for (const shape of volume === undefined ? [] : answers.failingShapes) {
+    if (await failsAlone(shape.operations)) return shape;
+  }
+  return undefined;
+}
+
+/** The advice for a shape of transaction that always fails. It completes "the adapter ...". */
+export function brokenShapeText({ operations, error }: BrokenShape): string {
+  const example = JSON.stringify(operations.map((operation) => operation.slice(0, 3)));
+  return `fails every transaction like ${example}, even alone: ${error}\n` +
+    "  make `transact` take it, or declare a smaller `transactionSize`";
+}
+
+/**
+ * The advice for a store that has acknowledged commits without a write to any disk, if that makes
+ * its verdict worthless. It completes "the adapter ...".
+ *
+ * @param hasPassedDiskFault True if the run had a fault of a disk, and shows no violation.
+ */
+export function unusedDisksText(
+  nodes: readonly NodeReport[],
+  hasPassedDiskFault: boolean,
+): string | undefined {
+  if (nodes.length === 0 || nodes.some(({ hasWritten }) => hasWritten)) return undefined;
+  const [elsewhere] = nodes.flatMap(({ writtenElsewhere = [] }) => writtenElsewhere);
+  if (elsewhere === undefined && !hasPassedDiskFault) return undefined;
+  const where = elsewhere === undefined ? "" : `; it wrote to ${elsewhere}`;
+  return `acknowledged commits, but wrote nothing to any node's disk${where}\n` +
+    "  faults reach only `dir`, the folder that each node is given: keep the store's data there";
+}

@@ -1,0 +1,34 @@
+/**
+ * Which of the five mechanisms a run has used.
+ *
+ * @module
+ */
+import { hasMechanism, type Mechanism, MECHANISMS } from "../schedule/scenario.ts";
+import type { Operator } from "./operator.ts";
+
+/** What counts as evidence of a mechanism. */
+export interface Evidence {
+  /** Which events of the operator's requests count. */
+  readonly type: "ok" | "invoke";
+  /** The last history line that counts. */
+  readonly until: number;
+  /** True to count failover although there was no new writer. */
+  readonly hasLostWriter: boolean;
+}
+
+/** The mechanisms of which a run has evidence. */
+export function mechanismsOf(
+  { session: { clients: { history }, connection: { store } }, nodes }: Operator,
+  { type, until, hasLostWriter }: Evidence,
+): Mechanism[] {
+  const requests = history.actions.filter((one) => one.type === type && one.line <= until);
+  const has = (verb: string) => requests.some(({ f }) => f === verb);
+  const evidence: Record<Mechanism, boolean> = {
+    "quorum writes": nodes.hitSomeAt < until || has("remove-member"),
+    "ordered commit": true,
+    failover: has("failover") || nodes.mayHaveNewWriter(until) || hasLostWriter,
+    backtrack: has("backtrack") || requests.some(({ f, mark }) => f === "clone" && mark),
+    clones: has("clone"),
+  };
+  return MECHANISMS.filter((mechanism) => evidence[mechanism] && hasMechanism(store, mechanism));
+}

@@ -1,0 +1,34 @@
+/**
+ * Why a step of a schedule did not happen.
+ *
+ * @module
+ */
+import type { Reply } from "../protocol/protocol.ts";
+
+/** A step that did not happen. */
+export interface Miss {
+  /**
+   * - `unsupported`: the store does not claim that it can take the step now.
+   * - `impossible`: the run so far rules the step out, as a missing mark does a backtrack.
+   * - `failed`, `unknown`: the adapter has answered so.
+   */
+  readonly kind: "unsupported" | "impossible" | "failed" | "unknown";
+  readonly reason: string;
+}
+
+/** A step that the run so far rules out. */
+export const impossible = (reason: string): Miss => ({ kind: "impossible", reason });
+
+/** A step that the store does not claim to take. */
+export const unsupported = (reason: string): Miss => ({ kind: "unsupported", reason });
+
+/** Why a request took no effect, unless its reply is `ok`. */
+export function missOf({ outcome, error }: Reply): Miss | undefined {
+  if (outcome === "ok") return undefined;
+  return { kind: outcome, reason: `the adapter answered "${outcome}"${error ? `: ${error}` : ""}` };
+}
+
+/** Was the store asked for a step, and did not carry it out? */
+export function isRefusal(miss: Miss | undefined): boolean {
+  return miss?.kind === "failed" || miss?.kind === "unknown";
+}

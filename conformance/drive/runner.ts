@@ -1,0 +1,205 @@
+/**
+ * Carries out plans on one instance of an adapter, and saves runs.
+ *
+ * @module
+ */
+import { mkdir, rm } from "node:fs/promises";
+import { dirname, join } from "node:path";
+import { temporaryFolder } from "../runtime/file_system.ts";
+import { Interrupted } from "../runtime/processes.ts";
+import { AdapterError } from "./protocol/protocol.ts";
+import { ALONE, type Crowd } from "./run/crowd.ts";
+import { DISKS, keepRun } from "./run/folder.ts";
+import { Journal } from "./run/journal.ts";
+import { Run } from "./run/run.ts";
+import type { Plan } from "./schedule/plan.ts";
+import { faultsIn } from "./schedule/step.ts";
+import { Connection, type Target } from "./store/connection.ts";
+
+/** How runs are carried out and saved. */
+export interface RunnerOptions {
+  /** True to leave the protocol events of an adapter unchecked. */
+  readonly valuesOnly?: boolean | undefined;
+  /** The folder in which runs are saved. If absent, no run is saved. */
+  readonly out?: string | undefined;
+  /** The command line that replays the run in a folder. */
+  readonly replayOf?: (folder: string) => string;
+  /** Stops the runs with an `Interrupted`. */
+  readonly signal?: AbortSignal | undefined;
+}
+
+/** What the runners that work side by side have in common. */
+export interface Group {
+  readonly crowd: Crowd;
+  /** The adapter, with the testbed around it if it needs one. */
+  readonly target: Target;
+  /** The seed of the first run in which the store has committed and read. */
+  workingSeed?: number;
+}
+
+/** Receives the index of each step of a run, and the seconds that have passed. */
+type OnStep = (index: number, seconds: number) => void;
+
+/** The most runs that share one start of the store's processes. */
+const BATCH = 16;
+
+/** One instance of an adapter. `scenario` names the runs in errors and in saved folders. */
+export class Runner implements AsyncDisposable {
+  readonly connection: Connection;
+  readonly #group: Group;
+  readonly #options: RunnerOptions;
+  readonly #scratch: Awaited<ReturnType<typeof temporaryFolder>>;
+  /** The runs whose files are not removed yet. */
+  #runs: Run[] = [];
+  #count = 0;
+  #mayBatch: boolean;
+
+  private constructor(
+    connection: Connection,
+    group: Group,
+    options: RunnerOptions,
+    scratch: Awaited<ReturnType<typeof temporaryFolder>>,
+  ) {
+    this.connection = connection;
+    this.#group = group;
+    this.#options = options;
+    this.#scratch = scratch;
+    this.#mayBatch = connection.can("resume") && !connection.can("events");
+  }
+
+  /** @throws {AdapterError} If the adapter does not start, or its hello is wrong. */
+  static async open(group: Group, options: RunnerOptions): Promise<Runner> {
+    const scratch = await temporaryFolder();
+    try {
+      return new Runner(
+        await Connection.open(group.target, options.signal),
+        group,
+        options,
+        scratch,
+      );
+    } catch (error) {
+      await scratch[Symbol.asyncDispose]();
+      throw error;
+    }
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await using _scratch = this.#scratch;
+    await using _connection = this.connection;
+  }
+
+  async #newRun(plan: Plan): Promise<Run> {
+    this.#count++;
+    const folder = join(this.#scratch.path, `${this.#count}`);
+    const run = new Run(plan, join(folder, "logs"), new Journal(join(folder, "history")));
+    await mkdir(run.logs, { recursive: true });
+    this.#runs.push(run);
+    return run;
+  }
+
+  /** Removes the files of all runs but some. The store may still write to those of its last run. */
+  async forgetAllBut(...kept: readonly (Run | undefined)[]): Promise<void> {
+    const isKept = (run: Run) => kept.includes(run) || run === this.#runs.at(-1);
+    const others = this.#runs.filter((run) => !isKept(run));
+    this.#runs = this.#runs.filter(isKept);
+    for (const { logs } of others) await rm(dirname(logs), { recursive: true, force: true });
+  }
+
+  /**
+   * Carries out one plan. After a violation, the contents of the disks are set aside too.
+   *
+   * @throws {AdapterError} If the adapter is at fault. The history so far is saved.
+   */
+  async run(scenario: string, plan: Plan, onStep?: OnStep): Promise<Run> {
+    const run = await this.#execute(scenario, plan, onStep);
+    if (run.violated.length > 0 && this.#options.out && this.connection.can("inspect")) {
+      await this.connection.call("inspect", { keep: join(dirname(run.logs), DISKS) });
+    }
+    await this.#assertUsable(scenario, run);
+    return run;
+  }
+
+  /**
+   * Carries out the first of some plans together, as far as they have no faults. Returns no run if
+   * that is not possible, and the plans must be run one by one.
+   */
+  async runBatch(plans: readonly Plan[]): Promise<Run[]> {
+    const some = plans.slice(0, this.#mayBatch ? BATCH : 0);
+    const end = some.findIndex(({ steps }) => faultsIn(steps).length > 0);
+    const batch = end < 0 ? some : some.slice(0, end);
+    if (batch.length < 2) return [];
+    using seat = await this.#group.crowd.enter();
+    const runs = await Promise.all(batch.map((plan) => this.#newRun(plan)));
+    try {
+      for (const [slot, run] of runs.entries()) await run.record(this.connection, { seat, slot });
+      for (const run of runs) await run.recover();
+      for (const run of runs) run.check();
+      return runs;
+    } catch (error) {
+      if (!(error instanceof AdapterError)) throw error;
+      // The store may keep state in its process. Any other error recurs in a run of its own.
+      this.#mayBatch = false;
+      return [];
+    }
+  }
+
+  async #execute(scenario: string, plan: Plan, onStep: OnStep = () => {}): Promise<Run> {
+    const run = await this.#newRun(plan);
+    try {
+      // Load on the machine does not slow down virtual time.
+      using seat = this.connection.can("tick") ? ALONE : await this.#group.crowd.enter();
+      await run.execute(this.connection, { wantsEvents: !this.#options.valuesOnly, seat, onStep });
+      return run;
+    } catch (error) {
+      // A run that is limited by time may have hours of history, which `check` can still read.
+      if (error instanceof Interrupted && plan.seconds !== undefined) {
+        const kept = await this.keep(scenario, run, `${scenario}-${plan.seed}-unfinished`);
+        if (kept) throw new Interrupted(`${error.message}, with the unchecked history in ${kept}`);
+      }
+      throw error instanceof AdapterError
+        ? await this.#keepUnfinished(scenario, run, error)
+        : error;
+    }
+  }
+
+  /**
+   * Tells a broken adapter from a failure of the store. A violation in a run without both a commit and
+   * a read is followed by a trial without faults, unless that run was one. The trial has a run of its
+   * own, because a commit after each `reset` could hide a missing sync.
+   *
+   * @throws {AdapterError} If the store does not commit or does not read after `reset`.
+   */
+  async #assertUsable(scenario: string, run: Run): Promise<void> {
+    if (run.hasWorked) this.#group.workingSeed ??= run.plan.seed;
+    if (run.hasWorked || run.violated.length === 0) return;
+    const { workingSeed } = this.#group;
+    const isTrial = workingSeed === undefined && run.history.actions.length === 0;
+    const plan: Plan = { seed: workingSeed ?? run.plan.seed, steps: [{ do: "commit", count: 1 }] };
+    const trial = isTrial ? run : await this.#execute(scenario, plan);
+    if (trial.hasWorked) return;
+    const kind = trial.answers.works("append") ? "read" : "append";
+    const what = kind === "read" ? "answered no read" : "committed no transaction";
+    const error = this.connection.error(
+      `${what} in ${this.connection.store.recoverySeconds} s after reset\n` +
+        `  its last error: ${trial.answers.errorOf(kind) ?? "none"}`,
+    );
+    throw await this.#keepUnfinished(scenario, trial, error);
+  }
+
+  /** Saves a run that an error has ended, and returns the error with the scenario and the folder. */
+  async #keepUnfinished(scenario: string, run: Run, error: AdapterError): Promise<AdapterError> {
+    const folder = await this.keep(scenario, run, `${scenario}-${run.plan.seed}-unfinished`);
+    const kept = folder ? `\n  the history so far is in ${folder}` : "";
+    return new AdapterError(`in ${scenario}, ${error.message}${kept}`);
+  }
+
+  /** Saves a run in a folder whose name ends with `label`. Returns the folder, if runs are saved. */
+  async keep(scenario: string, run: Run, label: string): Promise<string | undefined> {
+    const { out, replayOf } = this.#options;
+    if (out === undefined) return undefined;
+    const { store, stderr } = this.connection;
+    const folder = join(out, `${(store.name.match(/\w+/g) ?? []).join("-").slice(0, 40)}-${label}`);
+    await keepRun(folder, run, { scenario, stderr, replay: replayOf?.(folder) });
+    return folder;
+  }
+}

@@ -1,0 +1,42 @@
+/**
+ * The actions that reports count and that options select: the faults, and the operations that must
+ * do no harm.
+ *
+ * @module
+ */
+import { FAULTS, requestOf } from "../faults/mod.ts";
+import type { Store } from "../protocol/protocol.ts";
+
+/** A fault, or an operation that must do no harm. */
+export interface Action {
+  /** The name that `actionOf` gives to its steps. */
+  readonly name: string;
+  /** The name in reports. Actions with the same title are counted together. */
+  readonly title: string;
+  /** The word that selects the action's scenarios. */
+  readonly group: string;
+}
+
+/** All actions, in the order of the report. A scenario is in the group of its last action here. */
+export const ACTIONS: readonly Action[] = [
+  { name: "maintain", title: "maintenance", group: "maintenance" },
+  ...FAULTS,
+  { name: "use", title: "stale connection", group: "stale-connections" },
+  { name: "remove-member", title: "change of members", group: "members" },
+  { name: "add-member", title: "change of members", group: "members" },
+  { name: "interrupt", title: "interrupted operation", group: "interruptions" },
+];
+
+/** A store that does not declare the actions of some groups, so that no schedule has them. */
+export function withoutGroups(store: Store, groups: readonly string[], reason: string): Store {
+  const names = ACTIONS.filter(({ group }) => groups.includes(group)).map(({ name }) => name);
+  const requests = FAULTS.filter(({ group }) => groups.includes(group)).map(requestOf);
+  const withheld = [...names, ...requests].filter((name) => store.capabilities.includes(name));
+  const reasons = Object.fromEntries(withheld.map((name) => [name, reason]));
+  return {
+    ...store,
+    connections: store.connections && !names.includes("use"),
+    capabilities: store.capabilities.filter((name) => !withheld.includes(name)),
+    unavailable: { ...store.unavailable, ...reasons },
+  };
+}

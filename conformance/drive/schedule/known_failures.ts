@@ -1,0 +1,96 @@
+/**
+ * Known failures. Each is declared by its cause, a chain of faults or operations, and so holds in
+ * every scenario.
+ *
+ * @module
+ */
+import { readFile } from "node:fs/promises";
+import { unknownName, UsageError } from "../../cli/command.ts";
+import { readable } from "../../runtime/files.ts";
+import { FAULTS } from "../faults/mod.ts";
+import type { KnownFailure, Store } from "../protocol/protocol.ts";
+import { actionOf, partsOf, type Schedule, type Step } from "./step.ts";
+
+/** A stall violates `store-makes-progress`. The violation of any other rule counts as a loss. */
+export type FailureKind = KnownFailure["kind"];
+
+/** The kind of failure that the violation of a rule is. */
+export function kindOf(rule: string): FailureKind {
+  return rule === "store-makes-progress" ? "stall" : "loss";
+}
+
+const OPERATIONS = "mark backtrack clone delete maintain failover remove-member add-member use";
+
+/** The links that a chain can have. A link such as `maintain:compact` names one maintenance. */
+function linksFor({ maintenance }: Pick<Store, "maintenance">): string[] {
+  const operations = maintenance.map((name) => `maintain:${name}`);
+  return [...FAULTS.map(({ name }) => name), ...OPERATIONS.split(" "), ...operations];
+}
+
+function isLink(step: Step, link: string): boolean {
+  return link === actionOf(step) || step.do === "maintain" && link === `maintain:${step.operation}`;
+}
+
+/** The faults and operations of a schedule in order, as the links of a chain. */
+export function chainOf(steps: Schedule): string[] {
+  const links = linksFor({ maintenance: [] });
+  return steps.flatMap(partsOf).map(actionOf).filter((action) => links.includes(action));
+}
+
+/** Does a schedule have the links of a chain in order? Other steps may lie between them. */
+export function hasChain(steps: Schedule, { after }: KnownFailure): boolean {
+  let found = 0;
+  for (const step of steps.flatMap(partsOf)) {
+    if (found < after.length && isLink(step, after[found]!)) found++;
+  }
+  return found === after.length;
+}
+
+/** For each link of a chain, the schedule without any step of that link. */
+export function brokenChains(steps: Schedule, { after }: KnownFailure): Schedule[] {
+  return [...new Set(after)].map((link) =>
+    steps.flatMap((step) => {
+      const parts = partsOf(step);
+      const kept = parts.filter((part) => !isLink(part, link));
+      return kept.length === parts.length ? [step] : kept;
+    })
+  );
+}
+
+/** Describes the first link of some known failures that is no fault and no operation, if any. */
+export function mistakeIn(all: readonly KnownFailure[], store: Store): string | undefined {
+  const links = linksFor(store);
+  for (const { kind, after } of all) {
+    if (!["loss", "stall"].includes(kind) || !Array.isArray(after) || after.length === 0) {
+      return 'expected a kind, "loss" or "stall", and the faults or operations that it comes after';
+    }
+    const wrong = after.find((link) => !links.includes(link));
+    if (wrong !== undefined) return unknownName("step", wrong, links).message;
+  }
+  return undefined;
+}
+
+/** A known failure as a line of the file for `--expect`, without its cause. */
+export function knownFailureText({ kind, after }: Omit<KnownFailure, "cause">): string {
+  return `${kind} after ${after.join(" ")}`;
+}
+
+/**
+ * Reads a file whose lines are `loss after LINK...` or `stall after LINK...`, each with an optional
+ * `# cause`.
+ *
+ * @throws {UsageError} If the file cannot be read, or a line is wrong.
+ */
+export async function readKnownFailures(path: string): Promise<KnownFailure[]> {
+  const lines = (await readable(path, readFile(path, "utf8"))).split("\n");
+  return lines.flatMap((line, i) => {
+    const [chain = "", ...comment] = line.split("#");
+    const [kind, word, ...after] = chain.trim().split(/\s+/);
+    if (kind === "") return [];
+    if (kind !== "loss" && kind !== "stall" || word !== "after" || after.length === 0) {
+      const example = "loss after fail-sync crash cut-power";
+      throw new UsageError(`${path}:${i + 1}: expected a line such as "${example}"`);
+    }
+    return [{ kind, after, cause: comment.join("#").trim() || `${path}:${i + 1}` }];
+  });
+}

@@ -1,0 +1,86 @@
+/**
+ * Shrinks a failing schedule by delta debugging.
+ *
+ * @module
+ */
+import { DeltaDebugger } from "../../../checker/delta_debugger.ts";
+import type { Plan } from "./plan.ts";
+import type { Schedule } from "./step.ts";
+
+/** How often a schedule has failed when it was run again. */
+export interface Recurrence {
+  readonly runs: number;
+  readonly failures: number;
+}
+
+/** The result of shrinking a failing schedule. */
+export interface Shrunk {
+  /** The number of steps before shrinking. */
+  readonly from: number;
+  /** True if removing any one remaining step made the failure disappear. */
+  readonly isMinimal: boolean;
+  /** The runs of the shrunk schedule. */
+  readonly again: Recurrence;
+}
+
+/** The number of seeds to try per shorter schedule. Removing a step changes all later timing. */
+const SEEDS_IN_VIRTUAL_TIME = 12;
+
+/** How often a schedule on real servers is run to see whether its failure is flaky. */
+const REPEATS = 3;
+
+/** How often a shorter schedule is tried on real servers, if the failure is flaky. */
+const TRIES_IF_FLAKY = 5;
+
+/** The share of the time that is left for repeating the shortest schedule. */
+const SHARE_OF_REPEATS = 0.2;
+
+/** A failure that needs no concurrent clients is easier to read, and mostly less flaky. */
+function withoutClients(steps: Schedule): Schedule {
+  return [{ do: "clients", count: 0 }, ...steps.filter((step) => step.do !== "clients")];
+}
+
+/**
+ * Shrinks a failing plan.
+ *
+ * @param fails Runs a plan, and returns whether it fails like the original. `isKept` is true if a
+ * failing plan becomes the shortest so far.
+ * @param limits Real servers get `seconds`. Virtual time has no limit.
+ */
+export async function shrunk(
+  first: Plan,
+  fails: (plan: Plan, isKept: boolean) => Promise<boolean>,
+  { isVirtual, seconds }: { readonly isVirtual: boolean; readonly seconds: number },
+): Promise<Shrunk> {
+  const began = performance.now();
+  const hasTime = (share: number) =>
+    isVirtual || performance.now() < began + share * seconds * 1000;
+  let best = first;
+  const repeat = async (share: number): Promise<Recurrence> => {
+    const outcomes = [await fails(best, false)];
+    while (!isVirtual && outcomes.length < REPEATS && hasTime(share)) {
+      outcomes.push(await fails(best, false));
+    }
+    return { runs: outcomes.length, failures: outcomes.filter(Boolean).length };
+  };
+  const sample = isVirtual ? undefined : await repeat(SHARE_OF_REPEATS);
+  const isFlaky = sample !== undefined && sample.failures < sample.runs;
+  const tries = isVirtual ? SEEDS_IN_VIRTUAL_TIME : isFlaky ? TRIES_IF_FLAKY : 1;
+  const adopt = async (steps: Schedule) => {
+    for (let nth = 0; nth < tries && hasTime(1 - SHARE_OF_REPEATS); nth++) {
+      const plan = { ...first, seed: best.seed + (isVirtual ? nth : 0), steps };
+      if (!await fails(plan, true)) continue;
+      best = plan;
+      return true;
+    }
+    return false;
+  };
+  const isQuiet = await adopt(withoutClients(first.steps));
+  const fixed = best.steps.slice(0, isQuiet ? 1 : 0);
+  const search = new DeltaDebugger(best.steps.slice(fixed.length));
+  for (const steps of search.candidates()) {
+    if (await adopt([...fixed, ...steps])) search.keep(steps);
+    if (!hasTime(1 - SHARE_OF_REPEATS)) break;
+  }
+  return { from: first.steps.length, isMinimal: search.isMinimal, again: await repeat(1) };
+}

@@ -1,0 +1,108 @@
+/**
+ * The steps of a schedule: what an operator does while clients run. `docs/drive.md` explains them,
+ * and `step_grammar.ts` parses their text.
+ *
+ * @module
+ */
+import type { Fault } from "../faults/mod.ts";
+import { type NodeSet, nodeSetText } from "./node_sets.ts";
+
+/** A step that only the clients take, and that every store therefore supports. */
+export type LoadStep =
+  | { readonly do: "commit" | "wait" | "clients"; readonly count: number }
+  | { readonly do: "outlast" | "cross-reads" | "full-load" }
+  | { readonly do: "idle"; readonly volume: string };
+
+/** An operation on a volume. */
+export type VolumeOperation =
+  | { readonly do: "mark" | "backtrack"; readonly volume: string; readonly mark: string }
+  | { readonly do: "clone"; readonly volume: string; readonly as: string; readonly mark?: string }
+  | { readonly do: "delete"; readonly volume: string }
+  | { readonly do: "maintain"; readonly volume: string; readonly operation: string };
+
+/** Something that the operator asks of the store, and that takes time. */
+export type Operation =
+  | VolumeOperation
+  | { readonly do: "failover" }
+  | { readonly do: "heal" | "remove-member" | "add-member"; readonly on: NodeSet };
+
+/** The beginning of a fault, which lasts until a `heal`. */
+export interface Injection {
+  readonly do: "inject";
+  readonly fault: Fault;
+  readonly on: NodeSet;
+}
+
+/** An operation with a fault inside it. The fault is then healed, and the operation repeated. */
+export interface Interruption {
+  readonly do: "interrupt";
+  readonly operation: Operation;
+  /** When the fault begins. Unit: percent of the time that the operation last took in the run. */
+  readonly at: number;
+  readonly by: Injection;
+}
+
+/** One step of a schedule. */
+export type Step =
+  | LoadStep
+  | Operation
+  | Injection
+  | Interruption
+  | { readonly do: "use"; readonly connection: string };
+
+/** The steps of one run. */
+export type Schedule = readonly Step[];
+
+/** The text of a step, such as `crash az1` or `during mark v1 m1 at 30% crash all`. */
+export function stepText(step: Step): string {
+  switch (step.do) {
+    case "inject":
+      return `${step.fault.name} ${nodeSetText(step.on)}`;
+    case "interrupt":
+      return `during ${stepText(step.operation)} at ${step.at}% ${stepText(step.by)}`;
+    case "commit":
+    case "wait":
+    case "clients":
+      return `${step.do} ${step.count}`;
+    case "heal":
+    case "remove-member":
+    case "add-member":
+      return `${step.do} ${nodeSetText(step.on)}`;
+    case "mark":
+    case "backtrack":
+      return `${step.do} ${step.volume} ${step.mark}`;
+    case "clone":
+      return `clone ${step.volume} ${step.as} ${step.mark ?? ""}`.trim();
+    case "maintain":
+      return `maintain ${step.volume} ${step.operation}`;
+    case "delete":
+    case "idle":
+      return `${step.do} ${step.volume}`;
+    case "use":
+      return `use ${step.connection}`;
+    default:
+      return step.do;
+  }
+}
+
+/** The steps without an interruption that have the same actions as a step. */
+export function partsOf(step: Step): Exclude<Step, Interruption>[] {
+  if (step.do !== "interrupt") return [step];
+  return [step.operation, step.by, { do: "heal", on: step.by.on }];
+}
+
+/** The name by which reports count a step: that of its fault, or else its verb. */
+export function actionOf(step: Step): string {
+  return step.do === "inject" ? step.fault.name : step.do;
+}
+
+/** The actions of a schedule, each once. */
+export function actionsIn(steps: Schedule): string[] {
+  return [...new Set([...steps, ...steps.flatMap(partsOf)].map(actionOf))];
+}
+
+/** The faults of a schedule, each once. */
+export function faultsIn(steps: Schedule): Fault[] {
+  const parts = steps.flatMap(partsOf);
+  return [...new Set(parts.flatMap((step) => step.do === "inject" ? [step.fault] : []))];
+}

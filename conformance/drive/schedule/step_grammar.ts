@@ -1,0 +1,104 @@
+/**
+ * Parses the text of a schedule.
+ *
+ * @module
+ */
+import { grammar, type Node, type Semantics } from "ohm-js";
+import { faultNamed, FAULTS } from "../faults/mod.ts";
+import type { Schedule, Step } from "./step.ts";
+
+/** A longer name comes first, because a parsing expression takes the first alternative that fits. */
+const FAULT_NAMES = FAULTS.map(({ name }) => `"${name}"`).sort().reverse();
+
+const GRAMMAR = `Schedule {
+  Step      = "during" Operation "at" number "%" Injection  -- interrupt
+            | ("commit" | "wait" | "clients") number        -- count
+            | ("outlast" | "cross-reads" | "full-load")     -- word
+            | "idle" volume                                 -- idle
+            | "use" ("c1" | "c2" | "any")                   -- use
+            | Injection
+            | Operation
+  Injection = (${FAULT_NAMES.join(" | ")}) set
+  Operation = ("mark" | "backtrack") volume mark            -- mark
+            | "clone" volume volume mark?                   -- clone
+            | "delete" volume                               -- delete
+            | "maintain" volume name                        -- maintain
+            | "failover"                                    -- failover
+            | ("heal" | "remove-member" | "add-member") set -- nodes
+
+  set (a set of nodes, such as all, writer, node2 or az1)
+            = "all-but-" numbered                           -- inverted
+            | numbered
+            | ("all" | "writer")                            -- word
+  numbered  = "az" ordinal "+" ordinal                      -- plus
+            | ("node" | "az" | "losable" | "revertible") ordinal -- plain
+
+  volume (a volume, such as v1) = "v" digit+
+  mark (a mark, such as m1)     = "m" digit+
+  name (a name)                 = (lower | digit | "-")+
+  number (a number)             = digit+
+  ordinal (a number from 1)     = ~"0" number
+}`;
+
+const text = (node: Node) => node.sourceString;
+const value = (node: Node) => node["value"]();
+
+function createParser() {
+  const rules = grammar(GRAMMAR);
+  const semantics: Semantics = rules.createSemantics().addOperation("value", {
+    Step_interrupt: (_during, operation, _at, at, _percent, by) => (
+      { do: "interrupt", operation: value(operation), at: value(at), by: value(by) }
+    ),
+    Step_count: (verb, count) => ({ do: text(verb), count: value(count) }),
+    Step_word: (verb) => ({ do: text(verb) }),
+    Step_idle: (_, volume) => ({ do: "idle", volume: text(volume) }),
+    Step_use: (_, connection) => ({ do: "use", connection: text(connection) }),
+    Injection: (fault, on) => ({ do: "inject", fault: faultNamed(text(fault)), on: value(on) }),
+    Operation_mark: (verb, volume, mark) => (
+      { do: text(verb), volume: text(volume), mark: text(mark) }
+    ),
+    Operation_clone: (_, volume, as, { children: [mark] }) => (
+      { do: "clone", volume: text(volume), as: text(as), ...mark && { mark: text(mark) } }
+    ),
+    Operation_delete: (_, volume) => ({ do: "delete", volume: text(volume) }),
+    Operation_maintain: (_, volume, name) => (
+      { do: "maintain", volume: text(volume), operation: text(name) }
+    ),
+    Operation_failover: (_) => ({ do: "failover" }),
+    Operation_nodes: (verb, on) => ({ do: text(verb), on: value(on) }),
+    set_inverted: (_, set) => ({ ...value(set), isInverted: true }),
+    set_word: (kind) => ({ kind: text(kind) }),
+    numbered_plus: (_az, number, _plus, plus) => (
+      { kind: "az", number: value(number), plus: value(plus) }
+    ),
+    numbered_plain: (kind, number) => ({ kind: text(kind), number: value(number) }),
+    number: (digits) => Number(text(digits)),
+  });
+  return { rules, semantics };
+}
+
+let parser: ReturnType<typeof createParser> | undefined;
+
+/** Scenarios repeat a few hundred different steps, and parsing one takes a millisecond. */
+const parsed = new Map<string, Step>();
+
+/**
+ * Parses one step.
+ *
+ * @throws {SyntaxError} If the text is no step. The message says what was expected where.
+ */
+export function parseStep(source: string): Step {
+  const known = parsed.get(source);
+  if (known !== undefined) return known;
+  parser ??= createParser();
+  const match = parser.rules.match(source);
+  if (match.failed()) throw new SyntaxError(match.shortMessage.replace("Line 1, col", "at column"));
+  const step = parser.semantics(match)["value"]();
+  parsed.set(source, step);
+  return step;
+}
+
+/** Parses steps that are separated by semicolons. Empty steps are left out. */
+export function parseSchedule(source: string): Schedule {
+  return source.split(";").map((step) => step.trim()).filter(Boolean).map(parseStep);
+}

@@ -1,0 +1,101 @@
+/**
+ * Which steps a store can take, by its declarations, and which of those this machine can carry out.
+ *
+ * @module
+ */
+import { Health, losesData } from "../../../spec/history/mod.ts";
+import { type Fault, faultNamed, requestOf } from "../faults/mod.ts";
+import type { Store } from "../protocol/protocol.ts";
+import { Layout, type NodeSet } from "./node_sets.ts";
+import { faultsIn, partsOf, type Schedule, type Step } from "./step.ts";
+
+const TOO_FEW_NODES = "the store has too few nodes";
+
+function whyNoRequest(request: string, store: Store): string | undefined {
+  if (store.capabilities.includes(request)) return undefined;
+  return store.unavailable[request] ?? `the adapter has no ${request}`;
+}
+
+/** Why a store cannot have a fault or take an operation at all, if it cannot. */
+export function whyUnavailable(action: string, store: Store): string | undefined {
+  const fault = faultNamed(action);
+  if (fault !== undefined) {
+    return fault.whyUnclaimed?.(store) ?? whyNoRequest(requestOf(fault), store) ??
+      (fault.spares && store.nodes.length <= fault.spares ? TOO_FEW_NODES : undefined);
+  }
+  if (action === "interrupt") return undefined;
+  if (action === "use") return store.connections ? undefined : "the adapter has no connections";
+  // A removed node is wiped before it is added again.
+  if (action !== "remove-member") return whyNoRequest(action, store);
+  return whyNoRequest(action, store) ?? whyNoRequest("wipe", store);
+}
+
+/** @param fault The fault that the nodes get. A removal counts as a wipe. */
+function whyNoTarget(set: NodeSet, fault: Fault, store: Store): string | undefined {
+  if (set.kind === "writer") return whyNoRequest("writer", store);
+  if (set.kind === "losable" && store.tolerates.wiped === "none") {
+    return "the store does not claim to survive a wiped disk";
+  }
+  const layout = new Layout(store);
+  const nodes = layout.select(set);
+  const spared = layout.storage.filter((node) => !nodes.includes(node));
+  if (nodes.length === 0 || spared.length < (fault.spares ?? 0)) return TOO_FEW_NODES;
+  if (!losesData(fault.effect) || new Health(store).canLose(nodes, fault.effect)) return undefined;
+  return "the store does not claim to survive the loss of that much data";
+}
+
+function whyUnsupportedAlone(step: Step, store: Store): string | undefined {
+  switch (step.do) {
+    case "inject":
+      return whyUnavailable(step.fault.name, store) ?? whyNoTarget(step.on, step.fault, store);
+    case "remove-member":
+      return whyUnavailable(step.do, store) ?? whyNoTarget(step.on, faultNamed("wipe")!, store);
+    case "maintain": {
+      const isKnown = ["all", "next", ...store.maintenance].includes(step.operation);
+      return whyUnavailable(step.do, store) ??
+        (isKnown ? undefined : `the store has no maintenance ${step.operation}`);
+    }
+    case "add-member":
+    case "failover":
+    case "mark":
+    case "backtrack":
+    case "clone":
+    case "delete":
+    case "use":
+      return whyUnavailable(step.do, store);
+    default:
+      return undefined;
+  }
+}
+
+/** Why a store cannot take all of some steps, if it cannot. The answer is the same on every machine. */
+export function whyUnsupported(steps: Schedule, store: Store): string | undefined {
+  const parts = steps.flatMap(partsOf);
+  return parts.values().map((step) => whyUnsupportedAlone(step, store)).find(Boolean);
+}
+
+/** Those of some steps that a store can take. */
+export function supportedSteps(steps: Schedule, store: Store): Schedule {
+  return steps.filter((step) => whyUnsupported([step], store) === undefined);
+}
+
+/** What this machine needs to carry out some steps, if it lacks anything. */
+export function whyUntestable(steps: Schedule, { untestable }: Store): string | undefined {
+  return faultsIn(steps).map((fault) => untestable[requestOf(fault)]).find(Boolean);
+}
+
+/** Replaces the maintenance `all` by each of a store's operations, and `next` by one after another. */
+export function withNamedMaintenance(steps: Schedule, { maintenance }: Store): Schedule {
+  let turns = 0;
+  const named = (step: Step): Step[] => {
+    if (step.do === "interrupt") {
+      return named(step.operation).map((operation) => ({ ...step, operation } as Step));
+    }
+    if (step.do !== "maintain" || maintenance.length === 0) return [step];
+    if (step.operation === "all") return maintenance.map((operation) => ({ ...step, operation }));
+    if (step.operation !== "next") return [step];
+    turns++;
+    return [{ ...step, operation: maintenance[(turns - 1) % maintenance.length]! }];
+  };
+  return steps.flatMap(named);
+}
