@@ -75,14 +75,14 @@ async function bareLoop(requests: readonly object[]): Promise<void> {
 }
 
 async function timeDrive(): Promise<void> {
-  const run = new Run({ seed: 1, steps: [`commit ${COMMITS}`] }, "");
   const drive = async () => {
+    const run = new Run({ seed: 1, steps: [{ do: "commit", count: COMMITS }] }, "");
     await using connection = await Connection.open(ADAPTER);
-    await run.execute(connection, false);
+    await run.execute(connection);
     if (run.violated.length > 0) throw new Error("a false alarm");
+    return run;
   };
-  await drive();
-  const requests = [...run.history].filter(({ type }) => type === "invoke")
+  const requests = [...(await drive()).history].filter(({ type }) => type === "invoke")
     .map(({ volume, value }) => ({ op: "transact", volume, operations: value }));
   const [driving, looping] = await best(drive, () => bareLoop(requests));
   const share = looping / driving;

@@ -8,14 +8,14 @@ import { assert, assertEquals } from "@std/assert";
 import type { StoreSource } from "../drive/host_task.ts";
 import { type JobOptions, runScenarios } from "../drive/jobs.ts";
 import type { Target } from "../drive/store/connection.ts";
+import type { ScenarioResult } from "../drive/result.ts";
 import { selectScenarios } from "../drive/schedule/select.ts";
-import type { ScenarioResult } from "../drive/suite.ts";
 import { emptyTempFolder, leftovers } from "./commands.ts";
 
 /** A store for the testbed, an adapter program, or a function that makes an adapter. */
 type Subject = StoreSource | readonly string[] | (() => Target | Promise<Target>);
 
-/** Runs scenarios side by side, and asserts that nothing is left behind. */
+/** Runs scenarios side by side, each random one once, and asserts that nothing is left behind. */
 export async function resultsOf(
   subject: Subject,
   only?: readonly string[],
@@ -23,8 +23,7 @@ export async function resultsOf(
 ): Promise<readonly ScenarioResult[]> {
   await using temp = await emptyTempFolder();
   const opened = typeof subject === "function" ? await subject() : subject;
-  // With no seconds to spend, each random scenario runs once.
-  const how = { seed: 1, seconds: 0, ...options };
+  const how = { seed: 1, runs: 1, ...options };
   const { results } = await runScenarios(opened, selectScenarios(only), how);
   assertEquals(await leftovers(temp), []);
   return results;

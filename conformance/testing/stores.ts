@@ -8,7 +8,10 @@ import { Connection } from "../drive/store/connection.ts";
 import type { Adapter, Hello, ListOperation, Reply, Requests } from "../drive/protocol/protocol.ts";
 import type { Seat } from "../drive/run/crowd.ts";
 import { Run } from "../drive/run/run.ts";
+import type { Plan } from "../drive/schedule/plan.ts";
+import { MECHANISMS, story } from "../drive/schedule/scenario.ts";
 import { selectScenarios } from "../drive/schedule/select.ts";
+import { parseSchedule } from "../drive/schedule/step_grammar.ts";
 import { Suite, type SuiteOptions } from "../drive/suite.ts";
 
 const OK: Reply = { outcome: "ok" };
@@ -32,12 +35,22 @@ export function applied(operations: readonly ListOperation[], lists: Lists): Rep
   return { outcome: "ok", reads };
 }
 
-/** Takes a schedule, whose steps are separated by semicolons, on an adapter. */
-export async function runOf(adapter: Adapter, schedule: string, seat?: Seat): Promise<Run> {
+/** Carries out a plan on an adapter. */
+export async function runOfPlan(adapter: Adapter, plan: Plan, seat?: Seat): Promise<Run> {
   await using connection = await Connection.open(adapter);
-  const run = new Run({ seed: 1, steps: schedule.split("; ") }, "");
-  await run.execute(connection, false, seat);
+  const run = new Run(plan, "");
+  await run.execute(connection, { seat });
   return run;
+}
+
+/** Takes a schedule, whose steps are separated by semicolons, on an adapter. */
+export function runOf(adapter: Adapter, schedule: string, seat?: Seat): Promise<Run> {
+  return runOfPlan(adapter, { seed: 1, steps: parseSchedule(schedule) }, seat);
+}
+
+/** The names of the rules that a run violates. */
+export function rulesOf({ violated }: Run): string[] {
+  return violated.map(({ id }) => id);
 }
 
 /** The operator's events in a run on three nodes, without the restart with which the run ends. */
@@ -46,14 +59,24 @@ export function scheduledActions({ history: { actions } }: Run) {
   return actions.filter(({ line }) => line < crashes.at(-3)!.line);
 }
 
-/** Runs the scenario `name` on an adapter. */
+/** Runs the scenario `name` on an adapter. A random scenario has one run by default. */
 export async function resultOf(
   adapter: Adapter,
   name: string,
   options: Partial<SuiteOptions> = {},
 ) {
-  await using suite = await Suite.open(adapter, { seed: 1, ...options });
+  await using suite = await Suite.open(adapter, { seed: 1, runs: 1, ...options });
   return await suite.test(selectScenarios([name])[0]!);
+}
+
+/** The result of a schedule of the user's own, which may test any mechanism. */
+export async function resultOfSchedule(
+  adapter: Adapter,
+  schedule: string,
+  options: Partial<SuiteOptions> = {},
+) {
+  await using suite = await Suite.open(adapter, { seed: 1, ...options });
+  return await suite.test(story("own", MECHANISMS, "", schedule));
 }
 
 /** A correct store of one volume on three nodes, in virtual time. It commits while two of them run. */
