@@ -218,7 +218,7 @@ async function testHeavyCommands(t: Deno.TestContext, sh: Shell): Promise<void> 
       `\`${redoubt} drive\` catches a user's embedded store that never syncs`,
       async () => {
         const line =
-          `${redoubt} drive src/store.mts --only power-cut-after-first-commit --seconds 0`;
+          `${redoubt} drive src/store.mts --only power-cut-after-first-commit --shrink 0`;
         assertStringIncludes(await sh(line, 1), "commit-is-never-lost");
       },
     );

@@ -86,8 +86,8 @@ export interface RoleDeclaration {
    */
   readonly nodes?: number | readonly StorageNode[];
   /**
-   * False if the role keeps no data. A node with only such roles is an instance, and the
-   * instances then take all transactions. Default: true.
+   * False if the role keeps none of the clients' data. A node with only such roles is an
+   * instance, and the instances then take all transactions. Default: true.
    */
   readonly holdsData?: boolean;
   /** What the role tolerates. The store claims only what all of its roles tolerate. */

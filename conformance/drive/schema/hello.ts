@@ -42,7 +42,7 @@ export const RoleDeclaration = only({
         "name runs a server for each. Default: 1.",
     ),
   holdsData: z.boolean().optional().describe(
-    "False if the role keeps no data. A node with only such roles is an instance, and the " +
+    "False if the role keeps none of the clients' data. A node with only such roles is an instance, and the " +
       "instances then take all transactions. Default: true.",
   ),
   tolerates: Tolerances.optional().describe(

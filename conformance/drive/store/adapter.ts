@@ -197,6 +197,9 @@ class Driver {
     };
     const create = () => this.#store.create?.(this.#anyNode(), cluster);
     await retry("`create`", () => this.act(VOLUMES, create));
+    if (!cluster.frontends.some((node) => node.shouldRun)) {
+      throw new Error("no server was started, because `start` has returned no command");
+    }
     await retry("a read", () => this.transact({ volume, operations: [["read", 0]] }));
   }
 

@@ -212,6 +212,8 @@ export class Connection implements AsyncDisposable {
     if (this.#fault !== undefined) return;
     const pending = this.#pending.get(id);
     const mistake = mistakeIn(reply, pending?.request);
+    // The testbed writes the hello of a store's file, so quoting it would not help.
+    if (mistake !== undefined && pending?.request.op === "hello") return this.#onFault(mistake);
     if (mistake !== undefined) return this.#onFault(mistake, line ?? inspect(reply, ONE_LINE));
     this.#pending.delete(id);
     const valid = reply as Reply;

@@ -6,6 +6,7 @@
 import process from "node:process";
 import { createInterface } from "node:readline";
 import type { Adapter } from "../protocol/protocol.ts";
+import { asNumbers } from "./json.ts";
 
 /**
  * Answers requests until standard input ends. The adapter is not closed.
@@ -17,7 +18,7 @@ export function serve(adapter: Adapter, write: (text: string) => void): Promise<
   const handlers = adapter as unknown as Record<string, (fields: object) => object>;
   const answer = async (line: string) => {
     const { id, op, ...fields } = JSON.parse(line);
-    write(`${JSON.stringify({ id, ...await handlers[op]!(fields) })}\n`);
+    write(`${JSON.stringify({ id, ...await handlers[op]!(fields) }, asNumbers)}\n`);
   };
   return new Promise((resolve, reject) => {
     createInterface({ input: process.stdin })

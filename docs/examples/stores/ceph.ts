@@ -1,5 +1,5 @@
-// Ceph RBD in Aurora's shape: six copies in three AZs, and in each AZ a monitor and a writer without
-// data. Needs Debian's ceph-mon, ceph-osd and python3-rbd.
+// Ceph RBD in Aurora's shape: six copies in three AZs, and in each AZ an instance with a writer
+// and a monitor, which holds none of the volume's data. Needs Debian's ceph-mon, ceph-osd and python3-rbd.
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { connect } from "node:net";
 import { text } from "node:stream/consumers";
@@ -9,9 +9,14 @@ type Ceph = Cluster<{ writer: string }>;
 
 const FSID = "00000000-0000-4000-8000-000000000001";
 const OSDS = ["a1", "a2", "b1", "b2", "c1", "c2"];
-const WRITER = ["/usr/bin/python3", `${import.meta.dirname}/ceph_writer.py`];
+const PYTHON = "/usr/bin/python3";
+
+/** Prints the state of the pool's only placement group. The `ceph` command would need a manager. */
+const QUERY = `import rados
+with rados.Rados(conffile="") as c: print(c.pg_command("1.0", '{"prefix": "query"}', b"")[1].decode())`;
 
 const placed = (names: string[]) => names.map((name) => ({ name, az: name[0]! }));
+const INSTANCES = { nodes: placed(["aw", "bw", "cw"]), holdsData: false };
 const inRole = (role: string, { nodes }: Ceph) => nodes.filter((one) => one.roles.includes(role));
 const writerOf = ({ nodes, state }: Ceph) => nodes.find(({ name }) => name === state.writer)!;
 const monitorAt = ({ host, port }: Node) => `[v2:${host}:${port + 9}]`;
@@ -42,9 +47,8 @@ async function addOsd(node: Node) {
 }
 
 async function repair(node: Node) {
-  await node.start();
-  if (!existsSync(`${node.dir}/osd/added`)) await addOsd(node);
-  const { state, acting } = JSON.parse(await shell(node, "ceph pg 1.0 query"));
+  await (existsSync(`${node.dir}/osd/added`) ? node.start() : addOsd(node));
+  const { state, acting } = JSON.parse(await node.run(["timeout", "20", PYTHON, "-c", QUERY]));
   const isWhole = acting.includes(OSDS.indexOf(node.name)) && /^active(?!.*(recover|backfill))/.test(state);
   if (!isWhole) throw new Error(`the placement group is ${state} on ${acting}`);
 }
@@ -69,16 +73,11 @@ function ceph(minSize: number) {
     start: ({ name, dir }) =>
       existsSync(`${dir}/osd/added`) ? daemon(`ceph-osd --no-mon-config -i ${OSDS.indexOf(name)}`) : undefined,
     roles: {
-      monitor: {
-        nodes: placed(["a2", "b2", "c2"]),
-        tolerates: { down: "az", wiped: "az" },
-        start: ({ name }) => daemon(`ceph-mon -i ${name}`),
-      },
       writer: {
-        nodes: placed(["aw", "bw", "cw"]),
-        holdsData: false,
-        start: ({ host, port }) => [...WRITER, host, `${port}`],
+        ...INSTANCES,
+        start: ({ host, port }) => [PYTHON, `${import.meta.dirname}/ceph_writer.py`, host, `${port}`],
       },
+      monitor: { ...INSTANCES, start: ({ name }) => daemon(`ceph-mon -i ${name}`) },
     },
     transactionSize: 1,
     clients: 2,
@@ -91,7 +90,7 @@ function ceph(minSize: number) {
       await Promise.all(inRole("monitor", cluster).map((node) => node.start()));
       await Promise.all(inRole("server", cluster).map(addOsd));
       const pool = `ceph osd pool create rbd 1 --size 6; ceph osd pool set rbd min_size ${minSize}`;
-      await shell(writerOf(cluster), `${pool}; rbd create v1 --size 256K --object-size 8K`);
+      await shell(writerOf(cluster), `${pool}; rbd create v1 --size 512K --object-size 4K`);
     },
     create: (_, cluster) => promote(cluster),
     transact: (node, [operation], { volume, signal }) => ask(node, { op: "transact", volume, operation }, signal),

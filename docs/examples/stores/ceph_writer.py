@@ -51,7 +51,7 @@ class Term:
             self.delete(None, request["as"])
         if mark is None:
             self.mark(image, "for-clones")
-        rbd.RBD().clone(self.pool, volume, mark or "for-clones", self.pool, request["as"], order=13)
+        rbd.RBD().clone(self.pool, volume, mark or "for-clones", self.pool, request["as"], order=12)
         self.take(request["as"])
 
     def delete(self, _, volume, **__):

@@ -7,6 +7,7 @@ import { once } from "node:events";
 import { createServer } from "node:net";
 import type { EmbeddedStore } from "../define.ts";
 import { messageOf } from "../errors.ts";
+import { asNumbers } from "../json.ts";
 import { Turns } from "../turns.ts";
 import { type Answer, type Call, FIRST_CONNECTION, type Place, type Question } from "./calls.ts";
 import { onLines } from "./lines.ts";
@@ -77,9 +78,4 @@ async function perform(store: EmbeddedStore<unknown>, database: unknown, [name, 
   if (name === "maintain") await store.maintenance![request.operation]!(database, request);
   else await store[name]!(database, request as never);
   return undefined;
-}
-
-/** Database drivers often return integers as `bigint`, which JSON lacks. */
-function asNumbers(_key: string, value: unknown): unknown {
-  return typeof value === "bigint" ? Number(value) : value;
 }
