@@ -79,9 +79,7 @@ describe("the fault injector `drive` saves failed runs, stops its processes and 
 
   it("merging the shards of a fault-injection run exits with 0 if only the expected scenarios failed", async () => {
     await using out = await temporaryFolder();
-    const rules = "commit-is-never-lost writer-is-strictly-serializable replica-shows-a-prefix";
-    const line = `${FAILING} ${rules}  # a known bug\n`;
-    Deno.writeTextFileSync(`${out.path}/expected`, line);
+    Deno.writeTextFileSync(`${out.path}/expected`, "loss after crash  # a known bug\n");
     const args = [...WITH_MUTANT, "--out", out.path, "--expect", `${out.path}/expected`];
     for (const shard of ["1/2", "2/2"]) {
       await runCli("drive", ...args, "--shard", shard, "--results", `${out.path}/shards`);

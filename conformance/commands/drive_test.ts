@@ -22,10 +22,10 @@ Deno.test("the fault injector shows an adapter's error output without its colour
   assertMatch((await runCli("drive", "--", "sh", "-c", script)).err, /^ +error: no module$/m);
 });
 
-Deno.test("the fault injector rejects an expected failure that names a scenario but no rule", () =>
+Deno.test("`--expect` rejects a line that is no chain of faults, and names the line", () =>
   inTempFolder(async (folder) => {
     Deno.writeTextFileSync(`${folder}/expected`, "# known bugs\naz-down\n");
     const { code, err } = await runCli("drive", "model", "--expect", `${folder}/expected`);
     assertEquals(code, 3);
-    assertMatch(err, /expected:2: expected a scenario and a rule/);
+    assertMatch(err, /expected:2: expected a line such as "loss after /);
   }));

@@ -1,27 +1,37 @@
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { capturedIo, PLAIN_PAGE } from "../cli/terminal.ts";
+import { historyOverview } from "../explorer/engine/history_overview.ts";
 import { recordings } from "../explorer/write.ts";
 import { inTempFolder, runCli } from "../testing/commands.ts";
-import { diskStore, majorityStore, resultOf, runOf } from "../testing/stores.ts";
+import {
+  diskStore,
+  majorityStore,
+  resultOf,
+  rulesOf,
+  runOf,
+  withOneRun,
+} from "../testing/stores.ts";
 import { laggingStore, snapshotStore } from "../testing/weak_stores.ts";
 import { runScenarios } from "./jobs.ts";
 import type { Adapter, Reply } from "./protocol/protocol.ts";
-import { failureLines } from "./report/report.ts";
-import type { Run } from "./run/run.ts";
+import { failureLines } from "./report/failure.ts";
 import { SCENARIOS } from "./schedule/select.ts";
 
-const rulesOf = ({ violated }: Run) => violated.map(({ id }) => id);
+const NO_OLDER_DISKS = "the store does not claim to survive a disk with older contents";
 
 describe("fault scenarios check a database at the consistency level that it declares", () => {
   it("a database with snapshot isolation passes every fault scenario at its own level", async () => {
-    const once = SCENARIOS.map((scenario) => ({ ...scenario, seeds: 1 }));
-    const options = { seed: 1, seconds: 0, damageFiles: true };
+    const once = SCENARIOS.map(withOneRun);
+    const options = { seed: 1, runs: 1, damageFiles: true };
     const store = snapshotStore({ connections: true, inheritsMarks: true, reusesNames: true });
     const { results } = await runScenarios(store, once, options);
     const others = results.filter(({ verdict }) => verdict !== "passed");
     assertEquals(others.map(({ name, reason, failure }) => [name, reason ?? failure?.rules]), [
       ["replica-reads", "the store has no replicas"],
+      ["older-disk-returns-at-once", NO_OLDER_DISKS],
+      ["older-disk-meets-a-lagging-node", NO_OLDER_DISKS],
+      ["random-older-disks", NO_OLDER_DISKS],
     ]);
   });
 
@@ -55,10 +65,14 @@ describe("fault scenarios check a database at the consistency level that it decl
       const store = snapshotStore({ consistency: "serializable" });
       const result = await resultOf(store, "concurrent-commits", { out });
       const command = failureLines(result, PLAIN_PAGE, () => "").at(-1)!.replace(/.* check /, "");
-      assertEquals(command, `${result.folder}/history.jsonl --consistency serializable`);
-      assertEquals((await runCli("check", ...command.split(" "))).code, 1);
+      assertEquals(command, result.folder);
+      const { code, out: text } = await runCli("check", command);
+      assertEquals([code, /VIOLATED +writer-is-serializable/.test(text)], [1, true], text);
       const { traces } = await recordings([result.folder!], capturedIo().io);
-      assertEquals(traces![0]!.files[0]!.consistency, "serializable");
+      assertEquals(
+        historyOverview(traces![0]!.files[0]!).views[0]!.anomaly?.rule,
+        "writer-is-serializable",
+      );
     }));
 });
 
@@ -100,7 +114,7 @@ describe("a database that may serve stale reads gets its recovery time to show e
     const steps = "commit 5; clients 0; clone v1 v2; idle v2; delete v1; idle v1";
     const { violated } = await runOf({ ...store, transact, delete: refuse }, steps);
     assertEquals(violated.map(({ id }) => id), ["commit-is-never-lost"]);
-    assertStringIncludes(violated[0]!.violation!.why, "still lacks");
+    assertStringIncludes(violated[0]!.violation!.so.join(), "a higher recoverySeconds");
   });
 });
 

@@ -6,20 +6,15 @@ import { diskStore, majorityStore } from "../testing/stores.ts";
 import { runScenarios } from "./jobs.ts";
 import { printedProgress } from "./report/progress.ts";
 import { AdapterError, type Hello } from "./protocol/protocol.ts";
-import type { Scenario } from "./schedule/scenario.ts";
+import { story } from "./schedule/scenario.ts";
 import { selectScenarios } from "./schedule/select.ts";
 
-const OPTIONS = { seed: 1, seconds: 0 };
+const OPTIONS = { seed: 1 };
 
-const scenarioOf = (step: string): Scenario => ({
-  name: step,
-  summary: "",
-  mechanisms: [],
-  steps: [step],
-});
+const scenarioOf = (step: string) => story(step, [], "", step);
 
 /**
- * A shell adapter that stores nothing, and runs shell code before it answers a crash or a
+ * A shell adapter that keeps its lists in variables, and runs shell code before it answers a crash or a
  * pause. Each instance adds a line to the file `log` in `folder` when it starts and when it ends.
  */
 function program(folder: string, jobs: number, onCrash: string, onPause: string): string[] {
@@ -38,7 +33,10 @@ function program(folder: string, jobs: number, onCrash: string, onPause: string)
       id=\${line#*:}; id=\${id%%,*}; reads=
       case $line in
         *hello*) echo '${JSON.stringify({ id: 1, ...hello })}'; continue;;
-        *'"read"'*) reads='[]';;
+        *'"op":"reset"'*) for key in $keys; do unset "list$key"; done;;
+        *'"read"'*) key=\${line#*'"read",'}; key=\${key%%]*}; eval "reads=[\\\${list$key#,}]";;
+        *'"append"'*) pair=\${line#*'"append",'}; pair=\${pair%%]*}; key=\${pair%,*}
+          keys="$keys $key"; eval "list$key=\\$list$key,\${pair#*,}";;
         *'"op":"crash"'*) ${onCrash};;
         *'"op":"pause"'*) ${onPause};;
       esac
@@ -61,13 +59,6 @@ describe("the fault injector runs scenarios in parallel, each on its own instanc
     const reported: string[] = [];
     const { results } = await runScenarios(adapter, scenarios, {
       ...OPTIONS,
-      // An unexpected failure would not wait for its turn.
-      expected: names.flatMap((scenario) =>
-        ["commit-is-never-lost", "writer-is-strictly-serializable"].map((rule) => ({
-          scenario,
-          rule,
-        }))
-      ),
       // The first scenario cannot go on until another instance has reached the last one.
       onProgress(name) {
         if (name === "wait 0") Deno.writeTextFileSync(`${folder.path}/go`, "");
@@ -118,7 +109,7 @@ it("a failed fault scenario is printed before it is minimized, and `--fail-fast`
   const { results } = await runScenarios(diskStore({ unsynced: ["first-commit"] }), scenarios, {
     ...OPTIONS,
     ...progress,
-    shrinkSeconds: 0,
+    shrinkSeconds: 1,
     failFast: true,
     onShrinking(text) {
       assertMatch(
@@ -151,5 +142,5 @@ it("under `--json`, a pipe gets lines of progress while fault scenarios pass", (
       faults: {},
     });
   }
-  assertEquals([written.out, written.err], ["", "3/3  third\n"]);
+  assertEquals([written.out, written.err], ["", "2/3  second\n3/3  third\n"]);
 });

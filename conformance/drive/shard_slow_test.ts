@@ -17,7 +17,7 @@ async function mergedJobs(folder: string): Promise<string[]> {
 describe("the shards of `drive` merge into a report of every scenario and seed", () => {
   it("each shard of a campaign runs every scenario, and no two shards use the same seed", () =>
     inTempFolder(async (folder) => {
-      const only = "--only concurrent-commits,random-failovers --seconds 0";
+      const only = "--only concurrent-commits,random-failovers --runs 1";
       for (const part of ["1/2", "2/2"]) {
         await runShard(folder, part, `model --values-only ${only} --campaign --seed 7 --keep`);
       }

@@ -2,19 +2,20 @@ import { assert, assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { Ajv } from "ajv";
 import { temporaryFolder } from "../runtime/file_system.ts";
-import { resultOf, runOf } from "../testing/stores.ts";
+import { resultOf, resultOfSchedule, runOf, withOneRun } from "../testing/stores.ts";
 import schema from "./protocol/adapter.schema.json" with { type: "json" };
 import { open } from "./adapters/model/mod.ts";
 import { CATCHES } from "./adapters/model/catches.ts";
-import { NAMED } from "./schedule/stories/mechanisms.ts";
+import { OF_MECHANISMS } from "./schedule/stories/mechanisms.ts";
+import { readPlan } from "./run/folder.ts";
 import { selectScenarios } from "./schedule/select.ts";
 import { Suite } from "./suite.ts";
 
 describe("the fault injector `drive` passes a correct simulated cluster, and catches planted bugs", () => {
   it("the simulated cluster passes every scripted fault scenario that it supports", async () => {
     await using suite = await Suite.open(open({}), { seed: 1 });
-    for (const scenario of NAMED.filter((one) => !suite.whySkipped(one))) {
-      const { verdict } = await suite.test(scenario, { plan: { seed: 1, steps: scenario.steps! } });
+    for (const scenario of OF_MECHANISMS.filter((one) => typeof suite.plansOf(one) !== "string")) {
+      const { verdict } = await suite.test(withOneRun(scenario));
       assertEquals(verdict, "passed", scenario.name);
     }
   });
@@ -22,11 +23,13 @@ describe("the fault injector `drive` passes a correct simulated cluster, and cat
   it("the simulated cluster skips only the scenarios with disk faults, damaged files, or features that it lacks", async () => {
     await using suite = await Suite.open(open({}), { seed: 1, damageFiles: true });
     assertEquals(
-      selectScenarios().filter((one) => suite.whySkipped(one)),
+      selectScenarios().filter((one) => typeof suite.plansOf(one) === "string").map(({ name }) =>
+        name
+      ),
       selectScenarios([
-        ...["disk-faults", "damaged-files", "stale-connections"],
+        ...["disk-faults", "damaged-files", "older-disks", "stale-connections"],
         ...["backtrack-to-an-inherited-mark", "name-of-a-deleted-volume"],
-      ]),
+      ]).map(({ name }) => name),
     );
   });
 
@@ -65,9 +68,8 @@ describe("the fault injector `drive` passes a correct simulated cluster, and cat
   });
 
   it("the simulated cluster recovers a long log after a writer crash while an AZ is down", async () => {
-    await using suite = await Suite.open(open({}), { seed: 1, valuesOnly: true });
-    const steps = ["crash az1", "commit 150", "heal all", "crash az3", "crash writer", "commit 1"];
-    const { verdict } = await suite.test({ name: "own", summary: "", mechanisms: [], steps });
+    const steps = "crash az1; commit 150; heal all; crash az3; crash writer; commit 1";
+    const { verdict } = await resultOfSchedule(open({}), steps, { valuesOnly: true });
     assertEquals(verdict, "passed");
   });
 
@@ -89,7 +91,7 @@ describe("the fault injector `drive` passes a correct simulated cluster, and cat
 
   it("the fault injector minimizes a failing fault sequence, names the broken rule, and replays it exactly", async () => {
     await using out = await temporaryFolder();
-    const options = { seed: 2, out: out.path, shrinkSeconds: 0 };
+    const options = { seed: 2, out: out.path, shrinkSeconds: 1 };
     await using suite = await Suite.open(open({ misconfig: "fire-and-forget" }), options);
     const [scenario] = selectScenarios(["writer-crashes"]);
     const { failure, folder } = await suite.test(scenario!);
@@ -97,8 +99,8 @@ describe("the fault injector `drive` passes a correct simulated cluster, and cat
     const first = history();
     assertEquals(failure!.rules[0], "commit-is-never-lost");
     assertEquals(failure!.protocol?.verdict, "violated");
-    assert(failure!.shrunk?.isMinimal && failure!.steps.length < scenario!.steps!.length);
-    const again = await suite.test(scenario!, { plan: failure! });
+    assert(failure!.shrunk?.isMinimal && failure!.steps.length < scenario!.script!.length);
+    const again = await suite.test(scenario!, [await readPlan(folder!)]);
     assertEquals(Deno.readTextFileSync(`${again.folder}/history.jsonl`), first);
   });
 

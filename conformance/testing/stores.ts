@@ -4,12 +4,12 @@
  *
  * @module
  */
-import { Connection } from "../drive/store/connection.ts";
+import { Connection, type Store } from "../drive/store/connection.ts";
 import type { Adapter, Hello, ListOperation, Reply, Requests } from "../drive/protocol/protocol.ts";
 import type { Seat } from "../drive/run/crowd.ts";
 import { Run } from "../drive/run/run.ts";
 import type { Plan } from "../drive/schedule/plan.ts";
-import { MECHANISMS, story } from "../drive/schedule/scenario.ts";
+import { MECHANISMS, type Scenario, story } from "../drive/schedule/scenario.ts";
 import { selectScenarios } from "../drive/schedule/select.ts";
 import { parseSchedule } from "../drive/schedule/step_grammar.ts";
 import { Suite, type SuiteOptions } from "../drive/suite.ts";
@@ -53,6 +53,12 @@ export function rulesOf({ violated }: Run): string[] {
   return violated.map(({ id }) => id);
 }
 
+/** What an adapter says about itself, with the defaults filled in. */
+export async function declarationsOf(adapter: Adapter): Promise<Store> {
+  await using connection = await Connection.open(adapter);
+  return connection.store;
+}
+
 /** The operator's events in a run on three nodes, without the restart with which the run ends. */
 export function scheduledActions({ history: { actions } }: Run) {
   const crashes = actions.filter(({ f, type }) => f === "crash" && type === "invoke");
@@ -68,6 +74,14 @@ export async function resultOf(
   await using suite = await Suite.open(adapter, { seed: 1, runs: 1, ...options });
   return await suite.test(selectScenarios([name])[0]!);
 }
+
+/** A scenario with only its first run. */
+export function withOneRun(scenario: Scenario): Scenario {
+  return { ...scenario, plans: (store, budget) => firstOf(scenario.plans(store, budget)) };
+}
+
+const firstOf = (plans: readonly Plan[] | string) =>
+  typeof plans === "string" ? plans : plans.slice(0, 1);
 
 /** The result of a schedule of the user's own, which may test any mechanism. */
 export async function resultOfSchedule(

@@ -160,13 +160,24 @@ export function foreign(sighting: Sighting): Finding {
   }));
 }
 
+/** What shows a loss, besides the last read. */
+interface Proof {
+  /** A later value, with which the list has gone on. */
+  readonly successor?: Scalar;
+  /** True if the operator has repeated the read for the store's time to recover. */
+  readonly wasAwaited?: boolean;
+}
+
 /**
  * Anomaly: the last read of a list lacks an acknowledged value for good. Cites the first read to
  * miss it. The loss of an inherited value is blamed on the start of the branch.
  *
  * @param successor A value that was appended to the list later, in place of the lost value.
  */
-export function lost([list, last, value]: Sighting, successor?: Scalar): Finding {
+export function lost(
+  [list, last, value]: Sighting,
+  { successor, wasAwaited }: Proof = {},
+): Finding {
   const { branch, key } = list;
   const writer = list.writers.get(value)!.by;
   const fork = branch.departureFrom(writer.branch)?.fork;
@@ -176,8 +187,11 @@ export function lost([list, last, value]: Sighting, successor?: Scalar): Finding
     const later = list.reads.filter(({ by }) => by.kind === "transaction" && writer.precedes(by));
     const first = later[later.findLastIndex((read) => list.valuesOf(read).includes(value)) + 1];
     const read = first ?? last;
+    const lack = wasAwaited
+      ? "repeated reads of the key lack it, unless the store needs a higher recoverySeconds"
+      : "the last read of the key lacks it";
     const evidence = successor === undefined
-      ? "the last read of the key lacks it"
+      ? lack
       : `the list went on without it, up to ${successor}`;
     const deadline = nameOf(fork ?? read.by);
     return ofValue([list, read, value], rule, () => ({

@@ -186,7 +186,7 @@ export class Durability {
     const { list, last, order, newest, sightings, shownMeanwhile, isRepeated } = evidence;
     const isInherited = by.branch !== list.branch;
     if (!order.has(value) && newest !== undefined && by.precedes(newest.by)) {
-      return { lost: anomalies.lost([list, last, value], newest.value) };
+      return { lost: anomalies.lost([list, last, value], { successor: newest.value }) };
     }
     const isSeen = order.has(value) || sightings.has(value);
     const wasAtRisk = this.#wasAtRisk(append, evidence);
@@ -200,7 +200,7 @@ export class Durability {
     const isConclusive = wasAtRisk || wasAwaited ||
       !isSeen && (isRepeated || isFresh || neverArrived);
     if (isFinal(last.by) && isConclusive && !shownMeanwhile.has(value)) {
-      return { lost: anomalies.lost([list, last, value]) };
+      return { lost: anomalies.lost([list, last, value], { wasAwaited }) };
     }
     const found =
       `the last read of key ${list.key} lacks ${value}: it is stale, or the value is lost`;

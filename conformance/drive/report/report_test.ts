@@ -1,15 +1,18 @@
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { PLAIN_PAGE } from "../../cli/terminal.ts";
-import { diskStore } from "../../testing/stores.ts";
+import { diskStore, majorityStore } from "../../testing/stores.ts";
 import { snapshotStore } from "../../testing/weak_stores.ts";
 import { runScenarios } from "../jobs.ts";
 import { type Adapter, NEEDS_ROOT } from "../protocol/protocol.ts";
-import { driveReport, driveReportText, failureLines, testCaseOf } from "./report.ts";
 import { selectScenarios } from "../schedule/select.ts";
+import { failureLines } from "./failure.ts";
+import { driveReport } from "./report.ts";
+import { testCaseOf } from "./test_cases.ts";
+import { driveReportText } from "./text.ts";
 
 async function reportOn(adapter: Adapter, ...names: string[]) {
-  const options = { seed: 1, seconds: 0 };
+  const options = { seed: 1, runs: 1 };
   const scenarios = selectScenarios(names);
   const report = driveReport(
     scenarios,
@@ -20,35 +23,56 @@ async function reportOn(adapter: Adapter, ...names: string[]) {
   return { report, fault, text: driveReportText(report, PLAIN_PAGE) };
 }
 
+/** The lines of a text, each joined with the lines into which it was wrapped. */
+const unwrapped = (text: string) => text.trimEnd().replaceAll(/\n {14}/g, " ").split("\n");
+
 describe("the fault-injection report says which faults were injected, and why the others were not", () => {
   it("the fault-injection report counts faults by type, with one-way partitions in either direction as one", async () => {
     const names = ["power-cut-under-load", "writer-cannot-send", "writer-cannot-receive"];
     const { text } = await reportOn(diskStore(), ...names);
-    assertMatch(text, /^ {2}Faults +power cut 2, one-way partition 2$/m);
+    assertMatch(text, /^ {2}Faults +one-way partition 2, power cut 2$/m);
   });
 
   it("the fault-injection report gives the reason for each type of fault that was not tested", async () => {
     const hello = { survivesPowerCuts: false, unavailable: { isolate: "needs nft" } };
     const { text } = await reportOn(diskStore({}, hello), "node-down", "power-cut-under-load");
-    assertEquals(text.slice(text.indexOf("  Faults")).trimEnd().split("\n"), [
+    assertEquals(unwrapped(text.slice(text.indexOf("  Faults"))), [
       "  Faults    crash 2",
-      "  Untested  power cut, failed sync: the store does not claim to survive power cuts",
-      "            wiped disk, complete partition, partial partition, one-way partition, full disk, " +
-      "change of members, maintenance: in no scenario that ran",
+      "  Without   maintenance, wiped disk, complete partition, partial partition, one-way partition, " +
+      "full disk, change of members, interrupted operation: in no scenario that ran",
       "            pause: the adapter has no pause",
       "            isolation: needs nft",
+      "            power cut, failed sync: the store does not claim to survive power cuts",
       "            damaged file: off unless --damage-files is given",
+      "            disk snapshot, older disk: the store does not claim to survive a disk with older contents",
       "            stale connection: the adapter has no connections",
     ]);
   });
 
   it("the fault-injection report lists faults that need root on one line, with the command to run them", async () => {
-    const unavailable = { "cut-power": NEEDS_ROOT, "fill-disk": NEEDS_ROOT };
-    const { "cut-power": _cut, "fill-disk": _fill, ...store } = diskStore({}, { unavailable });
-    const { text } = await reportOn(store, "node-down");
+    const store = diskStore({}, {
+      untestable: { "cut-power": NEEDS_ROOT, "fill-disk": NEEDS_ROOT },
+    });
+    const { report, text } = await reportOn(
+      store,
+      "node-down",
+      "power-cut-under-load",
+      "disk-full",
+    );
+    assertEquals(report.verdict, "untested");
     assertEquals(text.split("\n").filter((line) => line.includes("sudo")), [
       '  Untested  power cut, full disk: needs root; run: sudo env "PATH=$PATH" drive mine',
     ]);
+    assertMatch(text, /add --allow-unknown or --skip\s+power-cuts,disk-faults$/m);
+  });
+
+  it("the report sums up skipped scenarios in one line for each reason", async () => {
+    const { text } = await reportOn(majorityStore(), "clones", "replica-reads");
+    const lines = text.split("\n").filter((line) => line.startsWith("  skipped"));
+    const reasons = lines.map((line) => line.split(/ {2,}/).at(-1));
+    assertEquals(reasons, [...new Set(reasons)]);
+    assertMatch(lines[0]!, /^ {2}skipped +\d\d scenarios +the adapter has no clone$/);
+    assertMatch(text, /^ {2}skipped +replica-reads +the store has no replicas$/m);
   });
 
   it("a power-cut test is never reported as passed unless the database adapter confirms the power cut", async () => {
@@ -101,78 +125,56 @@ it("a database that no restart brings back is not blamed for its rewinds or clon
 
 describe("the fault-injection report distinguishes a database's known failures from new ones", () => {
   const knownFailures = [
-    {
-      scenario: "power-cut-after-mark",
-      rule: "store-makes-progress",
-      cause: "It does not sync its marks.",
-    },
-  ];
+    { kind: "stall", after: ["mark", "cut-power"], cause: "It does not sync its marks." },
+  ] as const;
   const store = () => diskStore({ unsynced: ["mark", "first-commit"] }, { knownFailures });
 
-  it("a fault scenario listed as a known failure is reported as 'expected', with its cause", async () => {
+  it("a known failure is reported as 'expected', with its chain, its scenarios and its cause", async () => {
     const { report, text } = await reportOn(store(), "power-cut-after-mark", "node-down");
     assertEquals(report.verdict, "expected");
     assertMatch(
       text,
-      /Expected +power-cut-after-mark: store-makes-progress\n +Cause +It does not sync its marks\./,
+      /Expected +stall after mark cut-power, in power-cut-after-mark\n +Cause +It does not sync its marks\./,
     );
     assertEquals(report.scenarios.map((one) => testCaseOf(one).outcome), ["passed", "skipped"]);
   });
 
   it("an unexpected failure fails a fault-injection run even if the database also has known failures", async () => {
-    const { report } = await reportOn(
-      store(),
-      "power-cut-after-mark",
-      "power-cut-after-first-commit",
-    );
-    assertEquals(report.verdict, "failed");
+    const names = ["power-cut-after-mark", "power-cut-after-first-commit"];
+    assertEquals((await reportOn(store(), ...names)).report.verdict, "failed");
   });
 
-  it("a new failure marks the rules that are known to fail, and suggests a line for the others", async () => {
-    const knownFailures = [{ scenario: "concurrent-commits", rule: "writer-is-serializable" }];
-    const store = snapshotStore({ consistency: "serializable", knownFailures }, 50);
-    const { report } = await reportOn(store, "concurrent-commits");
-    const lines = failureLines(report.scenarios[0]!, PLAIN_PAGE);
-    assert(lines.includes("  Expected  writer-is-serializable"), lines.join("\n"));
+  it("with `--expect`, the report suggests the chain of a new failure as a line for that file", async () => {
+    const scenarios = selectScenarios(["power-cut-after-first-commit"]);
+    const findings = await runScenarios(store(), scenarios, { seed: 1, shrinkSeconds: 1 });
     assertMatch(
-      driveReportText(report, PLAIN_PAGE, "known.txt"),
-      /to known.txt:\n {2}concurrent-commits commit-is-never-lost\n/,
+      driveReportText(driveReport(scenarios, findings, ""), PLAIN_PAGE, "known.txt"),
+      /to known.txt:\n {2}loss after cut-power\n/,
     );
   });
 
   it("a known failure that does not happen is reported, and the run still passes", async () => {
-    const { report, text } = await reportOn(
-      diskStore({}, { knownFailures }),
-      "power-cut-after-mark",
-    );
+    const fixed = diskStore({}, { knownFailures });
+    const { report, text } = await reportOn(fixed, "power-cut-after-mark");
     assertEquals(report.verdict, "passed");
-    assertMatch(
-      text,
-      /Expected to fail, but did not.*\n +power-cut-after-mark: store-makes-progress/,
-    );
+    assertMatch(text, /Not seen +the known stall after mark cut-power/);
   });
 
-  it("a known loss is shown with the command that explains it, and without its rules that held", async () => {
-    const scenario = "power-cut-after-first-commit";
-    const rules = ["commit-is-never-lost", "writer-is-strictly-serializable", "values-appear-once"];
-    const knownFailures = rules.map((rule) => ({ scenario, rule, cause: "It does not sync." }));
-    const store = diskStore({ unsynced: ["first-commit"] }, { knownFailures });
-    const { report } = await reportOn(store, scenario);
+  it("a known failure is shown with the command that explains it", async () => {
+    const { report } = await reportOn(store(), "power-cut-after-mark");
     const scenarios = report.scenarios.map((one) => ({ ...one, folder: "kept" }));
     const text = driveReportText({ ...report, scenarios }, PLAIN_PAGE);
-    assertEquals(report.verdict, "expected");
-    assertMatch(text, /It does not sync\.\n +Check +.* check kept\/history\.jsonl\n/);
-    assert(!text.includes("values-appear-once"), text);
+    assertMatch(text, /its marks\.\n +Check +.* check kept\n/);
   });
 
   it("the JSON fault-injection report lists the injected faults, and the cause of a known failure", async () => {
-    const { report } = await reportOn(store(), "power-cut-after-mark");
-    const { faults, scenarios: [scenario] } = JSON.parse(JSON.stringify(report));
-    assertEquals(faults.slice(0, 2), [
+    const { report, fault } = await reportOn(store(), "power-cut-after-mark");
+    const { scenarios: [scenario] } = JSON.parse(JSON.stringify(report));
+    assertEquals([fault("crash"), fault("power cut")], [
       { name: "crash", count: 0, untested: "in no scenario that ran" },
       { name: "power cut", count: 1 },
     ]);
-    assertEquals(scenario.faults, { "cut-power": 1 });
+    assertEquals(scenario.faults, { mark: 1, "cut-power": 1 });
     assertEquals(scenario.expected, [{ ...knownFailures[0], happened: true }]);
   });
 });

@@ -11,7 +11,7 @@ import type { Session } from "./session.ts";
 
 /** The reason why a store need not commit or have a writer. */
 export const NO_INSTANCE =
-  "no other instance took over, and the store declares none in `instances`";
+  "no instance took over, and the store declares no further one in `instances`";
 
 /**
  * Waits for `count` commits on each volume that is not idle, or only on the first volume during

@@ -2,23 +2,15 @@ import { assert, assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { Random } from "../../../checker/mod.ts";
 import { followerStore } from "../../testing/followers.ts";
-import { resultOf, runOf } from "../../testing/stores.ts";
-import { type Adapter, type Hello, HELLO_DEFAULTS } from "../protocol/protocol.ts";
-import { Connection } from "../store/connection.ts";
-import { draw, schedulesOf } from "../schedule/random.ts";
+import { declarationsOf, resultOf, runOf, runOfPlan } from "../../testing/stores.ts";
+import { type Hello, HELLO_DEFAULTS } from "../protocol/protocol.ts";
 import { SCENARIOS } from "../schedule/select.ts";
 import type { Plan } from "../schedule/plan.ts";
-import { Run } from "./run.ts";
+import { stepText } from "../schedule/step.ts";
+import { parseSchedule } from "../schedule/step_grammar.ts";
 
 const EVERY_FEATURE = { connections: true, inheritsMarks: true, reusesNames: true };
 const LEVELS = [HELLO_DEFAULTS.consistency, "read-committed"] as const;
-
-async function runOfPlan(adapter: Adapter, plan: Plan): Promise<Run> {
-  await using connection = await Connection.open(adapter);
-  const run = new Run(plan, "");
-  await run.execute(connection, false);
-  return run;
-}
 
 /** What a plan shows of a follower that skips the commit with the number `skips`. */
 async function outcomeOf(plan: Plan, skips: number, hello: Partial<Hello>) {
@@ -31,11 +23,10 @@ async function outcomeOf(plan: Plan, skips: number, hello: Partial<Hello>) {
 
 /** A plan of each named and each random scenario. */
 async function plansOf(seed: number): Promise<Plan[]> {
-  await using connection = await Connection.open(followerStore({}, EVERY_FEATURE));
+  const store = await declarationsOf(followerStore({}, EVERY_FEATURE));
   return SCENARIOS.flatMap((scenario) => {
-    if (scenario.steps) return [{ seed, steps: scenario.steps }];
-    const schedules = scenario.phrases && schedulesOf(scenario, connection.store);
-    return typeof schedules === "object" ? [{ seed, steps: draw(schedules, seed) }] : [];
+    const plans = scenario.plans(store, { seed, runs: 1 });
+    return typeof plans === "string" ? [] : plans.slice(0, 1);
   });
 }
 
@@ -47,7 +38,9 @@ describe("reads on every node tell a follower that has skipped a commit from one
         const { commits } = await runOfPlan(followerStore({}, EVERY_FEATURE), plan);
         const skips = seed === 1 ? commits : Math.ceil(random.fraction() * commits);
         const run = await runOfPlan(followerStore({ skips }, EVERY_FEATURE), plan);
-        const where = `commit ${skips} of ${commits}, seed ${seed}: ${plan.steps.join("; ")}`;
+        const where = `commit ${skips} of ${commits}, seed ${seed}: ${
+          plan.steps.map(stepText).join("; ")
+        }`;
         assert(run.violated.length > 0, where);
       }
     }
@@ -117,7 +110,7 @@ describe("a follower is read before a fault that lasts until its commits are dis
     ]
   ) {
     it(`a follower is caught whichever commit it skips in: ${steps}`, async () => {
-      const plan = { seed: 1, steps: `${start}; ${steps}`.split("; ") };
+      const plan = { seed: 1, steps: parseSchedule(`${start}; ${steps}`) };
       for (const consistency of LEVELS) {
         const hello = { ...EVERY_FEATURE, consistency };
         const { commits, violated } = await runOfPlan(followerStore({}, hello), plan);

@@ -1,10 +1,10 @@
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import { diskStore, runOf, scheduledActions } from "../../testing/stores.ts";
+import { diskStore, rulesOf, runOf, scheduledActions } from "../../testing/stores.ts";
 import type { Adapter, Requests } from "../protocol/protocol.ts";
+import { stepText } from "../schedule/step.ts";
 import type { Run } from "./run.ts";
 
-const rulesOf = ({ violated }: Run) => violated.map(({ id }) => id);
 const reasonsOf = ({ misses }: Run) => misses.map(({ reason }) => reason);
 
 /** The operator's requests for a node before the closing restart, such as `crash a`, in order. */
@@ -36,7 +36,7 @@ describe("the fault injector tells the database adapter which nodes to partition
   it("a network partition that would separate no nodes is not counted as an injected fault", async () => {
     const run = await runOf(diskStore(), "partition all; bridge all-but-node1");
     assertEquals(reasonsOf(run), Array(2).fill("the store has too few nodes"));
-    assertEquals(run.faults.size, 0);
+    assertEquals(run.happened.size, 0);
   });
 });
 
@@ -45,8 +45,8 @@ describe("the fault injector corrupts files on no more nodes than the database c
     const steps =
       "damage node1; heal all; damage node2; wipe node3; wipe node1; heal all; damage node2";
     const run = await runOf(diskStore(), steps);
-    assertEquals(run.misses.map(({ step }) => step), ["damage node2", "wipe node3"]);
-    assertEquals([...run.faults], [["damage", 2], ["wipe", 1]]);
+    assertEquals(run.misses.map(({ step }) => stepText(step)), ["damage node2", "wipe node3"]);
+    assertEquals([...run.happened], [["damage", 2], ["wipe", 1]]);
   });
 
   it("the fault injector wipes and restarts a node that refuses to start after a file was corrupted", async () => {
@@ -129,7 +129,7 @@ describe("every run of the fault injector ends with a restart of all nodes, and 
       { ...store, restart, writer: () => ({ outcome: "ok", node }) },
       "commit 5",
     );
-    assertEquals([node, run.faults.size, run.exercised], ["b", 0, ["ordered commit"]]);
+    assertEquals([node, run.happened.size, run.exercised], ["b", 0, ["ordered commit"]]);
   });
 
   it("a run cannot pass if the crash of its closing restart fails", async () => {

@@ -19,7 +19,7 @@ export function drawBlanks(world: World, random: Random) {
   const { layout, volumes, store: { tolerates, maintenance } } = world;
   const upTo = (limit: number) => 1 + Math.floor(random.fraction() * limit);
   const setOf = (tolerance: "node" | "az" | "az+1") =>
-    nodeSetText(pick(random, layout.setsOf(tolerance)) ?? { kind: "all" });
+    nodeSetText(pick(random, layout.setsOf(tolerance)) ?? { kind: "node", number: 1 });
   const volume = pick(random, [...volumes.keys()])!;
   return {
     volume,

@@ -1,42 +1,86 @@
-import { assert, assertEquals } from "@std/assert";
+import { assert, assertEquals, assertNotEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import { diskStore, resultOf, runOf } from "../../testing/stores.ts";
-import type { Hello } from "../protocol/protocol.ts";
-import { Suite } from "../suite.ts";
-import { draw, RANDOM, schedulesOf } from "./random.ts";
-import { faultsIn, isStep, type Schedule, whyUnsupported } from "./schedule.ts";
+import { diskStore, resultOf, rulesOf, runOfPlan } from "../../testing/stores.ts";
+import { FAULTS } from "../faults/mod.ts";
+import { type Hello, NEEDS_ROOT } from "../protocol/protocol.ts";
+import { Suite, type SuiteOptions } from "../suite.ts";
+import { Layout } from "./node_sets.ts";
+import type { Plan } from "./plan.ts";
+import { RANDOM } from "./random.ts";
+import { faultsIn, stepText } from "./step.ts";
+import { whyUnsupported } from "./support.ts";
 
-/** Some schedules of each random scenario that applies to a store. */
-async function drawn(hello: Partial<Hello>, count: number, damageFiles = true) {
-  await using suite = await Suite.open(diskStore({}, hello), { seed: 1, damageFiles });
-  const { store } = suite;
-  const all: Schedule[] = RANDOM.flatMap((scenario) => {
-    const schedules = schedulesOf(scenario, store);
-    if (typeof schedules === "string") return [];
-    return Array.from({ length: count }, (_, seed) => draw(schedules, seed));
-  });
-  return { store, all };
+const SINGLE = {
+  nodes: [{ name: "a", az: "a" }],
+  tolerates: { down: "none", wiped: "none" },
+} as const;
+
+/** The plans of each random scenario that applies to a store. */
+async function drawn(hello: Partial<Hello>, runs: number, options: Partial<SuiteOptions> = {}) {
+  const all = { seed: 1, runs, damageFiles: true, ...options };
+  await using suite = await Suite.open(diskStore({}, hello), all);
+  const plans = RANDOM.map((one) => suite.plansOf(one)).filter((one) => typeof one !== "string")
+    .flat();
+  return { store: suite.store, plans, steps: plans.flatMap(({ steps }) => steps) };
 }
 
+const textOf = ({ steps }: Plan) => steps.map(stepText).join("; ");
+
+describe("a random schedule follows from the seed and the store's declarations alone", () => {
+  it("a seed gives the same random schedules on a machine that lacks some faults", async () => {
+    const { plans } = await drawn({}, 4);
+    const untestable = { "cut-power": NEEDS_ROOT, partition: NEEDS_ROOT };
+    assertEquals((await drawn({ untestable }, 4)).plans, plans);
+    assertNotEquals((await drawn({}, 4, { seed: 2 })).plans.map(textOf), plans.map(textOf));
+  });
+
+  it("a larger budget of runs begins with the random schedules of a smaller one", async () => {
+    const more = (await drawn({}, 4)).plans;
+    assertEquals((await drawn({}, 2)).plans, more.filter((_, i) => i % 4 < 2));
+  });
+
+  it("a machine that lacks a fault runs the other schedules, and leaves the scenario untested", async () => {
+    const store = diskStore({}, { untestable: { "fail-sync": NEEDS_ROOT } });
+    const { verdict, runs, untested, faults } = await resultOf(store, "random-disk-faults", {
+      runs: 12,
+    });
+    assertEquals([verdict, untested, faults["fail-sync"]], ["untested", ["fail-sync"], undefined]);
+    assert(runs > 0 && runs < 12, `${runs} runs`);
+  });
+});
+
 describe("randomly generated fault schedules contain only steps that the store under test supports", () => {
-  it("every step of a random fault schedule is valid, and supported by a store of one or three nodes", async () => {
-    const single = {
-      nodes: [{ name: "a", az: "a" }],
-      tolerates: { down: "none", wiped: "none" },
-    } as const;
-    for (const hello of [{}, single]) {
-      const { store, all } = await drawn(hello, 8);
-      const steps = [...new Set(all.flat())];
-      assertEquals(steps.filter((step) => !isStep(step) || whyUnsupported(step, store)), []);
+  it("every step of a random fault schedule is supported by a store of one or three nodes", async () => {
+    for (const hello of [{}, SINGLE]) {
+      const { store, steps } = await drawn(hello, 8);
+      assertEquals(steps.filter((step) => whyUnsupported([step], store)).map(stepText), []);
     }
   });
 
   it("random fault schedules use every type of fault that the store supports, unless it is turned off", async () => {
-    const faultsOf = ({ all }: { all: Schedule[] }) => new Set(faultsIn(all.flat()));
-    const every = faultsOf(await drawn({}, 8));
-    const some = faultsOf(await drawn({ survivesPowerCuts: false }, 8, false));
-    assertEquals(every.size, 10);
-    assertEquals([...every.difference(some)].sort(), ["cut-power", "damage", "fail-sync"]);
+    const faultsOf = async (hello: Partial<Hello>, options?: Partial<SuiteOptions>) =>
+      faultsIn((await drawn(hello, 12, options)).steps).map(({ name }) => name);
+    const without = (all: string[], some: string[]) =>
+      all.filter((one) => !some.includes(one)).sort();
+    const every = await faultsOf({});
+    const lacking = ["isolate", "pause", "revert-disk", "snapshot-disk"];
+    assertEquals(without(FAULTS.map(({ name }) => name), every), lacking);
+    const claimed = await faultsOf({ survivesPowerCuts: false }, { damageFiles: false });
+    assertEquals(without(every, claimed), ["cut-power", "damage", "fail-sync"]);
+    const chosen = await faultsOf({}, { skip: ["disk-faults"] });
+    assertEquals(without(every, chosen), ["fail-sync", "fill-disk"]);
+  });
+
+  it("random schedules wipe each of the 12 sets of an AZ and a node, on six nodes in three AZs", async () => {
+    const nodes = ["a1", "a2", "b1", "b2", "c1", "c2"].map((name) => ({ name, az: name[0]! }));
+    const { store, steps } = await drawn({ nodes, tolerates: { down: "az", wiped: "az+1" } }, 30);
+    const layout = new Layout(store);
+    const wiped = steps.flatMap((step) =>
+      step.do === "inject" && step.fault.name === "wipe" && step.on.kind === "losable"
+        ? layout.select(step.on).join()
+        : []
+    );
+    assertEquals(new Set(wiped).size, 12);
   });
 
   it("random-backtracks is skipped for a store that has marks but cannot backtrack", async () => {
@@ -46,12 +90,20 @@ describe("randomly generated fault schedules contain only steps that the store u
   });
 
   it("a correct store that stops committing after a disk fault passes random fault schedules", async () => {
-    const { all } = await drawn({}, 2);
-    assert(all.length > 0);
-    for (const steps of all) {
+    const { plans } = await drawn({}, 2);
+    assert(plans.length > 0);
+    for (const plan of plans) {
       const store = diskStore({ onDiskFault: "gives-up", onDamage: "refuses" });
-      const { violated } = await runOf(store, steps.join("; "));
-      assertEquals(violated.map(({ id }) => id), [], steps.join("; "));
+      assertEquals(rulesOf(await runOfPlan(store, plan)), [], textOf(plan));
+    }
+  });
+
+  it("no step of a random schedule is ruled out by the steps before it, if all of those happen", async () => {
+    const hello = { ...SINGLE, inheritsMarks: true, reusesNames: true };
+    for (const plan of (await drawn(hello, 8)).plans) {
+      const [miss] = (await runOfPlan(diskStore({}, hello), plan)).misses;
+      const isRuledOut = miss?.kind === "impossible";
+      assert(!isRuledOut, `${miss && stepText(miss.step)}: ${miss?.reason}, in ${textOf(plan)}`);
     }
   });
 });

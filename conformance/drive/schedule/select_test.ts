@@ -1,6 +1,6 @@
 import { assert, assertEquals, assertThrows } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import { SCENARIOS, secondsOfEach, selectScenarios } from "./select.ts";
+import { SCENARIOS, selectScenarios } from "./select.ts";
 
 const namesOf = (...words: string[]) => selectScenarios(words).map(({ name }) => name);
 
@@ -13,8 +13,15 @@ describe("the fault injector's `--only` selects scenarios by name, by tested fea
   it("selecting `power-cuts`, `disk-faults` or `damaged-files` picks the fault scenarios of that type", () => {
     const matching = (pattern: RegExp) =>
       namesOf("named", "random").filter((one) => pattern.test(one));
-    assertEquals(namesOf("power-cuts"), matching(/^(random-)?power-cut/));
-    assertEquals(namesOf("disk-faults"), matching(/^disk-full|^sync-fails|disk-faults/));
+    assertEquals(
+      namesOf("power-cuts"),
+      matching(/^(random-)?power-cut(?!-during)|under-cut-power/),
+    );
+    assertEquals(
+      namesOf("disk-faults"),
+      matching(/^disk-full|^sync-fails|disk-faults|fill-disk|fail-sync/),
+    );
+    assertEquals(namesOf("interruptions"), matching(/^(crash|power-cut)-during|interruptions/));
     assertEquals(namesOf("damaged-files"), matching(/damage/));
   });
 
@@ -35,10 +42,10 @@ describe("the fault injector's `--only` selects scenarios by name, by tested fea
     assertThrows(() => namesOf("power-cut"), Error, "power-cuts");
   });
 
-  it("the time budget `--seconds` is divided among the random fault scenarios, not the scripted ones", () => {
-    assertEquals(
-      secondsOfEach(selectScenarios(["named", "random-clones", "random-damage"]), 30),
-      15,
-    );
+  it("`--skip` leaves out scenarios by the words of `--only`, and rejects a misspelt word", () => {
+    const names = selectScenarios(["power-cuts"], ["random", "power-cut-under-load"]);
+    const wanted = namesOf("power-cuts").filter((one) => !/random|under-load/.test(one));
+    assertEquals(names.map(({ name }) => name), wanted);
+    assertThrows(() => selectScenarios(undefined, ["power-cut"]), Error, "power-cuts");
   });
 });

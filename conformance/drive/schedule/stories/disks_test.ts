@@ -5,7 +5,7 @@ import { Suite } from "../../suite.ts";
 import { selectScenarios } from "../select.ts";
 
 /** The named scenarios that some words select. */
-const named = (...words: string[]) => selectScenarios(words).filter(({ steps }) => steps);
+const named = (...words: string[]) => selectScenarios(words).filter(({ script }) => script);
 
 const STALL = "store-makes-progress";
 const POWER_CUTS = named("power-cuts").map(({ name }) => name);

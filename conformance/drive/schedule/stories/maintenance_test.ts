@@ -8,7 +8,7 @@ import { selectScenarios } from "../select.ts";
 
 /** The verdicts of the scenarios with maintenance or stale connections that apply to the store. */
 async function verdictsOn(quirk?: VersionQuirk): Promise<Record<string, string>> {
-  await using suite = await Suite.open(versionedStore(quirk), { seed: 1 });
+  await using suite = await Suite.open(versionedStore(quirk), { seed: 1, runs: 4 });
   const verdicts: Record<string, string> = {};
   for (const scenario of selectScenarios(["maintenance", "stale-connections"])) {
     const { verdict } = await suite.test(scenario);
@@ -46,10 +46,13 @@ describe("the fault injector finds data loss by maintenance and by stale client 
   });
 
   it("a run records and counts each maintenance operation, and reads last on a new connection", async () => {
-    const { history, faults } = await runOf(versionedStore(), "use c2; commit 1; maintain v1 all");
+    const { history, happened } = await runOf(
+      versionedStore(),
+      "use c2; commit 1; maintain v1 all",
+    );
     const done = history.actions.filter(({ f, type }) => f === "maintain" && type === "ok");
     assertEquals(done.map((one) => `${one.operation} ${one.connection}`), ["compact c2", "gc c2"]);
-    assertEquals([faults.get("maintain"), [...history].at(-1)!.connection], [2, "c3"]);
+    assertEquals([happened.get("maintain"), [...history].at(-1)!.connection], [2, "c3"]);
   });
 
   it("an adapter that lists maintenance operations but cannot run them is rejected", async () => {

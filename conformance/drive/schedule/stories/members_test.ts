@@ -2,13 +2,18 @@ import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { historyOverview } from "../../../explorer/engine/history_overview.ts";
 import { replicatedStore } from "../../../testing/replicated_stores.ts";
-import { majorityStore, resultOf, runOf, scheduledActions } from "../../../testing/stores.ts";
+import {
+  majorityStore,
+  resultOf,
+  rulesOf,
+  runOf,
+  scheduledActions,
+} from "../../../testing/stores.ts";
 import type { Adapter } from "../../protocol/protocol.ts";
 import type { Run } from "../../run/run.ts";
 import { Suite } from "../../suite.ts";
 import { selectScenarios } from "../select.ts";
-
-const rulesOf = ({ violated }: Run) => violated.map(({ id }) => id);
+import { stepText } from "../step.ts";
 
 /** The operator's requests that took effect. */
 const actionsOf = (run: Run) =>
@@ -17,9 +22,9 @@ const actionsOf = (run: Run) =>
 describe("the fault injector removes and adds members, and finds data loss by such changes", () => {
   it("a correct store passes changes of members, also with late removals or nodes that refuse to start", async () => {
     for (const quirk of [undefined, "removes-late", "removed-node-refuses"] as const) {
-      await using suite = await Suite.open(replicatedStore(quirk), { seed: 1 });
+      await using suite = await Suite.open(replicatedStore(quirk), { seed: 1, runs: 6 });
       for (const scenario of selectScenarios(["members"])) {
-        const { verdict, reason, failure } = await suite.test(scenario, { seconds: 0.3 });
+        const { verdict, reason, failure } = await suite.test(scenario);
         assertEquals(verdict, "passed", `${quirk} ${scenario.name}: ${reason ?? failure?.steps}`);
       }
     }
@@ -32,7 +37,7 @@ describe("the fault injector removes and adds members, and finds data loss by su
     ] as const
   ) {
     it(`a store ${bug} fails, and the shrunk schedule keeps a removal`, async () => {
-      const { failure } = await resultOf(replicatedStore(quirk), scenario, { shrinkSeconds: 0 });
+      const { failure } = await resultOf(replicatedStore(quirk), scenario, { shrinkSeconds: 1 });
       assert(failure!.rules.includes("commit-is-never-lost"), `${failure!.rules}`);
       assert(failure!.steps.length < failure!.shrunk!.from);
       assertStringIncludes(failure!.steps.join(), "remove-member");
@@ -46,7 +51,7 @@ describe("the fault injector removes and adds members, and finds data loss by su
   it("a removed node is wiped and added at the end of a run, which counts and draws both changes", async () => {
     const run = await runOf(replicatedStore(), "remove-member node2; commit 1");
     assertEquals(actionsOf(run), ["remove-member b", "wipe b", "add-member b"]);
-    assertEquals([...run.faults], [["remove-member", 1], ["add-member", 1]]);
+    assertEquals([...run.happened], [["remove-member", 1], ["add-member", 1]]);
     const text = [...run.history].map((event) => JSON.stringify(event)).join("\n");
     const { bars } = historyOverview({ name: "history.jsonl", text }).views[0]!;
     const faults = bars.filter((bar) => bar.isFault).map((bar) => bar.text);
@@ -57,7 +62,10 @@ describe("the fault injector removes and adds members, and finds data loss by su
     const steps = "crash node1; crash node3; remove-member node2; heal node1; commit 5; wipe node3";
     const run = await runOf(replicatedStore("removes-late"), steps);
     assertEquals(rulesOf(run), []);
-    assertEquals(run.misses.map(({ step }) => step), ["remove-member node2", "wipe node3"]);
+    assertEquals(run.misses.map(({ step }) => stepText(step)), [
+      "remove-member node2",
+      "wipe node3",
+    ]);
     assertEquals(actionsOf(run).slice(-3), ["wipe b", "remove-member b", "add-member b"]);
   });
 
