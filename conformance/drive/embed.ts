@@ -1,10 +1,10 @@
 /**
  * The program that serves an embedded store on its node. It starts again after every crash and power
- * cut, so it imports neither the testbed nor the other adapters.
+ * cut, so it imports neither the testbed nor the other adapters. On Deno it also does without the
+ * modules of Node.js, which would double the time of its start.
  *
  * @module
  */
-import process from "node:process";
 import { EMBEDDED } from "./adapters/embedded.ts";
 import type { EmbedTask } from "./host_task.ts";
 import { importStore } from "./import_store.ts";
@@ -13,13 +13,15 @@ import { messageOf } from "./store/errors.ts";
 import { setOwnUser } from "./testbed/own_user.ts";
 import type { EmbeddedStore } from "./store/define.ts";
 
-const { source, place }: EmbedTask = JSON.parse(process.argv.at(-1)!);
+const args = "Deno" in globalThis ? Deno.args : (await import("node:process")).argv;
+const { source, place }: EmbedTask = JSON.parse(args.at(-1)!);
 try {
   const store = await importStore(source, EMBEDDED);
-  setOwnUser();
+  await setOwnUser(args);
   await serveEmbedded(store as EmbeddedStore<unknown>, place);
 } catch (error) {
   // An error report quotes only the last lines of the log, which a stack trace would fill.
   console.error(`the store did not open: ${messageOf(error)}`);
-  process.exit(1);
+  const { exit } = await import("node:process");
+  exit(1);
 }

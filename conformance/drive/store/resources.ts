@@ -7,9 +7,9 @@ import { availableParallelism, totalmem } from "node:os";
 import process from "node:process";
 import { AdapterError } from "../protocol/protocol.ts";
 
-/** Runs wait most of the time, so each core can serve this many nodes, in at most four runs. */
+/** Runs wait most of the time, so each core can serve this many nodes, in at most two runs. */
 const NODES_PER_CORE = 9;
-const RUNS_PER_CORE = 4;
+const RUNS_PER_CORE = 2;
 /** More runs than this gain little, and each holds the images of its disks in memory. */
 const MAX_RUNS = 16;
 

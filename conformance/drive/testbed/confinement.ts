@@ -87,9 +87,9 @@ export function asUser(folders: MachineFolders, user: number, { denoDir }: Reada
       giveTo(user, folders.data);
       const cwd = folders.data;
       if (!command.includes(SETS_OWN_USER)) return { command, cwd, env, uid: user, gid: user };
-      const ofRuntime = { DENO_DIR: denoDir, REDOUBT_USER: `${user}` };
+      const words = command.map((word) => word === SETS_OWN_USER ? `${word}=${user}` : word);
       // Setting the ids, even to those of root, drops the supplementary groups.
-      return { command, cwd, env: { ...env, ...ofRuntime }, uid: 0, gid: user };
+      return { command: words, cwd, env: { ...env, DENO_DIR: denoDir }, uid: 0, gid: user };
     },
   };
 }

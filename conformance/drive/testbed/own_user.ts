@@ -5,13 +5,17 @@
  *
  * @module
  */
-import process from "node:process";
 
-/** The word in a command which says that the program calls {@link setOwnUser}. */
+/**
+ * The word in a command which says that the program calls {@link setOwnUser}. If the program starts as
+ * root, the testbed appends `=` and the id of the user.
+ */
 export const SETS_OWN_USER = "--sets-own-user";
 
-/** Takes the user of the node for good, unless the testbed has done so. */
-export function setOwnUser(): void {
-  const user = process.env.REDOUBT_USER;
-  if (user !== undefined) process.setuid!(Number(user));
+/** Takes the user that the program's arguments name, if any, for good. */
+export async function setOwnUser(args: readonly string[]): Promise<void> {
+  const user = args.find((word) => word.startsWith(`${SETS_OWN_USER}=`))?.split("=")[1];
+  if (user === undefined) return;
+  const { default: process } = await import("node:process");
+  process.setuid!(Number(user));
 }

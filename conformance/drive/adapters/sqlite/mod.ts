@@ -4,7 +4,6 @@
  *
  * @module
  */
-import { closeSync, fsyncSync, openSync, readdirSync, rmSync } from "node:fs";
 import { backup, DatabaseSync } from "node:sqlite";
 import type { ListOperation } from "../../protocol/protocol.ts";
 import { defineStore, type Reads, Rejected, type StoreDefinition } from "../../store/define.ts";
@@ -22,6 +21,9 @@ const AFTER_FAILED_SYNC =
 const KNOWN_FAILURES = [
   { kind: "loss", after: ["fail-sync", "cut-power"], cause: AFTER_FAILED_SYNC },
 ] as const;
+
+/** Most processes make no backup, and loading this module would double the time of their start. */
+const fileSystem = () => import("node:fs");
 
 /** How long a connection waits for a lock of the other process. */
 const BUSY_MS = 1000;
@@ -113,8 +115,8 @@ class Volumes {
     return database;
   }
 
-  mark(volume: string, mark: string): void {
-    this.#backUp(this.connect(volume), this.#path(volume, mark));
+  async mark(volume: string, mark: string): Promise<void> {
+    await this.#backUp(this.connect(volume), this.#path(volume, mark));
   }
 
   /** Restores in one transaction. A file copied over the database would meet the old log. */
@@ -123,28 +125,30 @@ class Volumes {
     await backup(source, this.#path(volume));
   }
 
-  clone(volume: string, as: string, mark: string | undefined): void {
+  async clone(volume: string, as: string, mark: string | undefined): Promise<void> {
     using marked = mark === undefined ? undefined : this.#openMark(volume, mark);
-    this.#backUp(marked ?? this.connect(volume), this.#path(as));
+    await this.#backUp(marked ?? this.connect(volume), this.#path(as));
   }
 
-  delete(volume: string): void {
+  async delete(volume: string): Promise<void> {
+    const { readdirSync, rmSync } = await fileSystem();
     this.#connections.get(volume)?.close();
     this.#connections.delete(volume);
     const files = readdirSync(this.#dir).filter((file) => file.startsWith(`${volume}.`));
     for (const file of files) rmSync(`${this.#dir}/${file}`);
-    this.#syncFolder();
+    await this.#syncFolder();
   }
 
   /**
    * SQLite syncs the backup, but not the deletion of the backup's journal. Without the sync of the
    * folder, a power cut brings the journal back, and the first reader empties the backup.
    */
-  #backUp(source: DatabaseSync, path: string): void {
+  async #backUp(source: DatabaseSync, path: string): Promise<void> {
+    const { rmSync } = await fileSystem();
     // An interrupted attempt may have left a part of the backup.
     for (const file of [path, `${path}-journal`]) rmSync(file, { force: true });
     source.prepare("VACUUM INTO ?").run(path);
-    this.#syncFolder();
+    await this.#syncFolder();
   }
 
   /** Throws a {@link Rejected} if the backup cannot be read, so that a lost mark is a failure. */
@@ -164,7 +168,8 @@ class Volumes {
     return `${this.#dir}/${names.join(".")}.db`;
   }
 
-  #syncFolder(): void {
+  async #syncFolder(): Promise<void> {
+    const { closeSync, fsyncSync, openSync } = await fileSystem();
     const folder = openSync(this.#dir, "r");
     try {
       fsyncSync(folder);

@@ -15,7 +15,7 @@ import {
   type ServerStore,
 } from "../define.ts";
 import { ACTIONS, type Call, FIRST_CONNECTION, type Place } from "./calls.ts";
-import { keepLink, Link } from "./link.ts";
+import { Link, LinkKeeper } from "./link.ts";
 import { SharingCheck, startSecond } from "./second_process.ts";
 
 /** Returns the command of a process that calls `serveEmbedded`. */
@@ -41,8 +41,8 @@ export function asServer(embedded: EmbeddedStore<unknown>, commandOf: CommandOf)
   };
 }
 
-/** The links to the two processes on a node. The second starts when its link is first asked for. */
-type Links = Readonly<Record<"first" | "second", () => Promise<Link>>>;
+/** The links to the two processes on a node. The second starts when it is first asked. */
+type Links = Readonly<Record<"first" | "second", LinkKeeper>>;
 
 /** Takes each call to the process of its connection. */
 class StoreProcesses {
@@ -64,17 +64,17 @@ class StoreProcesses {
     const { dir } = node;
     const { first, second } = this.#linksOf(node);
     const { volume, connection = FIRST_CONNECTION } = call[1];
-    if (!this.#hasSecond || !isEven(connection)) return await (await first()).ask(dir, call);
-    const readOn = (get: Links["first"], name: string) => async () =>
-      await (await get()).ask(dir, ["transact", { volume, connection: name, operations: READ }]);
+    if (!this.#hasSecond || !isInSecond(connection, second)) return await first.ask(dir, call);
+    const readOn = (link: LinkKeeper, name: string) => () =>
+      link.ask(dir, ["transact", { volume, connection: name, operations: READ }]);
     await this.#sharing.pass(node, readOn(first, FIRST_CONNECTION), readOn(second, connection));
-    return await (await second()).ask(dir, call);
+    return await second.ask(dir, call);
   }
 
   #linksOf(node: Node): Links {
     const links = this.#links.get(node) ?? {
-      first: keepLink(() => Link.to(node)),
-      second: keepLink(() => startSecond(node, this.#commandOf)),
+      first: new LinkKeeper(() => Link.to(node)),
+      second: new LinkKeeper(() => startSecond(node, this.#commandOf)),
     };
     this.#links.set(node, links);
     return links;
@@ -83,7 +83,7 @@ class StoreProcesses {
 
 const READ = [["read", 0]] as const;
 
-/** Connections are named `c1`, `c2` and so on. The second process has those with even numbers. */
-function isEven(connection: string): boolean {
-  return /[02468]$/.test(connection);
+/** `c2` starts the second process. While that runs, it also has the later even numbers. */
+function isInSecond(connection: string, second: LinkKeeper): boolean {
+  return connection === "c2" || second.hasLink && /[02468]$/.test(connection);
 }

@@ -1,18 +1,17 @@
 /**
- * Splits a stream into lines. Unlike `node:readline`, it drops an unfinished last line, which a
- * killed process may leave, and it adds little to the start of a process.
+ * Splits text into lines. Unlike `node:readline`, it drops an unfinished last line, which a killed
+ * process may leave, and it adds nothing to the start of a process.
  *
  * @module
  */
-import type { Readable } from "node:stream";
 
-/** Calls a function with each complete line of a stream. */
-export function onLines(stream: Readable, onLine: (line: string) => void): void {
+/** Returns a function that takes text piece by piece, and passes on each complete line. */
+export function splitLines(onLine: (line: string) => void): (text: string) => void {
   let rest = "";
-  stream.setEncoding("utf8").on("data", (text: string) => {
+  return (text) => {
     const lines = text.split("\n");
     lines[0] = rest + lines[0];
     rest = lines.pop()!;
     for (const line of lines) onLine(line);
-  });
+  };
 }

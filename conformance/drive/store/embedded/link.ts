@@ -7,7 +7,7 @@ import { once } from "node:events";
 import { connect, type Socket } from "node:net";
 import { type Reads, Rejected } from "../define.ts";
 import type { Answer, Call, Place, Question } from "./calls.ts";
-import { onLines } from "./lines.ts";
+import { splitLines } from "./lines.ts";
 
 /** A connection that ends with its process, so that no call reaches a later process. */
 export class Link {
@@ -20,7 +20,7 @@ export class Link {
   private constructor(socket: Socket) {
     this.#socket = socket;
     socket.on("error", () => socket.destroy());
-    onLines(socket, (line) => this.#settle(JSON.parse(line)));
+    socket.setEncoding("utf8").on("data", splitLines((line) => this.#settle(JSON.parse(line))));
     this.closed = new Promise((resolve) => socket.on("close", () => resolve()));
     socket.on("close", () => {
       for (const { reject } of this.#open.values()) reject(new Error(ENDED));
@@ -59,17 +59,29 @@ export class Link {
 
 const ENDED = "the store's process has ended";
 
-/** Returns a function that gives the present link, and makes a new one if there is none. */
-export function keepLink(make: () => Promise<Link>): () => Promise<Link> {
-  let present: Promise<Link> | undefined;
-  const forget = () => {
-    present = undefined;
-  };
-  return () => {
-    if (present === undefined) {
-      present = make();
-      present.then((link) => link.closed).then(forget, forget);
+/** The link to whichever process holds a place, one after another. */
+export class LinkKeeper {
+  readonly #make: () => Promise<Link>;
+  #present: Promise<Link> | undefined;
+
+  constructor(make: () => Promise<Link>) {
+    this.#make = make;
+  }
+
+  /** True while a link is open, or is being made. */
+  get hasLink(): boolean {
+    return this.#present !== undefined;
+  }
+
+  /** Makes a call on the present link, or on a new one if there is none. */
+  async ask(dir: string, call: Call): Promise<Reads> {
+    if (this.#present === undefined) {
+      const forget = () => {
+        this.#present = undefined;
+      };
+      this.#present = this.#make();
+      this.#present.then((link) => link.closed).then(forget, forget);
     }
-    return present;
-  };
+    return await (await this.#present).ask(dir, call);
+  }
 }

@@ -3,27 +3,18 @@
  *
  * @module
  */
-import { once } from "node:events";
-import { createServer } from "node:net";
 import type { EmbeddedStore } from "../define.ts";
 import { messageOf } from "../errors.ts";
 import { asNumbers } from "../json.ts";
 import { Turns } from "../turns.ts";
 import { type Answer, type Call, FIRST_CONNECTION, type Place, type Question } from "./calls.ts";
-import { onLines } from "./lines.ts";
+import { listen } from "./listen.ts";
 
 /** Opens the store, and then answers calls until the process is killed. */
 export async function serveEmbedded(store: EmbeddedStore<unknown>, place: Place): Promise<void> {
   const connections = new Connections(store);
   if (place.dir !== undefined) await connections.open(place.dir, FIRST_CONNECTION);
-  const server = createServer({ noDelay: true }, (socket) => {
-    socket.on("error", () => socket.destroy());
-    onLines(socket, async (line) => {
-      const answer = await connections.answer(JSON.parse(line));
-      socket.write(`${answer}\n`);
-    });
-  });
-  await once(server.listen(place.port, place.host), "listening");
+  await listen(place, (line) => connections.answer(JSON.parse(line)));
 }
 
 /** The open connections of this process. */
