@@ -3,6 +3,7 @@ import { describe, it } from "@std/testing/bdd";
 import { temporaryFolder } from "../runtime/file_system.ts";
 import { runToEnd } from "../runtime/processes.ts";
 import { runCli } from "../testing/commands.ts";
+import { shellStore } from "../testing/shell_store.ts";
 import { programThat } from "../testing/stores.ts";
 
 const childrenLeft = async () => (await runToEnd("pgrep", ["-fx", "sleep 7071"])).stdout;
@@ -48,6 +49,31 @@ describe("the fault injector `drive` saves failed runs, stops its processes and 
     assertEquals(await childrenLeft(), "");
   });
 
+  it("after Ctrl-C, the JUnit report has the results so far, even if the reader of the output is gone", async () => {
+    await using out = await temporaryFolder();
+    const junit = `${out.path}/junit.xml`;
+    const store = shellStore({}, { pause: "kill -INT $PPID; continue" });
+    const options = ["--only", "all-nodes-crash,random-node-faults", "--junit", junit];
+    const args = [
+      "run",
+      "-A",
+      "--no-check",
+      "conformance/cli.ts",
+      "drive",
+      ...options,
+      "--",
+      ...store,
+    ];
+    const child = new Deno.Command(Deno.execPath(), { args, stdout: "piped", stderr: "piped" })
+      .spawn();
+    await Promise.all([child.stdout.cancel(), child.stderr.cancel()]);
+    assertEquals((await child.status).code, 130);
+    assertStringIncludes(
+      Deno.readTextFileSync(junit),
+      'tests="3" failures="0" errors="1" skipped="1"',
+    );
+  });
+
   it("the fault injector saves a failed run in a folder that `--replay` repeats and `check` can read", async () => {
     await using out = await temporaryFolder();
     const junit = `${out.path}/junit.xml`;
@@ -68,11 +94,13 @@ describe("the fault injector `drive` saves failed runs, stops its processes and 
       "--replay",
       folder,
       ...MUTANT,
+      ...["--jobs", "1", "--runs", "2"],
       "--out",
       out.path,
     );
     assertEquals(replay.code, 1);
     assertStringIncludes(replay.out, `${FAILING}-replay-`);
+    assertStringIncludes(replay.out, "failed 2 of 2 times");
     assertEquals((await runCli("check", `${folder}/history.jsonl`)).code, 1);
     assert((await runCli("check", `${folder}/jepsen.edn`)).code !== 3);
   });

@@ -1,5 +1,7 @@
 import { assertEquals, assertMatch } from "@std/assert";
+import { NEEDS_ROOT } from "../drive/protocol/protocol.ts";
 import { inTempFolder, runCli } from "../testing/commands.ts";
+import { shellStore } from "../testing/shell_store.ts";
 
 Deno.test("fault injection on the simulated cluster passes the scenario in which an AZ goes down", async () => {
   const { code, out, err } = await runCli("drive", "model", "--only", "az-down");
@@ -29,3 +31,30 @@ Deno.test("`--expect` rejects a line that is no chain of faults, and names the l
     assertEquals(code, 3);
     assertMatch(err, /expected:2: expected a line such as "loss after /);
   }));
+
+/** Drives a correct store, on a machine that cannot cut its power, through a crash and a power cut. */
+function driveWithoutRoot(...options: string[]) {
+  const store = shellStore({ untestable: { "cut-power": NEEDS_ROOT } });
+  const only = "all-nodes-crash,power-cut-under-load";
+  return runCli("drive", "--only", only, ...options, "--", ...store);
+}
+
+Deno.test("`drive` exits with 2 and fails a JUnit case if the machine cannot test a claim", () =>
+  inTempFolder(async (folder) => {
+    const { code, out } = await driveWithoutRoot("--junit", `${folder}/junit.xml`);
+    assertMatch(out, /^ {2}Untested +power cut: needs root; run: sudo /m);
+    assertEquals(code, 2);
+    assertMatch(Deno.readTextFileSync(`${folder}/junit.xml`), /tests="2" failures="1"/);
+  }));
+
+Deno.test("`drive` exits with 0 for an untested claim with `--allow-unknown` or `--skip`", async () => {
+  const allowed = await driveWithoutRoot("--allow-unknown");
+  const skipped = await driveWithoutRoot("--skip", "power-cuts");
+  assertEquals([allowed.code, skipped.code], [0, 0]);
+  assertMatch(allowed.out, /Untested +power cut/);
+  assertMatch(skipped.out, /power cut: left out by --skip/);
+});
+
+Deno.test("`drive --allow-unknown` does not exit with 0 if nothing at all was tested", async () => {
+  assertEquals((await driveWithoutRoot("--allow-unknown", "--skip", "all-nodes-crash")).code, 2);
+});

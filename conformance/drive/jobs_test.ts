@@ -2,10 +2,11 @@ import { assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { capturedIo } from "../cli/terminal.ts";
 import { temporaryFolder } from "../runtime/file_system.ts";
+import { shellStore } from "../testing/shell_store.ts";
 import { diskStore, majorityStore } from "../testing/stores.ts";
 import { runScenarios } from "./jobs.ts";
 import { printedProgress } from "./report/progress.ts";
-import { AdapterError, type Hello } from "./protocol/protocol.ts";
+import { AdapterError } from "./protocol/protocol.ts";
 import { story } from "./schedule/scenario.ts";
 import { selectScenarios } from "./schedule/select.ts";
 
@@ -14,36 +15,12 @@ const OPTIONS = { seed: 1 };
 const scenarioOf = (step: string) => story(step, [], "", step);
 
 /**
- * A shell adapter that keeps its lists in variables, and runs shell code before it answers a crash or a
- * pause. Each instance adds a line to the file `log` in `folder` when it starts and when it ends.
+ * An adapter that runs shell code before it answers a crash or a pause. Each instance adds a line to
+ * the file `log` in `folder` when it starts and when it ends.
  */
-function program(folder: string, jobs: number, onCrash: string, onPause: string): string[] {
-  const hello: Hello = {
-    name: "shell",
-    nodes: [{ name: "a", az: "a" }],
-    capabilities: ["crash", "restart", "pause", "heal"],
-    tolerates: { down: "none", wiped: "none" },
-    clients: 1,
-    transactionSize: 1,
-    recoverySeconds: 30,
-    jobs,
-  };
-  const script = `cd "$1"; echo start >>log
-    while read -r line; do
-      id=\${line#*:}; id=\${id%%,*}; reads=
-      case $line in
-        *hello*) echo '${JSON.stringify({ id: 1, ...hello })}'; continue;;
-        *'"op":"reset"'*) for key in $keys; do unset "list$key"; done;;
-        *'"read"'*) key=\${line#*'"read",'}; key=\${key%%]*}; eval "reads=[\\\${list$key#,}]";;
-        *'"append"'*) pair=\${line#*'"append",'}; pair=\${pair%%]*}; key=\${pair%,*}
-          keys="$keys $key"; eval "list$key=\\$list$key,\${pair#*,}";;
-        *'"op":"crash"'*) ${onCrash};;
-        *'"op":"pause"'*) ${onPause};;
-      esac
-      echo "{\\"id\\":$id,\\"outcome\\":\\"ok\\",\\"reads\\":[$reads]}"
-    done
-    echo end >>log`;
-  return ["sh", "-c", script, "sh", folder];
+function program(folder: string, jobs: number, crash: string, pause: string): string[] {
+  const start = `cd '${folder}'; echo start >>log`;
+  return shellStore({ jobs }, { start, crash, pause, end: "echo end >>log" });
 }
 
 const logOf = (folder: string) => Deno.readTextFileSync(`${folder}/log`).trim().split("\n").sort();
@@ -143,4 +120,15 @@ it("under `--json`, a pipe gets lines of progress while fault scenarios pass", (
     });
   }
   assertEquals([written.out, written.err], ["", "2/3  second\n3/3  third\n"]);
+});
+
+it("a pipe gets a line of progress while one scenario runs for long", () => {
+  const { io, written } = capturedIo();
+  let now = 0;
+  const progress = printedProgress(io, 1, false, () => "", () => now);
+  for (const step of [1, 2, 3, 4]) {
+    now += 4000;
+    progress.onProgress(`soak, step ${step}`);
+  }
+  assertEquals(written.err, "1/1  soak, step 3\n");
 });

@@ -1,9 +1,10 @@
 /**
- * An in-memory store with a copy of its data on each node, for the tests of changes of members.
+ * An in-memory store with a copy of its data on each node, for the tests of changes of members and
+ * of older disks.
  *
  * @module
  */
-import type { Adapter, Reply, Requests } from "../drive/protocol/protocol.ts";
+import type { Adapter, Hello, Reply, Requests } from "../drive/protocol/protocol.ts";
 import { applied, type Lists } from "./stores.ts";
 
 const OK: Reply = { outcome: "ok" };
@@ -40,6 +41,7 @@ class ReplicatedStore {
   readonly #copies = new Map<string, Copy>(
     NODES.map((node) => [node, { lists: new Map(), version: 0 }]),
   );
+  readonly #snapshots = structuredClone(this.#copies);
   readonly #members = new Set(NODES);
   /** The nodes whose removal was answered `unknown`, and has not happened yet. */
   readonly #leaving = new Set<string>();
@@ -113,6 +115,17 @@ class ReplicatedStore {
     return OK;
   }
 
+  snapshot(node: string): Reply {
+    this.#snapshots.set(node, structuredClone(this.#copies.get(node)!));
+    return OK;
+  }
+
+  revert(node: string): Reply {
+    this.#copies.set(node, structuredClone(this.#snapshots.get(node)!));
+    this.faults.set(node, "revert-disk");
+    return OK;
+  }
+
   restart(node: string): Reply {
     if (this.faults.get(node) === "wipe") return this.#repair(node);
     if (this.#quirk === "removed-node-refuses" && !this.#members.has(node)) {
@@ -124,7 +137,7 @@ class ReplicatedStore {
 }
 
 /** One volume on three nodes, in virtual time. It commits on a majority of its present members. */
-export function replicatedStore(quirk?: MemberQuirk): Adapter {
+export function replicatedStore(quirk?: MemberQuirk, hello: Partial<Hello> = {}): Adapter {
   let store: ReplicatedStore;
   const harm = (fault: keyof Requests) => ({ node }: { node: string }) => {
     store.faults.set(node, fault);
@@ -138,6 +151,7 @@ export function replicatedStore(quirk?: MemberQuirk): Adapter {
       clients: 2,
       timeoutSeconds: 0.2,
       recoverySeconds: 2,
+      ...hello,
     }),
     reset() {
       store = new ReplicatedStore(quirk);
@@ -150,6 +164,8 @@ export function replicatedStore(quirk?: MemberQuirk): Adapter {
     "cut-power": harm("cut-power"),
     wipe: harm("wipe"),
     isolate: harm("isolate"),
+    "snapshot-disk": ({ node }) => store.snapshot(node),
+    "revert-disk": ({ node }) => store.revert(node),
     restart: ({ node }) => store.restart(node),
     heal: ({ node }) => store.restart(node),
     "remove-member": ({ node }) => store.remove(node),

@@ -38,6 +38,18 @@ const CORRECT: Readonly<Record<string, string>> = {
   "a failed backtrack changes nothing": "mark v1 m1; x+1; failed backtrack v1 m1; x=1",
   "a replica lags behind the target of a backtrack":
     "x+1; x+2; mark v1 m1; backtrack v1 m1; replica x=1",
+  "a repeated mark has the state of its first attempt":
+    "x+1; unknown mark v1 m1; x+2; mark v1 m1; backtrack v1 m1; x=1",
+  "a repeated mark has the state of its second attempt":
+    "x+1; unknown mark v1 m1; x+2; failed mark v1 m1; mark v1 m1; backtrack v1 m1; x=1,2",
+  "a repeated clone has the state of its first attempt":
+    "x+1; unknown clone v1 v2; x+2; clone v1 v2; v2 x=1",
+  "a repeated clone has the state of its second attempt":
+    "x+1; unknown clone v1 v2; x+2; failed clone v1 v2; clone v1 v2; v2 x=1,2",
+  "a clone of a mark is repeated":
+    "x+1; mark v1 m1; unknown clone v1 v2 m1; clone v1 v2 m1; v2 x=1",
+  "a backtrack is repeated":
+    "x+1; mark v1 m1; x+2; unknown backtrack v1 m1; failed backtrack v1 m1; backtrack v1 m1; x=1",
   "a clone and its source diverge": "x+1; clone v1 v2; x+2; v2 x+3; x=1,2; delete v1; v2 x=1,3",
 };
 
@@ -53,6 +65,15 @@ const WRONG: readonly Anomaly[] = [
   ["a read returns a value that nobody wrote", "values-appear-once", "garbage read", "x+1; x=1,7"],
   ["a read returns a value written to another key",
     "values-appear-once", "garbage read", "y+1; x=1"],
+  ["a store commits on one of three nodes",
+    "commit-needs-quorum", "commit without a quorum", "claims; crash n1; crash n2; x+1"],
+  ["a store stops committing", "store-makes-progress", "stall", "claims; x+1; timeout commit"],
+  ["a repeated mark lacks a commit from before its first attempt", "backtrack-restores-mark",
+    "lost commit", "x+1; unknown mark v1 m1; mark v1 m1; backtrack v1 m1; x="],
+  ["a repeated clone lacks a commit from before its first attempt",
+    "clone-keeps-fork-state", "lost commit", "x+1; unknown clone v1 v2; clone v1 v2; v2 x="],
+  ["a repeated backtrack keeps a commit that it undoes", "backtrack-restores-mark",
+    "undone commit", "mark v1 m1; x+1; unknown backtrack v1 m1; backtrack v1 m1; x=1"],
   ["a read returns one append twice", "values-appear-once", "duplicate write", "x+1; x=1,1"],
   ["a read sees a failed transaction",
     "failed-never-appears", "G1a (aborted read)", "failed x+1; x=1"],
@@ -202,7 +223,9 @@ describe("the transaction history checker says at which consistency levels a his
 describe("the transaction history checker tells a lost commit from a stale or missing read", () => {
   // deno-fmt-ignore
   const cases = [
-    ["the last read is stale, and no fault followed a fresh read", "holds", "x+1; x=1; x="],
+    ["a read has shown it, and the last read lacks it", "unknown", "x+1; x=1; x="],
+    ["a read has shown it, and no later read does", "unknown", "x+1; x=1; x=; x=; x=; x="],
+    ["a stale read lies between two fresh ones", "holds", "x+1; x=1; x=; x=1"],
     ["a replica has the commit, and there was no fault", "holds", "x+1; x=; replica x=1"],
     ["the last read lacks it, but commits go on", "unknown", "x+1; x= y+2; y=2"],
     ["only its other append is read", "unknown", "x+1 y+2; x=1; y="],
@@ -213,7 +236,7 @@ describe("the transaction history checker tells a lost commit from a stale or mi
     ["a later append has taken its place", "violated", "x+1; x+2 x=2; y+3"],
     ["only a replica has it after a fault", "violated", "x+1; crash n1; replica x=1; x="],
     ["a replica has it after the last read", "unknown", "x+1; crash n1; x=; replica x=1"],
-    ["the last read is stale, and a fault comes only after it", "holds", "x+1; x=1; x=; crash n1"],
+    ["the last read lacks it, and a fault comes only after that", "unknown", "x+1; x=1; x=; crash n1"],
     ["a later clone has it", "holds", "x+1; crash n1; x=; clone v1 v2; v2 x=1"],
     ["only a clone from before a fault has it", "violated", "x+1; clone v1 v2; crash n1; x=; v2 x=1"],
     ["a read that overlaps the last read has it", "unknown", "x+1; A< x=1; crash n1; x=; A>"],

@@ -192,7 +192,8 @@ export class Durability {
     const wasAtRisk = this.#wasAtRisk(append, evidence);
     const wasAwaited = by.id < (this.#awaitedValues.get(list.branch) ?? -Infinity);
     // A final read that lacks a value leaves it open whether any read would show the value again.
-    const isMerelyStale = !isFinal(last.by) || shownMeanwhile.has(value);
+    const isShownAgain = shownMeanwhile.has(value) || (sightings.get(value) ?? -1) > last.by.id;
+    const isMerelyStale = !isFinal(last.by) || isShownAgain;
     if (isSeen && !wasAtRisk && isMerelyStale) return "kept";
     const isFresh = !allowsStaleReads(this.#level) && (isInherited || !this.isShown(by));
     // A branch that was left may have had no final reads.

@@ -5,6 +5,7 @@
  */
 import {
   checkHistory,
+  type Claims,
   History,
   type HistoryEvent,
   type HistoryResult,
@@ -12,11 +13,21 @@ import {
   type Step,
 } from "../mod.ts";
 
+/** The claims of a store that commits on two of its three nodes. */
+export const CLAIMS: Claims = {
+  consistency: "strict-serializable",
+  nodes: ["n1", "n2", "n3"].map((name) => ({ name, az: name })),
+  instances: 1,
+  tolerates: { down: "node", wiped: "node" },
+  recoverySeconds: 20,
+};
+
 /**
  * Parses a history whose operations are separated by newlines or `;`. `x+1` appends, and `x=1,2`
  * reads. Either may be preceded by a volume, `replica`, a node, `failed` or `unknown`. `A<` begins
  * the operation of process A, and `A>` ends it. The other operations are `mark v1 m1`, `backtrack v1
  * m1`, `clone v1 v2 [m1]`, `delete v1`, `crash n1`, `restart n1`, `failover` and `heal`.
+ * `claims` states the {@link CLAIMS}, and `timeout commit` that the operator has waited in vain.
  */
 export function historyOf(text: string): HistoryEvent[] {
   const open = new Map<string, HistoryEvent>();
@@ -24,6 +35,8 @@ export function historyOf(text: string): HistoryEvent[] {
     const [, process = "p", part, rest] = /^(?:(\w)([<>]) ?)?(.*)$/.exec(line)!;
     if (part === ">") return open.get(process)!;
     const words = rest!.split(" ");
+    if (words[0] === "claims") return { type: "claims", claims: CLAIMS };
+    if (words[0] === "timeout") return timeoutOf(words);
     const type = words.find((word) => word === "failed" || word === "unknown") ?? "ok";
     const end: HistoryEvent = { type, process, ...fieldsOf(words) };
     const value = end.value?.map((step): Step => step[0] === "append" ? step : ["read", step[1]]);
@@ -31,6 +44,11 @@ export function historyOf(text: string): HistoryEvent[] {
     open.set(process, end);
     return part ? [begin] : [begin, end];
   });
+}
+
+function timeoutOf([, awaited, ...names]: readonly string[]): HistoryEvent {
+  const details = awaited === "restore" ? { mark: names[0] } : { nodes: names };
+  return { type: "timeout", awaited, volume: "v1", ...details } as HistoryEvent;
 }
 
 function fieldsOf(words: readonly string[]): Partial<HistoryEvent> {
@@ -41,6 +59,7 @@ function fieldsOf(words: readonly string[]): Partial<HistoryEvent> {
   );
   const node = words.find((word) => /^n\d$/.test(word));
   const place = { ...volume && { volume }, ...node && { node } };
+  if (f === "crash") return { f, ...place, effect: "death" };
   if (f) return { f, ...place, ...as && { as }, ...mark && { mark } };
   const value = words.flatMap((word): Step[] => {
     const [, key, sign, list] = /^(\w+)([+=])(.*)$/.exec(word) ?? [];

@@ -1,5 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
+import { replicatedStore } from "../../../testing/replicated_stores.ts";
 import { diskStore, type Quirks, resultOf, SYNCING } from "../../../testing/stores.ts";
 import { Suite } from "../../suite.ts";
 import { selectScenarios } from "../select.ts";
@@ -98,5 +99,36 @@ describe("a node with a corrupted file may refuse to work, but must not serve wr
       "damaged-follower": "commit-is-never-lost",
       "damaged-node-returns-first": "commit-is-never-lost",
     });
+  });
+});
+
+describe("to survive a disk that returns with older contents is a claim of its own", () => {
+  const CLAIM = { tolerates: { down: "node", wiped: "node", reverted: "node" } } as const;
+  const SCENARIO = "older-disk-meets-a-lagging-node";
+
+  it("a store whose quorums meet in one copy fails if it claims to survive an older disk", async () => {
+    const { failure } = await resultOf(replicatedStore(undefined, CLAIM), SCENARIO);
+    assertEquals(failure?.rules[0], "commit-is-never-lost");
+  });
+
+  it("no disk of a store returns with older contents unless the store claims to survive that", async () => {
+    const { verdict, reason } = await resultOf(replicatedStore(), SCENARIO);
+    assertEquals([verdict, reason], [
+      "skipped",
+      "the store does not claim to survive a disk with older contents",
+    ]);
+  });
+
+  it("a store that repairs an older disk passes every scenario with older disks", async () => {
+    const store = diskStore({}, CLAIM);
+    const repairing = {
+      ...store,
+      "snapshot-disk": () => ({ outcome: "ok" }) as const,
+      "revert-disk": store.crash!,
+    };
+    for (const { name } of selectScenarios(["older-disks"])) {
+      const { verdict, faults } = await resultOf(repairing, name, { runs: 4 });
+      assertEquals([verdict, faults["revert-disk"]! > 0], ["passed", true], name);
+    }
   });
 });

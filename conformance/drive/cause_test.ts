@@ -1,0 +1,103 @@
+import { assert, assertEquals, assertRejects } from "@std/assert";
+import { describe, it } from "@std/testing/bdd";
+import { inTempFolder } from "../testing/commands.ts";
+import { losingStore } from "../testing/losing_stores.ts";
+import { diskStore, resultOf, resultOfSchedule } from "../testing/stores.ts";
+import { type Adapter, AdapterError, type KnownFailure } from "./protocol/protocol.ts";
+import { readKnownFailures } from "./schedule/known_failures.ts";
+
+const CHAIN = "fail-sync crash cut-power";
+const KNOWN: KnownFailure = {
+  kind: "loss",
+  after: CHAIN.split(" "),
+  cause: "It trusts the cache.",
+};
+const WITH_CHAIN =
+  "commit 3; fail-sync all; crash all; heal all; commit 2; cut-power all; heal all";
+
+/** A store that declares the known loss, and loses its data after each of some chains. */
+const storeWith = (...chains: string[]) => losingStore(chains, { knownFailures: [KNOWN] });
+
+describe("a known failure excuses a run only if the run needs the whole chain of its cause", () => {
+  it("a known loss is expected in scripted and random scenarios, and the search goes on past it", async () => {
+    const scripted = await resultOf(storeWith(CHAIN), "sync-fails-then-restart-and-power-cut");
+    const random = await resultOf(storeWith(CHAIN), "random-disk-faults", { runs: 12 });
+    assertEquals([scripted.verdict, random.verdict, random.runs], ["expected", "expected", 12]);
+  });
+
+  it("a known loss is not blamed on a backtrack that follows it", async () => {
+    const steps = `${WITH_CHAIN}; mark v1 m1; backtrack v1 m1`;
+    const { verdict, mechanisms } = await resultOfSchedule(storeWith(CHAIN), steps);
+    assertEquals([verdict, mechanisms], ["expected", ["ordered commit"]]);
+  });
+
+  it("a loss is not excused if its schedule has the links of the known chain in another order", async () => {
+    const steps = "commit 3; cut-power all; heal all; fail-sync all; crash all";
+    const { verdict } = await resultOfSchedule(storeWith("cut-power fail-sync crash"), steps);
+    assertEquals(verdict, "failed");
+  });
+
+  it("a loss that needs only a part of the known chain fails, with a schedule that lacks the rest", async () => {
+    const { verdict, failure } = await resultOfSchedule(
+      storeWith("fail-sync cut-power"),
+      WITH_CHAIN,
+    );
+    assertEquals([verdict, failure!.chain], ["failed", ["fail-sync", "cut-power"]]);
+  });
+
+  it("a second loss is reported although the known one happens in the same run", async () => {
+    const steps = `${WITH_CHAIN}; commit 2; fill-disk all`;
+    assertEquals((await resultOfSchedule(storeWith(CHAIN), steps)).verdict, "expected");
+    assertEquals((await resultOfSchedule(storeWith(CHAIN, "fill-disk"), steps)).verdict, "failed");
+  });
+
+  it("random schedules find a loss on a full disk beside the known loss", async () => {
+    const store = storeWith(CHAIN, "fill-disk cut-power");
+    const { verdict, failure } = await resultOf(store, "random-disk-faults", { runs: 12 });
+    assertEquals(verdict, "failed");
+    assert(failure!.chain.includes("fill-disk"));
+  });
+
+  it("a known loss does not excuse a stall in the same run, and the stall is explained first", async () => {
+    const store: Adapter = { ...storeWith(CHAIN), backtrack: () => ({ outcome: "failed" }) };
+    const steps = `${WITH_CHAIN}; mark v1 m1; backtrack v1 m1`;
+    const { verdict, failure } = await resultOfSchedule(store, steps);
+    assertEquals([verdict, failure!.unexpected], ["failed", ["store-makes-progress"]]);
+    assertEquals(failure!.rules.slice(0, 2), ["store-makes-progress", "commit-is-never-lost"]);
+  });
+
+  it("a loss with the chain of one known failure is excused by another one that causes it", async () => {
+    const expected = [{ ...KNOWN, after: ["fill-disk"] }];
+    const steps = `fill-disk all; heal all; ${WITH_CHAIN}`;
+    const result = await resultOfSchedule(storeWith(CHAIN), steps, { expected });
+    assertEquals(result.verdict, "expected");
+    assertEquals(result.expected!.map(({ happened }) => happened), [false, true]);
+  });
+});
+
+describe("known failures are declared by the store, or in a file for `--expect`", () => {
+  it("a file of known failures has a chain on each line, and its cause as a comment", () =>
+    inTempFolder(async (folder) => {
+      const path = `${folder}/known`;
+      const lines = [
+        "# Known bugs",
+        `loss after ${CHAIN} # ${KNOWN.cause}`,
+        "",
+        "stall after wipe",
+      ];
+      Deno.writeTextFileSync(path, lines.join("\r\n"));
+      assertEquals(await readKnownFailures(path), [
+        KNOWN,
+        { kind: "stall", after: ["wipe"], cause: `${path}:4` },
+      ]);
+    }));
+
+  it("a misspelt link of a known failure is rejected, with a suggestion", async () => {
+    for (
+      const [link, meant] of [["cut-powr", "cut-power"], ["maintain:nothin", "maintain:nothing"]]
+    ) {
+      const store = diskStore({}, { knownFailures: [{ ...KNOWN, after: [link!] }] });
+      await assertRejects(() => resultOf(store, "az-down"), AdapterError, `did you mean ${meant}`);
+    }
+  });
+});

@@ -1,0 +1,83 @@
+import { assert, assertEquals } from "@std/assert";
+import { describe, it } from "@std/testing/bdd";
+import { SLOW_OPERATIONS, slowStore } from "../../testing/losing_stores.ts";
+import { diskStore, resultOf, rulesOf, runOf, withOneRun } from "../../testing/stores.ts";
+import type { Adapter } from "../protocol/protocol.ts";
+import { selectScenarios } from "../schedule/select.ts";
+import { Suite } from "../suite.ts";
+import type { Run } from "./run.ts";
+
+/** The result of the first run of a scenario, which is all that a real store gets. */
+async function firstResultOf(adapter: Adapter, name: string, seed = 1) {
+  await using suite = await Suite.open(adapter, { seed });
+  return await suite.test(withOneRun(selectScenarios([name])[0]!));
+}
+
+const eventsOf = ({ history }: Run, verb: string) => history.actions.filter(({ f }) => f === verb);
+
+describe("a fault inside an operation finds the bugs that a fault between operations cannot", () => {
+  for (const operation of SLOW_OPERATIONS) {
+    it(`a store that loses data if it dies inside a ${operation} fails, and a correct store passes`, async () => {
+      const name = `crash-during-${operation}`;
+      const { failure } = await firstResultOf(slowStore(operation), name);
+      assert(failure!.values.lost! > 0);
+      const { verdict, reason, faults } = await firstResultOf(slowStore(), name);
+      assertEquals(verdict, "passed", reason);
+      assert(faults.interrupt! >= 5, `${faults.interrupt} interruptions`);
+    });
+  }
+
+  it("maintenance that is unsafe for a third of its time fails with ten seeds, but only if interrupted", async () => {
+    const store = slowStore("maintenance");
+    for (let seed = 1; seed <= 10; seed++) {
+      const { verdict } = await firstResultOf(store, "power-cut-during-maintenance", seed);
+      assertEquals(verdict, "failed", `seed ${seed}`);
+    }
+    assertEquals((await resultOf(store, "power-cut-after-maintenance")).verdict, "passed");
+  });
+
+  it("a correct store passes random schedules with faults inside its operations", async () => {
+    const { verdict, reason, failure } = await resultOf(slowStore(), "random-interruptions", {
+      runs: 6,
+    });
+    assertEquals(verdict, "passed", reason ?? failure?.steps.join("; "));
+  });
+
+  it("a fault begins at its share of the time that the operation took before", async () => {
+    const run = await runOf(slowStore(), "mark v1 m1; during mark v1 m2 at 40% crash node2");
+    const [first, end, second] = eventsOf(run, "mark").map(({ time }) => time!);
+    const share = (eventsOf(run, "crash")[0]!.time! - second!) / (end! - first!);
+    assertEquals(share.toFixed(2), "0.40");
+  });
+
+  for (const operation of ["maintain v1 nothing", "mark v1 m2", "backtrack v1 m1", "clone v1 v2"]) {
+    it(`an interrupted "${operation}" is repeated once its fault has ended`, async () => {
+      const run = await runOf(
+        slowStore(),
+        `commit 1; mark v1 m1; during ${operation} at 50% crash all`,
+      );
+      const ends = eventsOf(run, operation.split(" ")[0]!).filter(({ type }) => type !== "invoke");
+      assertEquals(ends.slice(-2).map(({ type }) => type), ["unknown", "ok"]);
+      assertEquals([rulesOf(run), run.misses], [[], []]);
+    });
+  }
+
+  it("a store has stalled if an interrupted backtrack can never be repeated", async () => {
+    const store = slowStore();
+    let attempts = 0;
+    const backtrack: Adapter["backtrack"] = (request) => {
+      attempts++;
+      return attempts === 1 ? store.backtrack!(request) : { outcome: "failed" };
+    };
+    const steps = "commit 1; mark v1 m1; during backtrack v1 m1 at 50% crash all";
+    assertEquals(rulesOf(await runOf({ ...store, backtrack }, steps)), ["store-makes-progress"]);
+  });
+
+  it("a fault that comes after its operation has ended counts as no interruption", async () => {
+    const { happened } = await runOf(
+      diskStore(),
+      "mark v1 m1; during mark v1 m2 at 300% crash all",
+    );
+    assertEquals([happened.get("crash"), happened.get("interrupt")], [1, undefined]);
+  });
+});

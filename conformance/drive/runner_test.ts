@@ -1,0 +1,69 @@
+import { assertEquals, assertStringIncludes } from "@std/assert";
+import { describe, it } from "@std/testing/bdd";
+import { resultOf } from "../testing/stores.ts";
+import { versionedStore, type VersionQuirk } from "../testing/versioned_stores.ts";
+import type { Adapter } from "./protocol/protocol.ts";
+
+/**
+ * A store that can set runs aside. `slots` gets the slot of each run, or -1 for a run on its own.
+ *
+ * @param quirkOf The quirk of a run, by whether the run is in a batch.
+ */
+function batchingStore(slots: number[], quirkOf: (isInBatch: boolean) => VersionQuirk | undefined) {
+  const runs: Adapter[] = [];
+  let run = versionedStore();
+  return {
+    ...run,
+    reset(request) {
+      slots.push(request.slot ?? -1);
+      run = versionedStore(quirkOf(request.slot !== undefined));
+      runs[request.slot ?? 0] = run;
+      return run.reset(request);
+    },
+    resume({ slot }) {
+      run = runs[slot]!;
+      return { outcome: "ok" };
+    },
+    transact: (request) => run.transact(request),
+    mark: (request) => run.mark!(request),
+    backtrack: (request) => run.backtrack!(request),
+    maintain: (request) => run.maintain!(request),
+  } satisfies Adapter;
+}
+
+const sequencesOn = (store: Adapter, runs: number) => resultOf(store, "short-sequences", { runs });
+
+describe("runs without faults share one start of the store, in batches", () => {
+  it("twenty runs of a correct store pass in a batch of sixteen and a batch of four", async () => {
+    const slots: number[] = [];
+    const { verdict, runs } = await sequencesOn(batchingStore(slots, () => undefined), 20);
+    assertEquals([verdict, runs], ["passed", 20]);
+    assertEquals(slots, [...Array(16).keys(), ...Array(4).keys()]);
+  });
+
+  it("a run that fails in a batch is repeated alone before the store is accused", async () => {
+    const slots: number[] = [];
+    const { verdict } = await sequencesOn(
+      batchingStore(slots, () => "collects-from-its-cache"),
+      10,
+    );
+    assertEquals([verdict, slots.slice(9)], ["failed", [9, -1]]);
+  });
+
+  it("a run that fails only in a batch neither passes nor accuses the store", async () => {
+    const store = batchingStore(
+      [],
+      (isInBatch) => isInBatch ? "collects-from-its-cache" : undefined,
+    );
+    const { verdict, reason } = await sequencesOn(store, 10);
+    assertEquals(verdict, "unknown");
+    assertStringIncludes(reason!, "but not alone");
+  });
+
+  it("a store that cannot resume a run has all its runs one by one", async () => {
+    const slots: number[] = [];
+    const resume = () => ({ outcome: "failed" }) as const;
+    const { verdict } = await sequencesOn({ ...batchingStore(slots, () => undefined), resume }, 3);
+    assertEquals([verdict, slots], ["passed", [0, 1, 2, -1, -1, -1]]);
+  });
+});

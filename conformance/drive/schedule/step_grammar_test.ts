@@ -1,0 +1,76 @@
+import { assertEquals, assertThrows } from "@std/assert";
+import { describe, it } from "@std/testing/bdd";
+import fc from "fast-check";
+import { faultNamed, FAULTS } from "../faults/mod.ts";
+import { type Step, stepText } from "./step.ts";
+import { parseSchedule, parseStep } from "./step_grammar.ts";
+
+const ordinal = fc.integer({ min: 1, max: 120 });
+const volume = ordinal.map((number) => `v${number}`);
+const mark = ordinal.map((number) => `m${number}`);
+
+/** Objects that have one of some `verbs` in `do`, and some fields. */
+function steps(verbs: string, fields: Record<string, fc.Arbitrary<unknown>> = {}) {
+  return fc.record({ do: fc.constantFrom(...verbs.split(" ")), ...fields }).map((one) => ({
+    ...one,
+  }));
+}
+
+const numbered = fc.oneof(
+  fc.record({ kind: fc.constantFrom("node", "az", "losable", "revertible"), number: ordinal }),
+  fc.record({ kind: fc.constant("az"), number: ordinal, plus: ordinal }),
+);
+const on = fc.oneof(
+  fc.constantFrom({ kind: "all" }, { kind: "writer" }),
+  numbered.map((set) => ({ ...set })),
+  numbered.map((set) => ({ ...set, isInverted: true })),
+);
+const injection = steps("inject", { fault: fc.constantFrom(...FAULTS), on });
+const operation = fc.oneof(
+  steps("mark backtrack", { volume, mark }),
+  steps("clone", { volume, as: volume }),
+  steps("clone", { volume, as: volume, mark }),
+  steps("delete", { volume }),
+  steps("maintain", { volume, operation: fc.constantFrom("gc", "at", "level-2", "m1", "all") }),
+  steps("failover"),
+  steps("heal remove-member add-member", { on }),
+);
+const step = fc.oneof(
+  steps("commit wait clients", { count: fc.nat() }),
+  steps("outlast cross-reads full-load"),
+  steps("idle", { volume }),
+  steps("use", { connection: fc.constantFrom("c1", "c2", "any") }),
+  injection,
+  operation,
+  steps("interrupt", { operation, at: fc.nat(100), by: injection }),
+) as fc.Arbitrary<Step>;
+
+describe("the steps of a schedule have a text, from which they can be parsed again", () => {
+  it("parsing the text of any step gives that step", () => {
+    const isRestored = (one: Step) => assertEquals(parseStep(stepText(one)), one);
+    fc.assert(fc.property(step, isRestored), { numRuns: 300, seed: 1 });
+  });
+
+  it("a schedule has steps between semicolons, and may have empty ones", () => {
+    const by = { do: "inject", fault: faultNamed("crash")!, on: { kind: "writer" } } as const;
+    assertEquals(parseSchedule(" commit 5;; during failover at 30% crash writer; "), [
+      { do: "commit", count: 5 },
+      { do: "interrupt", operation: { do: "failover" }, at: 30, by },
+    ]);
+  });
+
+  for (
+    const [text, message] of [
+      ["commit", "at column 7: expected a number"],
+      ["crash node0", "expected a set of nodes, such as all, writer, node2 or az1"],
+      ["backtrack m1", "at column 11: expected a volume, such as v1"],
+      ["during commit 1 at 5% crash all", "at column 8: expected"],
+      ["during failover at 5% heal all", "at column 23: expected"],
+      ["failover now", "at column 10: expected end of input"],
+    ] as const
+  ) {
+    it(`"${text}" is no step, and the error says what was expected`, () => {
+      assertThrows(() => parseStep(text), SyntaxError, message);
+    });
+  }
+});
