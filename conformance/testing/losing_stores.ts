@@ -67,7 +67,7 @@ export const SLOW_OPERATIONS = [
 type SlowOperation = typeof SLOW_OPERATIONS[number];
 
 /** How long a slow operation takes. It takes effect in the middle. Unit: milliseconds. */
-const DURATION = 200;
+export const DURATION = 200;
 
 /** An operation that is under way. */
 interface Task {

@@ -54,20 +54,17 @@ describe("a store whose adapter has a mistake gets advice, and neither a pass no
 
   it("a store passes if transactions with two appends fail only while others are open", async () => {
     const store = majorityStore();
-    let inThisTick = 0;
-    const contended: Adapter = {
-      ...store,
-      tick(request) {
-        inThisTick = 0;
-        return store.tick!(request);
-      },
-      async transact(request) {
-        inThisTick++;
-        await Promise.resolve();
-        const isLarge = request.operations.filter(([kind]) => kind === "append").length > 1;
-        return isLarge && inThisTick !== 1 ? { outcome: "failed" } : store.transact(request);
-      },
+    let open = 0;
+    const transact: Adapter["transact"] = async (request) => {
+      open++;
+      await Promise.resolve();
+      const isAlone = open === 1;
+      await Promise.resolve();
+      open--;
+      const isLarge = request.operations.filter(([kind]) => kind === "append").length > 1;
+      return isLarge && !isAlone ? { outcome: "failed" } : store.transact(request);
     };
+    const contended = { ...store, transact };
     assertEquals((await resultOf(contended, "concurrent-commits")).verdict, "passed");
   });
 });

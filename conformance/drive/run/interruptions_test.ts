@@ -1,6 +1,6 @@
 import { assert, assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import { SLOW_OPERATIONS, slowStore } from "../../testing/losing_stores.ts";
+import { DURATION, SLOW_OPERATIONS, slowStore } from "../../testing/losing_stores.ts";
 import { diskStore, resultOf, rulesOf, runOf, withOneRun } from "../../testing/stores.ts";
 import type { Adapter } from "../protocol/protocol.ts";
 import { selectScenarios } from "../schedule/select.ts";
@@ -45,9 +45,8 @@ describe("a fault inside an operation finds the bugs that a fault between operat
 
   it("a fault begins at its share of the time that the operation took before", async () => {
     const run = await runOf(slowStore(), "mark v1 m1; during mark v1 m2 at 40% crash node2");
-    const [first, end, second] = eventsOf(run, "mark").map(({ time }) => time!);
-    const share = (eventsOf(run, "crash")[0]!.time! - second!) / (end! - first!);
-    assertEquals(share.toFixed(2), "0.40");
+    const delay = eventsOf(run, "crash")[0]!.time! - eventsOf(run, "mark")[2]!.time!;
+    assertEquals(delay / 1e6, 0.4 * DURATION);
   });
 
   for (const operation of ["maintain v1 nothing", "mark v1 m2", "backtrack v1 m1", "clone v1 v2"]) {
