@@ -8,7 +8,7 @@ import { writeFileSync } from "node:fs";
 import { runToEnd } from "../../../runtime/processes.ts";
 import { AdapterError } from "../../protocol/protocol.ts";
 import { defineStore, type Node, type StoreDefinition } from "../../store/define.ts";
-import { createStream, leaderOf, stepDown, transact } from "./client.ts";
+import { Client } from "./client.ts";
 
 /** The unsafe settings that `--misconfig` can select. */
 export const MISCONFIGURATIONS: Readonly<Record<string, string>> = {
@@ -50,15 +50,17 @@ export async function open({ misconfig }: { misconfig?: string }): Promise<Store
     install: (node, { nodes }) =>
       writeFileSync(`${node.dir}/nats.conf`, configuration(node, nodes, syncsAlways)),
     start: () => ["nats-server", "--config", "nats.conf"],
-    create: (node) => createStream(node, storage),
-    transact: (node, [operation]) => transact(node, operation!),
-    writer: (node) =>
-      leaderOf(node).catch(async (error) => {
+    state: () => new Client(),
+    create: (node, { state }) => state.createStream(node, storage),
+    transact: (node, [operation], { cluster }) => cluster.state.transact(node, operation!),
+    writer: (node, { state }) =>
+      state.leaderOf(node).catch(async (error) => {
         // Create a lost stream again, as an application would. Reads then show what was lost.
-        if (error.message === "stream not found") await createStream(node, storage);
+        if (error.message === "stream not found") await state.createStream(node, storage);
         throw error;
       }),
-    failover: ({ nodes }) => stepDown(nodes.find((node) => node.isHealthy) ?? nodes[0]!),
+    failover: ({ nodes, state }) =>
+      state.stepDown(nodes.find((node) => node.isHealthy) ?? nodes[0]!),
   });
 }
 
