@@ -220,11 +220,10 @@ function drivenMutantsPage(): string {
     "Mutants that `drive` catches",
     "The mutants of the five mechanisms under `drive model --mutant NAME --values-only`, with the " +
       "default seed and budget. Those of membership changes, garbage collection, the read path, undo " +
-      "and tail segments are left out. `record_catches.ts` measures this again; times are " +
-      "processor times.",
+      "and tail segments are left out. `record_catches.ts` measures this again.",
     `Of ${caught + missed} mutants that may harm a client, ${caught} are caught ` +
       `(${Math.floor(100 * caught / (caught + missed))}%).`,
-    table(["Mutant", "Result", "When, or why"], rows),
+    table(["Mutant", "Result", "Where, or why"], rows),
   );
 }
 

@@ -9,11 +9,11 @@ import recorded from "./catches.json" with { type: "json" };
 
 /** The result of driving a mutant with the default budget. */
 export interface Catch {
-  /** The first scenario that failed; absent if none failed. */
+  /** A scenario that failed; absent if none failed. */
   readonly scenario?: string;
   readonly rule?: string;
-  /** The CPU time until the first failure, or in total if none failed. Unit: seconds. */
-  readonly seconds: number;
+  /** The runs of that scenario up to its failure, or of all scenarios if none failed. */
+  readonly runs: number;
 }
 
 /** The recorded results by mutant. `record_catches.ts` records them again. */
@@ -38,14 +38,14 @@ export const HARMLESS: Readonly<Record<string, string>> = {
   "clone-rewound-to-before-its-birth": "it allows a backtrack that Aurora rejects, to a true state",
 };
 
-/** Returns `caught` with the time and scenario, or `harmless` or `missed` with the reason. */
+/** Returns `caught` with the scenario, or `harmless` or `missed` with the reason. */
 export function resultOf({ name, rule }: Mutant): readonly [result: string, detail: string] {
-  const { scenario, rule: broken, seconds } = CATCHES[name] ?? {};
-  if (scenario) return ["caught", `after ${seconds} s, in ${scenario}: ${broken}`];
+  const { scenario, rule: broken, runs } = CATCHES[name] ?? {};
+  if (scenario) return ["caught", `by run ${runs} of ${scenario}: ${broken}`];
   if (name in HARMLESS) return ["harmless", HARMLESS[name]!];
   if (!(name in MISCONFIGURATIONS)) {
     return ["missed", `\`drive model\` plants no bug in the machine \`${rule.split(".")[0]}\``];
   }
-  if (seconds === undefined) return ["missed", "it has not been run"];
-  return ["missed", `no run showed harm in ${seconds} s`];
+  if (runs === undefined) return ["missed", "it has not been run"];
+  return ["missed", `none of ${runs} runs showed harm`];
 }

@@ -1,6 +1,6 @@
 /**
  * Drives the model with each mutant of the five mechanisms, as `drive model --mutant NAME
- * --values-only` does, and records the first failure in `catches.json`.
+ * --values-only` does, and records a scenario that fails in `catches.json`.
  *
  *     deno run -A conformance/drive/adapters/model/record_catches.ts [NAME...]
  *
@@ -9,22 +9,31 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import process from "node:process";
 import { mutantsOfFiveMechanisms } from "../../../../spec/verification.ts";
+import type { Scenario } from "../../schedule/scenario.ts";
 import { SCENARIOS } from "../../schedule/select.ts";
 import { Suite } from "../../suite.ts";
 import { MISCONFIGURATIONS, open } from "./mod.ts";
-import { type Catch, HARMLESS } from "./catches.ts";
+import { type Catch, CATCHES, HARMLESS } from "./catches.ts";
 
 const LEDGER = new URL("./catches.json", import.meta.url);
 
+/** Scenarios do not depend on each other, so those that have caught a mutant before can go first. */
+function scenariosFor(mutant: string): Scenario[] {
+  const catches = Object.values(CATCHES).map(({ scenario }) => scenario);
+  const rank = ({ name }: Scenario) =>
+    name === CATCHES[mutant]?.scenario ? 0 : catches.includes(name) ? 1 : 2;
+  return SCENARIOS.toSorted((a, b) => rank(a) - rank(b));
+}
+
 async function catchOf(mutant: string): Promise<Catch> {
-  const began = process.cpuUsage();
-  const spent = () => Math.round(process.cpuUsage(began).user / 1e5) / 10;
   await using suite = await Suite.open(open({ misconfig: mutant }), { seed: 1, valuesOnly: true });
-  for (const scenario of SCENARIOS) {
-    const { failure } = await suite.test(scenario);
-    if (failure) return { scenario: scenario.name, rule: failure.rules[0]!, seconds: spent() };
+  let total = 0;
+  for (const scenario of scenariosFor(mutant)) {
+    const { failure, runs } = await suite.test(scenario);
+    if (failure) return { scenario: scenario.name, rule: failure.rules[0]!, runs };
+    total += runs;
   }
-  return { seconds: spent() };
+  return { runs: total };
 }
 
 const runnable = mutantsOfFiveMechanisms.map(({ name }) => name)
