@@ -44,7 +44,9 @@ import { playPath } from "../searches/counterexamples.ts";
 import { comparisonSvg, tablesOf } from "../reports/comparison_chart.ts";
 import { exportText } from "../reports/export_formats.ts";
 import { formatCount, styleFor } from "../cli/terminal.ts";
+import type { Effect } from "../../spec/history/mod.ts";
 import { resultOf } from "../drive/adapters/model/catches.ts";
+import { FAULTS } from "../drive/faults/mod.ts";
 import { page, table } from "./markdown.ts";
 import { protocolFiles } from "./protocol/mod.ts";
 
@@ -58,6 +60,7 @@ const PAGES_WITH_DIAGRAMS: readonly string[] = ["docs/read_a_counterexample.md"]
 const PAGES: Readonly<Record<string, () => string | Promise<string>>> = {
   "commands.md": commandsPage,
   "events.md": eventsPage,
+  "faults.md": faultsPage,
   "invariants.md": invariantsPage,
   "liveness.md": livenessPage,
   "scopes.md": scopesPage,
@@ -208,6 +211,31 @@ function mutantsPage(): string {
         caughtBy,
         `${counterexampleLengths[name]}`,
       ]),
+    ),
+  );
+}
+
+/** What a store must do while a node has a fault of each effect. */
+const DUTIES: Readonly<Record<Effect, string>> = {
+  none: "commit",
+  absence: "commit, within `tolerates.down`",
+  death: "commit, within `tolerates.down`",
+  erasure: "commit, within `tolerates.down`, and lose nothing, within `tolerates.wiped`",
+  damage: "lose nothing, within `tolerates.wiped`; the node may refuse to start",
+  rollback: "lose nothing, within `tolerates.reverted`; the node may refuse to start",
+  network: "lose nothing; it may reject commits",
+  disk: "lose nothing; it may reject commits, or stop",
+};
+
+function faultsPage(): string {
+  return page(
+    "Faults",
+    "The faults that [`drive`](../drive.md#faults) injects. `--only` and `--skip` take their groups.",
+    table(
+      ["Step", "Group", "What happens to each node of the set", "Effect", "The store must"],
+      FAULTS.map((
+        { name, group, summary, effect },
+      ) => [`\`${name}\``, group, summary, effect, DUTIES[effect]]),
     ),
   );
 }

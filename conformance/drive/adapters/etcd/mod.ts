@@ -32,6 +32,15 @@ const FLAGS = [
   "--strict-reconfig-check=false",
 ];
 
+/** `findings/etcd_loses_writes_acknowledged_after_a_failed_sync.sh` shows this loss. */
+const AFTER_FAILED_SYNC =
+  "After a failed sync, a restarted member reads its log from the kernel's cache, and appends after " +
+  "entries that never reach the disk. After a power cut it lacks writes that it has acknowledged.";
+
+const KNOWN_FAILURES = [
+  { kind: "loss", after: ["fail-sync", "cut-power"], cause: AFTER_FAILED_SYNC },
+] as const;
+
 const RETRY_MS = 25;
 const OPERATOR_MS = 3000;
 
@@ -48,6 +57,8 @@ export async function open({ misconfig }: { misconfig?: string }): Promise<Store
     name: `etcd ${version}`,
     nodes: 3,
     tolerates: { down: "az", wiped: "az" },
+    // An unsafe setting loses commits for its own reason, which must not pass as the known one.
+    knownFailures: misconfig ? [] : KNOWN_FAILURES,
     replicas: true,
     state: () => new Operator(misconfig),
     start: (node, { nodes, state }) => state.command(node, nodes),
