@@ -41,7 +41,10 @@ export interface Group {
 type OnStep = (index: number, seconds: number) => void;
 
 /** The most runs that share one start of the store's processes. */
-const BATCH = 16;
+const BATCH = 64;
+
+/** A batch ends after this time, because a slow store is often large, and all its runs stay open. */
+const BATCH_MS = 3000;
 
 /** One instance of an adapter. `scenario` names the runs in errors and in saved folders. */
 export class Runner implements AsyncDisposable {
@@ -129,9 +132,15 @@ export class Runner implements AsyncDisposable {
     const batch = end < 0 ? some : some.slice(0, end);
     if (batch.length < 2) return [];
     using seat = await this.#group.crowd.enter();
-    const runs = await Promise.all(batch.map((plan) => this.#newRun(plan)));
+    const runs: Run[] = [];
+    const deadline = performance.now() + BATCH_MS;
     try {
-      for (const [slot, run] of runs.entries()) await run.record(this.connection, { seat, slot });
+      for (const [slot, plan] of batch.entries()) {
+        const run = await this.#newRun(plan);
+        runs.push(run);
+        await run.record(this.connection, { seat, slot });
+        if (performance.now() > deadline) break;
+      }
       for (const run of runs) await run.recover();
       for (const run of runs) run.check();
       return runs;

@@ -7,6 +7,7 @@ import { Buffer } from "node:buffer";
 import { appendFileSync, closeSync, fchownSync, fstatSync, openSync, readSync } from "node:fs";
 import { stripVTControlCharacters } from "node:util";
 import type { NodeReport } from "../protocol/protocol.ts";
+import { filesOf } from "../testbed/files.ts";
 import type { Machine } from "../testbed/machine.ts";
 import { attempt } from "../testbed/system.ts";
 import { WriteWatch } from "../testbed/write_watch.ts";
@@ -36,8 +37,8 @@ export class NodeRecord {
     this.#name = name;
     this.#machine = machine;
     this.#stem = `${logs}/${encodeURIComponent(name)}`;
-    this.#onDisk = new WriteWatch(dir);
-    this.#elsewhere = new WriteWatch(machine.folders.temporary);
+    this.#onDisk = new WriteWatch(dir, () => filesOf(dir));
+    this.#elsewhere = new WriteWatch(machine.folders.temporary, () => machine.temporaryFiles());
   }
 
   /** Adds a line of the testbed to the log. */
@@ -92,7 +93,7 @@ export class NodeRecord {
     return {
       name: this.#name,
       hasWritten: this.#onDisk.changed.size > 0,
-      writtenElsewhere: [...this.#elsewhere.changed].map((path) => `/${path}`),
+      writtenElsewhere: [...this.#elsewhere.changed],
       log: this.lastLines(),
       cuts: this.#machine.cuts,
     };

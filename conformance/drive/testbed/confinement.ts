@@ -109,12 +109,15 @@ export async function inSandbox(
     ...["setpriv", `--reuid=${user}`, `--regid=${user}`, "--clear-groups", "--no-new-privs"],
     ...["--inh-caps=-all", "--bounding-set=-all", "--"],
   ];
+  const programs = new Set<string>();
   return {
     user,
     view,
     confine(command) {
       giveTo(user, folders.data);
-      showPathsOf(command, view, folders.home);
+      if (!programs.has(command[0]!)) showProgram(command[0]!, view, folders.home);
+      programs.add(command[0]!);
+      for (const word of command) showPathIn(word, view, folders.home);
       view.apply();
       return { command: [...prefix, ...command], cwd: "/", env };
     },
@@ -159,19 +162,19 @@ function makeCodeCache({ logs }: MachineFolders, user: number, { denoDir }: Read
   return folder;
 }
 
-/** Shows the program of a command, and the files that its words name, as in `--config=/root/a`. */
-function showPathsOf(command: Command, view: FileView, home: string): void {
-  const [program = ""] = command;
+function showProgram(program: string, view: FileView, home: string): void {
   const places = PATH.split(":").map((folder) => resolve(folder, program));
   const found = places.find((path) => attempt(() => statSync(path).isFile()));
   if (found !== undefined && !isWithin(found, home)) view.showFile(found);
-  for (const word of command) {
-    const path = /^(?:[\w-]+=)?(?<path>\/.*)$/.exec(word)?.groups!.path;
-    if (path === undefined || [home, "/proc", "/sys"].some((one) => isWithin(path, one))) continue;
-    const stats = attempt(() => statSync(path));
-    if (!stats?.isFile() && !stats?.isDirectory()) continue;
-    view.show(resolve(path));
-    const folder = resolve(stats.isFile() ? dirname(path) : path);
-    if (!["/dev", "/run", ...TEMPORARY_FOLDERS].includes(folder)) view.showFolder(folder);
-  }
+}
+
+/** Shows the file or folder that a word of a command names, as in `--config=/root/a`. */
+function showPathIn(word: string, view: FileView, home: string): void {
+  const path = /^(?:[\w-]+=)?(?<path>\/.*)$/.exec(word)?.groups!.path;
+  if (path === undefined || [home, "/proc", "/sys"].some((one) => isWithin(path, one))) return;
+  const stats = attempt(() => statSync(path));
+  if (!stats?.isFile() && !stats?.isDirectory()) return;
+  view.show(resolve(path));
+  const folder = resolve(stats.isFile() ? dirname(path) : path);
+  if (!["/dev", "/run", ...TEMPORARY_FOLDERS].includes(folder)) view.showFolder(folder);
 }

@@ -43,6 +43,7 @@ export class FileView {
   readonly #covers = new Map<string, string>();
   /** The mount points, links and folders that the view has made in covers. */
   readonly #made = new Set<string>();
+  readonly #shown = new Set(["/"]);
   /** The closed files that have been replaced by readable copies. */
   readonly #copied = new Set<string>();
   /** The mounts that {@link apply} has yet to make, as lines of fstab(5). */
@@ -89,7 +90,8 @@ export class FileView {
 
   /** Lets the node reach a path, if it exists. A file keeps its permissions. */
   show(path: string): void {
-    if (path === "/" || !existsSync(path)) return;
+    if (this.#shown.has(path) || !existsSync(path)) return;
+    this.#shown.add(path);
     this.show(dirname(path));
     const real = this.#follow(path);
     if (this.#covers.has(real)) return;

@@ -22,20 +22,24 @@ import {
 import { dirname } from "node:path";
 import { attempt } from "./system.ts";
 
+/** Says whether a walk leaves out an entry, with all that is below it. */
+export type IsSkipped = (path: string) => boolean;
+
 /** All that is below a folder, by relative path. Symbolic links are not followed. */
-function* entriesOf(folder: string, prefix = ""): Iterable<[path: string, stats: Stats]> {
+function* entriesOf(folder: string, isSkipped?: IsSkipped, prefix = ""): Iterable<[string, Stats]> {
   for (const name of attempt(() => readdirSync(`${folder}/${prefix}`)) ?? []) {
     const path = prefix + name;
+    if (isSkipped?.(`${folder}/${path}`)) continue;
     const stats = attempt(() => lstatSync(`${folder}/${path}`));
     if (stats === undefined) continue;
     yield [path, stats];
-    if (stats.isDirectory()) yield* entriesOf(folder, `${path}/`);
+    if (stats.isDirectory()) yield* entriesOf(folder, isSkipped, `${path}/`);
   }
 }
 
 /** The regular files below a folder, by relative path. */
-export function filesOf(folder: string): Map<string, Stats> {
-  return new Map([...entriesOf(folder)].filter(([, stats]) => stats.isFile()));
+export function filesOf(folder: string, isSkipped?: IsSkipped): Map<string, Stats> {
+  return new Map([...entriesOf(folder, isSkipped)].filter(([, stats]) => stats.isFile()));
 }
 
 /** Makes a user the owner of a folder and of all that is below it. */
@@ -45,10 +49,10 @@ export function giveTo(user: number, folder: string): void {
   }
 }
 
-/** Removes all that is in a folder, except the entries that are spared. */
-export function removeEntries(folder: string, isSpared = (_path: string) => false): void {
+/** Removes all that is in a folder, except the entries that are skipped. */
+export function removeEntries(folder: string, isSkipped?: IsSkipped): void {
   for (const path of readdirSync(folder).map((name) => `${folder}/${name}`)) {
-    if (!isSpared(path)) rmSync(path, { recursive: true, force: true });
+    if (!isSkipped?.(path)) rmSync(path, { recursive: true, force: true });
   }
 }
 
@@ -81,11 +85,9 @@ export function copyFiles(
   from: string,
   to: string,
   budget: number,
-  isWanted = (_path: string) => true,
+  isSkipped?: IsSkipped,
 ): string[] {
-  const files = [...filesOf(from)].filter(([path]) => isWanted(path)).sort(([, a], [, b]) =>
-    a.size - b.size
-  );
+  const files = [...filesOf(from, isSkipped)].sort(([, a], [, b]) => a.size - b.size);
   const incomplete = [];
   let left = budget;
   for (const [path] of files) {

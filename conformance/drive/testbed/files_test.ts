@@ -2,7 +2,7 @@ import { assertEquals } from "@std/assert";
 import { it } from "@std/testing/bdd";
 import { mkdirSync, readdirSync, utimesSync, writeFileSync } from "node:fs";
 import { inTempFolder } from "../../testing/commands.ts";
-import { copyFiles } from "./files.ts";
+import { copyFiles, filesOf } from "./files.ts";
 import { WriteWatch } from "./write_watch.ts";
 
 it("a watch of a disk sees a write that changes neither the size of a file nor its time", () =>
@@ -13,7 +13,7 @@ it("a watch of a disk sees a write that changes neither the size of a file nor i
     };
     write("mapped", "0000");
     write("pid", "1234");
-    const watch = new WriteWatch(folder);
+    const watch = new WriteWatch(folder, () => filesOf(folder));
     watch.begin();
     write("mapped", "0100");
     watch.update();

@@ -4,7 +4,7 @@
  * @module
  */
 import type { ChildProcess, StdioOptions } from "node:child_process";
-import { chmodSync, chownSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
+import { chmodSync, chownSync, mkdirSync, rmSync, type Stats, writeFileSync } from "node:fs";
 import type { ChangedFile, Command } from "../protocol/protocol.ts";
 import {
   CODE_CACHE,
@@ -13,7 +13,7 @@ import {
   TEMPORARY_FOLDERS,
 } from "./confinement.ts";
 import type { Disk, DiskKind } from "./disk.ts";
-import { copyFiles, filesOf, removeEntries } from "./files.ts";
+import { copyFiles, filesOf, type IsSkipped, removeEntries } from "./files.ts";
 import type { Network } from "./network.ts";
 import type { Processes } from "./processes.ts";
 
@@ -108,7 +108,7 @@ export class Machine {
     this.cuts = [];
     this.disk.kind = kind;
     rmSync(this.#afterCut, { recursive: true, force: true });
-    removeEntries(this.folders.logs, (path) => path.endsWith(`/${CODE_CACHE}`));
+    removeEntries(this.folders.logs, isCodeCache);
     await this.replaceDisk(copy);
     this.began = Date.now();
   }
@@ -152,27 +152,40 @@ export class Machine {
 
   /** Copies what the store has written to the folder for logs. */
   keepLogs(to: string): void {
-    keepFiles(this.folders.logs, to, (path) => !path.startsWith(`${CODE_CACHE}/`));
+    keepFiles(this.folders.logs, to, isCodeCache);
   }
 
+  /** The files that the store has in its temporary folders, by the paths that it knows. */
+  temporaryFiles(): Map<string, Stats> {
+    return new Map(
+      TEMPORARY_FOLDERS.flatMap((folder) =>
+        [...filesOf(this.folders.temporary + folder, this.#isOfView)]
+          .map(([path, stats]) => [`${folder}/${path}`, stats] as const)
+      ),
+    );
+  }
+
+  readonly #isOfView: IsSkipped = (path) => this.#confinement.view?.owns(path) ?? false;
+
   async #loseMemory(): Promise<void> {
-    const { view, clearSharedMemory } = this.#confinement;
     for (const path of TEMPORARY_FOLDERS) {
-      removeEntries(this.folders.temporary + path, (entry) => view?.owns(entry) ?? false);
+      removeEntries(this.folders.temporary + path, this.#isOfView);
     }
-    await clearSharedMemory?.();
+    await this.#confinement.clearSharedMemory?.();
   }
 
   /** The size of each file: by relative path on the disk, and by absolute path elsewhere. */
   #sizes(): Map<string, number> {
-    const sizes = new Map<string, number>();
-    for (const [path, { size }] of filesOf(this.disk.dir)) sizes.set(path, size);
-    for (const [path, { size }] of filesOf(this.folders.temporary)) sizes.set(`/${path}`, size);
-    return sizes;
+    const files = [...filesOf(this.disk.dir), ...this.temporaryFiles()];
+    return new Map(files.map(([path, { size }]) => [path, size]));
   }
 }
 
-function keepFiles(from: string, to: string, isWanted?: (path: string) => boolean): void {
-  const incomplete = copyFiles(from, to, MAX_KEPT, isWanted);
+function isCodeCache(path: string): boolean {
+  return path.endsWith(`/${CODE_CACHE}`);
+}
+
+function keepFiles(from: string, to: string, isSkipped?: IsSkipped): void {
+  const incomplete = copyFiles(from, to, MAX_KEPT, isSkipped);
   if (incomplete.length > 0) writeFileSync(`${to}.incomplete.txt`, `${incomplete.join("\n")}\n`);
 }

@@ -4,8 +4,9 @@
  *
  * @module
  */
+import type { Stats } from "node:fs";
 import { crc32 } from "node:zlib";
-import { chunksOf, filesOf } from "./files.ts";
+import { chunksOf } from "./files.ts";
 
 /**
  * A write to a mapped page that is already dirty changes neither the size of the file nor its time,
@@ -23,13 +24,16 @@ interface Fingerprint {
 
 /** Watches one folder, in any number of periods. */
 export class WriteWatch {
-  /** Some of the files that have changed during a period, by relative path. */
+  /** Some of the files that have changed during a period. */
   readonly changed = new Set<string>();
   readonly #folder: string;
+  readonly #list: () => ReadonlyMap<string, Stats>;
   #before: ReadonlyMap<string, Fingerprint> | undefined;
 
-  constructor(folder: string) {
+  /** @param list Returns the files to watch, by their paths below `folder`. */
+  constructor(folder: string, list: () => ReadonlyMap<string, Stats>) {
     this.#folder = folder;
+    this.#list = list;
   }
 
   /** Begins a period, unless one is open or a change is known. Returns true if it has. */
@@ -58,7 +62,7 @@ export class WriteWatch {
   }
 
   #stamps(): (readonly [path: string, stamp: string])[] {
-    return [...filesOf(this.#folder)].map(([path, { size, mtimeMs }]) => [
+    return [...this.#list()].map(([path, { size, mtimeMs }]) => [
       path,
       `${size} ${mtimeMs}`,
     ]);
