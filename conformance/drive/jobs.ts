@@ -8,6 +8,7 @@ import type { Store, Target } from "./store/connection.ts";
 import type { ScenarioResult } from "./result.ts";
 import type { Plan } from "./schedule/plan.ts";
 import type { Scenario } from "./schedule/scenario.ts";
+import { faultsIn } from "./schedule/step.ts";
 import { Suite, type SuiteOptions } from "./suite.ts";
 
 /** How a list of scenarios is run. */
@@ -104,14 +105,18 @@ export async function runScenarios(
   }));
   const applicable = tasks.filter(({ plans }) => typeof plans !== "string");
   const jobs = "hello" in subject ? 1 : Math.min(options.jobs ?? store.jobs, applicable.length);
-  const queue = (jobs > 1 ? longFirst(tasks) : tasks).values();
+  const ordered = jobs > 1 ? longFirst(tasks) : tasks;
+  const queue = inGroups(ordered, store.capabilities.includes("resume") ? GROUP : 1).values();
   const work = async (opening: Suite | Promise<Suite>) => {
     await using suite = await opening;
-    for (const { scenario, index, plans } of queue) {
-      results.add(index, await suite.test(scenario, plans));
-      if (!options.failFast || !results.hasFailure) continue;
-      if (!results.isShrinking) stop.abort(FAILED_FAST);
-      break;
+    for (const group of queue) {
+      if (group.length > 1) await suite.runAhead(group.flatMap(({ plans }) => plans as Plan[]));
+      for (const { scenario, index, plans } of group) {
+        results.add(index, await suite.test(scenario, plans));
+        if (!options.failFast || !results.hasFailure) continue;
+        if (!results.isShrinking) stop.abort(FAILED_FAST);
+        return;
+      }
     }
   };
   const others = Array.from({ length: jobs - 1 }, () => first.openAnother());
@@ -139,4 +144,26 @@ function longFirst(tasks: readonly Task[]): Task[] {
   const isLong = ({ plans }: Task) =>
     typeof plans !== "string" && plans.flatMap(({ steps }) => steps).length >= LONG_SCENARIO;
   return tasks.toSorted((a, b) => Number(isLong(b)) - Number(isLong(a)));
+}
+
+/** The most scenarios that share a batch. */
+const GROUP = 16;
+
+/** Gathers the scenarios that have one run and no fault. Each other scenario is a group of its own. */
+function inGroups(tasks: readonly Task[], size: number): Task[][] {
+  const groups: Task[][] = [];
+  let open: Task[] = [];
+  for (const task of tasks) {
+    const { plans } = task;
+    const isPlain = typeof plans !== "string" && plans.length === 1 &&
+      faultsIn(plans[0]!.steps).length === 0;
+    if (!isPlain) {
+      groups.push([task]);
+      continue;
+    }
+    if (open.length === size) open = [];
+    if (open.length === 0) groups.push(open);
+    open.push(task);
+  }
+  return groups;
 }

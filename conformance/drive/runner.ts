@@ -44,7 +44,7 @@ type OnStep = (index: number, seconds: number) => void;
 const BATCH = 64;
 
 /** A batch ends after this time, because a slow store is often large, and all its runs stay open. */
-const BATCH_MS = 3000;
+const BATCH_MS = 15_000;
 
 /** One instance of an adapter. `scenario` names the runs in errors and in saved folders. */
 export class Runner implements AsyncDisposable {
@@ -54,6 +54,8 @@ export class Runner implements AsyncDisposable {
   readonly #scratch: Awaited<ReturnType<typeof temporaryFolder>>;
   /** The runs whose files are not removed yet. */
   #runs: Run[] = [];
+  /** The runs that {@link runAhead} has made, until {@link runBatch} hands them over. */
+  readonly #ahead = new Map<Plan, Run>();
   #count = 0;
   #mayBatch: boolean;
 
@@ -102,7 +104,8 @@ export class Runner implements AsyncDisposable {
 
   /** Removes the files of all runs but some. The store may still write to those of its last run. */
   async forgetAllBut(...kept: readonly (Run | undefined)[]): Promise<void> {
-    const isKept = (run: Run) => kept.includes(run) || run === this.#runs.at(-1);
+    const all = [...kept, ...this.#ahead.values(), this.#runs.at(-1)];
+    const isKept = (run: Run) => all.includes(run);
     const others = this.#runs.filter((run) => !isKept(run));
     this.#runs = this.#runs.filter(isKept);
     for (const { logs } of others) await rm(dirname(logs), { recursive: true, force: true });
@@ -122,11 +125,20 @@ export class Runner implements AsyncDisposable {
     return run;
   }
 
+  /** Carries out plans of several scenarios in batches, before their scenarios ask for them. */
+  async runAhead(plans: readonly Plan[]): Promise<void> {
+    const runs = await this.runBatch(plans);
+    for (const [i, run] of runs.entries()) this.#ahead.set(plans[i]!, run);
+    if (runs.length > 0) await this.runAhead(plans.slice(runs.length));
+  }
+
   /**
    * Carries out the first of some plans together, as far as they have no faults. Returns no run if
    * that is not possible, and the plans must be run one by one.
    */
   async runBatch(plans: readonly Plan[]): Promise<Run[]> {
+    const early = this.#ahead.get(plans[0]!);
+    if (this.#ahead.delete(plans[0]!)) return [early!];
     const some = plans.slice(0, this.#mayBatch ? BATCH : 0);
     const end = some.findIndex(({ steps }) => faultsIn(steps).length > 0);
     const batch = end < 0 ? some : some.slice(0, end);

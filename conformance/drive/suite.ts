@@ -124,6 +124,11 @@ export class Suite implements AsyncDisposable {
     });
   }
 
+  /** Carries out the plans of several scenarios together. {@link test} then finds their runs. */
+  runAhead(plans: readonly Plan[]): Promise<void> {
+    return this.#runner.runAhead(plans);
+  }
+
   /**
    * Runs a scenario until a run fails. It goes on after a known failure, which could otherwise hide
    * another one, and a replay goes on to count its failures.

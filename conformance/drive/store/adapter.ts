@@ -195,8 +195,8 @@ class Driver {
         await sleep(RETRY_MS);
       }
     };
-    const create = () => this.#store.create?.(this.#anyNode(), cluster);
-    await retry("`create`", () => this.act(VOLUMES, create));
+    const create = () => this.#store.create!(this.#anyNode(), cluster);
+    if (this.#store.create) await retry("`create`", () => this.act(VOLUMES, create));
     if (!cluster.frontends.some((node) => node.shouldRun)) {
       throw new Error("no server was started, because `start` has returned no command");
     }
@@ -266,8 +266,9 @@ class Driver {
 
   /** Asks one node who the writer is. Never rejects. */
   async #askForWriter(): Promise<void> {
+    if (this.#store.writer === undefined) return;
     const { cluster } = this;
-    const ask = () => this.#store.writer?.(this.#anyNode(), cluster);
+    const ask = () => this.#store.writer!(this.#anyNode(), cluster);
     const name = await within(this.#limits.transaction, ask).catch(() => undefined);
     if (!name || cluster !== this.cluster) return;
     this.#writer = cluster.frontends.find((one) => one.name === name);

@@ -6,8 +6,8 @@
 import { once } from "node:events";
 import { connect } from "node:net";
 import { text } from "node:stream/consumers";
-import { sleep } from "../../runtime/processes.ts";
 import type { Machine } from "../testbed/machine.ts";
+import { backOff } from "../testbed/system.ts";
 import { Daemon, type ServerExited } from "./daemon.ts";
 import type { Command, Eventually, Node } from "./define.ts";
 import { NodeFaults } from "./node_faults.ts";
@@ -17,7 +17,7 @@ import type { Placement } from "./roles.ts";
 
 /** How long `start` waits for a server that neither listens on its port nor exits. */
 const START_MS = 2000;
-const POLL_MS = 8;
+const POLL_MS = 20;
 
 /** Returns the command of a role's server on a node, if one is to run. */
 type CommandOf = (role: string, node: Node) => Eventually<Command | undefined>;
@@ -110,10 +110,10 @@ export class TestbedNode implements Node, Placement {
   }
 
   async #untilListening(): Promise<void> {
-    const deadline = performance.now() + START_MS;
-    while (this.isRunning && performance.now() < deadline) {
-      if (await this.#isListening()) return;
-      await sleep(POLL_MS);
+    const began = performance.now();
+    while (this.isRunning && performance.now() < began + START_MS) {
+      await backOff(began, POLL_MS);
+      if (await this.#isListening() && this.isRunning) return;
     }
     if (this.exit !== undefined) throw this.exit;
     this.#assertUsable();

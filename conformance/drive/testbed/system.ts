@@ -76,15 +76,28 @@ export function attempt<T>(action: () => T): T | undefined {
   }
 }
 
-const POLL_MS = 3;
+/** The longest pause between two polls. */
+const MAX_PAUSE_MS = 100;
+
+/**
+ * Pauses between two polls, for a third of the time since the first. Polls are costly, and on a busy
+ * machine they would take the processor from what they wait for.
+ *
+ * @param began A value of `performance.now()`.
+ */
+export function backOff(began: number, leastMs: number): Promise<void> {
+  return sleep(Math.max(leastMs, Math.min(MAX_PAUSE_MS, (performance.now() - began) / 3)));
+}
+
+const POLL_MS = 4;
 const KERNEL_SECONDS = 30;
 
 /** Waits for the kernel; `what` completes "the testbed waited for ...". */
 export async function until(what: string, holds: () => boolean | Promise<boolean>): Promise<void> {
-  const end = performance.now() + KERNEL_SECONDS * 1000;
-  while (performance.now() < end) {
+  const began = performance.now();
+  while (performance.now() < began + KERNEL_SECONDS * 1000) {
     if (await holds()) return;
-    await sleep(POLL_MS);
+    await backOff(began, POLL_MS);
   }
   throw new AdapterError(`the testbed waited ${KERNEL_SECONDS} s for ${what}`);
 }

@@ -19,7 +19,7 @@ const AFTER_FAILED_SYNC =
   "frames that never reach the disk. A power cut then loses every commit after that gap.";
 
 const KNOWN_FAILURES = [
-  { kind: "loss", after: ["fail-sync", "cut-power"], cause: AFTER_FAILED_SYNC },
+  { kind: "loss", after: ["fail-sync", "crash", "cut-power"], cause: AFTER_FAILED_SYNC },
 ] as const;
 
 /** Most processes make no backup, and loading this module would double the time of their start. */

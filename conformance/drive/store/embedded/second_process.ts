@@ -5,12 +5,13 @@
  */
 import { sleep } from "../../../runtime/processes.ts";
 import { AdapterError } from "../../protocol/protocol.ts";
+import { backOff } from "../../testbed/system.ts";
 import { type Command, type Node, Rejected } from "../define.ts";
 import { messageOf } from "../errors.ts";
 import type { Place } from "./calls.ts";
 import { Link } from "./link.ts";
 
-const POLL_MS = 8;
+const POLL_MS = 20;
 const RETRY_MS = 50;
 
 /** Starts a process on a node, and connects to it. The process ends when the node is killed. */
@@ -20,8 +21,9 @@ export async function startSecond(node: Node, commandOf: (place: Place) => Comma
   node.run(commandOf(place)).then(() => "exit code 0", messageOf).then((how) => {
     exit = how;
   });
+  const began = performance.now();
   for (;;) {
-    await sleep(POLL_MS);
+    await backOff(began, POLL_MS);
     if (exit !== undefined) throw new Rejected(`the store's second process has ended: ${exit}`);
     const link = await Link.to(place).catch(() => undefined);
     if (link !== undefined) return link;
