@@ -170,7 +170,7 @@ function showProgram(program: string, view: FileView, home: string): void {
 
 /** Shows the file or folder that a word of a command names, as in `--config=/root/a`. */
 function showPathIn(word: string, view: FileView, home: string): void {
-  const path = /^(?:[\w-]+=)?(?<path>\/.*)$/.exec(word)?.groups!.path;
+  const path = /^(?:[\w-]+=)?(?<path>\/.*)$/.exec(word)?.groups?.path;
   if (path === undefined || [home, "/proc", "/sys"].some((one) => isWithin(path, one))) return;
   const stats = attempt(() => statSync(path));
   if (!stats?.isFile() && !stats?.isDirectory()) return;
