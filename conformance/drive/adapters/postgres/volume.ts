@@ -51,6 +51,8 @@ export class Volume {
   #term = FIRST_TERM;
   /** The previous primary, and the only term in which pg_rewind may make it a standby. */
   #former: { readonly node: Node; readonly term: number } | undefined;
+  /** The mark of a backtrack that has begun to replace data, until a backtrack succeeds. */
+  #restoring: string | undefined;
   /** The timeline that each rewound standby follows. Its data begins on an earlier one. */
   readonly #timelines = new Map<Node, string>();
 
@@ -132,7 +134,8 @@ export class Volume {
   /** Brings the volume up to date after the fault of a node has ended. */
   async rejoin(node: Node): Promise<void> {
     if (!this.#terms.has(node)) return await this.repair(node);
-    if (!this.writer.isHealthy) return;
+    // The repeat of an interrupted backtrack replaces the data of all nodes.
+    if (this.#restoring !== undefined || !this.writer.isHealthy) return;
     // The writer is outdated if a failover has fenced it and then failed.
     if (!this.#isCurrent(this.writer)) return await this.failOver();
     // A writer that cannot recover has not returned, and must be replaced.
@@ -140,10 +143,13 @@ export class Volume {
     await this.#rebuildOutdated();
   }
 
-  /** Gives a node without data a backup of the writer. */
+  /** Gives a node without data a backup of the writer, or of the mark of an unfinished backtrack. */
   async repair(node: Node): Promise<void> {
     this.#terms.delete(node);
-    await this.#install(await this.#backups.forStandby(this.#requireWriter()), [node]);
+    const data = this.#restoring === undefined
+      ? await this.#backups.forStandby(this.#requireWriter())
+      : await this.snapshot(this.#restoring);
+    await this.#install(data, [node]);
   }
 
   async mark(name: string): Promise<void> {
@@ -161,10 +167,12 @@ export class Volume {
     if (nodes.length < this.#configuration.copies) throw new Rejected("too few nodes answer");
     const data = await this.snapshot(mark);
     this.#term++;
+    this.#restoring = mark;
     if (!nodes.includes(this.writer)) this.writer = nodes[0]!;
     await this.#install(data, nodes);
     await untilReady(this.writer);
     await this.#backups.archive(this.writer);
+    this.#restoring = undefined;
   }
 
   /** Returns a data folder with the state of a mark, or the current state, until the next call. */
