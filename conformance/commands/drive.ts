@@ -27,6 +27,7 @@ import type { Store, Target } from "../drive/store/connection.ts";
 import { AdapterError, type KnownFailure } from "../drive/protocol/protocol.ts";
 import { failureLines } from "../drive/report/failure.ts";
 import { type DriveReport, driveReport, type Findings } from "../drive/report/report.ts";
+import { reportSheet } from "../drive/report/sheet.ts";
 import { testCasesOf } from "../drive/report/test_cases.ts";
 import { driveReportText, scenarioText } from "../drive/report/text.ts";
 import type { ScenarioResult } from "../drive/result.ts";
@@ -42,6 +43,7 @@ import { soak } from "../drive/schedule/soak.ts";
 import { openPart } from "../drive/shard.ts";
 import { SHRINK_SECONDS } from "../drive/suite.ts";
 import { FILE_SYSTEMS, type FileSystem } from "../drive/testbed/disk.ts";
+import { addressOf } from "../explorer/address.ts";
 import { recordings, writePage } from "../explorer/write.ts";
 import { toJunit } from "../reports/junit.ts";
 import {
@@ -203,7 +205,7 @@ export async function run(args: string[], terminal: Io): Promise<number> {
       const again = redoubt(["drive", ...args].map(shellQuoted).join(" "));
       const report = driveReport(selected, findings, again);
       await printReport(report, findings.interruption, driving, io);
-      if (values.html !== undefined) await writeTimelines(values.html, report.scenarios, io);
+      if (values.html !== undefined) await writeHtml(values.html, report, driving, io);
       const jobs = await part.finish(report, replayOf, io);
       if (findings.interruption !== undefined) throw findings.interruption;
       if (findings.error !== undefined) throw new AdapterError(findings.error);
@@ -381,13 +383,10 @@ async function printReport(
   if (junit !== undefined) reportWritten([junit], io);
 }
 
-/** Writes an HTML page with the timelines of the saved runs, failed runs first. */
-async function writeTimelines(path: string, results: readonly ScenarioResult[], io: Io) {
-  const { failed = [], others = [] } = Object.groupBy(
-    results,
-    ({ failure }) => failure ? "failed" : "others",
-  );
-  const folders = [...failed, ...others].flatMap(({ folder }) => folder ?? []);
-  if (folders.length > 0) await writePage(path, await recordings(folders, io), io);
-  else io.err(`No run was saved, so ${path} is not written. --keep also saves passing runs.\n`);
+/** Writes an HTML page that opens at the report, and has the timelines of the saved runs. */
+async function writeHtml(path: string, report: DriveReport, { replayOf }: Driving, io: Io) {
+  const sheet = reportSheet(report, replayOf);
+  const folders = [...sheet.notPassed, ...sheet.passed].flatMap(({ folder }) => folder ?? []);
+  const { traces = [] } = folders.length > 0 ? await recordings(folders, io) : {};
+  await writePage(path, { start: addressOf({ report: true }), report: sheet, traces }, io);
 }

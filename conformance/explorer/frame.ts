@@ -14,9 +14,53 @@ export interface Opening {
   /** The address, without `#`, of what is shown first. */
   readonly start?: string;
   /** The traces embedded in the page. Each consists of the log files of one run. */
-  readonly traces: readonly { readonly name: string; readonly files: readonly TextFile[] }[];
+  readonly traces: readonly {
+    readonly name: string;
+    readonly files: readonly TextFile[];
+    /** For a file of a saved run: the run's folder, and the text of a link to the file. */
+    readonly run?: { readonly folder: string; readonly title: string } | undefined;
+  }[];
   /** The command line that replays a path, without the path. */
   readonly replay: string;
+  /** The report of `drive`, if that has written the page. */
+  readonly report?: ReportSheet;
+}
+
+/** A mechanism, a scenario, or a group of scenarios in the report of `drive`. */
+export interface VerdictRow {
+  readonly name: string;
+  readonly verdict: string;
+  readonly detail: string;
+  /** The folder of the scenario's saved run. */
+  readonly folder?: string | undefined;
+}
+
+/** A label, and the lines beside it. */
+export type LabelledLines = readonly [label: string, lines: readonly string[]];
+
+/** A scenario that has violated a rule, whether or not that was expected. */
+export interface FailureSheet extends VerdictRow {
+  readonly statement: string;
+  /** The anomaly, in one line. */
+  readonly why: string;
+  /** The schedule, and the cause of a known failure. */
+  readonly summary: readonly LabelledLines[];
+  readonly evidence: readonly LabelledLines[];
+  /** The command that replays the saved run. */
+  readonly replay: string | undefined;
+}
+
+/** The report of `drive`. */
+export interface ReportSheet {
+  /** The store, with the verdict and the size of the whole suite. */
+  readonly suite: VerdictRow;
+  /** Why the suite has stopped early, what it has left untested, and the faults that it has made. */
+  readonly notes: readonly LabelledLines[];
+  readonly mechanisms: readonly VerdictRow[];
+  readonly failures: readonly FailureSheet[];
+  /** The scenarios that have not passed, worst first. Skipped ones are summed up by their reason. */
+  readonly notPassed: readonly VerdictRow[];
+  readonly passed: readonly VerdictRow[];
 }
 
 export interface TextFile {
@@ -165,11 +209,12 @@ export interface HistoryView {
 export interface HistoryBar {
   /** The history line on which the operation ends, or begins if it never ends. */
   readonly line: number;
-  /** The row: 0 for the operator, and 1 or higher for clients. */
+  /** The row. Those of the operator come first. */
   readonly lane: number;
   readonly from: number;
   readonly to: number;
-  readonly outcome: "ok" | "failed" | "unknown";
+  /** `stall` is the time in which the operator has waited in vain. */
+  readonly outcome: "ok" | "failed" | "unknown" | "stall";
   readonly isFault: boolean;
   readonly text: string;
 }

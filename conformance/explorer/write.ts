@@ -94,9 +94,24 @@ export async function tracePage(
 }
 
 /** The files of a `drive` run that a page shows, with titles. The trace needs adapter support. */
-const RUN_FILES = { "history.jsonl": "Clients", "events.trace": "Protocol" };
+const RUN_FILES = [
+  { file: "history.jsonl", whose: "Clients", title: "Timeline" },
+  { file: "events.trace", whose: "Protocol", title: "Protocol events" },
+];
 
 export const isRun = (path: string): boolean => existsSync(join(path, "history.jsonl"));
+
+type Input = Omit<Opening["traces"][number], "files"> & { readonly path: string };
+
+/** The files of a run of `drive`, or else the path itself, each with its name in the page. */
+function inputsAt(path: string): Input[] {
+  if (!isRun(path)) return [{ path, name: path }];
+  return RUN_FILES.map(({ file, whose, title }) => ({
+    path: join(path, file),
+    name: `${whose} of ${basename(path)}`,
+    run: { folder: path, title },
+  })).filter((one) => existsSync(one.path));
+}
 
 /**
  * Builds the content of a page from traces, histories and runs of `drive`. The page opens at the
@@ -105,21 +120,12 @@ export const isRun = (path: string): boolean => existsSync(join(path, "history.j
  * @throws {UsageError} If an input cannot be read or is too large for a page.
  */
 export async function recordings(paths: readonly string[], io: Io): Promise<PageContent> {
-  const names = new Map(
-    paths.flatMap((path) =>
-      isRun(path)
-        ? Object.entries(RUN_FILES).map(([file, whose]) =>
-          [join(path, file), `${whose} of ${basename(path)}`] as const
-        )
-          .filter(([file]) => existsSync(file))
-        : [[path, path] as const]
-    ),
-  );
-  const files = await inMemory(await findTraces([...names.keys()], io));
-  const traces = files.map(({ name, text }) => ({
-    name: names.get(name) ?? name,
-    files: [{ name, text }],
-  }));
+  const inputs = paths.flatMap(inputsAt);
+  const files = await inMemory(await findTraces(inputs.map(({ path }) => path), io));
+  const traces = files.map(({ name, text }) => {
+    const input = inputs.find(({ path }) => path === name);
+    return { name: input?.name ?? name, files: [{ name, text }], run: input?.run };
+  });
   // A run may fail on its protocol events alone, before any client observes an anomaly.
   const isHarmless = isRun(paths[0]!) &&
     files[1]?.name === join(paths[0]!, "events.trace") &&

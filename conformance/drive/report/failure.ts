@@ -16,7 +16,12 @@ import {
   shellQuoted,
   unwrappedRow,
 } from "../../cli/terminal.ts";
-import { titleOf, violationInTrace, violationLines } from "../../reports/violation.ts";
+import {
+  titleOf,
+  type Violation,
+  violationInTrace,
+  violationLines,
+} from "../../reports/violation.ts";
 import type { ChangedFile, NodeReport } from "../protocol/protocol.ts";
 import type { Failure, ScenarioResult } from "../result.ts";
 import { DISKS } from "../run/folder.ts";
@@ -92,12 +97,13 @@ function evidenceRows({ values, protocol, commits, nodes }: Failure, isHarm: boo
   ];
 }
 
-/** Formats a failure. */
-export function failureLines(
-  { failure, folder, replays }: Pick<ScenarioResult, "failure" | "folder" | "replays">,
-  page: Page,
+type Failed = Pick<ScenarioResult, "failure" | "folder" | "replays">;
+
+/** Explains a failure by its first rule. */
+export function explanationOf(
+  { failure, folder, replays }: Failed,
   replayOf?: (folder: string) => string,
-): string[] {
+): Violation {
   const { rules: [rule], values, protocol, steps, seed, shrunk, nodes } = failure!;
   const isHarm = violatedIn(values).some(({ id }) => id === rule);
   const { consistency, ...report } = isHarm ? values : protocol!;
@@ -114,7 +120,7 @@ export function failureLines(
   const isAfterRestart = isHarm && first.violation!.line > failure!.endOfSchedule;
   const ending = isAfterRestart ? ", then the restart that ends every run" : "";
   const disks = nodes.length > 0 ? `, with the contents of the disks in ${DISKS}/` : "";
-  const lines = violationLines({
+  return {
     ...violation,
     argument: [...violation.argument, ...evidenceRows(failure!, isHarm)],
     steps: [
@@ -124,8 +130,17 @@ export function failureLines(
       ["Kept in", folder ? `${folder}${disks}` : []],
     ],
     replay: folder && replayOf?.(folder),
-  }, page);
-  return folder && replayOf ? [...lines, checkRow(folder, page)] : lines;
+  };
+}
+
+/** Formats a failure. */
+export function failureLines(
+  result: Failed,
+  page: Page,
+  replayOf?: (folder: string) => string,
+): string[] {
+  const lines = violationLines(explanationOf(result, replayOf), page);
+  return result.folder && replayOf ? [...lines, checkRow(result.folder, page)] : lines;
 }
 
 /** The command that checks a saved run again. */

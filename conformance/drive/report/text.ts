@@ -83,18 +83,18 @@ export function driveReportText(report: DriveReport, page: Page, expectFile?: st
     untestedLines(report, page),
   ];
   return textOf([
-    ...skippedLines(scenarios, page),
+    ...summedUp(scenarios).map((one) => scenarioLine(one, page)),
     ...paragraphs.flatMap((lines) => lines.length > 0 ? ["", ...lines] : []),
   ]);
 }
 
-/** One line for each reason why scenarios did not run. */
-function skippedLines(scenarios: readonly ScenarioResult[], page: Page): string[] {
+/** One result for each reason why scenarios did not run. */
+export function summedUp(scenarios: readonly ScenarioResult[]): ScenarioResult[] {
   const byReason = Map.groupBy(scenarios.filter(isSummedUp), (one) => one.verdict + detailOf(one));
   return [...byReason.values()].sort((a, b) => b.length - a.length).map((all) => {
     const [first] = all as [ScenarioResult];
     const name = all.length === 1 ? first.name : countOf(all.length, "scenario");
-    return scenarioLine({ ...first, name }, page);
+    return { ...first, name };
   });
 }
 
@@ -151,28 +151,37 @@ function tableLines(report: DriveReport, { style }: Page): string[] {
       style.faint(countsText(name, scenarios))
     }`
   );
+  return [`${style.strong(printable(store))}  ${consistency}, ${sizeText(scenarios)}`, ...rows];
+}
+
+/** How many runs and commits some scenarios have had together. */
+export function sizeText(scenarios: readonly ScenarioResult[]): string {
   const sum = (field: "runs" | "commits") => scenarios.reduce((all, one) => all + one[field], 0);
-  const size = `${countOf(sum("runs"), "run")}, ${countOf(sum("commits"), "commit")}`;
-  return [`${style.strong(printable(store))}  ${consistency}, ${size}`, ...rows];
+  return `${countOf(sum("runs"), "run")}, ${countOf(sum("commits"), "commit")}`;
+}
+
+/** One line for each reason why faults did not happen, unless the machine lacks them. */
+export function absentFaults({ faults, untested }: DriveReport): string[] {
+  const claimed = untested.flatMap((claim) => claim.faults);
+  const absent = faults.filter((one) => one.untested && !claimed.includes(one.name));
+  return [...Map.groupBy(absent, (one) => one.untested!)].map(([why, all]) =>
+    `${all.map(({ name }) => name).join(", ")}: ${printable(why)}`
+  );
 }
 
 /** A space at which a line is not wrapped. */
 const NO_BREAK = "\u00a0";
 
 /** Formats the faults that happened, and one line for each reason why others did not. */
-function faultLines({ faults, untested, runsAs }: DriveReport, page: Page): string[] {
+function faultLines(report: DriveReport, page: Page): string[] {
+  const { faults, runsAs } = report;
   const tested = faults.filter(({ count }) => count > 0).map(({ name, count }) =>
     `${name} ${count}`.replaceAll(" ", NO_BREAK)
-  );
-  const claimed = untested.flatMap((claim) => claim.faults);
-  const absent = faults.filter((one) => one.untested && !claimed.includes(one.name));
-  const reasons = [...Map.groupBy(absent, (one) => one.untested!)].map(([why, all]) =>
-    `${all.map(({ name }) => name).join(", ")}: ${printable(why)}`
   );
   const happened = labelled("Faults", tested.join(", ") || "none", page);
   return [
     ...happened.map((line) => line.replaceAll(NO_BREAK, " ")),
-    ...labelled("Without", reasons, page),
+    ...labelled("Without", absentFaults(report), page),
     ...labelled("Ran as", runsAs === undefined ? [] : printable(runsAs), page),
   ];
 }

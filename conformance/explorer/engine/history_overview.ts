@@ -25,6 +25,8 @@ const WITHOUT_FAULTS = 40;
 /** The number of most recent operator actions to show before an anomaly. */
 const MAX_FAULTS = 8;
 
+const STALL = "store-makes-progress";
+
 /** An operation, with the indices of its first and its last event. */
 interface Span {
   readonly first: number;
@@ -88,40 +90,70 @@ function withJoinedFaults(spans: readonly Span[]): Span[] {
  * The operations that an anomaly cites, their neighbours, and the faults before them. Without an
  * anomaly, the first faults take the place of the cited operations.
  */
-function spansAround(anomaly: Anomaly | undefined, spans: readonly Span[]): Span[] {
+function spansAround(anomaly: Anomaly | undefined, spans: readonly Span[], timeout?: Span): Span[] {
   const cited = anomaly
     ? spans.filter(({ line }) => anomaly.operations.some((one) => one.line === line))
     : spans.filter(isFault).slice(0, MAX_FAULTS);
   if (cited.length === 0) return spans.slice(0, WITHOUT_FAULTS);
   const ends = cited.flatMap(({ first, last }) => [first, last]);
-  const isNear = (at: number) => ends.some((end) => Math.abs(end - at) <= AROUND);
+  const isNear = (at: number) =>
+    [...ends, ...timeout ? [timeout.last] : []].some((end) => Math.abs(end - at) <= AROUND);
   const faults = spans.filter((one) => isFault(one) && one.first <= Math.max(...ends));
   return spans.filter((one) =>
     isNear(one.first) || isNear(one.last) || faults.slice(-MAX_FAULTS).includes(one)
   );
 }
 
-function viewOf(anomaly: Anomaly | undefined, all: readonly Span[]): HistoryView {
-  const spans = spansAround(anomaly, withJoinedFaults(all));
-  const events = [...new Set(spans.flatMap(({ first, last }) => [first, last]))].sort((a, b) =>
-    a - b
-  );
-  /** For each client lane, the index of the event at which the lane becomes free. */
+/** Puts each span into the first lane that is free, and returns the lanes. */
+function lanesOf(spans: readonly Span[]): number[] {
+  /** For each lane, the index of the event at which the lane becomes free. */
   const busy: number[] = [];
-  const bars = spans.map((span): HistoryBar => {
-    const { first, last, line, event } = span;
+  return spans.map(({ first, last }) => {
     const free = [...busy, -1].findIndex((until) => until < first);
-    if (!isFault(span)) busy[free] = last;
-    return {
-      line,
-      from: events.indexOf(first),
-      to: events.indexOf(last),
-      isFault: isFault(span),
-      lane: isFault(span) ? 0 : free + 1,
-      text: textOf(event),
-      outcome: OUTCOMES[event.type] ?? "unknown",
-    };
+    busy[free] = last;
+    return free;
   });
+}
+
+/** The bar of a stall, which begins after the last operation that the stall cites. */
+function stallBar(
+  { operations, why }: Anomaly,
+  bars: readonly HistoryBar[],
+  place: Pick<HistoryBar, "line" | "to" | "lane">,
+): HistoryBar {
+  const lastProgress = bars.find(({ line }) => line === operations.at(-1)!.line);
+  const text = why.replace("after this, ", "");
+  return { ...place, from: (lastProgress?.to ?? -1) + 1, isFault: false, text, outcome: "stall" };
+}
+
+/** @param timeout The event with which a stall has ended, if `anomaly` is that stall. */
+function viewOf(anomaly: Anomaly | undefined, all: readonly Span[], timeout?: Span): HistoryView {
+  const spans = spansAround(anomaly, withJoinedFaults(all), timeout);
+  const ends = [...spans, ...timeout ? [timeout] : []].flatMap(({ first, last }) => [first, last]);
+  const events = [...new Set(ends)].sort((a, b) => a - b);
+  const faults = spans.filter(isFault);
+  const transactions = spans.filter((one) => !isFault(one));
+  const faultLanes = lanesOf(faults);
+  const clientLanes = lanesOf(transactions);
+  const firstClientLane = Math.max(0, ...faultLanes) + (timeout ? 2 : 1);
+  const bars = spans.map((span): HistoryBar => ({
+    line: span.line,
+    from: events.indexOf(span.first),
+    to: events.indexOf(span.last),
+    isFault: isFault(span),
+    lane: faultLanes[faults.indexOf(span)] ??
+      firstClientLane + clientLanes[transactions.indexOf(span)]!,
+    text: textOf(span.event),
+    outcome: OUTCOMES[span.event.type] ?? "unknown",
+  }));
+  if (timeout) {
+    const place = {
+      line: timeout.line,
+      to: events.indexOf(timeout.last),
+      lane: firstClientLane - 1,
+    };
+    bars.push(stallBar(anomaly!, bars, place));
+  }
   const gaps = events.map((at, column) => ({
     column,
     events: at - (events[column - 1] ?? -1) - 1,
@@ -144,8 +176,13 @@ function overviewOf({ text, consistency }: TextFile): HistoryOverview {
   const spans = [] as Span[];
   const open = new Map<unknown, Span>();
   let index = 0;
+  let timeout: Span | undefined;
   readEvents(text, (event, line) => {
     history.add(event, line);
+    if (timeout === undefined && history.claimCheck?.anomalies.has(STALL)) {
+      timeout = { first: index, last: index, line, event };
+      index++;
+    }
     if (event.type === "claims" || event.type === "timeout") return;
     const span = event.type === "invoke" ? undefined : open.get(event.process);
     if (span) Object.assign(span, { last: index, line, event });
@@ -164,6 +201,8 @@ function overviewOf({ text, consistency }: TextFile): HistoryOverview {
       verdict,
       checks,
     })),
-    views: (anomalies.length > 0 ? anomalies : [undefined]).map((one) => viewOf(one, spans)),
+    views: (anomalies.length > 0 ? anomalies : [undefined]).map((one) =>
+      viewOf(one, spans, one?.rule === STALL ? timeout : undefined)
+    ),
   };
 }

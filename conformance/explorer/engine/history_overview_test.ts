@@ -1,4 +1,5 @@
 import { assertEquals, assertThrows } from "@std/assert";
+import { historyOf } from "../../../spec/history/testing/histories.ts";
 import { historyOverview } from "./history_overview.ts";
 
 const both = (process: number | string, f: string, value: unknown, result = value) => [
@@ -47,4 +48,21 @@ Deno.test("the web explorer's timeline shows a fault on several nodes as one bar
 
 Deno.test("the web explorer rejects a malformed client history, and the error gives the line", () => {
   assertThrows(() => overviewOf([...both(0, "txn", []), { type: "?" }]), Error, "h:3");
+});
+
+Deno.test("the web explorer's timeline shows a stall from the last progress until the operator gave up", () => {
+  const failures = Array.from({ length: 20 }, (_, nth) => `failed y+${nth}`).join("; ");
+  const [view] = overviewOf(historyOf(`claims; x+1; crash n1; ${failures}; timeout commit`)).views;
+  const crash = view!.bars.find(({ text }) => text === "crash n1")!;
+  const { from, to, text } = view!.bars.find(({ outcome }) => outcome === "stall")!;
+  assertEquals([from, to, text], [
+    crash.to + 1,
+    view!.columns - 1,
+    "v1 acknowledged no commit in 20 s",
+  ]);
+});
+
+Deno.test("the web explorer's timeline puts a fault beside the operation that it interrupts", () => {
+  const [view] = overviewOf(historyOf("A< mark v1 m1; crash n1; A>; x+1")).views;
+  assertEquals(view!.bars.map(({ lane }) => lane), [0, 1, 2]);
 });

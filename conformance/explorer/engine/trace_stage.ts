@@ -61,6 +61,8 @@ interface RecentRecord {
   readonly hue: number;
   /** Set while the record is not on the newest branch of the log. */
   fate?: "annulled" | "undone" | undefined;
+  /** True once the writer has gone or a disk is lost. Until then, a record may be on its way. */
+  isAtRisk?: boolean;
 }
 
 const COMMIT_STATES: Readonly<Record<string, CommitState>> = {
@@ -170,8 +172,13 @@ function noteNewBranch(recent: Recent, newest: Branch, isBacktrack: boolean): vo
 function followWriters({ instances }: Facts, recent: Recent, event: TraceEvent): void {
   const { writers, commits } = recent;
   const last = [...writers].at(-1);
-  if (event.kind === "recovery" || event.kind === "crash" && event.node === (last ?? "writer")) {
+  const hasLeft = event.kind === "recovery" ||
+    event.kind === "crash" && event.node === (last ?? "writer");
+  if (hasLeft) {
     for (const [txn, state] of commits) if (state === "waits") commits.set(txn, "no answer");
+  }
+  if (hasLeft || event.kind === "disk-loss") {
+    for (const one of recent.commitRecords.values()) one.isAtRisk = true;
   }
   if (event.kind === "volume-epoch" && event.seg === undefined) recent.candidate = event.instance;
   const writer = known(instances.writer()) ?? (event.kind === "write" ? event.by : undefined);
@@ -197,14 +204,14 @@ function stageOf(sources: Sources): Stage {
   const { facts, recent, hasDisks, volume } = sources;
   const groups = facts.groups.names().slice(0, hasDisks ? MAX_GROUPS : 0)
     .flatMap((pg) => known(facts.groups.get(pg)) ?? []);
-  const isOnNoDisk = ({ record }: RecentRecord) =>
-    groups.find(({ pg }) => pg === record.write.pg)?.members
+  const isGoneFromDisks = ({ record, isAtRisk }: RecentRecord) =>
+    isAtRisk && groups.find(({ pg }) => pg === record.write.pg)?.members
       .every(({ segment }) => facts.disk(segment).holds(record) === false);
   const lost = new Set<RecentRecord>();
   const commits = [...recent.commits].map(([label, state]): Commit => {
     const one = recent.commitRecords.get(label);
     const commit = { label, hue: one?.hue ?? 0, volume, state };
-    if (state !== "committed" || !one || !one.fate && !isOnNoDisk(one)) return commit;
+    if (state !== "committed" || !one || !one.fate && !isGoneFromDisks(one)) return commit;
     if (one.fate !== "undone") lost.add(one);
     return { ...commit, state: lost.has(one) ? "lost" : "undone" };
   });

@@ -11,10 +11,12 @@ import { useTraces } from "./files.tsx";
 import { engine, opening, useAddress, useAnswer } from "./hooks.ts";
 import { Mechanisms } from "./mechanisms.tsx";
 import { Problem, showTips } from "./parts.tsx";
+import { Report } from "./report.tsx";
 import { TraceView } from "./trace.tsx";
 import { Walk } from "./walk.tsx";
 
 const VIEWS = {
+  ...opening.report && { Report: "report" },
   Stories: "story=",
   Charts: "chart=quorum-write",
   Live: LIVE,
@@ -51,6 +53,7 @@ function App() {
         )}
         {"trace" in place && <TraceView place={place} traces={traces} open={open} />}
         {"chart" in place && <Mechanisms name={place.chart} />}
+        {"report" in place && <Report sheet={opening.report} />}
         {"compare" in place && <Compare />}
         {"claim" in place && <Claims claim={place.claim} />}
         {"evidenceOf" in place && <ClaimAtStake {...place} />}
@@ -61,6 +64,7 @@ function App() {
 }
 
 function viewOf(place: Place | { problem: string }): string {
+  if ("report" in place) return "Report";
   if ("trace" in place) return "Traces";
   if ("claim" in place || "evidenceOf" in place) return "Claims";
   if ("chart" in place) return "Charts";

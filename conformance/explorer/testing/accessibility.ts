@@ -29,7 +29,11 @@ const WRITTEN = {
   [`check ${POSTGRESQL} --html`]: [LIT, `✕ ${PROMOTION}`],
   [`explore ${POSTGRESQL} --out`]: [LIT, `✕ ${PROMOTION}`],
   "drive model --mutant duplicate-ack-counts-twice --values-only --only no-commit-without-quorum --html":
-    [".bar.fault", "crash"],
+    [".failure", /commit-needs-quorum.*crash all-but-losable1.*drive --replay/],
+  "drive model --only az-down,disk-faults --html": [
+    ".verdicts",
+    /skipped\d+ scenarios.*1 scenario passed/,
+  ],
   "verify small --mutant ack-at-three --html": [".lamp.violated", "✕"],
 } as const;
 

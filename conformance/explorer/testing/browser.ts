@@ -30,6 +30,7 @@ import { COMMANDS, LOOKS } from "./accessibility.ts";
 import { CHARTED } from "./charts.ts";
 import { IMPATIENT } from "./impatience.ts";
 import { LEGIBLE } from "./legibility.ts";
+import { REPORTED } from "./report.ts";
 import { SEARCHES } from "./searches.ts";
 import { STAGED } from "./stage.ts";
 import { TRIAL } from "./trial.ts";
@@ -447,6 +448,7 @@ Deno.test("the web explorer works in Chromium without errors or network requests
       ...TRACES,
       ...SEARCHES,
       ...TRIAL,
+      ...REPORTED,
       ...LOOKS,
       ...COMMANDS,
     })
