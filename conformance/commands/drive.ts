@@ -44,7 +44,7 @@ import { openPart } from "../drive/shard.ts";
 import { SHRINK_SECONDS } from "../drive/suite.ts";
 import { FILE_SYSTEMS, type FileSystem } from "../drive/testbed/disk.ts";
 import { addressOf } from "../explorer/address.ts";
-import { recordings, writePage } from "../explorer/write.ts";
+import { type PageContent, recordings, writePage } from "../explorer/write.ts";
 import { toJunit } from "../reports/junit.ts";
 import {
   readable,
@@ -387,6 +387,13 @@ async function printReport(
 async function writeHtml(path: string, report: DriveReport, { replayOf }: Driving, io: Io) {
   const sheet = reportSheet(report, replayOf);
   const folders = [...sheet.notPassed, ...sheet.passed].flatMap(({ folder }) => folder ?? []);
-  const { traces = [] } = folders.length > 0 ? await recordings(folders, io) : {};
+  const withoutTimelines = (error: unknown): PageContent => {
+    if (!(error instanceof UsageError)) throw error;
+    io.err(`${path} has no timelines: ${error.message}\n`);
+    return {};
+  };
+  const { traces = [] } = folders.length > 0
+    ? await recordings(folders, io).catch(withoutTimelines)
+    : {};
   await writePage(path, { start: addressOf({ report: true }), report: sheet, traces }, io);
 }

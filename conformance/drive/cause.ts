@@ -31,10 +31,11 @@ export async function causeOf(
   rerun: (plan: Plan) => Promise<Run>,
 ): Promise<Cause> {
   const known: KnownFailure[] = [];
+  const suspectOf = ({ plan }: Run, kind: FailureKind) =>
+    all.find((one) => one.kind === kind && hasChain(plan.steps, one));
   const explain = async (one: Run, kind: FailureKind): Promise<Run | undefined> => {
     if (violatedOfKind(one, kind).length === 0) return undefined;
-    const suspects = all.filter((known) => known.kind === kind && hasChain(one.plan.steps, known));
-    const [suspect] = suspects;
+    const suspect = suspectOf(one, kind);
     if (suspect === undefined) return one;
     for (const steps of brokenChains(one.plan.steps, suspect)) {
       const again = await rerun({ ...one.plan, steps });
@@ -46,7 +47,10 @@ export async function causeOf(
   };
   for (const kind of ["loss", "stall"] as const) {
     const shown = await explain(run, kind);
-    if (shown !== undefined) return { run: shown, unexpected: violatedOfKind(shown, kind), known };
+    if (shown === undefined) continue;
+    const unexpected = shown.violated.map(({ id }) => id)
+      .filter((rule) => kindOf(rule) === kind || suspectOf(shown, kindOf(rule)) === undefined);
+    return { run: shown, unexpected, known };
   }
   return { run, unexpected: [], known };
 }

@@ -66,6 +66,13 @@ describe("a known failure excuses a run only if the run needs the whole chain of
     assertEquals(failure!.rules.slice(0, 2), ["store-makes-progress", "commit-is-never-lost"]);
   });
 
+  it("a loss and a stall in one run are both unexpected if neither is known", async () => {
+    const store: Adapter = { ...storeWith("cut-power"), backtrack: () => ({ outcome: "failed" }) };
+    const steps = "commit 3; cut-power all; heal all; mark v1 m1; backtrack v1 m1";
+    const { rules, unexpected } = (await resultOfSchedule(store, steps)).failure!;
+    assertEquals([unexpected, rules.at(-1)], [rules, "store-makes-progress"]);
+  });
+
   it("a loss with the chain of one known failure is excused by another one that causes it", async () => {
     const expected = [{ ...KNOWN, after: ["fill-disk"] }];
     const steps = `fill-disk all; heal all; ${WITH_CHAIN}`;
