@@ -109,7 +109,8 @@ Deno.test("the web explorer draws a commit that no disk has as lost only once it
     group pg=p0 members=a1,b1,c1 write=2/all read=2/all
     write lsn=1 pg=p0 prev=0 txn=t1 cpl commit
     commit-acked txn=t1 scn=1
-    crash node=writer`.replaceAll(/^ +/gm, "");
+    crash node=writer
+`.replaceAll(/^ +/gm, "");
   const trace = await OpenTrace.of([{ name: "early.trace", text }]);
   assertEquals([5, 6].map((at) => trace.stageAfter(at).commits[0]!.state), ["committed", "lost"]);
 });

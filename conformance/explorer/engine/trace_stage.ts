@@ -61,8 +61,8 @@ interface RecentRecord {
   readonly hue: number;
   /** Set while the record is not on the newest branch of the log. */
   fate?: "annulled" | "undone" | undefined;
-  /** True once the writer has gone or a disk is lost. Until then, a record may be on its way. */
-  isAtRisk?: boolean;
+  /** For a commit record: true until a disk has it, or its writer is gone. */
+  isOnItsWay: boolean;
 }
 
 const COMMIT_STATES: Readonly<Record<string, CommitState>> = {
@@ -116,6 +116,7 @@ export class TraceStage {
     this.#monitor.inspect((facts) => {
       followLog(facts, recent, event);
       followWriters(facts, recent, event);
+      for (const one of recent.commitRecords.values()) one.isOnItsWay &&= isOnNoDisk(facts, one);
     }, volume);
   }
 
@@ -150,7 +151,7 @@ function followLog(
   if (event.kind !== "write" || !position || !isRecord(position)) return;
   if (records.some(({ record }) => record === position)) return;
   const parent = position.branch.at(position.lsn - 1n);
-  const added: RecentRecord = { record: position, parent, hue: recent.written };
+  const added: RecentRecord = { record: position, parent, hue: recent.written, isOnItsWay: true };
   recent.written++;
   if (newest && contains(newest.end, position) === false) added.fate = "annulled";
   records.push(added);
@@ -172,13 +173,9 @@ function noteNewBranch(recent: Recent, newest: Branch, isBacktrack: boolean): vo
 function followWriters({ instances }: Facts, recent: Recent, event: TraceEvent): void {
   const { writers, commits } = recent;
   const last = [...writers].at(-1);
-  const hasLeft = event.kind === "recovery" ||
-    event.kind === "crash" && event.node === (last ?? "writer");
-  if (hasLeft) {
+  if (event.kind === "recovery" || event.kind === "crash" && event.node === (last ?? "writer")) {
     for (const [txn, state] of commits) if (state === "waits") commits.set(txn, "no answer");
-  }
-  if (hasLeft || event.kind === "disk-loss") {
-    for (const one of recent.commitRecords.values()) one.isAtRisk = true;
+    for (const one of recent.commitRecords.values()) one.isOnItsWay = false;
   }
   if (event.kind === "volume-epoch" && event.seg === undefined) recent.candidate = event.instance;
   const writer = known(instances.writer()) ?? (event.kind === "write" ? event.by : undefined);
@@ -187,6 +184,12 @@ function followWriters({ instances }: Facts, recent: Recent, event: TraceEvent):
   writers.delete(writer);
   writers.add(writer);
   dropOldest(writers, MAX_WRITERS);
+}
+
+/** Is it certain that no member of a record's group holds the record? */
+function isOnNoDisk(facts: Facts, { record }: RecentRecord): boolean {
+  const members = known(facts.groups.get(record.write.pg))?.members;
+  return members?.every(({ segment }) => facts.disk(segment).holds(record) === false) ?? false;
 }
 
 /** The inputs for the picture of one volume. */
@@ -204,14 +207,12 @@ function stageOf(sources: Sources): Stage {
   const { facts, recent, hasDisks, volume } = sources;
   const groups = facts.groups.names().slice(0, hasDisks ? MAX_GROUPS : 0)
     .flatMap((pg) => known(facts.groups.get(pg)) ?? []);
-  const isGoneFromDisks = ({ record, isAtRisk }: RecentRecord) =>
-    isAtRisk && groups.find(({ pg }) => pg === record.write.pg)?.members
-      .every(({ segment }) => facts.disk(segment).holds(record) === false);
+  const isErased = (one: RecentRecord) => hasDisks && !one.isOnItsWay && isOnNoDisk(facts, one);
   const lost = new Set<RecentRecord>();
   const commits = [...recent.commits].map(([label, state]): Commit => {
     const one = recent.commitRecords.get(label);
     const commit = { label, hue: one?.hue ?? 0, volume, state };
-    if (state !== "committed" || !one || !one.fate && !isGoneFromDisks(one)) return commit;
+    if (state !== "committed" || !one || !one.fate && !isErased(one)) return commit;
     if (one.fate !== "undone") lost.add(one);
     return { ...commit, state: lost.has(one) ? "lost" : "undone" };
   });

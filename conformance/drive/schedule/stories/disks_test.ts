@@ -2,6 +2,7 @@ import { assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { replicatedStore } from "../../../testing/replicated_stores.ts";
 import { diskStore, type Quirks, resultOf, SYNCING } from "../../../testing/stores.ts";
+import type { Adapter } from "../../protocol/protocol.ts";
 import { Suite } from "../../suite.ts";
 import { selectScenarios } from "../select.ts";
 
@@ -121,10 +122,10 @@ describe("to survive a disk that returns with older contents is a claim of its o
 
   it("a store that repairs an older disk passes every scenario with older disks", async () => {
     const store = diskStore({}, CLAIM);
-    const repairing = {
+    const repairing: Adapter = {
       ...store,
-      "snapshot-disk": () => ({ outcome: "ok" }) as const,
-      "revert-disk": store.crash!,
+      "snapshot-disk": () => ({ outcome: "ok" }),
+      "revert-disk": ({ node }) => store.crash!({ node }),
     };
     for (const { name } of selectScenarios(["older-disks"])) {
       const { verdict, faults } = await resultOf(repairing, name, { runs: 4 });
