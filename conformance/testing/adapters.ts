@@ -9,6 +9,8 @@ import type { StoreSource } from "../drive/host_task.ts";
 import { type JobOptions, runScenarios } from "../drive/jobs.ts";
 import type { Target } from "../drive/store/connection.ts";
 import type { ScenarioResult } from "../drive/result.ts";
+import { replayScenario } from "../drive/schedule/replay.ts";
+import { parseSchedule } from "../drive/schedule/step_grammar.ts";
 import { selectScenarios } from "../drive/schedule/select.ts";
 import { emptyTempFolder, leftovers } from "./commands.ts";
 
@@ -27,6 +29,17 @@ export async function resultsOf(
   const { results } = await runScenarios(opened, selectScenarios(only), how);
   assertEquals(await leftovers(temp), []);
   return results;
+}
+
+/** Runs a schedule once on a store for the testbed. */
+export async function resultOfSchedule(
+  source: StoreSource,
+  schedule: string,
+  options: Partial<JobOptions> = {},
+): Promise<ScenarioResult> {
+  const scenario = replayScenario({ seed: 1, steps: parseSchedule(schedule) });
+  const { results } = await runScenarios(source, [scenario], { seed: 1, runs: 1, ...options });
+  return results[0]!;
 }
 
 /**

@@ -3,7 +3,7 @@
  * runs it.
  */
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
-import { assertCaught, assertPasses, resultsOf } from "../../../testing/adapters.ts";
+import { assertCaught, assertPasses, resultOfSchedule } from "../../../testing/adapters.ts";
 import { inTempFolder } from "../../../testing/commands.ts";
 import { MISCONFIGURATIONS } from "./mod.ts";
 
@@ -26,19 +26,21 @@ Deno.test("PostgreSQL passes a sample of the fault scenarios when it is configur
   assertPasses(t, { shipped: "postgres" }, SAMPLE));
 
 Deno.test("a cloned PostgreSQL database keeps committing if its source is deleted while a node is down", async () => {
-  const steps = ["commit 3", "clone v1 v2", "wipe node2", "delete v1", "commit 3"];
-  const options = { plan: { seed: 1, steps } };
-  const [result] = await resultsOf({ shipped: "postgres" }, ["clone-outlives-source"], options);
-  assertEquals(result!.verdict, "passed");
+  const schedule = "commit 3; clone v1 v2; wipe node2; delete v1; commit 3";
+  assertEquals((await resultOfSchedule({ shipped: "postgres" }, schedule)).verdict, "passed");
+});
+
+Deno.test("PostgreSQL's nodes return after a crash while a backtrack replaces their data", async () => {
+  const schedule = "commit 2; mark v1 m1; backtrack v1 m1; during backtrack v1 m1 at 65% crash all";
+  assertEquals((await resultOfSchedule({ shipped: "postgres" }, schedule)).verdict, "passed");
 });
 
 Deno.test("a former PostgreSQL primary is rewound without a new backup, and survives a power cut", () =>
   inTempFolder(async (out) => {
-    const steps = "commit 3; isolate writer; commit 3; heal all; cut-power all".split("; ");
-    const options = { plan: { seed: 1, steps }, out, keep: true };
-    const [result] = await resultsOf({ shipped: "postgres" }, ["old-writer-returns"], options);
-    assertEquals(result!.verdict, "passed");
-    const log = Deno.readTextFileSync(`${result!.folder}/logs/a1.log`);
+    const schedule = "commit 3; isolate writer; commit 3; heal all; cut-power all";
+    const result = await resultOfSchedule({ shipped: "postgres" }, schedule, { out, keep: true });
+    assertEquals(result.verdict, "passed");
+    const log = Deno.readTextFileSync(`${result.folder}/logs/a1.log`);
     assertStringIncludes(log, "pg_rewind");
     assert(!log.includes("cp -a"), log);
   }));
