@@ -6,9 +6,9 @@
 import type { StoreSource } from "./host_task.ts";
 import type { Store, Target } from "./store/connection.ts";
 import type { ScenarioResult } from "./result.ts";
+import { fitsInBatch } from "./runner.ts";
 import type { Plan } from "./schedule/plan.ts";
 import type { Scenario } from "./schedule/scenario.ts";
-import { faultsIn } from "./schedule/step.ts";
 import { Suite, type SuiteOptions } from "./suite.ts";
 
 /** How a list of scenarios is run. */
@@ -149,14 +149,14 @@ function longFirst(tasks: readonly Task[]): Task[] {
 /** The most scenarios that share a batch. */
 const GROUP = 16;
 
-/** Gathers the scenarios that have one run and no fault. Each other scenario is a group of its own. */
+/** Gathers the scenarios whose one run fits in a batch. Each other scenario is a group of its own. */
 function inGroups(tasks: readonly Task[], size: number): Task[][] {
   const groups: Task[][] = [];
   let open: Task[] = [];
   for (const task of tasks) {
     const { plans } = task;
     const isPlain = typeof plans !== "string" && plans.length === 1 &&
-      faultsIn(plans[0]!.steps).length === 0;
+      fitsInBatch(plans[0]!);
     if (!isPlain) {
       groups.push([task]);
       continue;

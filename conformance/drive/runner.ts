@@ -46,6 +46,12 @@ const BATCH = 64;
 /** A batch ends after this time, because a slow store is often large, and all its runs stay open. */
 const BATCH_MS = 15_000;
 
+/** A run in a batch has no fault, and no calls that must overlap on two connections. */
+export function fitsInBatch({ steps }: Plan): boolean {
+  const overlaps = steps.some((step) => step.do === "use" && step.connection === "any");
+  return faultsIn(steps).length === 0 && !overlaps;
+}
+
 /** One instance of an adapter. `scenario` names the runs in errors and in saved folders. */
 export class Runner implements AsyncDisposable {
   readonly connection: Connection;
@@ -133,14 +139,14 @@ export class Runner implements AsyncDisposable {
   }
 
   /**
-   * Carries out the first of some plans together, as far as they have no faults. Returns no run if
+   * Carries out the first of some plans together, as far as they fit in a batch. Returns no run if
    * that is not possible, and the plans must be run one by one.
    */
   async runBatch(plans: readonly Plan[]): Promise<Run[]> {
     const early = this.#ahead.get(plans[0]!);
     if (this.#ahead.delete(plans[0]!)) return [early!];
     const some = plans.slice(0, this.#mayBatch ? BATCH : 0);
-    const end = some.findIndex(({ steps }) => faultsIn(steps).length > 0);
+    const end = some.findIndex((plan) => !fitsInBatch(plan));
     const batch = end < 0 ? some : some.slice(0, end);
     if (batch.length < 2) return [];
     using seat = await this.#group.crowd.enter();

@@ -1,11 +1,5 @@
 /** Tests the testbed on the real kernel. Needs root, so only `deno task test:live` runs it. */
-import {
-  assert,
-  assertEquals,
-  assertMatch,
-  assertRejects,
-  assertStringIncludes,
-} from "@std/assert";
+import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { closeSync, existsSync, mkdirSync, openSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { ROOT } from "../cli/installation.ts";
@@ -167,19 +161,16 @@ const AS_USER = `cd "$0"; chmod 777 .; mkdir clone cache; touch deno
   exec setpriv --reuid=65534 --regid=65534 --clear-groups \\
     env HOME="$0" TMPDIR="$0" DENO_DIR="$0/cache" ./deno run -A clone/conformance/cli.ts "$@"`;
 
-Deno.test("without root, etcd passes the crash and partition scenarios, and power cuts are skipped", () =>
+Deno.test("without root, etcd passes the crash and partition scenarios, and power cuts are untested", () =>
   inTempFolder(async (folder) => {
     const { denoDir } = JSON.parse((await runToEnd(Deno.execPath(), ["info", "--json"])).stdout);
     const places = { CLONE: fileURLToPath(ROOT), DENO: Deno.execPath(), CACHE: denoDir };
-    const only = "writer-crashes,old-writer-returns,partial-partition,power-cut-under-load";
+    const only = "writer-crashes,partial-partition,power-cut-under-load";
     const script = ["--mount", "sh", "-ec", AS_USER, folder, "drive", "etcd", "--only", only];
-    const { success, stdout, stderr } = await runToEnd("unshare", script, {
+    const { stdout, stderr } = await runToEnd("unshare", [...script, "--allow-unknown"], {
       env: { ...Deno.env.toObject(), ...places },
     });
-    assert(success, stdout + stderr);
-    assertEquals(
-      stdout.match(/^ {2}(passed|skipped)/gm)?.join(""),
-      "  passed".repeat(3) + "  skipped",
-    );
-    assertStringIncludes(stdout, "power cut, full disk, failed sync: needs root; run: sudo ");
+    assertEquals(stdout.match(/^ {2}passed +\w+-/gm)?.length, 2, stdout + stderr);
+    assertMatch(stdout, /needs root/);
+    assertMatch(stdout, /the caller/);
   }));

@@ -17,14 +17,7 @@ import { TestbedNode } from "./node.ts";
 import { Operator } from "./operator.ts";
 import { frontendsAmong, MAIN_ROLE, nodesOf, type Placement, rolesOf } from "./roles.ts";
 import { Turns } from "./turns.ts";
-import {
-  type Cluster,
-  type Eventually,
-  IS_EMBEDDED,
-  type Node,
-  Rejected,
-  type ServerStore,
-} from "./define.ts";
+import { type Cluster, type Eventually, type Node, Rejected, type ServerStore } from "./define.ts";
 import { missingFeatures, type Testbed } from "../testbed/testbed.ts";
 
 /** The saved copy of a disk as the store's `setUp` has left it. */
@@ -36,15 +29,13 @@ function faultsOf(requests: readonly string[]): Fault[] {
 }
 
 /**
- * The cheapest kind of disk on which the faults are possible. A server has a real file system even
- * without them, where it can: that costs little beside its start, and it may need direct I/O.
+ * The kind of disk for a run. A real file system has direct I/O, and syncs that take time, so that
+ * calls overlap. The short runs of a batch do without one, which would cost more than they do.
  */
-function diskKindFor(store: ServerStore, testbed: Testbed, faults: readonly Fault[]): DiskKind {
+function diskKindFor(testbed: Testbed, faults: readonly Fault[], isInBatch: boolean): DiskKind {
   const missing = missingFeatures(testbed.options);
-  const needs = faults.map((fault) => fault.needs);
-  if (needs.includes("strict") && !missing.strict) return "strict";
-  const wantsLoop = needs.includes("loop") || !(IS_EMBEDDED in store);
-  return wantsLoop && !missing.loop ? "loop" : "folder";
+  if (isInBatch || missing.loop) return "folder";
+  return faults.some(({ needs }) => needs === "strict") && !missing.strict ? "strict" : "loop";
 }
 
 /** A cluster that lasts from one `reset` to the next. */
@@ -96,23 +87,24 @@ export class TestbedCluster implements Cluster {
   static async create(
     store: ServerStore,
     testbed: Testbed,
-    { logs, faults }: Requests["reset"],
+    { logs, faults, slot }: Requests["reset"],
   ): Promise<TestbedCluster> {
     await testbed.clear();
     const cluster = new TestbedCluster(store, testbed, logs, faultsOf(faults));
-    await cluster.#addNodes(store.setUp ? SET_UP : TEMPLATE);
+    const kind = diskKindFor(testbed, cluster.#faults, slot !== undefined);
+    await cluster.#addNodes(store.setUp ? SET_UP : TEMPLATE, kind);
     return cluster;
   }
 
-  async #addNodes(copy: string) {
-    const nodes = nodesOf(this.#store).map((one, i) => this.#load(one, i, copy, this.#faults));
+  async #addNodes(copy: string, kind?: DiskKind) {
+    const nodes = nodesOf(this.#store).map((one, i) => this.#load(one, i, copy, kind));
     this.nodes.push(...await Promise.all(nodes));
     this.state = this.#store.state?.(this);
   }
 
-  async #load(place: Placement, index: number, copy: string, faults: readonly Fault[]) {
+  async #load(place: Placement, index: number, copy: string, kind?: DiskKind) {
     const machine = await this.#testbed.machine(index);
-    await machine.reset(diskKindFor(this.#store, this.#testbed, faults), copy);
+    await machine.reset(kind ?? diskKindFor(this.#testbed, [], false), copy);
     const commandOf = (role: string, node: Node) => rolesOf(this.#store)[role]!.start(node, this);
     return new TestbedNode(place, machine, this.#logs, commandOf);
   }
@@ -129,7 +121,7 @@ export class TestbedCluster implements Cluster {
     if (this.#isRetired) return Promise.reject(new Rejected("the run has ended"));
     const index = this.nodes.length + this.#spares.size;
     const place = { name, az: name, roles: [MAIN_ROLE], holdsData: true };
-    const node = this.#spares.get(name) ?? this.#load(place, index, TEMPLATE, []);
+    const node = this.#spares.get(name) ?? this.#load(place, index, TEMPLATE);
     this.#spares.set(name, node);
     return node;
   }

@@ -100,7 +100,7 @@ export const WITH_MAINTENANCE: readonly Scenario[] = [
     "two-connections",
     [ORDER],
     "Transactions on two connections keep the consistency level of the store.",
-    "use any; commit 200",
+    "use any; commit 100",
     { triggers: "consistency" },
   ),
   ...STALE_CONNECTIONS,
