@@ -7,6 +7,7 @@ import schema from "./protocol/adapter.schema.json" with { type: "json" };
 import { open } from "./adapters/model/mod.ts";
 import { CATCHES } from "./adapters/model/catches.ts";
 import { OF_MECHANISMS } from "./schedule/stories/mechanisms.ts";
+import type { Adapter } from "./protocol/protocol.ts";
 import { readPlan } from "./run/folder.ts";
 import { selectScenarios } from "./schedule/select.ts";
 import { Suite } from "./suite.ts";
@@ -34,19 +35,25 @@ describe("the fault injector `drive` passes a correct simulated cluster, and cat
   });
 
   it("maintenance makes the simulated cluster collect garbage, and a removal replaces its segments", async () => {
-    const linesAfter = async (schedule: string, pattern: RegExp) => {
-      // A run without a closing restart ends before the segments collect garbage by themselves.
-      const { crash: _, "cut-power": __, ...store } = open({});
-      await runOf(
-        { ...store, reset: (request) => store.reset({ ...request, events: true }) },
-        schedule,
-      );
-      return (await store.events!({})).events!.filter((line) => pattern.test(line));
+    const store = open({});
+    const count = async (pattern: RegExp) =>
+      (await store.events!({})).events!.filter((line) => pattern.test(line)).length;
+    const collections: number[] = [];
+    const watched: Adapter = {
+      ...store,
+      reset: (request) => store.reset({ ...request, events: true }),
+      async maintain(request) {
+        collections.push(await count(/^collect /));
+        const reply = await store.maintain!(request);
+        collections.push(await count(/^collect /));
+        return reply;
+      },
     };
-    const garbageOrNewcomer = /^collect |^store seg=a5 /;
-    assertEquals(await linesAfter("commit 5", garbageOrNewcomer), []);
-    assert((await linesAfter("commit 5; maintain v1 gc", /^collect /)).length > 0);
-    assert((await linesAfter("commit 5; remove-member node2", /^store seg=a5 /)).length > 0);
+    await runOf(watched, "commit 2; maintain v1 gc");
+    assert(collections[0] === 0 && collections[1]! > 0, `${collections}`);
+    assertEquals(await count(/^store seg=a5 /), 0);
+    await runOf(watched, "commit 5; remove-member node2");
+    assert(await count(/^store seg=a5 /) > 0);
   });
 
   it("a partition of the simulated cluster stops a writer's commits, in either direction", async () => {
@@ -91,7 +98,7 @@ describe("the fault injector `drive` passes a correct simulated cluster, and cat
 
   it("the fault injector minimizes a failing fault sequence, names the broken rule, and replays it exactly", async () => {
     await using out = await temporaryFolder();
-    const options = { seed: 2, out: out.path, shrinkSeconds: 1 };
+    const options = { seed: 1, out: out.path, shrinkSeconds: 1 };
     await using suite = await Suite.open(open({ misconfig: "fire-and-forget" }), options);
     const [scenario] = selectScenarios(["writer-crashes"]);
     const { failure, folder } = await suite.test(scenario!);

@@ -7,6 +7,7 @@
 import type { Anomaly, Level } from "../../spec/history/mod.ts";
 import type { Column, Figures } from "../../spec/trial.ts";
 import type { Outcome, Verdict } from "../check/report.ts";
+import type { ReportSheet } from "../reports/report_sheet.ts";
 import type { Beat, Stage } from "./stage.ts";
 
 /** The initial data that is embedded in a page. */
@@ -24,43 +25,6 @@ export interface Opening {
   readonly replay: string;
   /** The report of `drive`, if that has written the page. */
   readonly report?: ReportSheet;
-}
-
-/** A mechanism, a scenario, or a group of scenarios in the report of `drive`. */
-export interface VerdictRow {
-  readonly name: string;
-  readonly verdict: string;
-  readonly detail: string;
-  /** The folder of the scenario's saved run. */
-  readonly folder?: string | undefined;
-}
-
-/** A label, and the lines beside it. */
-export type LabelledLines = readonly [label: string, lines: readonly string[]];
-
-/** A scenario that has violated a rule, whether or not that was expected. */
-export interface FailureSheet extends VerdictRow {
-  readonly statement: string;
-  /** The anomaly, in one line. */
-  readonly why: string;
-  /** The schedule, and the cause of a known failure. */
-  readonly summary: readonly LabelledLines[];
-  readonly evidence: readonly LabelledLines[];
-  /** The command that replays the saved run. */
-  readonly replay: string | undefined;
-}
-
-/** The report of `drive`. */
-export interface ReportSheet {
-  /** The store, with the verdict and the size of the whole suite. */
-  readonly suite: VerdictRow;
-  /** Why the suite has stopped early, what it has left untested, and the faults that it has made. */
-  readonly notes: readonly LabelledLines[];
-  readonly mechanisms: readonly VerdictRow[];
-  readonly failures: readonly FailureSheet[];
-  /** The scenarios that have not passed, worst first. Skipped ones are summed up by their reason. */
-  readonly notPassed: readonly VerdictRow[];
-  readonly passed: readonly VerdictRow[];
 }
 
 export interface TextFile {

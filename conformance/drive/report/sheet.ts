@@ -4,7 +4,12 @@
  * @module
  */
 import { countOf, type Row } from "../../cli/terminal.ts";
-import type { FailureSheet, LabelledLines, ReportSheet, VerdictRow } from "../../explorer/frame.ts";
+import type {
+  FailureSheet,
+  LabelledLines,
+  ReportSheet,
+  VerdictRow,
+} from "../../reports/report_sheet.ts";
 import type { ScenarioResult } from "../result.ts";
 import { explanationOf } from "./failure.ts";
 import { BY_SEVERITY, type DriveReport } from "./report.ts";

@@ -5,7 +5,12 @@
  */
 import { Fragment } from "preact";
 import { addressOf } from "../address.ts";
-import type { FailureSheet, LabelledLines, ReportSheet, VerdictRow } from "../frame.ts";
+import type {
+  FailureSheet,
+  LabelledLines,
+  ReportSheet,
+  VerdictRow,
+} from "../../reports/report_sheet.ts";
 import { opening } from "./hooks.ts";
 import { count, explained, Panel, Problem } from "./parts.tsx";
 
