@@ -270,7 +270,8 @@ export class Suite implements AsyncDisposable {
       onShrinking?.(`shrinking ${scenario.name}: ${size} left, run ${tries}`);
       const again = await this.#runner.run(scenario.name, plan);
       // A lost commit shows as a violation of one rule or another, depending on what reads it first.
-      const rules = violatedOfKind(again, kindOf(rule!));
+      const rules = violatedOfKind(again, kindOf(rule!))
+        .filter((one) => isSeenByClients(again, one) || !isSeenByClients(first, rule!));
       if (rules.length > 0 && isKept) {
         shortest = again;
         result = await describe(again, rules);
@@ -295,6 +296,11 @@ export class Suite implements AsyncDisposable {
       mechanisms: blamed(scenario, shortest, failure.unexpected, isShrunk),
     };
   }
+}
+
+/** Is a rule one of a run's client history, and not of its protocol events? */
+function isSeenByClients({ values }: Run, rule: string): boolean {
+  return values!.invariants.some(({ id }) => id === rule);
 }
 
 function failureOf(run: Run, unexpected: readonly string[]): Failure {
