@@ -6,7 +6,7 @@ import { emptyTempFolder } from "../testing/commands.ts";
 import { sourceOf } from "./host_task.ts";
 import { testbedCommand } from "./launch.ts";
 import { AdapterError } from "./protocol/protocol.ts";
-import { openProbe } from "./store/testing/open_probe.ts";
+import { openProbe } from "../testing/open_probe.ts";
 
 const scripted = new URL("store/testing/probe.ts#scripted", import.meta.url);
 const COMMAND = await testbedCommand(sourceOf(scripted));

@@ -5,7 +5,7 @@ import { assertCaught, assertPasses } from "../testing/adapters.ts";
 import { sourceOf } from "./host_task.ts";
 import { testbedCommand } from "./launch.ts";
 import { AdapterError } from "./protocol/protocol.ts";
-import { openProbe } from "./store/testing/open_probe.ts";
+import { openProbe } from "../testing/open_probe.ts";
 
 const storeNamed = (name: string) =>
   sourceOf(new URL(`store/testing/shared_file.ts#${name}`, import.meta.url));

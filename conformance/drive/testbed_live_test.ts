@@ -13,7 +13,7 @@ import { scenarioSteps } from "./test_store.ts";
 import type { FileSystem } from "./testbed/disk.ts";
 import { factsAbout, whyUnsafe } from "./testbed/shutdown.ts";
 import { until } from "./testbed/system.ts";
-import { openProbe } from "./store/testing/open_probe.ts";
+import { openProbe } from "../testing/open_probe.ts";
 import { PROBES } from "./store/testing/probe.ts";
 
 const probe = new URL("store/testing/probe.ts#probe", import.meta.url);

@@ -4,9 +4,9 @@
  * @module
  */
 import { assertEquals } from "@std/assert";
-import { emptyTempFolder } from "../../../testing/commands.ts";
-import type { Requests } from "../../protocol/protocol.ts";
-import { Connection } from "../connection.ts";
+import { emptyTempFolder } from "./commands.ts";
+import type { Requests } from "../drive/protocol/protocol.ts";
+import { Connection } from "../drive/store/connection.ts";
 
 /**
  * Starts an adapter and resets it. `ask` sends a request that must succeed, `read` reads a key on
