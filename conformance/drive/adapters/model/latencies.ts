@@ -13,6 +13,9 @@ const SLOW = 120;
 /** The latency of the nodes outside the write quorum. Unit: milliseconds. */
 const FAR = 600;
 
+/** The latency of a rejection, until which an old writer goes on counting acknowledgements. */
+const REJECTION = 2 * FAR;
+
 const WRITE_QUORUM = 4;
 
 /** How many nodes a request of each type may reach at once. Other messages have no latency. */
@@ -63,6 +66,7 @@ export class Latencies {
   }
 
   #latencyOf({ from, to, name, event: { type } }: Envelope, row: Row): number {
+    if (type === "rejected" && this.#draw(to, [true, true, false])) return REJECTION;
     const index = row.findIndex((segments) => segments.includes(to));
     if (index === -1 || from === to) return 0;
     // Delay messages between storage nodes, because gossip would otherwise fill the gaps.
