@@ -2,7 +2,9 @@ import { assertEquals, assertStringIncludes } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { resultOf } from "../testing/stores.ts";
 import { versionedStore, type VersionQuirk } from "../testing/versioned_stores.ts";
+import { runScenarios } from "./jobs.ts";
 import type { Adapter } from "./protocol/protocol.ts";
+import { selectScenarios } from "./schedule/select.ts";
 
 /**
  * A store that can set runs aside. `slots` gets the slot of each run, or -1 for a run on its own.
@@ -34,11 +36,20 @@ function batchingStore(slots: number[], quirkOf: (isInBatch: boolean) => Version
 const sequencesOn = (store: Adapter, runs: number) => resultOf(store, "short-sequences", { runs });
 
 describe("runs without faults share one start of the store, in batches", () => {
-  it("twenty runs of a correct store pass in a batch of sixteen and a batch of four", async () => {
+  it("70 runs of a correct store pass in a batch of 64 and a batch of 6", async () => {
     const slots: number[] = [];
-    const { verdict, runs } = await sequencesOn(batchingStore(slots, () => undefined), 20);
-    assertEquals([verdict, runs], ["passed", 20]);
-    assertEquals(slots, [...Array(16).keys(), ...Array(4).keys()]);
+    const { verdict, runs } = await sequencesOn(batchingStore(slots, () => undefined), 70);
+    assertEquals([verdict, runs], ["passed", 70]);
+    assertEquals(slots, [...Array(64).keys(), ...Array(6).keys()]);
+  });
+
+  it("scenarios with one run each share a batch, and each gets its own verdict", async () => {
+    const slots: number[] = [];
+    const store = batchingStore(slots, () => "collects-marks");
+    const names = ["concurrent-commits", "backtrack-to-a-mark", "maintenance-keeps-marks"];
+    const { results } = await runScenarios(store, selectScenarios(names), { seed: 1 });
+    assertEquals(results.map(({ verdict }) => verdict), ["passed", "passed", "failed"]);
+    assertEquals(slots, [0, 1, 2, -1]);
   });
 
   it("a run that fails in a batch is repeated alone before the store is accused", async () => {

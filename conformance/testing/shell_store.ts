@@ -6,11 +6,11 @@
 import type { Hello } from "../drive/protocol/protocol.ts";
 
 /** Shell code that a {@link shellStore} runs at certain moments. */
-export type ShellHooks = Partial<Record<"start" | "crash" | "restart" | "pause" | "end", string>>;
+export type ShellHooks = Partial<Record<"start" | "crash" | "pause" | "end", string>>;
 
 /** The command of a correct store on one node, which keeps its lists in the variables of a shell. */
 export function shellStore(hello: Partial<Hello> = {}, hooks: ShellHooks = {}): string[] {
-  const { start = ":", crash = ":", restart = ":", pause = ":", end = ":" } = hooks;
+  const { start = ":", crash = ":", pause = ":", end = ":" } = hooks;
   const whole: Hello = {
     name: "shell",
     nodes: [{ name: "a", az: "a" }],
@@ -31,7 +31,7 @@ export function shellStore(hello: Partial<Hello> = {}, hooks: ShellHooks = {}): 
         *'"op":"reset"'*) for key in $keys; do unset "list$key"; done;;
         *'"op":"crash"'*|*'"op":"cut-power"'*) state=dead; ${crash};;
         *'"op":"pause"'*) ${pause};;
-        *'"op":"restart"'*) state=; ${restart};;
+        *'"op":"restart"'*) state=;;
         dead*) outcome=failed;;
         *'"read"'*) eval "list=\\$list$key"; reads="[\${list#,}]";;
         *'"append"'*) keys="$keys $key"; eval "list$key=\\$list$key,\${operands#*,}";;
