@@ -30,9 +30,13 @@ const hasNoDeadCode: TextRule = (path, text) =>
     )(path, text)
     : [];
 
-/** Packaged code must run on Node.js 22, and may only suggest commands that its user has. */
+/**
+ * Packaged code must run on Node.js 22, and may only suggest commands that its user has.
+ * A file that asks which runtime it is on may use both.
+ */
 const runsInAnyProject: TextRule = (path, text) =>
   /^(checker|model|traces|spec|conformance)\/.*\.ts$/.test(path) &&
+    !text.includes('"Deno" in globalThis') &&
     !/\/(testing|exhaustive)\/|(^conformance\/(reference\/reference|cli\/installation)|_test)\.ts$/
       .test(path)
     ? forbidPattern(

@@ -168,7 +168,7 @@ function showProgram(program: string, view: FileView, home: string): void {
   if (found !== undefined && !isWithin(found, home)) view.showFile(found);
 }
 
-/** Shows the file or folder that a word of a command names, as in `--config=/root/a`. */
+/** Shows the file or folder that a word of a command names, as in `--config=/etc/a`. */
 function showPathIn(word: string, view: FileView, home: string): void {
   const path = /^(?:[\w-]+=)?(?<path>\/.*)$/.exec(word)?.groups?.path;
   if (path === undefined || [home, "/proc", "/sys"].some((one) => isWithin(path, one))) return;
