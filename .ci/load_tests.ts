@@ -8,12 +8,14 @@
 /** Tests that take seconds each. `test:exhaustive` runs them, and `test` does not. */
 const SLOW = /_slow_test\.ts$/;
 
-/** The test files below a folder, as paths from the top of the repository. */
+/** The test files below a folder that need no live server, as paths from the top of the repository. */
 function testsIn(folder: string): string[] {
   return [...Deno.readDirSync(new URL(`../${folder}/`, import.meta.url))].flatMap(
     ({ name, isDirectory }) => {
       if (isDirectory) return testsIn(`${folder}/${name}`);
-      return name.endsWith("_test.ts") ? [`${folder}/${name}`] : [];
+      return name.endsWith("_test.ts") && !name.endsWith("live_test.ts")
+        ? [`${folder}/${name}`]
+        : [];
     },
   ).sort();
 }

@@ -209,7 +209,10 @@ export async function run(args: string[], terminal: Io): Promise<number> {
       const jobs = await part.finish(report, replayOf, io);
       if (findings.interruption !== undefined) throw findings.interruption;
       if (findings.error !== undefined) throw new AdapterError(findings.error);
-      return EXIT[verdictOfJobs(jobs)];
+      // Only `merge` can tell whether all shards have skipped all their scenarios.
+      const isIdleShard = values.shard !== undefined &&
+        jobs.every(({ verdict }) => verdict === "skipped");
+      return isIdleShard ? EXIT.holds : EXIT[verdictOfJobs(jobs)];
     },
   );
 }
@@ -269,6 +272,7 @@ async function chosenAdapter(
     ...disk === undefined ? [] : ["--disk", disk],
     ...values["damage-files"] ? ["--damage-files"] : [],
     ...values["values-only"] ? ["--values-only"] : [],
+    ...values.expect === undefined ? [] : ["--expect", values.expect],
   ];
   const isFile = name !== undefined && /[./\\]/.test(name);
   const option = name === "model" ? "mutant" : "misconfig";

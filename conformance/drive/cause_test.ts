@@ -45,6 +45,35 @@ describe("a known failure excuses a run only if the run needs the whole chain of
     assertEquals([verdict, failure!.chain], ["failed", ["fail-sync", "cut-power"]]);
   });
 
+  it("a known loss may end with the crash of the restart that ends every run, if it needs that crash", async () => {
+    const knownFailures = [{ ...KNOWN, after: ["backtrack", "crash"] }];
+    const verdictWith = async (chain: string) => {
+      const store = losingStore([chain], { knownFailures });
+      return (await resultOfSchedule(store, "commit 3; mark v1 m1; backtrack v1 m1")).verdict;
+    };
+    assertEquals(await verdictWith("backtrack crash"), "expected");
+    assertEquals(await verdictWith("backtrack"), "failed");
+  });
+
+  it("a later failed sync counts as the power cut of a known chain, because it may restart the machine", async () => {
+    const steps = "commit 3; fail-sync all; crash all; heal all; commit 2; fail-sync all";
+    const { verdict } = await resultOfSchedule(storeWith("fail-sync crash fail-sync"), steps);
+    assertEquals(verdict, "expected");
+  });
+
+  it("a rare violation from before the first link of a known chain is not excused", async () => {
+    const store = storeWith();
+    let hasInvented = false;
+    const transact: Adapter["transact"] = async (request) => {
+      const reply = await store.transact(request);
+      if (hasInvented || !reply.reads?.[0]?.length) return reply;
+      hasInvented = true;
+      return { ...reply, reads: reply.reads.with(0, [...reply.reads[0], 99_999]) };
+    };
+    const { verdict } = await resultOfSchedule({ ...store, transact }, `commit 30; ${WITH_CHAIN}`);
+    assertEquals(verdict, "failed");
+  });
+
   it("a second loss is reported although the known one happens in the same run", async () => {
     const steps = `${WITH_CHAIN}; commit 2; fill-disk all`;
     assertEquals((await resultOfSchedule(storeWith(CHAIN), steps)).verdict, "expected");

@@ -60,7 +60,7 @@ export class Runner implements AsyncDisposable {
   readonly #scratch: Awaited<ReturnType<typeof temporaryFolder>>;
   /** The runs whose files are not removed yet. */
   #runs: Run[] = [];
-  /** The runs that {@link runAhead} has made, until {@link runBatch} hands them over. */
+  /** The runs that {@link runAhead} has made, until {@link takeFromBatch} hands them over. */
   readonly #ahead = new Map<Plan, Run>();
   #count = 0;
   #mayBatch: boolean;
@@ -133,22 +133,28 @@ export class Runner implements AsyncDisposable {
 
   /** Carries out plans of several scenarios in batches, before their scenarios ask for them. */
   async runAhead(plans: readonly Plan[]): Promise<void> {
-    const runs = await this.runBatch(plans);
-    for (const [i, run] of runs.entries()) this.#ahead.set(plans[i]!, run);
-    if (runs.length > 0) await this.runAhead(plans.slice(runs.length));
+    const count = await this.#runBatch(plans);
+    if (count > 0) await this.runAhead(plans.slice(count));
   }
 
   /**
-   * Carries out the first of some plans together, as far as they fit in a batch. Returns no run if
-   * that is not possible, and the plans must be run one by one.
+   * Returns the run of the first of some plans, from a batch with the plans after it. Returns
+   * undefined if the plan must be run on its own.
    */
-  async runBatch(plans: readonly Plan[]): Promise<Run[]> {
-    const early = this.#ahead.get(plans[0]!);
-    if (this.#ahead.delete(plans[0]!)) return [early!];
+  async takeFromBatch(plans: readonly Plan[]): Promise<Run | undefined> {
+    const plan = plans[0]!;
+    if (!this.#ahead.has(plan)) await this.#runBatch(plans);
+    const run = this.#ahead.get(plan);
+    this.#ahead.delete(plan);
+    return run;
+  }
+
+  /** Carries out the first of some plans together, as far as they fit. Returns how many did. */
+  async #runBatch(plans: readonly Plan[]): Promise<number> {
     const some = plans.slice(0, this.#mayBatch ? BATCH : 0);
     const end = some.findIndex((plan) => !fitsInBatch(plan));
     const batch = end < 0 ? some : some.slice(0, end);
-    if (batch.length < 2) return [];
+    if (batch.length < 2) return 0;
     using seat = await this.#group.crowd.enter();
     const runs: Run[] = [];
     const deadline = performance.now() + BATCH_MS;
@@ -161,12 +167,13 @@ export class Runner implements AsyncDisposable {
       }
       for (const run of runs) await run.recover();
       for (const run of runs) run.check();
-      return runs;
+      for (const [i, run] of runs.entries()) this.#ahead.set(batch[i]!, run);
+      return runs.length;
     } catch (error) {
       if (!(error instanceof AdapterError)) throw error;
       // The store may keep state in its process. Any other error recurs in a run of its own.
       this.#mayBatch = false;
-      return [];
+      return 0;
     }
   }
 

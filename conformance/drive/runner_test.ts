@@ -1,4 +1,4 @@
-import { assertEquals, assertStringIncludes } from "@std/assert";
+import { assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { resultOf } from "../testing/stores.ts";
 import { versionedStore, type VersionQuirk } from "../testing/versioned_stores.ts";
@@ -61,14 +61,13 @@ describe("runs without faults share one start of the store, in batches", () => {
     assertEquals([verdict, slots.slice(9)], ["failed", [9, -1]]);
   });
 
-  it("a run that fails only in a batch neither passes nor accuses the store", async () => {
+  it("a run that fails only in a batch fails its scenario, and is marked as such", async () => {
     const store = batchingStore(
       [],
       (isInBatch) => isInBatch ? "collects-from-its-cache" : undefined,
     );
-    const { verdict, reason } = await sequencesOn(store, 10);
-    assertEquals(verdict, "unknown");
-    assertStringIncludes(reason!, "but not alone");
+    const { verdict, failure } = await sequencesOn(store, 10);
+    assertEquals([verdict, failure?.isInBatch], ["failed", true]);
   });
 
   it("a store that cannot resume a run has all its runs one by one", async () => {

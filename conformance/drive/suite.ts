@@ -170,17 +170,18 @@ export class Suite implements AsyncDisposable {
 
   /** Carries out plans, in batches where the store allows that. */
   async *#trials(scenario: Scenario, plans: readonly Plan[]): AsyncGenerator<Trial> {
-    let done = 0;
-    while (done < plans.length) {
-      const place = () => plans.length > 1 ? `run ${done + 1} of ${plans.length}` : "";
-      this.#report(scenario, place());
-      const batch = scenario.isReplay ? [] : await this.#runner.runBatch(plans.slice(done));
-      for (const run of batch.length > 0 ? batch : [undefined]) {
-        const first = run && this.#trialOf(scenario, run);
-        const isSettled = first?.verdict !== undefined && first.verdict.verdict !== "unknown";
-        yield isSettled ? first : await this.#settle(scenario, plans[done]!, place(), run);
-        done++;
+    for (const [i, plan] of plans.entries()) {
+      const place = plans.length > 1 ? `run ${i + 1} of ${plans.length}` : "";
+      this.#report(scenario, place);
+      const run = scenario.isReplay ? undefined : await this.#runner.takeFromBatch(plans.slice(i));
+      const inBatch = run && this.#trialOf(scenario, run);
+      if (inBatch?.verdict !== undefined && inBatch.verdict.verdict !== "unknown") {
+        yield inBatch;
+        continue;
       }
+      // A run of its own leaves better evidence, but cannot undo a violation that a batch has shown.
+      const alone = await this.#settle(scenario, plan, place);
+      yield inBatch !== undefined && !inBatch.verdict && alone.verdict ? inBatch : alone;
     }
   }
 
@@ -189,26 +190,13 @@ export class Suite implements AsyncDisposable {
     return { run, verdict: verdictOf(scenario, run, this.store) };
   }
 
-  /**
-   * Runs a plan on its own, with further seeds while its verdict is unknown.
-   *
-   * @param inBatch The plan's run in a batch, which did not pass.
-   */
-  async #settle(scenario: Scenario, plan: Plan, place: string, inBatch?: Run): Promise<Trial> {
-    const [rule] = inBatch?.violated ?? [];
-    let trial: Trial;
-    let attempts = 0;
-    do {
-      const seed = plan.seed + (rule || scenario.isReplay ? 0 : ATTEMPT_STRIDE * attempts);
-      trial = this.#trialOf(scenario, await this.#run(scenario, { ...plan, seed }, place));
-      attempts++;
-      if (rule && trial.verdict) {
-        const reason = `a run violated ${rule.id} in a process that it shared with other runs, ` +
-          "but not alone; the store may keep state outside its folder, or fail rarely";
-        trial = { ...trial, verdict: { verdict: "unknown", reason } };
-      }
-    } while (trial.verdict?.verdict === "unknown" && attempts < ATTEMPTS);
-    return trial;
+  /** Runs a plan on its own, with further seeds while its verdict is unknown. */
+  async #settle(scenario: Scenario, plan: Plan, place: string): Promise<Trial> {
+    for (let attempt = 1;; attempt++) {
+      const seed = plan.seed + (scenario.isReplay ? 0 : ATTEMPT_STRIDE * (attempt - 1));
+      const trial = this.#trialOf(scenario, await this.#run(scenario, { ...plan, seed }, place));
+      if (trial.verdict?.verdict !== "unknown" || attempt === ATTEMPTS) return trial;
+    }
   }
 
   #report({ name }: Scenario, ...details: readonly string[]): void {
@@ -317,5 +305,6 @@ function failureOf(run: Run, unexpected: readonly string[]): Failure {
     values: run.values!,
     ...run.protocol && { protocol: run.protocol.report },
     nodes: run.nodes,
+    ...run.isInBatch && { isInBatch: true },
   };
 }

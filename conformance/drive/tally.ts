@@ -65,7 +65,7 @@ export class Tally {
     }
     for (const mechanism of run.exercised) this.#exercised.add(mechanism);
     for (const known of this.#store.knownFailures) {
-      if (hasChain(run.plan.steps, known)) this.#tried.add(known);
+      if (hasChain(run.plan, known)) this.#tried.add(known);
     }
   }
 

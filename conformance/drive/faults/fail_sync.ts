@@ -16,6 +16,7 @@ export const failSync: Fault = {
   isOnDisk: true,
   // A failed sync loses unsynced writes as a power cut does, and only a store that syncs can notice.
   whyUnclaimed: (store) => cutPower.whyUnclaimed!(store),
+  mayEndIn: cutPower,
   needs: "strict",
   inject: ({ machine }) => machine.disk.fileSystem!.strictDevice!.setFailing(true),
   async heal({ machine, kill, note }) {

@@ -45,6 +45,8 @@ export interface Fault<Fields extends object = object> {
   readonly follows?: readonly Effect[];
   /** The fault that the same nodes must have had some commits earlier. */
   readonly precededBy?: Fault;
+  /** The fault that the end of this one may bring with it, and that it therefore counts as too. */
+  readonly mayEndIn?: Fault;
   /** How many nodes the fault must spare. Default: 0. */
   readonly spares?: number;
   /** True if the fault tests only a store that keeps its data on the node's disk. */

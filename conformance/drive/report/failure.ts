@@ -36,6 +36,9 @@ const LOG_COLUMNS = 160;
 /** The most changed files that a failure shows. */
 const FILES_SHOWN = 8;
 
+const ONLY_IN_BATCH = "The run shared its process with other runs, and passed when it ran alone. " +
+  "Either the bug is rare, or the store keeps state outside what `open` returns.";
+
 /** The steps of a schedule in one line. */
 export function scheduleText(steps: readonly string[]): string {
   const omitted = steps.length - STEPS_SHOWN;
@@ -82,7 +85,10 @@ function cutLines(nodes: readonly NodeReport[]): string[] {
   return lines.length === 0 && hasCut ? ["no file has changed its size, or come or gone"] : lines;
 }
 
-function evidenceRows({ values, protocol, commits, nodes }: Failure, isHarm: boolean): Row[] {
+function evidenceRows(
+  { values, protocol, commits, nodes, isInBatch }: Failure,
+  isHarm: boolean,
+): Row[] {
   const causes = isHarm && protocol ? violatedIn(protocol).slice(0, 1) : [];
   const broken = causes.map((one) =>
     `${titleOf(one)}: ${printable(one.violation!.why)} (${protocol!.file}:${one.violation!.line})`
@@ -92,6 +98,7 @@ function evidenceRows({ values, protocol, commits, nodes }: Failure, isHarm: boo
     ["Lost", values.lost ? `${formatCount(values.lost)} of ${all}` : []],
     ["Protocol", broken],
     ["Clients", values.verdict === "violated" ? [] : "saw nothing wrong in this run"],
+    ["Batch", isInBatch ? ONLY_IN_BATCH : []],
     ["Power cut", cutLines(nodes)],
     ["Logs", nodes.flatMap(nodeLines)],
   ];

@@ -76,7 +76,7 @@ function* inBlocks(lines: Iterable<string>): Iterable<string> {
 export async function readPlan(place: string): Promise<Plan & { readonly scenario?: string }> {
   const path = place.endsWith(".json") ? place : join(place, PLAN_FILE);
   const text = await readable(path, readFile(path, "utf8"));
-  const { scenario, seed, steps, workload } =
+  const { scenario, seed, steps, workload, lacksRestart } =
     await Promise.resolve(text).then(JSON.parse).catch(() => ({})) ?? {};
   if (!Number.isSafeInteger(seed) || seed < 0 || !Array.isArray(steps)) {
     throw new UsageError(`${path} is no run: expected JSON with "seed" and "steps"`);
@@ -87,7 +87,13 @@ export async function readPlan(place: string): Promise<Plan & { readonly scenari
     throw new UsageError(`${path}: a workload cannot have "${name}": ${JSON.stringify(value)}`);
   }
   const parsed = steps.map((text, i) => stepAt(`${path}: step ${i + 1}`, text));
-  return { scenario, seed, steps: parsed, ...workload && { workload } };
+  return {
+    scenario,
+    seed,
+    steps: parsed,
+    ...workload && { workload },
+    ...lacksRestart === true && { lacksRestart },
+  };
 }
 
 function stepAt(place: string, text: unknown): Step {

@@ -43,6 +43,28 @@ describe("a fault inside an operation finds the bugs that a fault between operat
     assertEquals(verdict, "passed", reason ?? failure?.steps.join("; "));
   });
 
+  it("a store whose marks or clones never work again after a crash does not pass", async () => {
+    for (const operation of ["mark", "clone"] as const) {
+      const store = diskStore();
+      let hasCrashed = false;
+      const broken: Adapter = {
+        ...store,
+        reset(request) {
+          hasCrashed = false;
+          return store.reset(request);
+        },
+        crash(request) {
+          hasCrashed = true;
+          return store.crash!(request);
+        },
+        [operation]: (request: never) =>
+          hasCrashed ? { outcome: "unknown", error: "a stale lock" } : store[operation]!(request),
+      };
+      const { verdict, reason } = await firstResultOf(broken, `crash-during-${operation}`);
+      assertEquals([verdict, reason?.includes("a stale lock")], ["unknown", true]);
+    }
+  });
+
   it("a fault begins at its share of the time that the operation took before", async () => {
     const run = await runOf(slowStore(), "mark v1 m1; during mark v1 m2 at 40% crash node2");
     const delay = eventsOf(run, "crash")[0]!.time! - eventsOf(run, "mark")[2]!.time!;

@@ -30,7 +30,11 @@ export class Members {
     }
     for (const node of nodes) {
       const miss = await this.#remove(node);
-      if (miss !== undefined) return miss;
+      if (miss === undefined) continue;
+      const isPromised = health.hasQuorum || health.faulty.size > 0;
+      return isPromised
+        ? miss
+        : unsupported(`the store need not work without that many members (${miss.reason})`);
     }
     this.#session.count("remove-member");
     return undefined;

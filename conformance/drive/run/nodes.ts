@@ -239,6 +239,8 @@ export class Nodes {
    * have had a disk fault, and wipes and repairs those with bad data. Returns whether it did.
    */
   async revive(since: number): Promise<boolean> {
+    // Without a quorum a store need not answer, so its silence shows nothing about any node.
+    if (!this.#health.hasQuorum) return false;
     const killed = await this.#killSuspects(since, this.#session.patience);
     if (killed.length === 0) return false;
     await this.heal(killed);

@@ -77,6 +77,11 @@ export class Run {
    */
   constructor(public plan: Plan, readonly logs: string, readonly history = new Journal()) {}
 
+  /** Has the run shared the store's processes with other runs? */
+  get isInBatch(): boolean {
+    return this.#options.slot !== undefined;
+  }
+
   /** Has the writer carried out both an append and a read? If not, the adapter may be at fault. */
   get hasWorked(): boolean {
     return this.answers.works("append") && this.answers.works("read");
@@ -156,7 +161,7 @@ export class Run {
       const { outcome, error = outcome } = await connection.call("resume", { slot });
       if (outcome !== "ok") throw connection.error(`cannot resume: ${error}`);
     }
-    this.doubt = await this.#operator.recover();
+    if (!this.plan.lacksRestart) this.doubt = await this.#operator.recover();
     this.commits = clients.commits.values().reduce((sum, count) => sum + count, 0);
     if (wantsEvents) this.protocol = await monitored(connection);
     if (!connection.can("inspect")) return;

@@ -20,6 +20,9 @@ interface Mark {
   readonly past: readonly string[];
 }
 
+/** The numbers in the names that the operator makes up begin above this one. */
+const SPARE_NAMES = 1000;
+
 type Of<Verb> = VolumeOperation & { readonly do: Verb };
 
 /** The volumes of one run. Each operation returns the reason if it did not happen. */
@@ -31,6 +34,7 @@ export class Volumes {
   readonly #marks = new Map<string, Mark | undefined>();
   /** For each volume whose name is taken, the marks on the way to its state. */
   readonly #pasts = new Map<string, readonly string[]>([[FIRST_VOLUME, []]]);
+  #spareNames = 0;
 
   constructor(session: Session, nodes: Nodes) {
     this.#session = session;
@@ -66,14 +70,28 @@ export class Volumes {
     if (operation.do !== "backtrack") {
       const reply = await this.#nodes.insist(attempt, ["failed"], () => session.timeout);
       const miss = await this.#conclude(operation, reply, false);
-      // A store may reject the name that the interrupted attempt has taken.
-      const isExcused = isRefusal(miss) && operation.do !== "maintain";
-      return isExcused ? impossible(`it could not be repeated: ${miss!.reason}`) : miss;
+      const isNamed = operation.do === "mark" || operation.do === "clone";
+      if (!isNamed || !isRefusal(miss)) return miss;
+      // A store may reject the name that the interrupted attempt has taken, but no other.
+      return await this.#performUnderNewName(operation) ??
+        impossible(`it could not be repeated: ${miss!.reason}`);
     }
     const reply = await this.#nodes.insist(attempt, ["failed", "unknown"]);
     // An exception from a backtrack that has never worked may be a mistake in the adapter.
     const isLost = reply.outcome === "failed" || this.#clients.answers.works("backtrack");
     return await this.#conclude(operation, reply, isLost);
+  }
+
+  /** Makes a mark or a clone under a name that no step has. The clone is only read. */
+  async #performUnderNewName(operation: VolumeOperation): Promise<Miss | undefined> {
+    this.#spareNames++;
+    const number = SPARE_NAMES + this.#spareNames;
+    if (operation.do !== "clone") {
+      return await this.perform({ ...operation, mark: `m${number}` } as Of<"mark">);
+    }
+    const miss = await this.perform({ ...operation, as: `v${number}` });
+    if (miss === undefined) this.#clients.leaveIdle(`v${number}`);
+    return miss;
   }
 
   #whyImpossible(operation: VolumeOperation): string | undefined {

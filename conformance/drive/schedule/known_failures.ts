@@ -7,8 +7,10 @@
 import { readFile } from "node:fs/promises";
 import { unknownName, UsageError } from "../../cli/command.ts";
 import { readable } from "../../runtime/files.ts";
+import { crash } from "../faults/crash.ts";
 import { FAULTS } from "../faults/mod.ts";
 import type { KnownFailure, Store } from "../protocol/protocol.ts";
+import type { Plan } from "./plan.ts";
 import { actionOf, partsOf, type Schedule, type Step } from "./step.ts";
 
 /** A stall violates `store-makes-progress`. The violation of any other rule counts as a loss. */
@@ -28,6 +30,7 @@ function linksFor({ maintenance }: Pick<Store, "maintenance">): string[] {
 }
 
 function isLink(step: Step, link: string): boolean {
+  if (step.do === "inject" && step.fault.mayEndIn?.name === link) return true;
   return link === actionOf(step) || step.do === "maintain" && link === `maintain:${step.operation}`;
 }
 
@@ -37,24 +40,39 @@ export function chainOf(steps: Schedule): string[] {
   return steps.flatMap(partsOf).map(actionOf).filter((action) => links.includes(action));
 }
 
-/** Does a schedule have the links of a chain in order? Other steps may lie between them. */
-export function hasChain(steps: Schedule, { after }: KnownFailure): boolean {
+/** The restart with which a run ends, as a step that a chain can end with. */
+const CLOSING_CRASH: Step = { do: "inject", fault: crash, on: { kind: "all" } };
+
+/** Does a plan have the links of a chain in order? Other steps may lie between them. */
+export function hasChain({ steps, lacksRestart }: Plan, { after }: KnownFailure): boolean {
   let found = 0;
-  for (const step of steps.flatMap(partsOf)) {
+  for (const step of [...steps.flatMap(partsOf), ...lacksRestart ? [] : [CLOSING_CRASH]]) {
     if (found < after.length && isLink(step, after[found]!)) found++;
   }
   return found === after.length;
 }
 
-/** For each link of a chain, the schedule without any step of that link. */
-export function brokenChains(steps: Schedule, { after }: KnownFailure): Schedule[] {
-  return [...new Set(after)].map((link) =>
-    steps.flatMap((step) => {
-      const parts = partsOf(step);
-      const kept = parts.filter((part) => !isLink(part, link));
-      return kept.length === parts.length ? [step] : kept;
-    })
-  );
+/** A schedule without the steps of one link of a chain that come after all earlier links. */
+function brokenAt(steps: Schedule, chain: readonly string[], index: number): Schedule {
+  let found = 0;
+  const isKept = (part: Step) => {
+    if (found === index) return !isLink(part, chain[index]!);
+    if (isLink(part, chain[found]!)) found++;
+    return true;
+  };
+  return steps.flatMap((step) => {
+    const parts = partsOf(step);
+    const kept = parts.filter(isKept);
+    return kept.length === parts.length ? [step] : kept;
+  });
+}
+
+/** For each link of a chain, the plan in which the chain breaks off before that link. */
+export function brokenChains(plan: Plan, known: KnownFailure): Plan[] {
+  return known.after.map((_, index) => {
+    const broken = { ...plan, steps: brokenAt(plan.steps, known.after, index) };
+    return hasChain(broken, known) ? { ...broken, lacksRestart: true } : broken;
+  });
 }
 
 /** Describes the first link of some known failures that is no fault and no operation, if any. */

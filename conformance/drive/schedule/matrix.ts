@@ -151,6 +151,7 @@ function during(fault: Fault): Scenario[] {
       "repeated, and nothing is lost.",
     mechanisms: [operation.mechanism],
     about: ["interrupt"],
+    involves: operation.name === "maintenance" ? [fault.name, "maintain"] : [fault.name],
     plans(store, { seed }) {
       const hasForms = operation.name === "maintenance" && store.maintenance.length > 0;
       const forms = hasForms ? store.maintenance : ["next"];

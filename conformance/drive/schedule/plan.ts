@@ -10,6 +10,8 @@ export interface Plan {
   readonly seed: number;
   readonly steps: Schedule;
   readonly workload?: WorkloadSettings;
+  /** True to end the run without its restart of all nodes, to see whether a failure needs a crash. */
+  readonly lacksRestart?: boolean;
   /** The time after which the remaining steps are left out, on the store's clock. */
   readonly seconds?: number;
   /** For a plan of an enumeration, what is covered once it has run: `7 of 12 of length 1`. */

@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { crc32 } from "node:zlib";
 import { Random } from "../../../checker/mod.ts";
 import { FAULTS } from "../faults/mod.ts";
 import type { Store } from "../protocol/protocol.ts";
@@ -145,7 +146,7 @@ function drawSchedule(
 }
 
 /** The scenarios with random schedules. */
-export const RANDOM: readonly Scenario[] = TOPICS.map((own, index) => ({
+export const RANDOM: readonly Scenario[] = TOPICS.map((own) => ({
   name: `random-${own.name}`,
   summary: `Random schedules with ${own.subject}.`,
   mechanisms: [own.mechanism],
@@ -157,7 +158,8 @@ export const RANDOM: readonly Scenario[] = TOPICS.map((own, index) => ({
       ? whyUnsupported(exampleOf(own.phrases[0]!, store), store) ?? "the store has too few nodes"
       : whyNoMechanism(store, [own.mechanism]);
     if (reason !== undefined) return reason;
-    const seeds = new Random(new Random(seed).next() + index);
+    // The name, and not the place in the list, keeps the schedules the same when a topic is added.
+    const seeds = new Random(new Random(seed).next() + crc32(own.name));
     return Array.from({ length: runs }, () => {
       const seed = seeds.next() >>> 1;
       return { seed, steps: drawSchedule(store, vocabulary, new Random(seed)) };

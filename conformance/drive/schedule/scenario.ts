@@ -42,6 +42,8 @@ export interface Scenario {
   readonly mechanisms: readonly Mechanism[];
   /** The actions that the scenario is about. A run counts only if one of them has happened. */
   readonly about: readonly string[];
+  /** Further actions, whose groups select the scenario too. */
+  readonly involves?: readonly string[];
   /** True if the budget decides how many runs the scenario has. */
   readonly isRandom?: boolean;
   /** True if all runs have one plan, and a failure does not end them. */

@@ -35,9 +35,16 @@ const GROUPS = [
 ];
 
 /** The words that select a scenario. */
-function wordsOf({ name, isRandom, about, mechanisms }: Scenario): string[] {
+function wordsOf({ name, isRandom, about, involves = [], mechanisms }: Scenario): string[] {
   const group = ACTIONS.findLast((action) => about.includes(action.name))?.group;
-  return [name, isRandom ? "random" : "named", ...mechanisms.map(hyphenated), group ?? name];
+  const others = ACTIONS.filter((action) => involves.includes(action.name)).map((one) => one.group);
+  return [
+    name,
+    isRandom ? "random" : "named",
+    ...mechanisms.map(hyphenated),
+    group ?? name,
+    ...others,
+  ];
 }
 
 /**

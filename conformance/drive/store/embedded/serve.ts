@@ -45,7 +45,7 @@ class Connections {
     } catch (error) {
       const { name = "Error" } = Object(error);
       const message = messageOf(error);
-      console.error(`${JSON.stringify(call)}: ${message}`);
+      console.error(`${call[0]} on ${connection}: ${message}`);
       return JSON.stringify({ id, error: { name, message } } satisfies Answer);
     }
   }
