@@ -161,7 +161,7 @@ export class Suite implements AsyncDisposable {
         if (shown === undefined || cause.unexpected.length > 0) shown = cause;
       }
       if (shown?.unexpected.length && !scenario.isReplay) break;
-      await this.#runner.forgetAllBut(shown?.run, run);
+      await this.#runner.forgetAllBut(shown?.run, tally.inconclusive, run);
     }
     const result = await this.#conclude(scenario, tally, shown);
     await this.#runner.forgetAllBut();
@@ -213,7 +213,7 @@ export class Suite implements AsyncDisposable {
   }
 
   async #conclude(scenario: Scenario, tally: Tally, shown?: Cause): Promise<ScenarioResult> {
-    const { runs, failures, last } = tally;
+    const { runs, failures, last, inconclusive } = tally;
     const totals = { ...tally.result, ...scenario.isReplay && { replays: { runs, failures } } };
     const labelOf = ({ plan }: Run) =>
       `${scenario.name}${scenario.isReplay ? "-replay" : ""}-${plan.seed}`;
@@ -222,7 +222,8 @@ export class Suite implements AsyncDisposable {
       return folder === undefined ? {} : { folder };
     };
     if (shown === undefined) {
-      return { ...totals, ...last && this.#options.keep && await keep(last) };
+      const kept = inconclusive ?? (this.#options.keep ? last : undefined);
+      return { ...totals, ...kept && await keep(kept) };
     }
     const describe = async (run: Run, unexpected: readonly string[]): Promise<ScenarioResult> => {
       const { reason: _, ...counts } = totals;

@@ -28,6 +28,13 @@ describe("a fault scenario passes only if the fault was injected and the store k
     );
   });
 
+  it("a failover that leaves the writer as it was passes no scenario about failovers", async () => {
+    const store = { ...diskStore(), failover: () => ({ outcome: "ok" }) as const };
+    const { verdict, reason } = await resultOf(store, "failovers-in-a-row");
+    assertEquals(verdict, "unknown");
+    assertStringIncludes(reason!, "the writer has never changed");
+  });
+
   it("a fault scenario fails if the store stalls under a fault it claims to tolerate", async () => {
     assertEquals((await resultOf(lopsided(), "az-down")).failure?.rules, ["store-makes-progress"]);
   });

@@ -23,6 +23,8 @@ export class Tally {
   runs = 0;
   /** The number of runs that violated a rule. */
   failures = 0;
+  /** The first run whose verdict is unknown. */
+  inconclusive: Run | undefined;
   /** The known failures that a run has shown. */
   readonly seen = new Set<KnownFailure>();
   readonly #scenario: Scenario;
@@ -55,6 +57,7 @@ export class Tally {
   add(run: Run, verdict?: RunVerdict): void {
     const rank = (one: RunVerdict) => PRECEDENCE.indexOf(one.verdict);
     this.#last = run;
+    if (verdict?.verdict === "unknown") this.inconclusive ??= run;
     if (verdict && (!this.#verdict || rank(verdict) < rank(this.#verdict))) this.#verdict = verdict;
     if (verdict && verdict.verdict !== "passed") return;
     this.runs++;

@@ -90,9 +90,14 @@ function unknown(reason: string, { answers }: Run): RunVerdict {
 }
 
 /** What a run lacks to be evidence for its scenario, if anything. */
-function gapIn({ triggers }: Scenario, run: Run, store: Store): string | undefined {
+function gapIn({ triggers, script }: Scenario, run: Run, store: Store): string | undefined {
   if (run.commits === 0) return "nothing was committed";
   if (run.doubt !== undefined) return run.doubt;
+  // One failover may elect the same node again.
+  const failovers = run.happened.get("failover") ?? 0;
+  if (script && failovers > 1 && !run.exercised.includes("failover")) {
+    return `${failovers} failovers succeeded, but the writer has never changed`;
+  }
   const required = triggers === "consistency" ? RULE_OF_LEVEL[store.consistency] : triggers;
   const idle = run.values!.invariants.find(({ id, verdict }) =>
     verdict !== "holds" && (id === required || id === "commit-is-never-lost")

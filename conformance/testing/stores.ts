@@ -198,6 +198,7 @@ class DiskStore {
   /** The nodes that run, but make the store reject all requests. */
   readonly #stuck = new Set<string>();
   readonly #removed = new Set<string>();
+  #succession = THREE_NODES.nodes.map(({ name }) => name);
   #nextCommit: Syncing = "first-commit";
   #room: number;
 
@@ -213,8 +214,15 @@ class DiskStore {
   }
 
   get writer(): Reply {
-    const node = THREE_NODES.nodes.find(({ name }) => !this.#faults.has(name))?.name;
+    const node = this.#succession.find((name) => !this.#faults.has(name));
     return node === undefined ? failed("no writer") : { outcome: "ok", node };
+  }
+
+  /** Moves the writer to the end of the succession. */
+  failOver(): Reply {
+    const { node } = this.writer;
+    if (node) this.#succession = [...this.#succession.filter((name) => name !== node), node];
+    return OK;
   }
 
   /** Runs a request on the cache, unless the store must reject it. */
@@ -333,7 +341,7 @@ export function diskStore(quirks: Quirks = {}, hello: Partial<Hello> = {}): Adap
     tick: () => OK,
     transact: (request) => store.transact(request),
     writer: () => store.writer,
-    failover: () => OK,
+    failover: () => store.failOver(),
     maintain: () => OK,
     crash: harm("crash"),
     "cut-power": harm("cut-power"),

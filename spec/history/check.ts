@@ -84,10 +84,10 @@ function verdictsOnClaims({ claimCheck }: History): RuleVerdict[] {
 /** Nodes that have not shown all commits may have lost some. */
 function doubtOfLag({ lag, claimCheck }: History): Doubt | undefined {
   if (lag === undefined) return undefined;
-  const { event: { nodes = [], volume }, line } = lag;
+  const { event: { nodes = [], volume, error }, line } = lag;
   const reason = `reads on ${nodes.join(", ")} did not show all commits of ${volume} in ` +
     `${claimCheck!.claims.recoverySeconds} s`;
-  return { line, reason };
+  return { line, reason: error ? `${reason}; the last error: ${error}` : reason };
 }
 
 /** The checks of one history, and their tally. */

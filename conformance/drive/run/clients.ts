@@ -268,7 +268,7 @@ export class Clients {
     const { request, request: { operations, volume }, process } = transaction;
     this.#open.delete(transaction);
     // A former writer is expected to refuse.
-    if (request.node === undefined && request.replica) this.answers.add("replica read", reply);
+    if (request.replica) this.answers.add("replica read", reply);
     else if (request.node === undefined) this.answers.addTransaction(operations, reply);
     if (outcome !== "unknown") this.#idle.push(process);
     if (outcome !== "ok") {

@@ -32,7 +32,8 @@ export async function readAll(
   const behind = await nodeReads.run(health.inService, isLive ? session.recovery : session.timeout);
   // During a fault, a store does not claim that the other nodes catch up.
   if (behind.length > 0 && isLive && health.outOfService.size === 0) {
-    await session.giveUp({ awaited: "catch-up", volume, nodes: behind });
+    const error = session.clients.answers.errorOf("replica read");
+    await session.giveUp({ awaited: "catch-up", volume, nodes: behind, error });
   }
   // Only a read after the last commit can show that a value is lost.
   return commits.get(volume) === before || await readWriter();

@@ -26,7 +26,9 @@ export function mechanismsOf(
   const evidence: Record<Mechanism, boolean> = {
     "quorum writes": nodes.hitSomeAt < until || has("remove-member"),
     "ordered commit": true,
-    failover: has("failover") || nodes.mayHaveNewWriter(until) || hasLostWriter,
+    // A request that has left the writer as it was may be to blame, but is no evidence of a failover.
+    failover: type === "invoke" && has("failover") || nodes.mayHaveNewWriter(until) ||
+      hasLostWriter,
     backtrack: has("backtrack") || requests.some(({ f, mark }) => f === "clone" && mark),
     clones: has("clone"),
   };

@@ -45,7 +45,7 @@ export class Run {
   commits = 0;
   /** How often each fault and each operation happened, without the closing restart. */
   happened: ReadonlyMap<string, number> = new Map();
-  /** The mechanisms that the run exercised. Failover needs an `ok` request or a new writer. */
+  /** The mechanisms that the run exercised. Failover needs a new writer. */
   exercised: readonly Mechanism[] = [];
   /**
    * For each violated rule, the mechanisms that may have caused it: those that were asked for before

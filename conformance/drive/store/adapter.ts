@@ -29,6 +29,9 @@ import { runsAs, Testbed, type TestbedOptions } from "../testbed/testbed.ts";
 
 const RETRY_MS = 25;
 
+/** How long a read on a dead store is waited for. A client may go on trying to connect. */
+const SILENCE_MS = 500;
+
 /** The least time between two searches for the writer that failed transactions cause. */
 const LOOKUP_MS = 100;
 
@@ -74,7 +77,10 @@ function helloOf(store: ServerStore, options: TestbedOptions): Hello {
   const nodes = nodesOf(store);
   const declared = declarationsOf(store);
   const hasOneWriter = store.fixedLeader !== undefined || frontendsAmong(nodes).length === 1;
-  const faults = declareFaults(nodes.length, store.repair !== undefined, options);
+  const faults = declareFaults(nodes.length, {
+    canRepair: store.repair !== undefined,
+    claimsWipes: declared.tolerates.wiped !== "none",
+  }, options);
   const actions = ["writer", "failover", "mark", "backtrack", "clone", "delete"] as const;
   const maintenance = Object.keys(store.maintenance ?? {});
   return {
@@ -131,6 +137,9 @@ class Driver {
   #isLooking = false;
   /** Present once the store's `writer` has named something that cannot be the writer. */
   #wrongWriter: AdapterError | undefined;
+  /** The one check that a store whose nodes are all dead answers no read. */
+  #silence: Promise<void> | undefined;
+  #firstVolume = "";
   #turn = 0;
 
   constructor(store: ServerStore, options: TestbedOptions) {
@@ -148,6 +157,7 @@ class Driver {
   async reset(request: Requests["reset"]): Promise<Reply> {
     const { outcome, error } = await replyTo(async () => {
       const { slot = 0, logs } = request;
+      this.#firstVolume = request.volume;
       if (slot === 0) await this.#replaceCluster(request);
       else this.#requireBatch().begin(slot, logs);
       await Promise.all(this.cluster.nodes.map((node) => node.start()));
@@ -191,7 +201,11 @@ class Driver {
         if (outcome === "ok") return;
         const exit = cluster.nodes.find((node) => node.exit)?.exit;
         if (exit !== undefined) throw exit;
-        if (performance.now() > deadline) throw new Error(`${what} still fails: ${error}`);
+        if (performance.now() > deadline) {
+          throw new Error(
+            `${what} still fails: ${error}\n  ${await cluster.frontends[0]!.describe()}`,
+          );
+        }
         await sleep(RETRY_MS);
       }
     };
@@ -316,8 +330,24 @@ class Driver {
     const { cluster } = this;
     const node = cluster.named(name);
     if (node.isRunning && node.faults.overcome === node.faults.count) return { outcome: "ok" };
+    const areAllDead = cluster.nodes.every((one) => !one.isRunning && one.faults.isKilled);
+    if (areAllDead) await (this.#silence ??= this.#assertSilent());
     const reply = await replyTo(() => this.#bringBack(node, cluster));
     return reply.outcome === "unknown" ? { ...reply, outcome: "failed" } : reply;
+  }
+
+  /** The store's file outlives every fault, so whatever it answers by itself hides the store's losses. */
+  async #assertSilent(): Promise<void> {
+    const { cluster } = this;
+    const options = { volume: this.#firstVolume, replica: false, cluster };
+    const read = (signal: AbortSignal) =>
+      this.#store.transact(cluster.frontends[0]!, [["read", 0]], { ...options, signal });
+    const { outcome } = await replyTo(() => within(SILENCE_MS, read));
+    if (outcome !== "ok") return;
+    throw new AdapterError(
+      "`transact` answers a read while every node is dead\n" +
+        "  let it throw the client's errors, and keep no data in the memory of the store's file",
+    );
   }
 
   async #bringBack(node: TestbedNode, cluster: TestbedCluster): Promise<void> {

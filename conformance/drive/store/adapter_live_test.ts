@@ -18,7 +18,7 @@ async function openStore(fields: Partial<ServerStore>) {
     tolerates: { down: "node", wiped: "node" },
     start: listen,
     create: (_, ofRun) => cluster = ofRun,
-    transact: () => [[]],
+    transact: (node) => node.isRunning ? [[]] : Promise.reject(new Error("no connection")),
     ...fields,
   });
   return Object.assign(bed, { nodes: cluster.nodes, n1: cluster.nodes[0]! });
@@ -37,6 +37,26 @@ Deno.test("the instances of a store take all transactions, and are listed apart 
   for (const replica of [{}, {}, { replica: true }, { replica: true }] as const) {
     assertEquals((await bed.transact({ ...READ, ...replica })).node, "sql2");
   }
+});
+
+Deno.test("a store's file that answers a read while every node is dead is a mistake, and no pass", async () => {
+  await using bed = await openStore({ transact: () => [[]] });
+  await Promise.all(bed.nodes.map(({ name }) => bed.crash({ node: name })));
+  await assertRejects(async () => await bed.restart(N1), AdapterError, "while every node is dead");
+});
+
+Deno.test("a store that claims to survive wiped disks, but has no repair, leaves that claim untested", async () => {
+  await using bed = await openStore({});
+  assertStringIncludes((await bed.hello()).untestable!["wipe"]!, "needs `repair`");
+});
+
+Deno.test("a store whose client reaches no server is told where the server listens", async () => {
+  const transact = () => Promise.reject(new Error("no connection"));
+  await assertRejects(
+    () => openStore({ transact, recoverySeconds: 0.1 }),
+    Error,
+    "n1 listens on 127.0.0.1:",
+  );
 });
 
 Deno.test("a store claims only what all of its roles tolerate", async () => {

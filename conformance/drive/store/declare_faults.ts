@@ -12,14 +12,16 @@ export interface DeclaredFaults {
   readonly capabilities: readonly string[];
   /** For each other fault, what the store lacks. */
   readonly unavailable: Readonly<Record<string, string>>;
-  /** For some of the capabilities, what this machine lacks. */
+  /** For some of the capabilities, what this machine or the store's file lacks to test them. */
   readonly untestable: Readonly<Record<string, string>>;
 }
+
+const CLAIM_WITHOUT_REPAIR = "the store claims `tolerates.wiped`, and needs `repair` to test that";
 
 /** Sorts the faults for a store with a number of nodes. */
 export function declareFaults(
   nodes: number,
-  canRepair: boolean,
+  { canRepair, claimsWipes }: { readonly canRepair: boolean; readonly claimsWipes: boolean },
   options: TestbedOptions,
 ): DeclaredFaults {
   const missing = missingFeatures(options);
@@ -28,17 +30,23 @@ export function declareFaults(
   const untestable: Record<string, string> = {};
   for (const fault of FAULTS) {
     const request = requestOf(fault);
-    const ofStore = whyUnavailable(fault, nodes, canRepair);
-    const ofMachine = fault.needs && missing[fault.needs];
+    const ofStore = whyUnavailable(fault, nodes, canRepair || claimsWipes);
+    const lacksRepair = needsRepair(fault) && !canRepair;
+    const lack = lacksRepair ? CLAIM_WITHOUT_REPAIR : fault.needs && missing[fault.needs];
     if (ofStore !== undefined) unavailable[request] = ofStore;
     else capabilities.add(request);
-    if (ofStore === undefined && ofMachine !== undefined) untestable[request] = ofMachine;
+    if (ofStore === undefined && lack !== undefined) untestable[request] = lack;
   }
   return { capabilities: [...capabilities], unavailable, untestable };
 }
 
-function whyUnavailable({ effect, needs }: Fault, nodes: number, canRepair: boolean) {
-  const needsRepair = effect === "erasure" || effect === "damage";
-  if (nodes === 1 && (needsRepair || needs === "network")) return "the store has one node";
-  return needsRepair && !canRepair ? "the store has no `repair`" : undefined;
+function needsRepair({ effect }: Fault): boolean {
+  return effect === "erasure" || effect === "damage";
+}
+
+function whyUnavailable(fault: Fault, nodes: number, survivesWipes: boolean) {
+  if (nodes === 1 && (needsRepair(fault) || fault.needs === "network")) {
+    return "the store has one node";
+  }
+  return needsRepair(fault) && !survivesWipes ? "the store has no `repair`" : undefined;
 }

@@ -119,6 +119,15 @@ export class TestbedNode implements Node, Placement {
     this.#assertUsable();
   }
 
+  /** Says where the node's server should listen, whether it does, and what it has printed last. */
+  async describe(): Promise<string> {
+    const place = `${this.host}:${this.port}, the node's \`host\` and \`port\``;
+    const state = await this.#isListening()
+      ? `${this.name} listens on ${place}; the client must connect there`
+      : `${this.name} does not listen on ${place}`;
+    return [`${state}. The end of its log:`, ...this.record.lastLines()].join("\n    ");
+  }
+
   #isListening(): Promise<boolean> {
     const socket = connect(this.port, this.host);
     return once(socket, "connect").then(() => true, () => false).finally(() => socket.destroy());

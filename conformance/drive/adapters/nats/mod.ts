@@ -5,7 +5,7 @@
  * @module
  */
 import { writeFileSync } from "node:fs";
-import { runToEnd } from "../../../runtime/processes.ts";
+import { runToEnd, sleep } from "../../../runtime/processes.ts";
 import { AdapterError } from "../../protocol/protocol.ts";
 import { defineStore, type Node, type StoreDefinition } from "../../store/define.ts";
 import { Client } from "./client.ts";
@@ -27,9 +27,14 @@ const AFTER_FULL_DISK =
   "A follower whose disk was full for a moment goes on acknowledging messages, and then deletes " +
   "its Raft log. Until it has fetched that again, it can elect a leader without those messages.";
 
+/** `docs/real_bugs.md` lists this stall as seen, and not confirmed. */
+const WITHOUT_LEADER =
+  "After a server has had a full disk, two of three servers may elect no leader.";
+
 const KNOWN_FAILURES = [
   { kind: "loss", after: ["fail-sync", "cut-power"], cause: AFTER_FAILED_SYNC },
   { kind: "loss", after: ["fill-disk"], cause: AFTER_FULL_DISK },
+  { kind: "stall", after: ["fill-disk"], cause: WITHOUT_LEADER },
 ] as const;
 
 /** Defines the store. Throws an {@link AdapterError} if nats-server is missing or too old. */
@@ -59,9 +64,29 @@ export async function open({ misconfig }: { misconfig?: string }): Promise<Store
         if (error.message === "stream not found") await state.createStream(node, storage);
         throw error;
       }),
+    rejoin: (node, { nodes }) =>
+      nodes.some((one) => one !== node && one.isHealthy) && catchUp(node),
     failover: ({ nodes, state }) =>
       state.stepDown(nodes.find((node) => node.isHealthy) ?? nodes[0]!),
   });
+}
+
+/** How long a returning server is given to catch up, and how often it is asked. */
+const CATCH_UP_MS = 15_000;
+const POLL_MS = 100;
+
+/**
+ * Waits for a server's health check, as a rolling restart does. A server that has not caught up helps
+ * to elect no leader. One that has given up after a disk fault never passes, so the wait has an end.
+ */
+async function catchUp({ host, port }: Node): Promise<void> {
+  const signal = AbortSignal.timeout(CATCH_UP_MS);
+  while (!signal.aborted) {
+    const health = await fetch(`http://${host}:${port + 2}/healthz`, { signal })
+      .then((response) => response.json(), () => undefined);
+    if (health?.status === "ok") return;
+    await sleep(POLL_MS);
+  }
 }
 
 /** Returns the version of nats-server, which must have `sync_interval`. */
@@ -79,6 +104,7 @@ function configuration(node: Node, nodes: readonly Node[], syncsAlways: boolean)
   return JSON.stringify({
     server_name: node.name,
     listen: `${node.host}:${node.port}`,
+    http: `${node.host}:${node.port + 2}`,
     jetstream: { store_dir: node.dir, ...syncsAlways && { sync_interval: "always" } },
     cluster: {
       name: "redoubt",

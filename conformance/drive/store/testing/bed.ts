@@ -36,13 +36,17 @@ export async function openBed(store: ServerStore): Promise<Bed> {
     const { outcome, error } = await adapter.reset(request);
     if (outcome !== "ok") throw new Error(error);
   };
-  await nextRun();
+  const close = async () => {
+    await adapter.close();
+    await logs[Symbol.asyncDispose]();
+  };
+  await nextRun().catch(async (error) => {
+    await close();
+    throw error;
+  });
   return {
     ...adapter,
     nextRun,
-    async [Symbol.asyncDispose]() {
-      await adapter.close();
-      await logs[Symbol.asyncDispose]();
-    },
+    [Symbol.asyncDispose]: close,
   };
 }
