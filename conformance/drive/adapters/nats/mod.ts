@@ -77,14 +77,14 @@ const POLL_MS = 100;
 
 /**
  * Waits for a server's health check, as a rolling restart does. A server that has not caught up helps
- * to elect no leader. One that has given up after a disk fault never passes, so the wait has an end.
+ * to elect no leader. After a disk fault a server may disable JetStream, or fail the check for good.
  */
 async function catchUp({ host, port }: Node): Promise<void> {
   const signal = AbortSignal.timeout(CATCH_UP_MS);
   while (!signal.aborted) {
     const health = await fetch(`http://${host}:${port + 2}/healthz`, { signal })
       .then((response) => response.json(), () => undefined);
-    if (health?.status === "ok") return;
+    if (health?.status === "ok" || health?.error?.startsWith("JetStream not enabled")) return;
     await sleep(POLL_MS);
   }
 }
