@@ -101,7 +101,8 @@ export async function inSandbox(
   readable: Readable,
 ): Promise<Confinement> {
   const view = viewFor(folders, user, readable);
-  const env = { ...cleanEnvironment("/tmp"), DENO_DIR: makeCodeCache(folders, user, readable) };
+  const DENO_DIR = makeCodeCache(folders, user, readable);
+  const env = { ...cleanEnvironment("/tmp"), DENO_DIR, DENO_NO_UPDATE_CHECK: "1" };
   const ipc = `--ipc=${folders.own}/ipc`;
   await shell('touch "$1"; unshare --ipc="$1" true', `${folders.own}/ipc`);
   const prefix = [
@@ -149,8 +150,11 @@ function viewFor(folders: MachineFolders, user: number, readable: Readable): Fil
   return view;
 }
 
-/** The parts of Deno's folder that a node only reads. Without the rest, each start parses all code. */
-const SHARED_CACHES = ["gen", "npm", "remote"];
+/**
+ * The downloads in Deno's folder, which a node only reads. Each node keeps its own compiled code: Deno
+ * waits 150 ms for every module that it cannot add to its cache.
+ */
+const SHARED_CACHES = ["npm", "remote"];
 
 function makeCodeCache({ logs }: MachineFolders, user: number, { denoDir }: Readable): string {
   const folder = `${logs}/${CODE_CACHE}`;
