@@ -45,18 +45,17 @@ Deno.test("the runs of a batch have their own data, and share one kill and one n
   for (const [slot, list] of lists.entries()) {
     await bed.reset(slot);
     for (const value of list) {
-      await bed.ask("transact", { ...readOn("c2"), operations: [["append", 1, value]] });
+      await bed.ask("transact", { ...readOn("c2"), operations: [["append", 1, value]] }, slot);
     }
   }
   const startsBefore = starts();
   for (const [slot, list] of lists.entries()) {
-    await bed.ask("resume", { slot });
-    await bed.ask("crash", { node: "n1" });
-    await bed.ask("restart", { node: "n1" });
+    await bed.ask("crash", { node: "n1" }, slot);
+    await bed.ask("restart", { node: "n1" }, slot);
     assertEquals(starts() - startsBefore, 1);
-    assertEquals((await bed.ask("transact", readOn("c3"))).reads, [list]);
-    assertEquals((await bed.ask("inspect", {})).nodes![0]!.hasWritten, list.length > 0);
+    assertEquals((await bed.ask("transact", readOn("c3"), slot)).reads, [list]);
+    assertEquals((await bed.ask("inspect", {}, slot)).nodes![0]!.hasWritten, list.length > 0);
   }
-  await bed.ask("crash", { node: "n1" });
+  await bed.ask("crash", { node: "n1" }, 1);
   assertEquals((await bed.read(1)).outcome, "failed");
 });

@@ -7,6 +7,7 @@ import type { StoreSource } from "./host_task.ts";
 import type { Store, Target } from "./store/connection.ts";
 import type { ScenarioResult } from "./result.ts";
 import { fitsInBatch } from "./runner.ts";
+import { hasChain } from "./schedule/known_failures.ts";
 import type { Plan } from "./schedule/plan.ts";
 import type { Scenario } from "./schedule/scenario.ts";
 import { Suite, type SuiteOptions } from "./suite.ts";
@@ -105,8 +106,8 @@ export async function runScenarios(
   }));
   const applicable = tasks.filter(({ plans }) => typeof plans !== "string");
   const jobs = "hello" in subject ? 1 : Math.min(options.jobs ?? store.jobs, applicable.length);
-  const ordered = jobs > 1 ? longFirst(tasks) : tasks;
-  const queue = inGroups(ordered, store.capabilities.includes("resume") ? GROUP : 1).values();
+  const ordered = jobs > 1 ? longFirst(tasks, store) : tasks;
+  const queue = inGroups(ordered, store.batches ? GROUP : 1).values();
   const work = async (opening: Suite | Promise<Suite>) => {
     await using suite = await opening;
     for (const group of queue) {
@@ -138,11 +139,14 @@ const LONG_SCENARIO = 200;
 
 /**
  * Moves the long scenarios to the front, so that none runs alone at the end. The others keep their
- * order, in which their results are due.
+ * order, in which their results are due. A known failure is long, because it is run again without
+ * each link of its chain.
  */
-function longFirst(tasks: readonly Task[]): Task[] {
+function longFirst(tasks: readonly Task[], { knownFailures }: Store): Task[] {
+  const mayFail = (plan: Plan) => knownFailures.some((known) => hasChain(plan, known));
   const isLong = ({ plans }: Task) =>
-    typeof plans !== "string" && plans.flatMap(({ steps }) => steps).length >= LONG_SCENARIO;
+    typeof plans !== "string" &&
+    (plans.flatMap(({ steps }) => steps).length >= LONG_SCENARIO || plans.some(mayFail));
   return tasks.toSorted((a, b) => Number(isLong(b)) - Number(isLong(a)));
 }
 

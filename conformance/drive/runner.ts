@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { mkdir, rm } from "node:fs/promises";
+import { mkdirSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { temporaryFolder } from "../runtime/file_system.ts";
 import { Interrupted } from "../runtime/processes.ts";
@@ -41,7 +41,7 @@ export interface Group {
 type OnStep = (index: number, seconds: number) => void;
 
 /** The most runs that share one start of the store's processes. */
-const BATCH = 64;
+const BATCH = 256;
 
 /** A batch ends after this time, because a slow store is often large, and all its runs stay open. */
 const BATCH_MS = 15_000;
@@ -75,7 +75,7 @@ export class Runner implements AsyncDisposable {
     this.#group = group;
     this.#options = options;
     this.#scratch = scratch;
-    this.#mayBatch = connection.can("resume") && !connection.can("events");
+    this.#mayBatch = connection.store.batches && !connection.can("events");
   }
 
   /** @throws {AdapterError} If the adapter does not start, or its hello is wrong. */
@@ -99,22 +99,23 @@ export class Runner implements AsyncDisposable {
     await using _connection = this.connection;
   }
 
-  async #newRun(plan: Plan): Promise<Run> {
+  #newRun(plan: Plan): Run {
     this.#count++;
     const folder = join(this.#scratch.path, `${this.#count}`);
     const run = new Run(plan, join(folder, "logs"), new Journal(join(folder, "history")));
-    await mkdir(run.logs, { recursive: true });
+    mkdirSync(folder);
+    mkdirSync(run.logs);
     this.#runs.push(run);
     return run;
   }
 
   /** Removes the files of all runs but some. The store may still write to those of its last run. */
-  async forgetAllBut(...kept: readonly (Run | undefined)[]): Promise<void> {
+  forgetAllBut(...kept: readonly (Run | undefined)[]): void {
     const all = [...kept, ...this.#ahead.values(), this.#runs.at(-1)];
     const isKept = (run: Run) => all.includes(run);
     const others = this.#runs.filter((run) => !isKept(run));
     this.#runs = this.#runs.filter(isKept);
-    for (const { logs } of others) await rm(dirname(logs), { recursive: true, force: true });
+    for (const { logs } of others) rmSync(dirname(logs), { recursive: true, force: true });
   }
 
   /**
@@ -159,13 +160,12 @@ export class Runner implements AsyncDisposable {
     const runs: Run[] = [];
     const deadline = performance.now() + BATCH_MS;
     try {
-      for (const [slot, plan] of batch.entries()) {
-        const run = await this.#newRun(plan);
-        runs.push(run);
-        await run.record(this.connection, { seat, slot });
-        if (performance.now() > deadline) break;
-      }
-      for (const run of runs) await run.recover();
+      const { timeoutSeconds } = this.connection.store;
+      await inWaves(batch, timeoutSeconds, deadline, (plan, slot) => {
+        runs[slot] = this.#newRun(plan);
+        return runs[slot].record(this.connection.inSlot(slot), { seat });
+      });
+      await inWaves(runs, timeoutSeconds, Infinity, (run) => run.recover());
       for (const run of runs) run.check();
       for (const [i, run] of runs.entries()) this.#ahead.set(batch[i]!, run);
       return runs.length;
@@ -178,7 +178,7 @@ export class Runner implements AsyncDisposable {
   }
 
   async #execute(scenario: string, plan: Plan, onStep: OnStep = () => {}): Promise<Run> {
-    const run = await this.#newRun(plan);
+    const run = this.#newRun(plan);
     try {
       // Load on the machine does not slow down virtual time.
       using seat = this.connection.can("tick") ? ALONE : await this.#group.crowd.enter();
@@ -235,5 +235,29 @@ export class Runner implements AsyncDisposable {
     const folder = join(out, `${(store.name.match(/\w+/g) ?? []).join("-").slice(0, 40)}-${label}`);
     await keepRun(folder, run, { scenario, stderr, replay: replayOf?.(folder) });
     return folder;
+  }
+}
+
+/**
+ * Works on items side by side, in waves, until a deadline. The first wave has one item. Each further
+ * wave has as many as should take a quarter of a timeout together, so that no request waits long.
+ */
+async function inWaves<T>(
+  items: readonly T[],
+  timeoutSeconds: number,
+  deadline: number,
+  work: (item: T, index: number) => Promise<void>,
+): Promise<void> {
+  let done = 0;
+  let size = 1;
+  while (done < items.length && performance.now() < deadline) {
+    const began = performance.now();
+    const wave = items.slice(done, done + size).map((item, i) => work(item, done + i));
+    // An error is thrown only when no other work is under way.
+    await Promise.allSettled(wave);
+    await Promise.all(wave);
+    done += size;
+    const eachMs = (performance.now() - began) / size;
+    size = Math.max(1, Math.floor(timeoutSeconds * 1000 / 4 / eachMs));
   }
 }

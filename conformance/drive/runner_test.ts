@@ -1,5 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
+import { sleep } from "../runtime/processes.ts";
 import { resultOf } from "../testing/stores.ts";
 import { versionedStore, type VersionQuirk } from "../testing/versioned_stores.ts";
 import { runScenarios } from "./jobs.ts";
@@ -7,40 +8,37 @@ import type { Adapter } from "./protocol/protocol.ts";
 import { selectScenarios } from "./schedule/select.ts";
 
 /**
- * A store that can set runs aside. `slots` gets the slot of each run, or -1 for a run on its own.
+ * A store that takes runs in batches. `slots` gets the slot of each run, or -1 for a run on its own.
  *
  * @param quirkOf The quirk of a run, by whether the run is in a batch.
  */
 function batchingStore(slots: number[], quirkOf: (isInBatch: boolean) => VersionQuirk | undefined) {
   const runs: Adapter[] = [];
-  let run = versionedStore();
+  const runOf = (request: object) => runs["slot" in request ? request.slot as number : 0]!;
+  const store = versionedStore();
   return {
-    ...run,
+    ...store,
+    hello: async () => ({ ...await store.hello(), batches: true }),
     reset(request) {
       slots.push(request.slot ?? -1);
-      run = versionedStore(quirkOf(request.slot !== undefined));
-      runs[request.slot ?? 0] = run;
-      return run.reset(request);
+      runs[request.slot ?? 0] = versionedStore(quirkOf(request.slot !== undefined));
+      return runOf(request).reset(request);
     },
-    resume({ slot }) {
-      run = runs[slot]!;
-      return { outcome: "ok" };
-    },
-    transact: (request) => run.transact(request),
-    mark: (request) => run.mark!(request),
-    backtrack: (request) => run.backtrack!(request),
-    maintain: (request) => run.maintain!(request),
+    transact: (request) => runOf(request).transact(request),
+    mark: (request) => runOf(request).mark!(request),
+    backtrack: (request) => runOf(request).backtrack!(request),
+    maintain: (request) => runOf(request).maintain!(request),
   } satisfies Adapter;
 }
 
 const sequencesOn = (store: Adapter, runs: number) => resultOf(store, "short-sequences", { runs });
 
 describe("runs without faults share one start of the store, in batches", () => {
-  it("70 runs of a correct store pass in a batch of 64 and a batch of 6", async () => {
+  it("262 runs of a correct store pass in a batch of 256 and a batch of 6", async () => {
     const slots: number[] = [];
-    const { verdict, runs } = await sequencesOn(batchingStore(slots, () => undefined), 70);
-    assertEquals([verdict, runs], ["passed", 70]);
-    assertEquals(slots, [...Array(64).keys(), ...Array(6).keys()]);
+    const { verdict, runs } = await sequencesOn(batchingStore(slots, () => undefined), 262);
+    assertEquals([verdict, runs], ["passed", 262]);
+    assertEquals(slots, [...Array(256).keys(), ...Array(6).keys()]);
   });
 
   it("scenarios with one run each share a batch, and each gets its own verdict", async () => {
@@ -70,10 +68,34 @@ describe("runs without faults share one start of the store, in batches", () => {
     assertEquals([verdict, failure?.isInBatch], ["failed", true]);
   });
 
-  it("a store that cannot resume a run has all its runs one by one", async () => {
+  it("a store that cannot add a run to a batch has all its runs one by one", async () => {
     const slots: number[] = [];
-    const resume = () => ({ outcome: "failed" }) as const;
-    const { verdict } = await sequencesOn({ ...batchingStore(slots, () => undefined), resume }, 3);
-    assertEquals([verdict, slots], ["passed", [0, 1, 2, -1, -1, -1]]);
+    const store = batchingStore(slots, () => undefined);
+    const reset: Adapter["reset"] = (request) =>
+      request.slot ? { outcome: "failed" } : store.reset(request);
+    const { verdict } = await sequencesOn({ ...store, reset }, 3);
+    assertEquals([verdict, slots], ["passed", [0, -1, -1, -1]]);
+  });
+
+  it("the runs of a batch overlap on a fast store, and take turns on a slow one", async () => {
+    const slotsAtOnce = async (resetMs: number) => {
+      const store = batchingStore([], () => undefined);
+      const hello = async () => ({
+        ...await store.hello(),
+        timeoutSeconds: resetMs > 0 ? 0.1 : 60,
+      });
+      let open = 0;
+      let most = 0;
+      const reset: Adapter["reset"] = async (request) => {
+        open++;
+        most = Math.max(most, open);
+        await sleep(resetMs);
+        open--;
+        return await store.reset(request);
+      };
+      await sequencesOn({ ...store, hello, reset }, 4);
+      return most;
+    };
+    assertEquals([await slotsAtOnce(0), await slotsAtOnce(30)], [3, 1]);
   });
 });

@@ -161,10 +161,10 @@ export class Suite implements AsyncDisposable {
         if (shown === undefined || cause.unexpected.length > 0) shown = cause;
       }
       if (shown?.unexpected.length && !scenario.isReplay) break;
-      await this.#runner.forgetAllBut(shown?.run, tally.inconclusive, run);
+      this.#runner.forgetAllBut(shown?.run, tally.inconclusive, run);
     }
     const result = await this.#conclude(scenario, tally, shown);
-    await this.#runner.forgetAllBut();
+    this.#runner.forgetAllBut();
     return result;
   }
 
@@ -265,7 +265,7 @@ export class Suite implements AsyncDisposable {
         shortest = again;
         result = await describe(again, rules);
       }
-      await this.#runner.forgetAllBut(shortest);
+      this.#runner.forgetAllBut(shortest);
       return rules.length > 0;
     };
     const limits = { isVirtual: hasVirtualTime(this.store), seconds };

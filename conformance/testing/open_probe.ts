@@ -16,20 +16,20 @@ export async function openProbe(command: readonly string[], faults: string[] = [
   await using stack = new AsyncDisposableStack();
   const { folder: logs } = stack.use(await emptyTempFolder());
   const connection = stack.use(await Connection.open(command));
-  const ask = async <Name extends keyof Requests>(op: Name, fields: Requests[Name]) => {
-    const reply = await connection.call(op, fields);
+  const ask = async <Name extends keyof Requests>(
+    op: Name,
+    fields: Requests[Name],
+    slot?: number,
+  ) => {
+    const reply = await (slot === undefined ? connection : connection.inSlot(slot)).call(
+      op,
+      fields,
+    );
     assertEquals(reply.outcome, "ok", reply.error);
     return reply;
   };
   const reset = (slot?: number) =>
-    ask("reset", {
-      volume: "v1",
-      seed: 1,
-      logs,
-      events: false,
-      faults,
-      ...slot !== undefined && { slot },
-    });
+    ask("reset", { volume: "v1", seed: 1, logs, events: false, faults }, slot);
   const read = (key: number) =>
     connection.call("transact", { volume: "v1", node: "n1", operations: [["read", key]] });
   const script = async (volume: string, node = "n1") => {

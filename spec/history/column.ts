@@ -4,7 +4,7 @@
  * @module
  */
 
-const PAGE_BITS = 12;
+const PAGE_BITS = 10;
 const PAGE_SIZE = 2 ** PAGE_BITS;
 
 /**

@@ -42,6 +42,11 @@ export interface Hello {
    * `1`.
    */
   readonly jobs?: number;
+  /**
+   * True if runs without faults may share the store's processes. See `slot` in `reset`.
+   * Default: `false`.
+   */
+  readonly batches?: boolean;
   /** True if `transact` accepts `replica`. Default: `false`. */
   readonly replicas?: boolean;
   /** True if `transact` accepts `replica` together with any of the `nodes`. Default: `false`. */
@@ -206,8 +211,10 @@ export interface Requests {
     /** The requests for faults that the run may make. */
     readonly faults: readonly string[];
     /**
-     * Only for an adapter that answers `resume`: the number of this run in its batch, from 0.
-     * The runs with a lower number are set aside, and not discarded. They have no faults.
+     * Only if the hello has `batches`: the number of this run in its batch. Slot 0 begins a
+     * batch, and any other adds a run with data of its own. Every request of the run has its
+     * `slot`, and those of several runs overlap. Their only fault is one `crash` each, after all
+     * have committed. It need not kill a process that has not served the run.
      */
     readonly slot?: number;
   };
@@ -406,14 +413,6 @@ export interface Requests {
     /** A folder into which the contents of each disk are copied, under the name of its node. */
     readonly keep?: string;
   };
-  /**
-   * Returns to a run of the batch. A `crash` follows, which need not kill again if the
-   * processes that served the run have been killed since it was set aside.
-   */
-  readonly resume: {
-    /** The `slot` of the run's `reset`. */
-    readonly slot: number;
-  };
   /** Advances virtual time. An adapter that answers `tick` has no other clock. */
   readonly tick: {
     /** The length of the tick. Unit: milliseconds. */
@@ -433,6 +432,7 @@ export const HELLO_DEFAULTS: Required<Omit<Hello, "name" | "nodes" | "fixedLeade
   unavailable: {},
   untestable: {},
   jobs: 1,
+  batches: false,
   replicas: false,
   readsOnEveryNode: false,
   connections: false,

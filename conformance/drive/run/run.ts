@@ -31,8 +31,6 @@ export interface RunOptions {
   readonly wantsEvents?: boolean;
   /** The run's share of the machine, if other runs are beside it. */
   readonly seat?: Seat | undefined;
-  /** The run's number in a batch. All runs of a batch are recorded before the first recovers. */
-  readonly slot?: number;
   /** Called before each step, with its index and the seconds that have passed. */
   readonly onStep?: (index: number, seconds: number) => void;
 }
@@ -79,7 +77,7 @@ export class Run {
 
   /** Has the run shared the store's processes with other runs? */
   get isInBatch(): boolean {
-    return this.#options.slot !== undefined;
+    return this.#operator.session.connection.slot !== undefined;
   }
 
   /** Has the writer carried out both an append and a read? If not, the adapter may be at fault. */
@@ -106,7 +104,7 @@ export class Run {
 
   /** Resets the store, takes the schedule, heals every node and reads everything. */
   async record(connection: Connection, options: RunOptions = {}): Promise<void> {
-    const { seat = ALONE, slot } = options;
+    const { seat = ALONE } = options;
     const steps = withNamedMaintenance(this.plan.steps, connection.store);
     this.plan = { ...this.plan, steps };
     this.#options = { ...options, wantsEvents: !!options.wantsEvents && connection.can("events") };
@@ -117,7 +115,6 @@ export class Run {
       logs: this.logs,
       events: this.#options.wantsEvents!,
       faults: [...new Set(faultsIn(steps).map(requestOf))],
-      ...slot !== undefined && { slot },
     });
     if (reset.outcome !== "ok") {
       throw connection.error(`cannot reset: ${reset.error ?? reset.outcome}`);
@@ -156,14 +153,9 @@ export class Run {
   /** Restarts every node, reads everything again, and asks the adapter what else it knows. */
   async recover(): Promise<void> {
     const { connection, clients } = this.#operator.session;
-    const { slot, wantsEvents } = this.#options;
-    if (slot !== undefined) {
-      const { outcome, error = outcome } = await connection.call("resume", { slot });
-      if (outcome !== "ok") throw connection.error(`cannot resume: ${error}`);
-    }
     if (!this.plan.lacksRestart) this.doubt = await this.#operator.recover();
     this.commits = clients.commits.values().reduce((sum, count) => sum + count, 0);
-    if (wantsEvents) this.protocol = await monitored(connection);
+    if (this.#options.wantsEvents) this.protocol = await monitored(connection);
     if (!connection.can("inspect")) return;
     const { nodes = [], runsAs } = await connection.call("inspect", {});
     this.nodes = nodes;

@@ -98,6 +98,9 @@ export const Hello = only({
   jobs: z.int().min(1).max(256).default(1).describe(
     "How many instances of the adapter run side by side, unless `--jobs` is given.",
   ),
+  batches: flag(
+    "True if runs without faults may share the store's processes. See `slot` in `reset`.",
+  ),
   replicas: flag("True if `transact` accepts `replica`."),
   readsOnEveryNode: flag("True if `transact` accepts `replica` together with any of the `nodes`."),
   connections: flag("True if requests may name a client connection, which then stays open."),

@@ -62,8 +62,10 @@ export const REQUIRED_REQUESTS: RequestKinds = {
       events: z.boolean().describe("True if `events` will be requested."),
       faults: z.array(z.string()).describe("The requests for faults that the run may make."),
       slot: z.int().optional().describe(
-        "Only for an adapter that answers `resume`: the number of this run in its batch, from 0. " +
-          "The runs with a lower number are set aside, and not discarded. They have no faults.",
+        "Only if the hello has `batches`: the number of this run in its batch. Slot 0 begins a " +
+          "batch, and any other adds a run with data of its own. Every request of the run has its " +
+          "`slot`, and those of several runs overlap. Their only fault is one `crash` each, after " +
+          "all have committed. It need not kill a process that has not served the run.",
       ),
     },
   },
@@ -152,11 +154,6 @@ const ABOUT_THE_RUN: RequestKinds = {
         "A folder into which the contents of each disk are copied, under the name of its node.",
       ),
     },
-  },
-  resume: {
-    summary: "Returns to a run of the batch. A `crash` follows, which need not kill again if the " +
-      "processes that served the run have been killed since it was set aside.",
-    fields: { slot: z.int().describe("The `slot` of the run's `reset`.") },
   },
   tick: {
     summary: "Advances virtual time. An adapter that answers `tick` has no other clock.",

@@ -14,7 +14,7 @@ import {
   type Reply,
   type Requests,
 } from "../protocol/protocol.ts";
-import { Batch } from "./batch.ts";
+import { presentSlot } from "./batch.ts";
 import { TestbedCluster } from "./cluster.ts";
 import { crash } from "../faults/crash.ts";
 import { type Fault, FAULTS, requestOf } from "../faults/mod.ts";
@@ -50,13 +50,11 @@ export function testbedAdapter(store: ServerStore, options: TestbedOptions): Ada
     return (request: Requests[Name]) =>
       driver.act(VOLUMES, (cluster) => act.call(store, cluster, request));
   };
-  return {
+  const handlers: Omit<Adapter, "hello"> = {
     ...Object.fromEntries(faults),
-    hello: () => helloOf(store, options),
     reset: (request) => driver.reset(request),
     transact: (request) => driver.transact(request),
     writer: () => driver.writer(),
-    resume: (request) => driver.resume(request),
     inspect: (request) => driver.inspect(request),
     restart: ({ node }) => driver.restore(node),
     heal: ({ node }) => driver.restore(node),
@@ -69,8 +67,21 @@ export function testbedAdapter(store: ServerStore, options: TestbedOptions): Ada
     delete: action("delete"),
     maintain: (request) =>
       driver.act(VOLUMES, (cluster) => store.maintenance![request.operation]!(cluster, request)),
+  };
+  return {
+    ...inSlots(handlers),
+    hello: () => helloOf(store, options),
     close: () => driver.close(),
   };
+}
+
+/** Lets each handler, and all that it calls, know the slot of its request. */
+function inSlots<Handlers extends object>(handlers: Handlers): Handlers {
+  const entries = Object.entries(handlers).map(([name, handler]) => [
+    name,
+    (request: { readonly slot?: number }) => presentSlot.run(request.slot, handler, request),
+  ]);
+  return Object.fromEntries(entries);
 }
 
 function helloOf(store: ServerStore, options: TestbedOptions): Hello {
@@ -88,7 +99,6 @@ function helloOf(store: ServerStore, options: TestbedOptions): Hello {
     maintenance,
     capabilities: [
       ...maintenance.length > 0 ? ["maintain"] : [],
-      ...IS_EMBEDDED in store ? ["resume"] : [],
       ...store.removeMember ? ["remove-member"] : [],
       ...store.addMember ? ["add-member"] : [],
       ...["inspect", "restart", "heal", ...faults.capabilities],
@@ -97,6 +107,7 @@ function helloOf(store: ServerStore, options: TestbedOptions): Hello {
     unavailable: faults.unavailable,
     untestable: faults.untestable,
     jobs: jobsFor(nodes.length),
+    batches: IS_EMBEDDED in store,
   };
 }
 
@@ -130,8 +141,6 @@ class Driver {
   readonly #limits: { readonly transaction: number; readonly action: number };
   readonly #open = new OpenTransactions<TestbedNode>();
   #testbed: Promise<Testbed> | undefined;
-  /** Present if the last `reset` had a slot. */
-  #batch: Batch | undefined;
   /** The node that was last seen as the writer. */
   #writer: TestbedNode | undefined;
   #isLooking = false;
@@ -159,7 +168,7 @@ class Driver {
       const { slot = 0, logs } = request;
       this.#firstVolume = request.volume;
       if (slot === 0) await this.#replaceCluster(request);
-      else this.#requireBatch().begin(slot, logs);
+      else this.cluster.nodes[0]!.batch.begin(slot, logs);
       await Promise.all(this.cluster.nodes.map((node) => node.start()));
       await this.#waitUntilReady(request.volume);
       await this.cluster.prepareFaults();
@@ -178,17 +187,6 @@ class Driver {
     this.cluster = await TestbedCluster.create(this.#store, testbed, request);
     const { nodes } = this.cluster;
     this.#writer = nodes.find(({ name }) => name === this.#store.fixedLeader);
-    this.#batch = request.slot === undefined ? undefined : new Batch(nodes[0]!);
-  }
-
-  resume({ slot }: Requests["resume"]): Reply {
-    this.#requireBatch().resume(slot);
-    return { outcome: "ok" };
-  }
-
-  #requireBatch(): Batch {
-    if (this.#batch === undefined) throw new AdapterError("a batch begins with a reset in slot 0");
-    return this.#batch;
   }
 
   /** Creates the store's tables, and waits until it answers a read. */
@@ -233,6 +231,7 @@ class Driver {
       this.#findWriter();
       return { outcome: "failed", error: node.exit?.message ?? `${node.name} is down` };
     }
+    node.batch.noteTransaction();
     let reads: Reply["reads"];
     const options = { volume, replica: replica ?? false, cluster, ...connection && { connection } };
     const send = (signal: AbortSignal) =>
@@ -317,7 +316,8 @@ class Driver {
 
   /** Begins a fault at once, whatever else is under way. */
   async inject(fault: Fault, request: { readonly node: string }): Promise<Reply> {
-    if (fault === crash && this.#batch?.takeEarlierKill()) return { outcome: "ok" };
+    const { batch } = this.cluster.named(request.node);
+    if (fault === crash && batch.wasKilled) return { outcome: "ok" };
     const injecting = replyTo(() => this.cluster.inject(fault, request));
     const reply = await injecting.finally(async () =>
       (await this.#testbed)!.assertMemorySuffices()
@@ -382,7 +382,8 @@ class Driver {
   /** Runs a call of the store's operator, after the earlier calls on the same subject. */
   act(subject: string, action: (cluster: TestbedCluster) => unknown): Promise<Reply> {
     const { cluster } = this;
-    return replyTo(() => cluster.operator.call(subject, () => action(cluster)));
+    const ofRun = `${subject} in slot ${presentSlot.getStore()}`;
+    return replyTo(() => cluster.operator.call(ofRun, () => action(cluster)));
   }
 }
 

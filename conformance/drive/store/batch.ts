@@ -4,57 +4,55 @@
  *
  * @module
  */
+import { AsyncLocalStorage } from "node:async_hooks";
 import { AdapterError } from "../protocol/protocol.ts";
-import type { TestbedNode } from "./node.ts";
+import type { Machine } from "../testbed/machine.ts";
 import { NodeRecord } from "./node_record.ts";
 
-/** A run of a batch. */
-interface Run {
-  readonly record: NodeRecord;
-  /** When the node last turned to another run, as a value of `performance.now()`. */
-  setAsideAt: number;
-}
+/** The slot of the request that the running code serves, if its run is in a batch. */
+export const presentSlot = new AsyncLocalStorage<number | undefined>();
 
-/** The runs of one batch. The node serves one of them at a time. */
+/** The runs on one node. A run that is in no batch is the only one. */
 export class Batch {
-  readonly #node: TestbedNode;
-  readonly #runs = new Map<number, Run>();
-  #present: Run;
+  readonly #name: string;
+  readonly #machine: Machine;
+  readonly #records = new Map<number, NodeRecord>();
+  /** The slots whose transactions the node's present processes have served. */
+  readonly #served = new Set<number | undefined>();
 
-  /** Makes the node's present run the first, in slot 0. */
-  constructor(node: TestbedNode) {
-    this.#node = node;
-    this.#present = { record: node.record, setAsideAt: Infinity };
-    this.#runs.set(0, this.#present);
+  /** @param logs The folder for the logs of the first run. */
+  constructor(name: string, machine: Machine, logs: string) {
+    this.#name = name;
+    this.#machine = machine;
+    this.#records.set(0, new NodeRecord(name, machine, logs));
   }
 
-  /** Sets the present run aside, and begins one in an empty folder. */
+  /** The record of the run that the running code serves. */
+  get record(): NodeRecord {
+    return this.#records.get(presentSlot.getStore() ?? 0)!;
+  }
+
+  /** Begins a further run, in an empty folder. */
   begin(slot: number, logs: string): void {
-    if (this.#runs.has(slot)) throw new AdapterError(`the batch has a run in slot ${slot} already`);
-    const { name, machine } = this.#node;
-    const record = new NodeRecord(name, machine, logs, machine.addDataFolder(slot));
-    this.#runs.set(slot, { record, setAsideAt: Infinity });
-    this.resume(slot);
+    if (this.#records.has(slot)) throw new AdapterError(`the batch has a run in slot ${slot}`);
+    const dir = this.#machine.addDataFolder(slot);
+    this.#records.set(slot, new NodeRecord(this.#name, this.#machine, logs, dir));
   }
 
-  /** Sets the present run aside, and returns to another. */
-  resume(slot: number): void {
-    const run = this.#runs.get(slot);
-    if (run === undefined) throw new AdapterError(`the batch has no run in slot ${slot}`);
-    if (run === this.#present) return;
-    this.#present.record.endWatch();
-    this.#present.setAsideAt = performance.now();
-    this.#present = run;
-    this.#node.record = run.record;
+  /** Notes that the node serves a transaction of the present run. */
+  noteTransaction(): void {
+    this.#served.add(presentSlot.getStore());
   }
 
-  /**
-   * Returns true, once, if the node was killed while the present run was set aside. That kill then
-   * stands for the run's own crash: no process that has served the run is left.
-   */
-  takeEarlierKill(): boolean {
-    const wasKilled = this.#node.faults.killedAt > this.#present.setAsideAt;
-    this.#present.setAsideAt = Infinity;
-    return wasKilled;
+  /** Notes that all processes of the node have ended. */
+  noteKill(): void {
+    for (const record of this.#records.values()) record.endWatch();
+    this.#served.clear();
+  }
+
+  /** True if the present run is in a batch, and no process that has served it is left. */
+  get wasKilled(): boolean {
+    const slot = presentSlot.getStore();
+    return slot !== undefined && !this.#served.has(slot);
   }
 }

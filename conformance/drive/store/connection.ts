@@ -1,46 +1,28 @@
 /**
- * A connection to an adapter: overlapping requests, validated replies, and the clock. Replies are
- * handed over only inside {@link Connection.wait}, so a run in virtual time is deterministic.
+ * A connection to an adapter: overlapping requests, and the clock. Replies are handed over only
+ * inside {@link Connection.wait}, so a run in virtual time is deterministic.
  *
  * @module
  */
 import { setImmediate as yieldToEvents } from "node:timers/promises";
-import { inspect, stripVTControlCharacters as withoutColours } from "node:util";
 import { Interrupted, sleep } from "../../runtime/processes.ts";
 import {
-  type Adapter,
-  AdapterError,
+  type AdapterError,
   HELLO_DEFAULTS,
   type Reply,
   type Requests,
   type Store,
 } from "../protocol/protocol.ts";
-import { mistakeIn, type Request, storeOf } from "../schema/validate.ts";
-import { objectTransport, programTransport, type Transport } from "./transport.ts";
+import { type Request, storeOf } from "../schema/validate.ts";
+import { Channel, type Target } from "./channel.ts";
 
-/** An adapter object, or a program with its arguments. */
-export type Target = Adapter | readonly string[];
-
-export type { Store };
+export type { Store, Target };
 
 /** One `wait` lasts at most a client's timeout divided by this number. */
 const TICKS_PER_TIMEOUT = 50;
 
-/** How many characters of a line an error message shows. */
-const LINE_SHOWN = 300;
-const ONE_LINE = { depth: 4, breakLength: Infinity, compact: true };
-/** How many lines of standard error an error message shows. */
-const STDERR_SHOWN = 12;
-
 /** How long to wait for standard error, which is a separate pipe and may lag behind a bad reply. */
 const STDERR_LAG_MS = 50;
-
-interface Pending {
-  readonly request: Request;
-  /** When the request was sent, on the connection's clock. Unit: milliseconds. */
-  readonly sent: number;
-  readonly onReply: (reply: Reply) => void;
-}
 
 /** A connection to an adapter that has answered `hello`. */
 export class Connection implements AsyncDisposable {
@@ -50,24 +32,31 @@ export class Connection implements AsyncDisposable {
    * last loaded the machine. Unit: milliseconds of real time.
    */
   claimMachine: () => number = () => -Infinity;
-  readonly #transport: Transport;
+  /** The number of the connection's run in its batch, if it is in one. */
+  readonly slot: number | undefined;
+  readonly #channel: Channel;
   readonly #signal: AbortSignal | undefined;
-  /** The unanswered requests, in the order of their ids. */
-  readonly #pending = new Map<unknown, Pending>();
+  /** The functions that end the present waits, of this connection and of the others on its channel. */
+  readonly #waits: Set<() => void>;
+  /** The unanswered requests, oldest first, each with the time at which it was sent. */
+  readonly #pending = new Map<Request, number>();
   #inbox: (() => void)[] = [];
-  #ids = 0;
+  #sent = 0;
   /** The sum of the ticks since `reset`. Unit: milliseconds. */
   #virtualTime = 0;
-  #fault: string | undefined;
   #wake: (() => void) | undefined;
   #timer: ReturnType<typeof setInterval> | undefined;
 
-  private constructor(target: Target, signal: AbortSignal | undefined) {
-    const listener = { onReply: this.#onReply.bind(this), onFault: this.#onFault.bind(this) };
+  private constructor(
+    channel: Channel,
+    signal: AbortSignal | undefined,
+    waits = new Set<() => void>(),
+    slot?: number,
+  ) {
+    this.#channel = channel;
     this.#signal = signal;
-    this.#transport = Array.isArray(target)
-      ? programTransport(target, listener)
-      : objectTransport(target as Adapter, listener);
+    this.#waits = waits;
+    this.slot = slot;
   }
 
   /**
@@ -76,7 +65,7 @@ export class Connection implements AsyncDisposable {
    * @throws {AdapterError} If it does not start, or its hello is wrong.
    */
   static async open(target: Target, signal?: AbortSignal): Promise<Connection> {
-    const connection = new Connection(target, signal);
+    const connection = new Connection(new Channel(target), signal);
     try {
       connection.#startTimer();
       const hello = await connection.call("hello" as never, { version: 1 } as never);
@@ -89,14 +78,21 @@ export class Connection implements AsyncDisposable {
     }
   }
 
+  /** A connection to the same adapter for one run of a batch. It lasts as long as this one. */
+  inSlot(slot: number): Connection {
+    const connection = new Connection(this.#channel, this.#signal, this.#waits, slot);
+    connection.store = this.store;
+    return connection;
+  }
+
   async [Symbol.asyncDispose](): Promise<void> {
     clearInterval(this.#timer);
-    await this.#transport.close();
+    await this.#channel.close();
   }
 
   #startTimer(): void {
     clearInterval(this.#timer);
-    this.#timer = setInterval(() => this.#wake?.(), this.#tickMs);
+    this.#timer = setInterval(() => this.#waits.forEach((wake) => wake()), this.#tickMs);
   }
 
   get #tickMs(): number {
@@ -115,19 +111,28 @@ export class Connection implements AsyncDisposable {
 
   /** The adapter's recent output on standard error. */
   get stderr(): string {
-    return withoutColours(this.#transport.stderr());
+    return this.#channel.stderr;
   }
 
-  /** Sends a request. `onReply` is called inside a later {@link wait}. */
+  /** Sends a request, and returns it with its id. `onReply` is called inside a later {@link wait}. */
   send<Name extends keyof Requests>(
     op: Name,
     fields: Requests[Name],
     onReply: (reply: Reply) => void,
-  ): void {
-    this.#ids++;
-    const request: Request = { id: this.#ids, op, ...fields as object };
-    this.#pending.set(request.id, { request, sent: this.now, onReply });
-    this.#transport.send(request);
+  ): Request {
+    const { slot } = this;
+    const request = this.#channel.send(
+      op,
+      { ...fields, ...slot !== undefined && { slot } },
+      (reply) => {
+        this.#pending.delete(request);
+        this.#inbox.push(() => onReply(reply));
+        this.#wake?.();
+      },
+    );
+    this.#sent++;
+    this.#pending.set(request, this.now);
+    return request;
   }
 
   /** Sends a request, and waits for its reply in real time: no tick is sent meanwhile. */
@@ -135,8 +140,7 @@ export class Connection implements AsyncDisposable {
     const began = performance.now();
     let reply: Reply | undefined;
     if (op === "reset") this.#virtualTime = 0;
-    this.send(op, fields, (answer) => reply = answer);
-    const { request } = this.#pending.get(this.#ids)!;
+    const request = this.send(op, fields, (answer) => reply = answer);
     while (reply === undefined) {
       await this.#receive();
       if (reply === undefined) this.#assertPatient(request, performance.now() - began);
@@ -158,25 +162,29 @@ export class Connection implements AsyncDisposable {
       this.#virtualTime += ms;
     } else {
       // Yield regularly, so that an adapter object that replies at once does not starve its timers.
-      if (this.#ids % 64 === 0 || this.#pending.size === 0) await yieldToEvents();
+      if (this.#sent % 64 === 0 || this.#pending.size === 0) await yieldToEvents();
       const alarm = ms < this.#tickMs ? setTimeout(() => this.#wake?.(), ms) : undefined;
       await this.#receive().finally(() => clearTimeout(alarm));
     }
-    const oldest = this.#pending.values().next().value;
-    if (oldest !== undefined) this.#assertPatient(oldest.request, this.now - oldest.sent);
+    const [oldest] = this.#pending;
+    if (oldest !== undefined) this.#assertPatient(oldest[0], this.now - oldest[1]);
   }
 
   async #receive(): Promise<void> {
-    if (this.#inbox.length === 0 && this.#fault === undefined) {
-      await new Promise<void>((wake) => this.#wake = wake);
+    if (this.#inbox.length === 0 && this.#channel.fault === undefined) {
+      const { promise, resolve } = Promise.withResolvers<void>();
+      this.#wake = resolve;
+      this.#waits.add(resolve);
+      await promise;
+      this.#waits.delete(resolve);
     }
     const inbox = this.#inbox;
     this.#inbox = [];
     for (const handOver of inbox) handOver();
     if (this.#signal?.aborted) throw new Interrupted("interrupted");
-    if (this.#fault === undefined) return;
+    if (this.#channel.fault === undefined) return;
     await sleep(STDERR_LAG_MS);
-    throw this.error(this.#fault);
+    throw this.error(this.#channel.fault);
   }
 
   #assertPatient(request: Request, waited: number): void {
@@ -184,41 +192,16 @@ export class Connection implements AsyncDisposable {
     const limit = (request.op === "reset" ? 6 : 2) * this.store.recoverySeconds;
     if (waited <= limit * 1000) return;
     if (performance.now() - this.claimMachine() <= limit * 1000) return;
-    this.#onFault(
+    this.#channel.blame(
       `hangs: it has not answered this request in ${limit} s; flush after each reply, and ` +
         'answer "unknown" if the store does not respond',
       JSON.stringify(request),
     );
-    throw this.error(this.#fault!);
+    throw this.error(this.#channel.fault!);
   }
 
-  /**
-   * Builds an error from a message that completes "The adapter ...", plus recent standard error.
-   */
+  /** Builds an error from a message that completes "The adapter ...", plus recent standard error. */
   error(message: string): AdapterError {
-    const tail = this.stderr.trimEnd().split("\n").slice(-STDERR_SHOWN).filter(Boolean);
-    const lines = tail.map((line) => `\n    ${line.slice(0, LINE_SHOWN)}`).join("");
-    return new AdapterError(`the adapter ${message}${lines && `\n  its standard error:${lines}`}`);
-  }
-
-  #onFault(message: string, line?: string): void {
-    const shown = line?.slice(0, LINE_SHOWN).concat(line.length > LINE_SHOWN ? "..." : "");
-    const quote = shown === undefined ? "" : `\n    ${shown || "(empty line)"}`;
-    this.#fault ??= withoutColours(message + quote);
-    this.#wake?.();
-  }
-
-  #onReply(id: unknown, reply: unknown, line?: string): void {
-    if (this.#fault !== undefined) return;
-    const pending = this.#pending.get(id);
-    const mistake = mistakeIn(reply, pending?.request);
-    // The testbed writes the hello of a store's file, so quoting it would not help.
-    if (mistake !== undefined && pending?.request.op === "hello") return this.#onFault(mistake);
-    if (mistake !== undefined) return this.#onFault(mistake, line ?? inspect(reply, ONE_LINE));
-    this.#pending.delete(id);
-    const valid = reply as Reply;
-    const plain = valid.error ? { ...valid, error: withoutColours(valid.error) } : valid;
-    this.#inbox.push(() => pending!.onReply(plain));
-    this.#wake?.();
+    return this.#channel.error(message);
   }
 }

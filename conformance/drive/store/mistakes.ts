@@ -9,7 +9,14 @@ import { HELLO_DEFAULTS } from "../protocol/protocol.ts";
 type Fields = Readonly<Record<string, unknown>>;
 
 /** The fields of a hello that the testbed fills in. */
-const OF_THE_TESTBED = ["capabilities", "instances", "unavailable", "untestable", "jobs"] as const;
+const OF_THE_TESTBED = [
+  "capabilities",
+  "instances",
+  "unavailable",
+  "untestable",
+  "jobs",
+  "batches",
+] as const;
 
 /** The fields of a hello that only a store with servers declares. */
 const OF_SERVERS = [

@@ -8,10 +8,11 @@ import { connect } from "node:net";
 import { text } from "node:stream/consumers";
 import type { Machine } from "../testbed/machine.ts";
 import { backOff } from "../testbed/system.ts";
+import { Batch } from "./batch.ts";
 import { Daemon, type ServerExited } from "./daemon.ts";
 import type { Command, Eventually, Node } from "./define.ts";
 import { NodeFaults } from "./node_faults.ts";
-import { NodeRecord } from "./node_record.ts";
+import type { NodeRecord } from "./node_record.ts";
 import { isInCallFromBefore } from "./operator.ts";
 import type { Placement } from "./roles.ts";
 
@@ -33,8 +34,7 @@ export class TestbedNode implements Node, Placement {
   readonly machine: Machine;
   readonly logs: string;
   readonly faults = new NodeFaults();
-  /** The log and the evidence of the run. */
-  record: NodeRecord;
+  readonly batch: Batch;
   /** True from a removal from the members that may have taken effect, until the node is added. */
   isRemoved = false;
   readonly #daemons: readonly Daemon[];
@@ -56,8 +56,13 @@ export class TestbedNode implements Node, Placement {
     this.machine = machine;
     this.#commandOf = commandOf;
     this.logs = machine.folders.logs;
-    this.record = new NodeRecord(name, machine, logs);
+    this.batch = new Batch(name, machine, logs);
     this.#daemons = roles.map((role) => new Daemon(role, this));
+  }
+
+  /** The log and the evidence of the run. */
+  get record(): NodeRecord {
+    return this.batch.record;
   }
 
   get dir(): string {
@@ -156,7 +161,7 @@ export class TestbedNode implements Node, Placement {
     for (const daemon of this.#daemons) daemon.disown();
     this.#killing = this.machine.processes.kill();
     await this.#killing;
-    this.record.endWatch();
+    this.batch.noteKill();
   }
 
   async run(command: Command): Promise<string> {

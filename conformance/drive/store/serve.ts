@@ -6,6 +6,7 @@
 import process from "node:process";
 import { createInterface } from "node:readline";
 import type { Adapter } from "../protocol/protocol.ts";
+import { gathering } from "./gathering.ts";
 import { asNumbers } from "./json.ts";
 
 /**
@@ -16,9 +17,10 @@ import { asNumbers } from "./json.ts";
  */
 export function serve(adapter: Adapter, write: (text: string) => void): Promise<void> {
   const handlers = adapter as unknown as Record<string, (fields: object) => object>;
+  const send = gathering(write);
   const answer = async (line: string) => {
     const { id, op, ...fields } = JSON.parse(line);
-    write(`${JSON.stringify({ id, ...await handlers[op]!(fields) }, asNumbers)}\n`);
+    send(`${JSON.stringify({ id, ...await handlers[op]!(fields) }, asNumbers)}\n`);
   };
   return new Promise((resolve, reject) => {
     createInterface({ input: process.stdin })

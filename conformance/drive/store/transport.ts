@@ -12,6 +12,7 @@ import { runToEnd } from "../../runtime/processes.ts";
 import type { Adapter, Reply } from "../protocol/protocol.ts";
 import { OPTIONAL_REQUESTS } from "../schema/requests.ts";
 import type { Request } from "../schema/validate.ts";
+import { gathering } from "./gathering.ts";
 
 /** Receives the replies and failures of an adapter. */
 export interface Listener {
@@ -66,7 +67,6 @@ export function programTransport(command: readonly string[], listener: Listener)
   const child = spawn(command[0]!, command.slice(1), { detached: true, env });
   let stderr = "";
   let rest = "";
-  let unsent = "";
   const exited = new Promise<string>((resolve) => {
     child.on("error", (error) => resolve(`cannot be started: ${command[0]}: ${startError(error)}`));
     child.on("exit", (code, signal) => resolve(`ended with ${signal ?? `exit code ${code}`}`));
@@ -87,15 +87,9 @@ export function programTransport(command: readonly string[], listener: Listener)
     listener.onFault(`floods its output: a line has more than ${MAX_LINE} characters`, rest);
     child.stdout.destroy();
   });
-  const flush = () => {
-    child.stdin?.write(unsent);
-    unsent = "";
-  };
+  const write = gathering((text) => child.stdin?.write(text));
   return {
-    send(request) {
-      if (unsent === "") queueMicrotask(flush);
-      unsent += `${JSON.stringify(request)}\n`;
-    },
+    send: (request) => write(`${JSON.stringify(request)}\n`),
     stderr: () => stderr,
     async close() {
       child.stdin?.end();

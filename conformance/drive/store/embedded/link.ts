@@ -6,6 +6,7 @@
 import { once } from "node:events";
 import { connect, type Socket } from "node:net";
 import { type Reads, Rejected } from "../define.ts";
+import { gathering } from "../gathering.ts";
 import type { Answer, Call, Place, Question } from "./calls.ts";
 import { splitLines } from "./lines.ts";
 
@@ -14,11 +15,13 @@ export class Link {
   /** Resolves when the process has ended. */
   readonly closed: Promise<void>;
   readonly #socket: Socket;
+  readonly #write: (text: string) => void;
   readonly #open = new Map<number, PromiseWithResolvers<Reads>>();
   #ids = 0;
 
   private constructor(socket: Socket) {
     this.#socket = socket;
+    this.#write = gathering((text) => socket.write(text));
     socket.on("error", () => socket.destroy());
     socket.setEncoding("utf8").on("data", splitLines((line) => this.#settle(JSON.parse(line))));
     this.closed = new Promise((resolve) => socket.on("close", () => resolve()));
@@ -45,7 +48,7 @@ export class Link {
     const question: Question = { id: this.#ids, dir, call };
     const answer = Promise.withResolvers<Reads>();
     this.#open.set(question.id, answer);
-    this.#socket.write(`${JSON.stringify(question)}\n`);
+    this.#write(`${JSON.stringify(question)}\n`);
     return answer.promise;
   }
 

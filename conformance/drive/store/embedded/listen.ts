@@ -6,6 +6,7 @@
  */
 import type { Place } from "./calls.ts";
 import { splitLines } from "./lines.ts";
+import { gathering } from "../gathering.ts";
 import { Turns } from "../turns.ts";
 
 /** Returns the answer to a line. Calls overlap, and never throw. */
@@ -38,10 +39,11 @@ async function serveOnDeno(connection: Deno.TcpConn, answer: Answerer): Promise<
   using socket = connection;
   socket.setNoDelay(true);
   const writes = new Turns();
-  const take = splitLines(async (line) => {
-    const bytes = new TextEncoder().encode(`${await answer(line)}\n`);
-    await writes.take(() => writeAll(socket, bytes)).catch(ignoreReset);
+  const encoder = new TextEncoder();
+  const write = gathering((text) => {
+    writes.take(() => writeAll(socket, encoder.encode(text))).catch(ignoreReset);
   });
+  const take = splitLines(async (line) => write(`${await answer(line)}\n`));
   const decoder = new TextDecoder();
   const buffer = new Uint8Array(2 ** 16);
   for (;;) {

@@ -38,7 +38,7 @@ class Connections {
   async answer({ id, dir, call }: Question): Promise<string> {
     const { connection = FIRST_CONNECTION } = call[1];
     try {
-      const reads = await this.#queueOf(dir, connection).take(async () =>
+      const reads = await this.#queueOf(connection).take(async () =>
         await perform(this.#store, await this.open(dir, connection), call)
       );
       return JSON.stringify({ id, reads }, asNumbers);
@@ -52,10 +52,11 @@ class Connections {
 
   /**
    * Where the store has two processes, the calls inside each take turns: a call that blocks on a lock
-   * would stop the whole process, and with it the holder of the lock.
+   * would stop the whole process, and with it the holder of the lock. So do the calls for different
+   * runs of a batch, which a store's file need not keep apart.
    */
-  #queueOf(dir: string, connection: string): Turns {
-    const key = this.#store.connections === "one-process" ? `${connection} ${dir}` : dir;
+  #queueOf(connection: string): Turns {
+    const key = this.#store.connections === "one-process" ? connection : "";
     const queue = this.#queues.get(key) ?? new Turns();
     this.#queues.set(key, queue);
     return queue;
