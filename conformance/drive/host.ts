@@ -5,11 +5,12 @@
  * @module
  */
 import { Console } from "node:console";
+import { randomUUID } from "node:crypto";
 import process from "node:process";
 import { stripVTControlCharacters } from "node:util";
 import { EMBEDDED } from "./adapters/embedded.ts";
 import { SERVERS } from "./adapters/servers.ts";
-import type { HostTask, StoreSource } from "./host_task.ts";
+import type { HostTask, StoreModule, StoreSource } from "./host_task.ts";
 import { importStore } from "./import_store.ts";
 import { serve } from "./store/serve.ts";
 import { testbedAdapter } from "./store/adapter.ts";
@@ -28,6 +29,11 @@ async function load(source: StoreSource): Promise<ServerStore | EmbeddedStore<un
   return await importStore(source, { ...EMBEDDED, ...SERVERS });
 }
 
+/** Imports a server's file under a new URL, so that its variables start anew. */
+async function loadAgain({ url, ...rest }: StoreModule & { url: string }): Promise<ServerStore> {
+  return await importStore({ ...rest, url: `${url}?${randomUUID()}` }, {}) as ServerStore;
+}
+
 async function perform(task: HostTask, write: (text: string) => void): Promise<void> {
   const store = await Promise.race([load(task.source), ending.promise]);
   if (task.job === "load") return;
@@ -39,7 +45,8 @@ async function perform(task: HostTask, write: (text: string) => void): Promise<v
   const server = "open" in store
     ? asServer(store, (place) => [...embed, JSON.stringify({ source, place })])
     : store;
-  const adapter = testbedAdapter(server, options);
+  const hasClient = "url" in source && server === store;
+  const adapter = testbedAdapter(server, options, hasClient ? () => loadAgain(source) : undefined);
   try {
     await Promise.race([serve(adapter, write), ending.promise]);
   } finally {

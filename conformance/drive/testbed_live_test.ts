@@ -117,6 +117,14 @@ Deno.test("the fault injector exits with 3 if a database node does not start, an
     assertMatch(err, /n1 ended with exit code 7\n.*command: sh -c echo.*\n.*log:\n +no licence\n/);
   }));
 
+Deno.test("a client that does not connect again after a restart is a mistake in the store's file, and no stall", () =>
+  inTempFolder(async (out) => {
+    const file = fileURLToPath(new URL("store/testing/kept_client.ts", import.meta.url));
+    const { code, err } = await runCli("drive", file, "--only", "all-nodes-crash", "--out", out);
+    assertEquals(code, 3);
+    assertMatch(err, /cannot read n1, but a new copy of the store's file can/);
+  }));
+
 /** The loop devices, mounts and processes that mention a folder. */
 async function tracesOf(folder: string): Promise<string[]> {
   const files = "/sys/block/*/loop/backing_file /proc/[0-9]*/mountinfo";

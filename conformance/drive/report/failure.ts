@@ -26,6 +26,7 @@ import type { ChangedFile, NodeReport } from "../protocol/protocol.ts";
 import type { Failure, ScenarioResult } from "../result.ts";
 import { DISKS } from "../run/folder.ts";
 import type { Recurrence, Shrunk } from "../schedule/shrink.ts";
+import { dutiesFor } from "./duties.ts";
 
 /** The most steps that a failure shows. Its folder has all. */
 const STEPS_SHOWN = 80;
@@ -35,6 +36,8 @@ const LOG_LINES = { exited: 6, running: 2 };
 const LOG_COLUMNS = 160;
 /** The most changed files that a failure shows. */
 const FILES_SHOWN = 8;
+
+const MISTAKE_IN_FILE = "a mistake in the store's file, which would look the same:";
 
 const ONLY_IN_BATCH = "The run shared its process with other runs, and passed when it ran alone. " +
   "Either the bug is rare, or the store keeps state outside what `open` returns.";
@@ -85,14 +88,13 @@ function cutLines(nodes: readonly NodeReport[]): string[] {
   return lines.length === 0 && hasCut ? ["no file has changed its size, or come or gone"] : lines;
 }
 
-function evidenceRows(
-  { values, protocol, commits, nodes, isInBatch }: Failure,
-  isHarm: boolean,
-): Row[] {
+function evidenceRows(failure: Failure, isHarm: boolean): Row[] {
+  const { values, protocol, commits, nodes, isInBatch } = failure;
   const causes = isHarm && protocol ? violatedIn(protocol).slice(0, 1) : [];
   const broken = causes.map((one) =>
     `${titleOf(one)}: ${printable(one.violation!.why)} (${protocol!.file}:${one.violation!.line})`
   );
+  const duties = dutiesFor(failure);
   const all = countOf(commits, "acknowledged commit");
   return [
     ["Lost", values.lost ? `${formatCount(values.lost)} of ${all}` : []],
@@ -101,6 +103,8 @@ function evidenceRows(
     ["Batch", isInBatch ? ONLY_IN_BATCH : []],
     ["Power cut", cutLines(nodes)],
     ["Logs", nodes.flatMap(nodeLines)],
+    // Only a store on the testbed has a file, and only that reports its nodes.
+    ["Rule out", duties.length > 0 && nodes.length > 0 ? [MISTAKE_IN_FILE, ...duties] : []],
   ];
 }
 

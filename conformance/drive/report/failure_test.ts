@@ -56,6 +56,16 @@ describe("a failure explains itself", () => {
     assert(!text.includes("in service"), text);
   });
 
+  it("a failure without a fault names the duties of the store's file, and one after a fault does not", async () => {
+    const textOf = async (cause: string, schedule: string) => {
+      const result = await resultOfSchedule({ ...losingStore([cause]), inspect }, schedule);
+      return failureLines(result, PLAIN_PAGE).join("\n");
+    };
+    const unprovoked = await textOf("maintain", "commit 3; maintain v1 all");
+    assertMatch(unprovoked, /Rule out +a mistake in the store's file.*\n +No fault came first/);
+    assert(!(await textOf("cut-power", LOSS)).includes("Rule out"));
+  });
+
   it("five failures are explained, and a later one only if it violates another rule", async () => {
     const loss = await resultOfSchedule(losingStore(["cut-power"]), LOSS);
     const neverRestarting: Adapter = { ...diskStore(), restart: () => ({ outcome: "failed" }) };

@@ -102,7 +102,12 @@ function knownLines(known: ReturnType<typeof knownFailuresIn>[number], page: Pag
   const { cause, shownBy } = known;
   const chain = knownFailureText(known);
   if (shownBy.length === 0) {
-    return labelled("Not seen", `the known ${chain}: it is either fixed or rare`, page, "unsure");
+    return labelled(
+      "Not seen",
+      `the known ${chain}: it is fixed or rare, or its chain is wrong`,
+      page,
+      "unsure",
+    );
   }
   const folder = shownBy.find(({ verdict }) => verdict === "expected")?.folder;
   return [

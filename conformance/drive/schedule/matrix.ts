@@ -173,7 +173,8 @@ function under({ name, title, effect }: Fault): Scenario {
   const isOnAll = effect === "disk";
   return {
     name: `operations-under-${name}`,
-    summary: `Every operation is tried during a ${title}. None that succeeds, then or when it is ` +
+    summary:
+      `Every operation is tried under one fault: ${title}. None that succeeds, then or when it is ` +
       "repeated, does harm.",
     mechanisms: [isOnAll ? ORDER : QUORUM],
     about: [name],

@@ -17,30 +17,42 @@ import {
 import { presentSlot } from "./batch.ts";
 import { TestbedCluster } from "./cluster.ts";
 import { crash } from "../faults/crash.ts";
+import { assertReconnects, assertSilent, type ProbeSite } from "./probes.ts";
+import { within } from "./within.ts";
 import { type Fault, FAULTS, requestOf } from "../faults/mod.ts";
 import { declareFaults } from "./declare_faults.ts";
 import { jobsFor, memoryFor } from "./resources.ts";
 import { messageOf, withAdviceOnFiles } from "./errors.ts";
 import type { TestbedNode } from "./node.ts";
 import { OpenTransactions } from "./open_transactions.ts";
-import { type Eventually, IS_EMBEDDED, Rejected, type ServerStore, Unsupported } from "./define.ts";
+import { IS_EMBEDDED, Rejected, type ServerStore, Unsupported } from "./define.ts";
 import { frontendsAmong, nodesOf, tolerancesOf } from "./roles.ts";
 import { runsAs, Testbed, type TestbedOptions } from "../testbed/testbed.ts";
 
 const RETRY_MS = 25;
 
-/** How long a read on a dead store is waited for. A client may go on trying to connect. */
-const SILENCE_MS = 500;
-
 /** The least time between two searches for the writer that failed transactions cause. */
 const LOOKUP_MS = 100;
+
+const NO_MAINTENANCE = { maintain: "the store has no `maintenance`" };
 
 /** The subject of the operator's calls on volumes, which take turns. */
 const VOLUMES = "volumes";
 
-/** Makes the adapter. The testbed is built by the first `reset`. */
-export function testbedAdapter(store: ServerStore, options: TestbedOptions): Adapter {
-  const driver = new Driver(store, options);
+/** Loads a new copy of a store's file. */
+type LoadAgain = () => Promise<ServerStore>;
+
+/**
+ * Makes the adapter. The testbed is built by the first `reset`.
+ *
+ * @param loadAgain Given for a server that has a file, whose client may be at fault for a stall.
+ */
+export function testbedAdapter(
+  store: ServerStore,
+  options: TestbedOptions,
+  loadAgain?: LoadAgain,
+): Adapter {
+  const driver = new Driver(store, options, loadAgain);
   const faults = FAULTS.map((fault) => [
     requestOf(fault),
     (request: { readonly node: string }) => driver.inject(fault, request),
@@ -104,7 +116,7 @@ function helloOf(store: ServerStore, options: TestbedOptions): Hello {
       ...["inspect", "restart", "heal", ...faults.capabilities],
       ...actions.filter((name) => store[name] || name === "writer" && hasOneWriter),
     ],
-    unavailable: faults.unavailable,
+    unavailable: { ...faults.unavailable, ...maintenance.length === 0 && NO_MAINTENANCE },
     untestable: faults.untestable,
     jobs: jobsFor(nodes.length),
     batches: IS_EMBEDDED in store,
@@ -137,6 +149,7 @@ class Driver {
   cluster!: TestbedCluster;
   readonly #store: ServerStore;
   readonly #options: TestbedOptions;
+  readonly #loadAgain: LoadAgain | undefined;
   /** The time that the store has for a transaction, and for any other call. Unit: milliseconds. */
   readonly #limits: { readonly transaction: number; readonly action: number };
   readonly #open = new OpenTransactions<TestbedNode>();
@@ -148,10 +161,12 @@ class Driver {
   #wrongWriter: AdapterError | undefined;
   /** The one check that a store whose nodes are all dead answers no read. */
   #silence: Promise<void> | undefined;
+  #hasLastTransactionFailed = false;
   #firstVolume = "";
   #turn = 0;
 
-  constructor(store: ServerStore, options: TestbedOptions) {
+  constructor(store: ServerStore, options: TestbedOptions, loadAgain: LoadAgain | undefined) {
+    this.#loadAgain = loadAgain;
     this.#store = store;
     this.#options = options;
     const { timeoutSeconds, recoverySeconds } = { ...HELLO_DEFAULTS, ...store };
@@ -218,6 +233,7 @@ class Driver {
   async transact(request: Requests["transact"]): Promise<Reply> {
     const reply = await this.#transact(request);
     if (this.#wrongWriter !== undefined) throw this.#wrongWriter;
+    this.#hasLastTransactionFailed = reply.outcome !== "ok";
     if (reply.outcome !== "ok") this.cluster.assertDisksSuffice();
     return reply;
   }
@@ -331,23 +347,14 @@ class Driver {
     const node = cluster.named(name);
     if (node.isRunning && node.faults.overcome === node.faults.count) return { outcome: "ok" };
     const areAllDead = cluster.nodes.every((one) => !one.isRunning && one.faults.isKilled);
-    if (areAllDead) await (this.#silence ??= this.#assertSilent());
+    if (areAllDead) await (this.#silence ??= assertSilent(this.#store, this.#siteOfProbes()));
     const reply = await replyTo(() => this.#bringBack(node, cluster));
     return reply.outcome === "unknown" ? { ...reply, outcome: "failed" } : reply;
   }
 
-  /** The store's file outlives every fault, so whatever it answers by itself hides the store's losses. */
-  async #assertSilent(): Promise<void> {
+  #siteOfProbes(): ProbeSite {
     const { cluster } = this;
-    const options = { volume: this.#firstVolume, replica: false, cluster };
-    const read = (signal: AbortSignal) =>
-      this.#store.transact(cluster.frontends[0]!, [["read", 0]], { ...options, signal });
-    const { outcome } = await replyTo(() => within(SILENCE_MS, read));
-    if (outcome !== "ok") return;
-    throw new AdapterError(
-      "`transact` answers a read while every node is dead\n" +
-        "  let it throw the client's errors, and keep no data in the memory of the store's file",
-    );
+    return { cluster, node: this.#writer ?? cluster.frontends[0]!, volume: this.#firstVolume };
   }
 
   async #bringBack(node: TestbedNode, cluster: TestbedCluster): Promise<void> {
@@ -374,6 +381,12 @@ class Driver {
   }
 
   async inspect({ keep }: Requests["inspect"]): Promise<Reply> {
+    const isStuck = this.#hasLastTransactionFailed &&
+      this.cluster.nodes.every((one) => one.isHealthy);
+    if (isStuck && this.#loadAgain !== undefined) {
+      const ms = Math.min(this.#limits.transaction, this.#limits.action / 3);
+      await assertReconnects(this.#store, this.#loadAgain, this.#siteOfProbes(), ms);
+    }
     const nodes = await this.cluster?.inspect(keep) ?? [];
     this.cluster?.assertDisksSuffice();
     return { outcome: "ok", nodes, runsAs: runsAs(this.#options) };
@@ -402,20 +415,5 @@ async function replyTo(work: () => unknown): Promise<Reply> {
     if (error instanceof AdapterError) throw error;
     // Compare by name, because the store's file may import another copy of Redoubt.
     return { outcome: OUTCOMES.get((error as Error)?.name) ?? "unknown", error: messageOf(error) };
-  }
-}
-
-/** Rejects, and aborts the signal, if the work takes more than `ms` milliseconds. */
-async function within<T>(ms: number, work: (signal: AbortSignal) => Eventually<T>): Promise<T> {
-  const controller = new AbortController();
-  const { promise: timeout, reject } = Promise.withResolvers<never>();
-  const timer = setTimeout(() => {
-    reject(new Error(`no answer in ${ms / 1000} s`));
-    controller.abort();
-  }, ms);
-  try {
-    return await Promise.race([work(controller.signal), timeout]);
-  } finally {
-    clearTimeout(timer);
   }
 }

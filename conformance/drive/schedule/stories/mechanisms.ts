@@ -19,8 +19,9 @@ export const OF_MECHANISMS: readonly Scenario[] = [
   story(
     "node-down",
     [QUORUM],
-    "Commits go on while a node is down, and while the next one is.",
-    "commit 5; crash node2; commit 10; heal all; commit 5; crash node3; commit 10",
+    "Commits go on while a node is down: the second, the third, and then the first.",
+    "commit 5; crash node2; commit 10; heal all; commit 5; crash node3; commit 10; " +
+      "heal all; commit 5; crash node1; commit 5",
     { down: "node" },
   ),
   story(
