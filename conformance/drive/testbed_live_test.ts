@@ -49,6 +49,15 @@ for (const fileSystem of ["ext4", "xfs"] as const) {
   });
 }
 
+Deno.test("a file system that stops long after a failed sync is mounted again when its node restarts", async () => {
+  await using bed = await openProbe(await probeCommand(), ["fail-sync"]);
+  await bed.read(PROBES.stop);
+  assertMatch((await bed.read(PROBES.write)).error ?? "no error", /Read-only file system/);
+  await bed.ask("crash", { node: "n1" });
+  await bed.ask("restart", { node: "n1" });
+  assertEquals((await bed.read(PROBES.write)).outcome, "ok");
+});
+
 Deno.test("a database that fills a disk of the testbed by itself ends the run with an error, not a stall", async () => {
   await using bed = await openProbe(await probeCommand());
   await assertRejects(() => bed.read(PROBES.flood), AdapterError, "disk of 1 GiB on n1; use a");

@@ -57,6 +57,7 @@ export class NodeFaults {
     await this.#turns.take(async () => {
       if (faults.size > 0) victim.note("end of the fault");
       for (const { fault } of faults) await fault.heal?.(victim);
+      await restartIfStopped(victim);
       this.#present = this.#present.filter((one) => !faults.has(one));
     });
   }
@@ -68,4 +69,12 @@ export class NodeFaults {
     if (fault.effect === "erasure") this.isWiped = true;
     if (kills(fault.effect)) this.killedAt = performance.now();
   }
+}
+
+/** Restarts a machine whose file system has stopped, as an operator would. */
+async function restartIfStopped({ machine, kill, note }: Victim): Promise<void> {
+  if (!machine.disk.hasStopped()) return;
+  note("the file system has stopped after an error, so the machine restarts");
+  await kill();
+  await machine.cutPower();
 }

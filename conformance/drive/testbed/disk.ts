@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { chmodSync, existsSync, mkdirSync, rmSync, statfsSync } from "node:fs";
+import { chmodSync, existsSync, mkdirSync, rmSync, statfsSync, writeFileSync } from "node:fs";
 import process from "node:process";
 import { removeEntries } from "./files.ts";
 import { LoopFileSystem, type MountSite } from "./loop_file_system.ts";
@@ -79,6 +79,21 @@ export class Disk {
   /** Has the store's own data taken all the space? */
   get isOutgrown(): boolean {
     return this.fileSystem !== undefined && !this.wasFilled && isFull(this.root);
+  }
+
+  /**
+   * Has the file system stopped after an error of its device? It then works again only after a new
+   * mount. It may stop long after the error, when it next needs the block that was not written.
+   */
+  hasStopped(): boolean {
+    if (this.fileSystem?.strictDevice === undefined) return false;
+    try {
+      writeFileSync(`${this.root}/probe`, "");
+      rmSync(`${this.root}/probe`);
+      return false;
+    } catch (error) {
+      return (error as NodeJS.ErrnoException).code !== "ENOSPC";
+    }
   }
 
   #copy(name: string): string {

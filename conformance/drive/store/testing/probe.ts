@@ -4,13 +4,14 @@
  *
  * @module
  */
-import { execSync } from "node:child_process";
+import { execFileSync, execSync } from "node:child_process";
 import { closeSync, openSync, readFileSync, writeFileSync } from "node:fs";
+import { dirname } from "node:path";
 import { sleep } from "../../../runtime/processes.ts";
 import { type Cluster, defineStore, type Node, type StoreDefinition } from "../define.ts";
 
 /** The keys that select a probe. */
-export const PROBES = { packets: 2, write: 3, files: 4, flood: 5 } as const;
+export const PROBES = { packets: 2, write: 3, files: 4, flood: 5, stop: 6 } as const;
 
 /** Notes the digit in each UDP packet, and accepts TCP connections so that the start is quick. */
 const SERVER = `
@@ -58,6 +59,8 @@ export const probe: StoreDefinition = defineStore({
   async transact(node, operations, { cluster }) {
     const [, key] = operations[0]!;
     if (key === PROBES.packets) return [await packets(cluster)];
+    // The folder above `dir` is the mount of the node's own disk, or else no mount at all.
+    if (key === PROBES.stop) execFileSync("mount", ["-n", "-o", "remount,ro", dirname(node.dir)]);
     const scripts: Record<number, string> = {
       [PROBES.write]: WRITE,
       [PROBES.files]: FILES,
