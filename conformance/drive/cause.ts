@@ -1,6 +1,6 @@
 /**
- * Decides whether the violations of a run are known failures. One is excused only if the schedule has
- * its chain, the violation comes after the chain's first link, and it goes away whichever link is taken
+ * Decides whether the violations of a run are known failures. One is excused only if the run has
+ * taken its chain, the violation comes after the chain's first link, and it goes away whichever link is taken
  * out.
  *
  * @module
@@ -50,7 +50,7 @@ export async function causeOf(
   const known: KnownFailure[] = [];
   const suspectOf = (run: Run, kind: FailureKind) =>
     all.find((one) =>
-      one.kind === kind && hasChain(run.plan, one) &&
+      one.kind === kind && hasChain(run.taken, one) &&
       !isTooEarly(run, violatedOfKind(run, kind), one.after)
     );
   const findUnexpected = async (run: Run): Promise<Cause | undefined> => {

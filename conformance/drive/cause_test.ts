@@ -55,6 +55,28 @@ describe("a known failure excuses a run only if the run needs the whole chain of
     assertEquals(await verdictWith("backtrack"), "failed");
   });
 
+  it("a stall is not excused by a known chain that the run has never reached", async () => {
+    const knownFailures = [{ kind: "stall", after: ["cut-power"], cause: "It hangs." }] as const;
+    const store = diskStore({}, { knownFailures });
+    let compactions = 0;
+    let isStuck = false;
+    const stuckOnce: Adapter = {
+      ...store,
+      reset(request) {
+        isStuck = false;
+        return store.reset(request);
+      },
+      maintain(request) {
+        compactions++;
+        isStuck ||= compactions === 1;
+        return store.maintain!(request);
+      },
+      transact: (request) => isStuck ? { outcome: "failed" } : store.transact(request),
+    };
+    const steps = "commit 3; maintain v1 all; commit 3; cut-power all";
+    assertEquals((await resultOfSchedule(stuckOnce, steps)).verdict, "failed");
+  });
+
   it("a later failed sync counts as the power cut of a known chain, because it may restart the machine", async () => {
     const steps = "commit 3; fail-sync all; crash all; heal all; commit 2; fail-sync all";
     const { verdict } = await resultOfSchedule(storeWith("fail-sync crash fail-sync"), steps);

@@ -1,6 +1,9 @@
 /** Tests the processes of an embedded store on the testbed. Needs root. */
-import { assertEquals, assertRejects } from "@std/assert";
+import { assert, assertEquals, assertRejects } from "@std/assert";
 import { readFileSync } from "node:fs";
+import { fileURLToPath } from "node:url";
+import { runToEnd } from "../runtime/processes.ts";
+import { inTempFolder } from "../testing/commands.ts";
 import { assertCaught, assertPasses } from "../testing/adapters.ts";
 import { sourceOf } from "./host_task.ts";
 import { testbedCommand } from "./launch.ts";
@@ -59,3 +62,16 @@ Deno.test("the runs of a batch have their own data, and share one kill and one n
   await bed.ask("crash", { node: "n1" }, 1);
   assertEquals((await bed.read(1)).outcome, "failed");
 });
+
+Deno.test("a store whose runs do not fit into memory together passes with one run at a time", () =>
+  inTempFolder(async (out) => {
+    const path = (name: string) => fileURLToPath(new URL(name, import.meta.url));
+    const store = `${path("store/testing/shared_file.ts")}#preallocating`;
+    const options = ["--only", "short-sequences", "--runs", "6", "--out", out];
+    const { success, stdout, stderr } = await runToEnd(
+      Deno.execPath(),
+      ["run", "-A", path("../cli.ts"), "drive", store, ...options],
+      { env: { ...Deno.env.toObject(), REDOUBT_MEMORY_MIB: "64" } },
+    );
+    assert(success, stdout + stderr);
+  }));

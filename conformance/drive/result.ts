@@ -44,8 +44,6 @@ export interface Failure extends Omit<Plan, "steps"> {
   readonly protocol?: FileReport;
   /** What has become of each node, if the adapter can tell. */
   readonly nodes: readonly NodeReport[];
-  /** True if the run shared the store's processes with other runs, and passed when it ran alone. */
-  readonly isInBatch?: true;
   /** Present if the run was shrunk. */
   readonly shrunk?: Shrunk;
 }

@@ -54,7 +54,7 @@ export function fitsInBatch({ steps }: Plan): boolean {
 
 /** One instance of an adapter. `scenario` names the runs in errors and in saved folders. */
 export class Runner implements AsyncDisposable {
-  readonly connection: Connection;
+  connection: Connection;
   readonly #group: Group;
   readonly #options: RunnerOptions;
   readonly #scratch: Awaited<ReturnType<typeof temporaryFolder>>;
@@ -171,10 +171,26 @@ export class Runner implements AsyncDisposable {
       return runs.length;
     } catch (error) {
       if (!(error instanceof AdapterError)) throw error;
-      // The store may keep state in its process. Any other error recurs in a run of its own.
-      this.#mayBatch = false;
+      // The store may keep state in its process, or need too much memory for a batch. Any other error
+      // recurs in a run of its own.
+      this.endBatches();
+      await this.#restartAdapter();
       return 0;
     }
+  }
+
+  /** Discards the runs that were made ahead, and makes every further run on its own. */
+  endBatches(): void {
+    this.#mayBatch = false;
+    this.#ahead.clear();
+  }
+
+  /** An error may have ended the adapter. Only a program can be started again. */
+  async #restartAdapter(): Promise<void> {
+    const { target } = this.#group;
+    if (!Array.isArray(target)) return;
+    await this.connection[Symbol.asyncDispose]();
+    this.connection = await Connection.open(target, this.#options.signal);
   }
 
   async #execute(scenario: string, plan: Plan, onStep: OnStep = () => {}): Promise<Run> {
@@ -240,7 +256,8 @@ export class Runner implements AsyncDisposable {
 
 /**
  * Works on items side by side, in waves, until a deadline. The first wave has one item. Each further
- * wave has as many as should take a quarter of a timeout together, so that no request waits long.
+ * wave has as many as should take a quarter of a timeout together, so that no request waits long,
+ * and at most twice as many as the last.
  */
 async function inWaves<T>(
   items: readonly T[],
@@ -258,6 +275,6 @@ async function inWaves<T>(
     await Promise.all(wave);
     done += size;
     const eachMs = (performance.now() - began) / size;
-    size = Math.max(1, Math.floor(timeoutSeconds * 1000 / 4 / eachMs));
+    size = Math.max(1, Math.min(2 * size, Math.floor(timeoutSeconds * 1000 / 4 / eachMs)));
   }
 }

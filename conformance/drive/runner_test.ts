@@ -1,4 +1,4 @@
-import { assertEquals } from "@std/assert";
+import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { sleep } from "../runtime/processes.ts";
 import { resultOf } from "../testing/stores.ts";
@@ -59,13 +59,28 @@ describe("runs without faults share one start of the store, in batches", () => {
     assertEquals([verdict, slots.slice(9)], ["failed", [9, -1]]);
   });
 
-  it("a run that fails only in a batch fails its scenario, and is marked as such", async () => {
+  it("a loss that shows only in a batch leaves the verdict unknown, and ends the batches", async () => {
+    const slots: number[] = [];
     const store = batchingStore(
-      [],
+      slots,
       (isInBatch) => isInBatch ? "collects-from-its-cache" : undefined,
     );
-    const { verdict, failure } = await sequencesOn(store, 10);
-    assertEquals([verdict, failure?.isInBatch], ["failed", true]);
+    const { verdict, reason } = await sequencesOn(store, 20);
+    assertEquals(verdict, "unknown");
+    assertStringIncludes(reason!, "keep all state in what `open` returns");
+    assert(slots.filter((slot) => slot < 0).length > 10, `${slots}`);
+  });
+
+  it("a stall that shows only in a batch is no failure of the store", async () => {
+    const store = batchingStore([], () => undefined);
+    const hello = async () => ({
+      ...await store.hello(),
+      timeoutSeconds: 0.05,
+      recoverySeconds: 0.2,
+    });
+    const transact: Adapter["transact"] = (request) =>
+      "slot" in request && request.slot === 1 ? { outcome: "failed" } : store.transact(request);
+    assertEquals((await sequencesOn({ ...store, hello, transact }, 3)).verdict, "passed");
   });
 
   it("a store that cannot add a run to a batch has all its runs one by one", async () => {
@@ -96,6 +111,6 @@ describe("runs without faults share one start of the store, in batches", () => {
       await sequencesOn({ ...store, hello, reset }, 4);
       return most;
     };
-    assertEquals([await slotsAtOnce(0), await slotsAtOnce(30)], [3, 1]);
+    assertEquals([await slotsAtOnce(0), await slotsAtOnce(30)], [2, 1]);
   });
 });

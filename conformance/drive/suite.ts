@@ -179,9 +179,11 @@ export class Suite implements AsyncDisposable {
         yield inBatch;
         continue;
       }
-      // A run of its own leaves better evidence, but cannot undo a violation that a batch has shown.
+      // Only a run of its own can accuse a store.
       const alone = await this.#settle(scenario, plan, place);
-      yield inBatch !== undefined && !inBatch.verdict && alone.verdict ? inBatch : alone;
+      const isOnlyInBatch = run !== undefined && run.violated.length > 0 && alone.verdict;
+      if (isOnlyInBatch) this.#runner.endBatches();
+      yield isOnlyInBatch && doubtAbout(run) || alone;
     }
   }
 
@@ -287,6 +289,17 @@ export class Suite implements AsyncDisposable {
   }
 }
 
+/**
+ * The verdict on a run that has violated a rule in a batch, and not alone. A stall is explained by the
+ * other runs, which take the store's time and files. A loss is not.
+ */
+function doubtAbout(run: Run): Trial | undefined {
+  const [rule] = violatedOfKind(run, "loss");
+  const reason = `a run violated ${rule} while it shared its process with other runs, but not ` +
+    "alone: keep all state in what `open` returns, or look for a rare bug";
+  return rule === undefined ? undefined : { run, verdict: { verdict: "unknown", reason } };
+}
+
 /** Is a rule one of a run's client history, and not of its protocol events? */
 function isSeenByClients({ values }: Run, rule: string): boolean {
   return values!.invariants.some(({ id }) => id === rule);
@@ -306,6 +319,5 @@ function failureOf(run: Run, unexpected: readonly string[]): Failure {
     values: run.values!,
     ...run.protocol && { protocol: run.protocol.report },
     nodes: run.nodes,
-    ...run.isInBatch && { isInBatch: true },
   };
 }

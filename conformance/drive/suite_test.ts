@@ -1,6 +1,7 @@
-import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
+import { assert, assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { diskStore, majorityStore, resultOf, resultOfSchedule, runOf } from "../testing/stores.ts";
+import { versionedStore } from "../testing/versioned_stores.ts";
 import { type Adapter, AdapterError } from "./protocol/protocol.ts";
 import { OF_MECHANISMS } from "./schedule/stories/mechanisms.ts";
 import { MECHANISMS } from "./schedule/scenario.ts";
@@ -19,6 +20,13 @@ describe("a fault scenario passes only if the fault was injected and the store k
     }
     const { verdict, reason } = await resultOf(majorityStore(), "clone-diverges");
     assertEquals([verdict, reason], ["skipped", "the adapter has no clone"]);
+  });
+
+  it("`--skip backtrack` leaves the backtrack out of random schedules too", async () => {
+    const backtracksWith = async (skip: string[]) =>
+      (await resultOf(versionedStore(), "random-maintenance", { skip })).faults["backtrack"] ?? 0;
+    assert(await backtracksWith([]) > 0);
+    assertEquals(await backtracksWith(["backtrack"]), 0);
   });
 
   it("a fault scenario's verdict is unknown if the adapter fails to inject the fault", async () => {

@@ -68,7 +68,7 @@ export class Tally {
     }
     for (const mechanism of run.exercised) this.#exercised.add(mechanism);
     for (const known of this.#store.knownFailures) {
-      if (hasChain(run.plan, known)) this.#tried.add(known);
+      if (hasChain(run.taken, known)) this.#tried.add(known);
     }
   }
 

@@ -39,9 +39,6 @@ const FILES_SHOWN = 8;
 
 const MISTAKE_IN_FILE = "a mistake in the store's file, which would look the same:";
 
-const ONLY_IN_BATCH = "The run shared its process with other runs, and passed when it ran alone. " +
-  "Either the bug is rare, or the store keeps state outside what `open` returns.";
-
 /** The steps of a schedule in one line. */
 export function scheduleText(steps: readonly string[]): string {
   const omitted = steps.length - STEPS_SHOWN;
@@ -89,7 +86,7 @@ function cutLines(nodes: readonly NodeReport[]): string[] {
 }
 
 function evidenceRows(failure: Failure, isHarm: boolean): Row[] {
-  const { values, protocol, commits, nodes, isInBatch } = failure;
+  const { values, protocol, commits, nodes } = failure;
   const causes = isHarm && protocol ? violatedIn(protocol).slice(0, 1) : [];
   const broken = causes.map((one) =>
     `${titleOf(one)}: ${printable(one.violation!.why)} (${protocol!.file}:${one.violation!.line})`
@@ -100,7 +97,6 @@ function evidenceRows(failure: Failure, isHarm: boolean): Row[] {
     ["Lost", values.lost ? `${formatCount(values.lost)} of ${all}` : []],
     ["Protocol", broken],
     ["Clients", values.verdict === "violated" ? [] : "saw nothing wrong in this run"],
-    ["Batch", isInBatch ? ONLY_IN_BATCH : []],
     ["Power cut", cutLines(nodes)],
     ["Logs", nodes.flatMap(nodeLines)],
     // Only a store on the testbed has a file, and only that reports its nodes.

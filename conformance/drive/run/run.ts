@@ -11,7 +11,7 @@ import { requestOf } from "../faults/mod.ts";
 import type { NodeReport } from "../protocol/protocol.ts";
 import type { Plan } from "../schedule/plan.ts";
 import type { Mechanism } from "../schedule/scenario.ts";
-import { faultsIn, type Step } from "../schedule/step.ts";
+import { faultsIn, type Schedule, type Step } from "../schedule/step.ts";
 import { withNamedMaintenance } from "../schedule/support.ts";
 import type { Connection } from "../store/connection.ts";
 import { Answers } from "./answers.ts";
@@ -67,6 +67,8 @@ export class Run {
   #operator!: Operator;
   #options: RunOptions = {};
   #hasLostWriter = false;
+  /** Present if the store has stalled before the closing restart. */
+  #stepsBeforeStall: Schedule | undefined;
 
   /**
    * @param plan The run names each maintenance operation in it, and removes the steps for which its
@@ -75,9 +77,10 @@ export class Run {
    */
   constructor(public plan: Plan, readonly logs: string, readonly history = new Journal()) {}
 
-  /** Has the run shared the store's processes with other runs? */
-  get isInBatch(): boolean {
-    return this.#operator.session.connection.slot !== undefined;
+  /** The part of the plan that was carried out. A stall ends a run, without its closing restart. */
+  get taken(): Plan {
+    if (this.#stepsBeforeStall === undefined) return this.plan;
+    return { ...this.plan, steps: this.#stepsBeforeStall, lacksRestart: true };
   }
 
   /** Has the writer carried out both an append and a read? If not, the adapter may be at fault. */
@@ -125,17 +128,19 @@ export class Run {
     this.answers = session.clients.answers;
     this.misses = operator.misses;
     await operator.begin();
-    await this.#takeSteps();
+    const taken = await this.#takeSteps();
     this.#hasLostWriter = session.hasStalled &&
       nodes.writers.values().some((node) => session.health.faulty.has(node));
     await operator.finish();
+    if (session.hasStalled) this.#stepsBeforeStall = taken;
     // Every run ends with a restart, so that restart is no evidence of a fault or a mechanism.
     this.happened = new Map(session.happened);
     this.exercised = mechanismsOf(operator, { type: "ok", until: Infinity, hasLostWriter: false });
     this.endOfSchedule = this.history.length;
   }
 
-  async #takeSteps(): Promise<void> {
+  /** Returns the steps that it has taken. */
+  async #takeSteps(): Promise<Schedule> {
     const { session } = this.#operator;
     const { seconds, ...plan } = this.plan;
     const began = session.connection.now;
@@ -143,11 +148,12 @@ export class Run {
     if (seconds !== undefined) this.plan = { ...plan, steps: taken };
     for (const [i, step] of plan.steps.entries()) {
       const passed = (session.connection.now - began) / 1000;
-      if (passed >= (seconds ?? Infinity) || session.hasStalled) return;
+      if (passed >= (seconds ?? Infinity) || session.hasStalled) break;
       this.#options.onStep?.(i, passed);
       taken.push(step);
       await this.#operator.take(step, plan.steps.slice(i + 1));
     }
+    return taken;
   }
 
   /** Restarts every node, reads everything again, and asks the adapter what else it knows. */

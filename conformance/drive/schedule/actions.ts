@@ -27,11 +27,20 @@ export const ACTIONS: readonly Action[] = [
   { name: "interrupt", title: "interrupted operation", group: "interruptions" },
 ];
 
+/** The requests that only one mechanism makes, by the word that selects the mechanism. */
+const OF_MECHANISM: Readonly<Record<string, readonly string[]>> = {
+  backtrack: ["backtrack"],
+  clones: ["clone", "delete"],
+};
+
 /** A store that does not declare the actions of some groups, so that no schedule has them. */
 export function withoutGroups(store: Store, groups: readonly string[], reason: string): Store {
   const names = ACTIONS.filter(({ group }) => groups.includes(group)).map(({ name }) => name);
   const requests = FAULTS.filter(({ group }) => groups.includes(group)).map(requestOf);
-  const withheld = [...names, ...requests].filter((name) => store.capabilities.includes(name));
+  const operations = groups.flatMap((group) => OF_MECHANISM[group] ?? []);
+  const withheld = [...names, ...requests, ...operations].filter((name) =>
+    store.capabilities.includes(name)
+  );
   const reasons = Object.fromEntries(withheld.map((name) => [name, reason]));
   return {
     ...store,

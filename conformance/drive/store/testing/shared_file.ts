@@ -44,6 +44,12 @@ function transact(dir: string, operations: readonly ListOperation[]): Reads {
 
 const openLock = (dir: string) => Deno.openSync(`${dir}/lock`, { create: true, write: true });
 
+function transactWithLock(dir: string, operations: readonly ListOperation[]): Reads {
+  using lock = openLock(dir);
+  lock.lockSync(true);
+  return transact(dir, operations);
+}
+
 /** Has no lock, so of two transactions that overlap, the later overwrites the earlier. */
 export const unlocked: StoreDefinition = defineStore({
   name: "a file without a lock",
@@ -57,11 +63,7 @@ export const locked: StoreDefinition = defineStore({
   name: "a file with a lock",
   connections: true,
   open: (dir) => dir,
-  transact(dir, operations) {
-    using lock = openLock(dir);
-    lock.lockSync(true);
-    return transact(dir, operations);
-  },
+  transact: transactWithLock,
 });
 
 /** Locks its folder for as long as its process lives, but does not declare `"one-process"`. */
@@ -75,6 +77,17 @@ export const undeclaredOneProcess: StoreDefinition = defineStore({
     return { dir, lock };
   },
   transact: ({ dir }, operations) => transact(dir, operations),
+});
+
+/** Is like {@link locked}, but takes 16 MiB for each folder in advance. */
+export const preallocating: StoreDefinition = defineStore({
+  name: "a file with a reserve",
+  connections: true,
+  open(dir) {
+    Deno.writeFileSync(`${dir}/reserve`, new Uint8Array(2 ** 24));
+    return dir;
+  },
+  transact: transactWithLock,
 });
 
 let openCalls = 0;
