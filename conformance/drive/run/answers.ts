@@ -45,6 +45,11 @@ export class Answers {
     return this.#working.has(kind);
   }
 
+  /** Has a transaction of the same shape as this one been `ok`? */
+  hasShapeWorked(operations: readonly ListOperation[]): boolean {
+    return this.#shapes.get(shapeOf(operations)) === "works";
+  }
+
   /** The last error of a kind of request. */
   errorOf(kind: string): string | undefined {
     return this.#errors.get(kind);

@@ -1,6 +1,6 @@
 import { assertEquals, assertRejects } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import { diskStore, majorityStore, resultOf } from "../../testing/stores.ts";
+import { diskStore, majorityStore, resultOf, resultOfSchedule } from "../../testing/stores.ts";
 import { type Adapter, AdapterError, type NodeReport, type Reply } from "../protocol/protocol.ts";
 
 const assertUnfit = (store: Adapter, scenario: string, advice: string) =>
@@ -51,6 +51,21 @@ describe("a store whose adapter has a mistake gets advice, and neither a pass no
       await assertUnfit({ ...store, transact }, "concurrent-commits", "batch is not a function");
     });
   }
+
+  it("a store passes if reads of several keys fail alone at first, and succeed as final reads", async () => {
+    const store = majorityStore();
+    let failures = 0;
+    const transact: Adapter["transact"] = (request) => {
+      const keys = new Set(request.operations.map(([, key]) => key));
+      const isSlow = keys.size > 1 && keys.size === request.operations.length &&
+        request.operations.every(([kind]) => kind === "read");
+      if (!isSlow || failures === 5) return store.transact(request);
+      failures++;
+      return { outcome: "unknown", error: "timed out" };
+    };
+    const { verdict } = await resultOfSchedule({ ...store, transact }, "clients 0");
+    assertEquals([verdict, failures], ["passed", 5]);
+  });
 
   it("a store passes if transactions with two appends fail only while others are open", async () => {
     const store = majorityStore();

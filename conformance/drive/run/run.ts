@@ -185,7 +185,8 @@ export class Run {
   #unfitness(): string | undefined {
     const isClean = this.violated.length === 0;
     const { brokenShape } = this.#operator;
-    if (isClean && brokenShape) return brokenShapeText(brokenShape);
+    const isBroken = brokenShape && !this.answers.hasShapeWorked(brokenShape.operations);
+    if (isClean && isBroken) return brokenShapeText(brokenShape);
     const hadDiskFault = faultsIn(this.plan.steps).some(({ name, isOnDisk }) =>
       isOnDisk && this.happened.has(name)
     );
