@@ -45,6 +45,15 @@ const CHANGES: Readonly<Record<string, Partial<Configuration>>> = {
   "latest-timeline": { timeline: "latest" },
 };
 
+const AFTER_FAILED_SYNC =
+  "After a failed sync, crash recovery reads the WAL from the kernel's cache, and goes on after " +
+  "records that never reach the disk. After a power cut the primary's WAL has a hole, at which " +
+  "every standby stops that streams that part again.";
+
+const KNOWN_FAILURES = [
+  { kind: "stall", after: ["fail-sync", "cut-power"], cause: AFTER_FAILED_SYNC },
+] as const;
+
 const NODES = ["a1", "a2", "b1", "b2", "c1", "c2"];
 
 /** The volume on the six nodes. */
@@ -63,6 +72,7 @@ export async function open({ misconfig }: { misconfig?: string }): Promise<Store
     name: `PostgreSQL ${binaries.major}`,
     nodes: NODES.map((name) => ({ name, az: name[0]! })),
     tolerates: { down: "az", wiped: "az+1" },
+    knownFailures: KNOWN_FAILURES,
     replicas: true,
     state: (cluster: Cluster) => new Volumes(cluster, binaries, { ...SAFE, ...change }),
     install: (node, { nodes: [first] }) =>
