@@ -37,7 +37,7 @@ describe("the fault-injection report says which faults were injected, and why th
     const hello = { survivesPowerCuts: false, unavailable: { isolate: "needs nft" } };
     const { text } = await reportOn(diskStore({}, hello), "node-down", "power-cut-under-load");
     assertEquals(unwrapped(text.slice(text.indexOf("  Faults"))), [
-      "  Faults    crash 2",
+      "  Faults    crash 3",
       "  Without   maintenance, wiped disk, complete partition, partial partition, one-way partition, " +
       "full disk, change of members, interrupted operation: in no scenario that ran",
       "            pause: the adapter has no pause",
