@@ -67,6 +67,16 @@ export {
   rewound,
   unionOfRecords,
 } from "./protocol/recovery_state.ts";
+export {
+  isInRuns,
+  joined,
+  keptRuns,
+  type Run,
+  runsWithout,
+  type Span,
+  visibleRuns,
+} from "./protocol/runs.ts";
+export { sclOf } from "./protocol/cold_log.ts";
 export { storageScopes } from "./search/scopes/scopes.ts";
 export {
   ackMessage,
@@ -100,6 +110,7 @@ export {
   type AzId,
   type Epoch,
   FIRST_EPOCH,
+  type GroupEnds,
   type InstanceId,
   isAnnulled,
   isHidden,

@@ -11,8 +11,6 @@ export { allClaims, trial } from "./claims/trial.ts";
 export * from "./claims/verdict.ts";
 export * from "./comparison/columns.ts";
 export * from "./comparison/compare.ts";
-export { classicPostgres } from "./comparison/contenders.ts";
-export { BYTES } from "./comparison/meter.ts";
 
 /**
  * The recorded verdicts on all claims, used to generate the documentation. To update, run `claims

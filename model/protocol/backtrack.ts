@@ -10,7 +10,7 @@ import { and } from "xstate";
 import { BACKTRACK as meta, ignoring } from "./chart.ts";
 import { CLIENT, HOST, senderOf } from "./messages.ts";
 import { type Lsn, NO_LSN } from "./terms.ts";
-import { send, update, type VolumeContext, type VolumeStep } from "./volume_state.ts";
+import { endsAtMark, send, update, type VolumeContext, type VolumeStep } from "./volume_state.ts";
 
 const REWIND = {
   target: "closing",
@@ -33,7 +33,7 @@ const FORWARD = {
 export const backtrack = {
   initial: "live",
   on: {
-    mark: { guard: "isOnCurrentBranch", actions: ["noteMark", "sendMarks"] },
+    mark: { guard: "isOnCurrentBranch", actions: ["noteMark", "noteMarkEnds", "sendMarks"] },
     narrowWindow: {
       guard: and(["isCurrentWriter", "isLater"]),
       actions: ["moveWindow", "sendWindow", "sendMarks"],
@@ -133,7 +133,20 @@ export const backtrackActions = {
       ? { marks: [...new Set([...marks, event.point])].sort((a, b) => Number(a - b)) }
       : {}
   ),
-  noteRewind: update((step) => ({ rewind: { epoch: step.context.epoch, target: targetOf(step) } })),
+  noteMarkEnds: update(({ context: { marks, undoneMarks, markEnds }, event }) => {
+    if (event.type !== "mark" || event.groupEnds === undefined) return {};
+    const known = { ...markEnds, [`${event.point}`]: event.groupEnds };
+    return {
+      markEnds: Object.fromEntries(
+        [...marks, ...undoneMarks].map((mark) => [mark, known[`${mark}`]!]),
+      ),
+    };
+  }),
+  noteRewind: update((step) => {
+    const { epoch, markEnds } = step.context;
+    const target = targetOf(step);
+    return { rewind: { epoch, target, ...markEnds && { groupEnds: markEnds[`${target}`]! } } };
+  }),
   switchBranch: update((step) => {
     const target = targetOf(step);
     const branch = branchOf(step.context, target);
@@ -155,8 +168,8 @@ export const backtrackActions = {
       undoneMarks: undoneMarks.filter(isKept),
     };
   }),
-  sendWindow: send(({ context: { keepFrom }, event }) => [
-    { type: "keep", point: keepFrom, address: senderOf(event) },
+  sendWindow: send(({ context, context: { keepFrom }, event }) => [
+    { type: "keep", point: keepFrom, ...endsAtMark(context, keepFrom), address: senderOf(event) },
   ]),
   sendMarks: send(({ context: { marks, undoneMarks, keepFrom = NO_LSN } }) => [
     {

@@ -44,13 +44,24 @@ export interface Spare {
   readonly replaces?: SegmentId;
 }
 
+/**
+ * The new segment for each spare of a plan. A spare that replaces a member is `null` if its AZ has
+ * no node for it. That member stays for now, so that it does not keep others from being replaced.
+ */
+export type Newcomers = readonly (SegmentId | null)[];
+
 /** How to carry out a change. */
 export interface ChangePlan {
   readonly spares: readonly Spare[];
   /** The memberships to propose, given a new segment for each of `spares`. */
-  readonly to: (newcomers: readonly SegmentId[]) => readonly SegmentSet[];
+  readonly to: (newcomers: Newcomers) => readonly SegmentSet[];
   /** True if the old members have no write quorum left. */
   readonly isRepair?: boolean;
+}
+
+/** The segments that a plan keeps, whose nodes therefore cannot take its spares. */
+export function keptBy({ spares, to }: ChangePlan): SegmentSet {
+  return allMembers({ memberships: to(spares.map(() => null)) });
 }
 
 /** Plans a change. Returns `undefined` if the change does not apply to the group as it is. */
@@ -105,7 +116,10 @@ function planReplacement(view: GroupView, named: readonly SegmentId[]): ChangePl
       return { az: az!, kind, replaces };
     }),
     to(newcomers) {
-      const replacements = replaced.map((suspect, nth) => ({ suspect, newcomer: newcomers[nth]! }));
+      const replacements = replaced.flatMap((suspect, nth) => {
+        const newcomer = newcomers[nth];
+        return newcomer ? [{ suspect, newcomer }] : [];
+      });
       return isRepair ? withRepair(kept, replacements) : replacements.reduce(withReplacement, kept);
     },
   };
@@ -120,7 +134,9 @@ function planReturn({ status, lost, placement }: GroupView, az: AzId): ChangePla
   const left = Object.keys(status.former).filter((one) => isThere(one) && !lost[one]).slice(-2);
   return {
     spares: Array.from({ length: 2 - left.length }, () => ({ az, kind: "full" })),
-    to: (newcomers) => [old, segmentSet([...members, ...left, ...newcomers])],
+    to: (
+      newcomers,
+    ) => [old, segmentSet([...members, ...left, ...newcomers.filter((one) => one !== null)])],
   };
 }
 
@@ -133,8 +149,11 @@ export function needsReplacement(view: GroupView): boolean {
     const returning = Object.keys(allMembers(proposal)).filter((one) => former[one]);
     return !keeps("read", view, proposal.memberships[0]!, lost) || isLost(segmentSet(returning));
   }
+  // A new plan would begin a repair again, so a repair that restores the write quorum goes first.
+  const next = memberships.at(-1)!;
+  const isIncomplete = isUnderRepair ? !keeps("write", view, next, lost) : isLost(next);
   // A segment that has entered the epoch may have had the only copy of a required record.
-  return isLost(memberships.at(-1)!) || memberships.length > 1 && isLost(entered) ||
+  return isIncomplete || memberships.length > 1 && isLost(entered) ||
     !isUnderRepair && !memberships.every((each) => keeps("write", view, each, lost));
 }
 

@@ -6,7 +6,7 @@
  * @module
  */
 import { and, assign, emit, not, setup } from "xstate";
-import { type Change, needsReplacement, planChange } from "./changes.ts";
+import { type Change, keptBy, needsReplacement, type Newcomers, planChange } from "./changes.ts";
 import { emitAll, guardsSay, ignoring } from "./chart.ts";
 import { allMembers, segmentSet } from "./configuration.ts";
 import { firstStatus, type GroupStatus, type MembershipConfig } from "./membership.ts";
@@ -104,8 +104,8 @@ export type ControlPlaneEvent =
   | { readonly type: "status"; readonly status: GroupStatus }
   /** The operator asks for a change. */
   | { readonly type: "change"; readonly change: Change }
-  /** The host has started a segment for each spare that was asked for, and returns the request. */
-  | { readonly type: "spares"; readonly newcomers: readonly SegmentId[]; readonly request: Request }
+  /** The host has started segments for the spares that were asked for, and returns the request. */
+  | { readonly type: "spares"; readonly newcomers: Newcomers; readonly request: Request }
   | TimerEvent<"probe" | "timeout">;
 
 /** A change, and what the control plane knew when it planned the change. */
@@ -116,13 +116,13 @@ interface Request extends Pick<ControlPlaneContext, "status" | "lost"> {
 /** The change that replaces the lost members. */
 const REPLACE_LOST: Change = { kind: "replace", suspects: [] };
 
-function rules({ pg, placement }: MembershipConfig) {
+function rules({ pg, placement, hasColdLog }: MembershipConfig) {
   const plan = ({ status, lost, change }: Request) =>
     planChange({ status, lost, placement }, change);
   const probes = ({ epoch, configuration }: GroupStatus, segments: readonly SegmentId[]) =>
     segments.map((name): Message => ({
       type: "probe",
-      home: { name, pg, kind: placement[name]!.kind },
+      home: { name, pg, kind: placement[name]!.kind, ...hasColdLog && { hasColdLog } },
       since: epoch,
       members: allMembers(configuration),
       address: [name],
@@ -173,6 +173,7 @@ function rules({ pg, placement }: MembershipConfig) {
           type: "requestSpares",
           pg,
           spares: plan(request)!.spares,
+          kept: keptBy(plan(request)!),
           request,
           address: [HOST],
         };

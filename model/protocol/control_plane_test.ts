@@ -39,6 +39,42 @@ describe("the control plane suspects a segment that misses a probe, and replaces
     ]);
   });
 
+  it("the control plane repairs a group with the spares that there are, while an AZ has none", () => {
+    const events = [...missedBy("a1", "a2", "c2"), timeout];
+    const [asked] = answers(machine, events.slice(0, -1), timeout) as [Record<string, unknown>];
+    const spares = { type: "spares", newcomers: [null, null, "c3"], request: asked["request"] };
+    const to = [members, members.with(-1, "c3")].map((each) => segmentSet(each));
+    assertEquals(answers(machine, events, spares), [{
+      type: "propose",
+      seenEpoch: 1,
+      to,
+      isRepair: true,
+    }]);
+  });
+
+  it("the control plane lets a repair that restores the write quorum finish, though members are lost", () => {
+    const memberships = [members, members.with(-1, "c3")].map((each) => segmentSet(each));
+    const configuration = { memberships, writes: "every", isUnderRepair: true };
+    const status = {
+      type: "status",
+      status: { epoch: 2, configuration, proposal: null, entered: {}, former: {} },
+    };
+    assertEquals(play(machine, ...missedBy("a1", "a2", "c2"), status, timeout).value, "watching");
+  });
+
+  it("a repair asks for the nodes of the newcomers that it drops", () => {
+    const memberships = [members, members.with(-1, "c3")].map((each) => segmentSet(each));
+    const configuration = { memberships, writes: "every" };
+    const status = {
+      type: "status",
+      status: { epoch: 2, configuration, proposal: null, entered: {}, former: {} },
+    };
+    const [asked] = answers(machine, [...missedBy("a1", "a2", "c2"), status], timeout) as [
+      Record<string, unknown>,
+    ];
+    assertEquals(asked["kept"], segmentSet(members));
+  });
+
   it("the control plane replaces no segment while it hears less than a read quorum", () => {
     const stateAfter = (...silent: string[]) =>
       play(machine, ...missedBy(...silent), timeout).value;

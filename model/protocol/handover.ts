@@ -10,7 +10,9 @@
  *
  * @module
  */
+import { runsLackedBy } from "./cold_log.ts";
 import { meets } from "./quorum.ts";
+import { isInRuns, joined, type Run } from "./runs.ts";
 import type { RecoveryKnowledge, SegmentReport } from "./segment_state.ts";
 import {
   FIRST_EPOCH,
@@ -29,6 +31,8 @@ export interface Requirement extends RecoveryKnowledge {
   readonly requiredScl: Lsn;
   /** The records above `requiredScl`, in order. */
   readonly requiredLsns: readonly Lsn[];
+  /** The cold logs, if the segments have any. */
+  readonly requiredRuns?: readonly Run[];
 }
 
 /** The requirement before any segment has reported. */
@@ -48,6 +52,8 @@ export function withReport(required: Requirement, report: SegmentReport): Requir
     truncationEpoch: Math.max(required.truncationEpoch, report.truncationEpoch),
     requiredScl,
     requiredLsns: [...lsns].filter((lsn) => lsn > requiredScl).sort((a, b) => Number(a - b)),
+    ...report.cold &&
+      { requiredRuns: joined([...required.requiredRuns ?? [], ...report.cold.runs]) },
   };
 }
 
@@ -56,14 +62,17 @@ export function withReport(required: Requirement, report: SegmentReport): Requir
  * SCL does not tell: a record that was written back may link across a range that the segment does
  * not know to be annulled.
  */
-function hasRecord({ collected, lsns, hidden, annulled }: SegmentReport, lsn: Lsn): boolean {
-  return lsn <= collected || lsns.includes(lsn) || hidden.includes(lsn) || isErased(annulled, lsn);
+function hasRecord({ collected, lsns, hidden, annulled, cold }: SegmentReport, lsn: Lsn): boolean {
+  return lsn <= collected || lsns.includes(lsn) || hidden.includes(lsn) ||
+    isErased(annulled, lsn) ||
+    isInRuns(cold?.runs ?? [], lsn);
 }
 
 /** Does a segment have every required record, in its log or in its blocks? */
 export function hasRequiredRecords(report: SegmentReport, required: Requirement): boolean {
   return report.scl >= required.requiredScl &&
-    required.requiredLsns.every((lsn) => hasRecord(report, lsn));
+    required.requiredLsns.every((lsn) => hasRecord(report, lsn)) &&
+    runsLackedBy(report, required.requiredRuns ?? []).length === 0;
 }
 
 /**

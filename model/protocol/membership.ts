@@ -175,6 +175,8 @@ export interface MembershipConfig {
   readonly members: readonly SegmentId[];
   /** The placement of each current or potential member. */
   readonly placement: Placement;
+  /** Whether the group's segments have cold logs. */
+  readonly hasColdLog?: boolean;
 }
 
 /** The state of the membership of a group. */

@@ -40,7 +40,10 @@ export type TimerEvent<Name extends Timer> = { readonly type: Name };
 /** The sender itself, which takes the message before any other event. */
 export const SELF: Address = "self";
 
-/** The sender's disk, which hands the message back when the write has been done. */
+/**
+ * The sender's disk, which hands the message back when the write has been done. The disk of a segment
+ * with a cold log also adds the contents to each message that names records or `spans`.
+ */
 export const DISK: Address = "disk";
 
 /** The host, which provides nodes and removes them. */

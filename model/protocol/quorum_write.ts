@@ -147,6 +147,7 @@ export const segmentFencing = {
           guard: NEW_RECORD,
           actions: [
             "enterMembership",
+            "coolDurable",
             "enqueue",
             "persistIncoming",
             "sortIntoHotLog",
@@ -165,7 +166,10 @@ export const segmentFencing = {
         },
       ],
       receive: [
-        { guard: NEW_RECORD, actions: ["enterMembership", "enqueue", "startDiskWork"] },
+        {
+          guard: NEW_RECORD,
+          actions: ["enterMembership", "coolDurable", "enqueue", "startDiskWork"],
+        },
         DUPLICATE,
         REJECT,
       ],
@@ -294,5 +298,6 @@ function writeRequest(context: WriterContext, config: WriterConfig, record: Redo
     .filter((segment) => !acks[segment]?.includes(record.lsn));
   const stamp = membershipStamp(knownEpoch(members, record.pg));
   const type = config.hasQueues ? "receive" : "store";
-  return { type, record, epoch: start.epoch, ...stamp, address };
+  const durable = config.hasColdLog && { durable: context.vdl };
+  return { type, record, epoch: start.epoch, ...stamp, ...durable, address };
 }

@@ -202,7 +202,7 @@ export const recovery = (config: RecoveryConfig) =>
   });
 
 /** The volume configuration that a recovery needs. */
-export type RecoveryConfig = Pick<WriterConfig, "groups" | "lal" | "placement">;
+export type RecoveryConfig = Pick<WriterConfig, "groups" | "lal" | "placement" | "hasColdLog">;
 
 type GroupRequest = Extract<RecoveryEvent, { readonly pg: PgId; readonly epoch: number }>;
 
@@ -263,9 +263,11 @@ function rules(config: RecoveryConfig) {
     actions: {
       enterEpoch: assign(({ event }) => {
         if (event.type !== "start") return {};
-        const { epoch, rewind, keepFrom, pins } = event;
+        const { epoch, rewind, keepFrom, pins, windowEnds, pinEnds } = event;
         const window = keepFrom !== undefined && { keepFrom };
-        const order = { ...rewind && { rewind }, ...window, ...pins && { pins } };
+        const ends = config.hasColdLog &&
+          { ...windowEnds && { windowEnds }, ...pinEnds && { pinEnds } };
+        const order = { ...rewind && { rewind }, ...window, ...pins && { pins }, ...ends };
         return { epoch, lastEpochAsked: epoch, order };
       }),
       learnMembers: assign(({ context, event }) => {

@@ -7,6 +7,7 @@
 import { completeUpto, vclOf, vdlOf } from "./log_points.ts";
 import { type KnownMembers, type MembersReply, segmentSet } from "./configuration.ts";
 import type { TimerEvent } from "./messages.ts";
+import { keptRuns, visibleRuns } from "./runs.ts";
 import type { Rewind } from "./volume_state.ts";
 import type { RecoveryAnswer, RecoveryReply, Rejection } from "./segment_messages.ts";
 import { uniqueRecords } from "./segment_state.ts";
@@ -14,6 +15,7 @@ import {
   type Annulment,
   type Epoch,
   FIRST_EPOCH,
+  type GroupEnds,
   isAnnulled,
   type Lsn,
   maxLsn,
@@ -55,7 +57,8 @@ export interface RecoveryContext {
 }
 
 /** The last backtrack of a volume, and the points that hold back garbage collection. */
-export interface RecoveryOrder extends Pick<WriterStart, "keepFrom" | "pins"> {
+export interface RecoveryOrder
+  extends Pick<WriterStart, "keepFrom" | "pins" | "windowEnds" | "pinEnds"> {
   readonly rewind?: Rewind;
 }
 
@@ -161,6 +164,8 @@ export interface RecoveredVolume {
   readonly annulled: readonly Annulment[];
   /** After a backtrack: the VDL that the volume had before, or a higher LSN that it had annulled. */
   readonly rewoundFrom?: Lsn;
+  /** After a backtrack of a volume with cold logs: where the groups end at VDL. */
+  readonly groupEnds?: GroupEnds;
 }
 
 /** The ranges that earlier recoveries annulled, taken from the latest truncation in any answer. */
@@ -183,12 +188,15 @@ export function unionOfRecords(
 
 /**
  * The highest GC point of each group. PGMRPL had reached that point, so every record of the group
- * up to that point was on a write quorum.
+ * up to that point was on a write quorum. The same holds for the end of a cold log, which counts as
+ * a GC point here.
  */
 function highestGcPoints(answers: readonly RecoveryAnswer[]): Record<PgId, Lsn> {
   const points: Record<PgId, Lsn> = {};
-  for (const { pg, collected } of answers) {
-    points[pg] = maxLsn(points[pg] ?? NO_LSN, collected);
+  for (const { pg, collected, coldLog = [] } of answers) {
+    const annulled = latestAnnulments(answers);
+    const cold = visibleRuns(keptRuns(coldLog, { pg, collected, annulled }), annulled);
+    points[pg] = maxLsn(points[pg] ?? NO_LSN, collected, cold.at(-1)?.last ?? NO_LSN);
   }
   return points;
 }
@@ -254,11 +262,13 @@ export function rewound(
 ): RecoveredVolume {
   const isDone = ({ truncationEpoch }: RecoveryAnswer) => truncationEpoch >= rewind!.epoch;
   if (rewind === undefined || Object.values(answers).some(isDone)) return recovered;
-  const { target } = rewind;
+  const { target, groupEnds } = rewind;
   const reopened = withRangesLifted(recovered, Object.values(answers), target);
   const { vdl, rewoundFrom = vdl } = reopened;
-  const records = reopened.records.filter(({ lsn }) => lsn <= target);
-  return { ...reopened, vcl: target, vdl: target, records, rewoundFrom };
+  const cut = { ...reopened, vcl: target, vdl: target, rewoundFrom };
+  // The target is a mark, so the records up to it are on write quorums, in cold logs or elsewhere.
+  if (groupEnds) return { ...cut, records: [], collected: groupEnds, groupEnds };
+  return { ...cut, records: reopened.records.filter(({ lsn }) => lsn <= target) };
 }
 
 /**
@@ -283,8 +293,8 @@ function withRangesLifted(
 export function withOldRangesErased(
   { recovered, order: { keepFrom = NO_LSN } }: RecoveryContext,
 ): RecoveredVolume {
-  const annulled = recovered.annulled.map((range) =>
-    range.to < keepFrom ? { from: range.from, to: range.to } : range
+  const annulled = recovered.annulled.map(({ hidden, ...range }) =>
+    hidden && range.to >= keepFrom ? { ...range, hidden } : range
   );
   return { ...recovered, annulled };
 }
@@ -296,18 +306,23 @@ export function withOldRangesErased(
  * that overlaps a hidden range.
  */
 export function annulmentsAfter(
-  { vdl, annulled, rewoundFrom }: RecoveredVolume,
+  { vdl, annulled, rewoundFrom, groupEnds }: RecoveredVolume,
   lal: Lsn,
 ): Annulment[] {
   const used = annulled.at(-1)?.to ?? NO_LSN;
-  const range = { from: vdl, to: maxLsn(used, rewoundFrom ?? vdl) + lal };
+  const range = {
+    from: vdl,
+    to: maxLsn(used, rewoundFrom ?? vdl) + lal,
+    ...groupEnds && { groupEnds },
+  };
   const hides = rewoundFrom !== undefined || annulled.some(({ to, hidden }) => hidden && to > vdl);
   return [...annulled, hides ? { ...range, hidden: true } : range];
 }
 
 /** The initial state of the writer that opens after a recovery. */
 export function newWriterStart(context: RecoveryContext): WriterStart {
-  const { epoch, recovered, sentTruncations, inFlight, order: { keepFrom, pins } } = context;
+  const { epoch, recovered, sentTruncations, inFlight, order: { rewind: _, ...retained } } =
+    context;
   const { vdl, records, collected, inBlocks } = recovered;
   const annulled = sentTruncations.at(-1)!.ranges;
   return {
@@ -320,7 +335,6 @@ export function newWriterStart(context: RecoveryContext): WriterStart {
     inFlight,
     annulled,
     members: context.members,
-    ...keepFrom !== undefined && { keepFrom },
-    ...pins && { pins },
+    ...retained,
   };
 }

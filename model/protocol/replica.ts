@@ -28,6 +28,7 @@ import { type Block, pageLsn, pageOfRecord } from "./segment_state.ts";
 import {
   type Epoch,
   FIRST_EPOCH,
+  type GroupEnds,
   type Lsn,
   maxLsn,
   membershipStamp,
@@ -77,8 +78,8 @@ export const replica = rules().createMachine({
   initial: "detached",
   context: NEW_REPLICA,
   on: ignoring(
-    "open attach stream learn note promote crash",
-    "fetch tellRequest answer evict openView closeView read report",
+    "open attach stream skip learn note promote crash",
+    "fetch tellRead tellRequest answer evict openView closeView read report",
     "located rejected close resend poll probe timeout",
   ),
   states: {
@@ -89,7 +90,7 @@ export const replica = rules().createMachine({
       tags: ["poll", "probe"],
       on: {
         poll: { actions: ["sendPoll", "sendReadPoint"] },
-        probe: { actions: ["locateWriter", "requestMembers"] },
+        probe: { actions: ["locateWriter", "requestMembers", "forgetClosedViews"] },
         rejected: { actions: ["locateWriter", "requestMembers"] },
         located: { guard: "isOfANewerWriter", actions: "sendJoin" },
         close: { target: "crashed", actions: ["loseMemory", "exit"] },
@@ -104,6 +105,11 @@ export const replica = rules().createMachine({
           guard: and(["isOfItsWriter", "isNext"]),
           actions: ["takeChunk", ...APPLY_RECORDS],
         },
+        skip: {
+          guard: and(["isOfItsWriter", "isAhead"]),
+          target: ".serving",
+          actions: "skipToVdl",
+        },
         learn: [
           { guard: "isNewMembership", actions: "learnMembership" },
           {
@@ -115,6 +121,9 @@ export const replica = rules().createMachine({
         openView: { guard: "isNew", actions: "anchorView" },
         closeView: { guard: "isOpen", actions: "dropView" },
         read: { guard: "isReadable", actions: "answerRead" },
+        // A read may also go past the cache, straight to storage at the view's read point.
+        tellRead: { guard: "isOpen", actions: "sendRead" },
+        answer: { guard: "isForView", actions: "sendPage" },
         report: { actions: "sendReadPoint" },
         promote: { target: "promoted", actions: ["applyRecovered", "keepWholePages"] },
         crash: { target: "crashed", actions: "loseMemory" },
@@ -163,13 +172,13 @@ export const replica = rules().createMachine({
     isAwaited: "Only the answer to the open request is taken (a choice of the model).",
     isCached: "The page must be in the cache (a choice of the model).",
     isNew: "Each read view is opened once (a bound of the model).",
-    isOpen: "Only an open read view is closed (a choice of the model).",
+    isOpen: "Only an open read view is used or closed (a choice of the model).",
+    isAhead: "A replica skips only records that it has not received (a choice of the model).",
+    isForView:
+      "A page of a cold log answers the read views that have its read point (a choice of the model).",
     isReadable: "A read needs an open read view and a cached page (a choice of the model).",
   }),
 });
-
-/** The last record of each non-empty group. */
-type GroupEnds = Readonly<Record<PgId, Lsn>>;
 
 /** Consecutive records of a writer's log. */
 export interface LogChunk {
@@ -263,6 +272,13 @@ export type ReplicaEvent =
   | LogChunk & { readonly type: "stream" }
   /** A control record announces a new VDL. */
   | { readonly type: "learn"; readonly vdl: Lsn; readonly epoch: Epoch }
+  /** The writer has pruned the records that the replica lacks, and sends its VDL instead. */
+  | {
+    readonly type: "skip";
+    readonly vdl: Lsn;
+    readonly groupEnds: GroupEnds;
+    readonly epoch: Epoch;
+  }
   | MembersReply
   /** The writer says that a commit was acknowledged. */
   | { readonly type: "note"; readonly scn: Lsn; readonly epoch: Epoch }
@@ -274,6 +290,14 @@ export type ReplicaEvent =
     readonly segment?: SegmentId;
   }
   | { readonly type: "tellRequest"; readonly segment?: SegmentId }
+  /** Asks one segment, or else all members, for a page as of a read view. */
+  | {
+    readonly type: "tellRead";
+    readonly view: string;
+    readonly page: PageId;
+    readonly pg: PgId;
+    readonly segment?: SegmentId;
+  }
   | { readonly type: "evict"; readonly page: PageId }
   | BlockReply
   /** The replica asks the writer for admission, or reports its lowest read point. */
@@ -310,8 +334,10 @@ function rules() {
       isNew: ({ context, event }) =>
         event.type === "openView" && context.views[event.view] === undefined &&
         !context.closed.includes(event.view),
-      isOpen: ({ context, event }) =>
-        event.type === "closeView" && context.views[event.view] !== undefined,
+      isOpen: ({ context, event }) => "view" in event && context.views[event.view] !== undefined,
+      isAhead: ({ context, event }) => event.type === "skip" && event.vdl > context.received,
+      isForView: ({ context, event }) =>
+        "spans" in event && Object.values(context.views).includes(event.at),
       isReadable: ({ context, event }) =>
         event.type === "read" && event.page in context.pages &&
         context.views[event.view] !== undefined,
@@ -337,6 +363,13 @@ function rules() {
         fetching: {},
         applied: NO_LSN,
       })),
+      // Any cached page may lack a skipped record. The read views stay, since they read at their points.
+      skipToVdl: assign(({ event }) => {
+        if (event.type !== "skip") return {};
+        const { vdl, groupEnds } = event;
+        return { vdl, received: vdl, groupEnds, pending: [], pages: {}, fetching: {} };
+      }),
+      forgetClosedViews: assign(({ context }) => context.closed.length > 0 ? { closed: [] } : {}),
       learnMembership: assign(({ context: { members }, event }) => {
         const { pg, membership, configuration } = event as MembersReply;
         return { members: { ...members, [pg]: { membership, configuration } } };
@@ -383,13 +416,20 @@ function rules() {
       startRequest: emit(({ event }) =>
         toSelf("tellRequest", "segment" in event ? { segment: event.segment } : {})
       ),
-      sendRequest: emit(({ context: { fetching, epoch, members, firstMembers }, event }) => {
-        const [page, { pg, at, needs }] = Object.entries(fetching)[0]!;
-        const known = members[pg] ? allMembers(members[pg].configuration) : firstMembers[pg];
-        const address = "segment" in event ? [event.segment] : Object.keys(known ?? {});
-        const stamp = membershipStamp(knownEpoch(members, pg));
-        return { type: "serve", page, at, needs, epoch, ...stamp, address };
+      sendRequest: emit(({ context, event }) => {
+        const [page, request] = Object.entries(context.fetching)[0]!;
+        return pageRequest(context, event, page, request);
       }),
+      // A segment that is complete up to the replica's VDL is complete up to any read view.
+      sendRead: emit(({ context, context: { views, groupEnds }, event }) => {
+        const { view, page, pg } = event as Extract<ReplicaEvent, { readonly type: "tellRead" }>;
+        return pageRequest(context, event, page, {
+          pg,
+          at: views[view]!,
+          needs: groupEnds[pg] ?? NO_LSN,
+        });
+      }),
+      sendPage: emit(({ event }) => ({ ...event, type: "page", address: [CLIENT] })),
       abandonFetch: assign({ fetching: {} }),
       exit: emit({ type: "exit", address: [VOLUME, HOST] }),
       keepPage: assign(({ context: { pages }, event }) =>
@@ -445,6 +485,19 @@ function rules() {
       loseMemory: assign(() => NEW_REPLICA),
     },
   });
+}
+
+/** The request for a page, to the segment that an event names, or else to all members. */
+function pageRequest(
+  { epoch, members, firstMembers }: ReplicaContext,
+  event: ReplicaEvent,
+  page: PageId,
+  { pg, at, needs }: Omit<PageFetch, "held">,
+): Message {
+  const known = members[pg] ? allMembers(members[pg].configuration) : firstMembers[pg];
+  const address = "segment" in event ? [event.segment] : Object.keys(known ?? {});
+  const stamp = membershipStamp(knownEpoch(members, pg));
+  return { type: "serve", page, at, needs, epoch, ...stamp, address };
 }
 
 /** Finds the last record of each group. The records must be in log order. */

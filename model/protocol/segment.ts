@@ -6,7 +6,14 @@
  */
 import { and, assign, emit, setup } from "xstate";
 import { CLONE, emitAll, guardsSay, ignoring } from "./chart.ts";
-import { completeUpto } from "./log_points.ts";
+import {
+  coldReportOf,
+  cooledUpTo,
+  runsLackedBy,
+  sclOf,
+  visibleUpTo,
+  withPeerRun,
+} from "./cold_log.ts";
 import {
   CLONER,
   controlPlaneAddress,
@@ -18,6 +25,7 @@ import {
   toSelf,
   writerAddress,
 } from "./messages.ts";
+import { isInRuns } from "./runs.ts";
 import { ENTER_EPOCH, REJECT, segmentFencing, TRUNCATE } from "./quorum_write.ts";
 import {
   acksFor,
@@ -81,6 +89,10 @@ const GOSSIP = {
     ]),
     actions: ["enterMembership", "keepGossiped", "advanceScl", "sendAcks", "offerToPeers"],
   },
+  gossipRun: {
+    guard: and(["knowsItsEpoch", "knowsPeerTruncation", "isOfThisMembership", "lacksRun"]),
+    actions: ["enterMembership", "keepRun", "advanceScl", "sendAcks", "offerToPeers", "pollAgain"],
+  },
   hide: { guard: "lacksHidden", actions: "keepHidden" },
   askForBaseline: { guard: "isBehind", actions: "requestPgmrpl" },
   pgmrpl: { actions: "requestBaseline" },
@@ -130,7 +142,14 @@ const RECOVERY = {
 
 /** The blocks of a segment: how they are built, read, and repaired. */
 const BLOCKS = {
-  compact: { guard: and(["isFull", "knowsItsEpoch", "hasUnapplied"]), actions: "startCoalescing" },
+  compact: [
+    {
+      guard: and(["hasColdLog", "knowsItsEpoch", "hasUnbuilt"]),
+      actions: ["startBuilding", "loseOldMessages"],
+    },
+    { guard: and(["isFull", "knowsItsEpoch", "hasUnapplied"]), actions: "startCoalescing" },
+  ],
+  build: { guard: and(["knowsItsEpoch", "isInLog"]), actions: ["noteBuilt", "stageHotLog"] },
   coalesce: { guard: and(["knowsItsEpoch", "hasUnapplied"]), actions: ["applyNext", "writeBlock"] },
   stage: { guard: and(["knowsItsEpoch", "hasUnstaged"]), actions: "stageHotLog" },
   collect: {
@@ -168,7 +187,7 @@ export const segment = rules().createMachine({
   context: NEW_SEGMENT,
   on: ignoring(
     "receive persist sort store gossip askForBaseline fetchBaseline askForBlock fetchBlock hydrate",
-    "pgmrpl coalesce stage collect serve damage scrub repair",
+    "pgmrpl coalesce stage collect serve damage scrub repair gossipRun build",
     "writeBack report fence truncate enter describe discard crash destroy",
     "tellTruncation hide fork inherit expire probe poll compact digest restart truncated rejected",
   ),
@@ -268,6 +287,11 @@ export const segment = rules().createMachine({
       "A segment is cloned only if the fork point is neither garbage-collected nor rewound (derived from S18 §3.4).",
     lacksHidden:
       "A segment fetches the undone records that a forward backtrack may need (a choice of the model).",
+    lacksRun: "A segment takes a run only if it lacks a part of it (a choice of the model).",
+    hasColdLog: "The disk of a segment with a cold log builds the blocks (a choice of the model).",
+    isInLog:
+      "Blocks do not count if a truncation has annulled their records meanwhile (a choice of the model).",
+    hasUnbuilt: "Blocks are built once, up to SCL (a choice of the model).",
     isNotAnnulled: "An annulled record is ignored, whenever it arrives (S18 §2.4).",
     isNew: "A duplicate record is stored once (a choice of the model).",
     isCompleteUpToBlock:
@@ -344,9 +368,17 @@ function rules() {
       hasForkPoint: ({ context: { collected, truncationEpoch, annulled }, event }) =>
         event.type === "fork" && collected <= event.at &&
         (truncationEpoch <= event.epoch || !isAnnulled(annulled, event.at)),
-      lacksHidden: ({ context: { annulled, hidden }, event }) =>
+      lacksHidden: ({ context: { annulled, hidden, coldLog }, event }) =>
         event.type === "hide" && isHidden(annulled, event.record.lsn) &&
-        !hidden.some(({ lsn }) => lsn === event.record.lsn),
+        !hidden.some(({ lsn }) => lsn === event.record.lsn) && !isInRuns(coldLog, event.record.lsn),
+      lacksRun: ({ context, event }) =>
+        event.type === "gossipRun" &&
+        runsLackedBy({ ...context, ...coldReportOf(context) }, [event.run]).length > 0,
+      hasColdLog: ({ context }) => context.home.hasColdLog === true,
+      isInLog: ({ context, event }) =>
+        event.type === "build" && event.upto <= context.scl &&
+        !isAnnulled(context.annulled, event.upto),
+      hasUnbuilt: ({ context }) => lastApplied(context) < context.scl,
       // Compares LSNs, not epochs, because records written before a crash may still be needed.
       isNotAnnulled: ({ context, event }) =>
         "record" in event && !isAnnulled(context.annulled, event.record.lsn),
@@ -398,15 +430,31 @@ function rules() {
       keepGossiped: assign(({ context, event }) =>
         event.type === "gossip" ? withGossiped(context, event.record) : {}
       ),
+      coolDurable: assign(({ context, event }) =>
+        "durable" in event ? cooledUpTo(context, event.durable) : {}
+      ),
+      keepRun: assign(({ context, event }) =>
+        event.type === "gossipRun" ? withPeerRun(context, event.run) : {}
+      ),
+      pollAgain: emit(({ event }) => toSelf("poll", { peer: senderOf(event)[0] })),
+      startBuilding: emit(({ context }) => (
+        {
+          type: "build",
+          upto: context.scl,
+          spans: visibleUpTo(context, context.scl),
+          address: [DISK],
+        }
+      )),
+      noteBuilt: assign(({ event }) => event.type === "build" ? { applied: [event.upto] } : {}),
       takeBaseline: assign(({ context, event }) =>
         event.type === "hydrate" ? withBaseline(context, event) : {}
       ),
       // Records above the baseline arrive by gossip.
       startAtBaseline: assign(({ context, event }) =>
-        event.type === "hydrate" ? { scl: completeUpto(event.upto, context.hotLog) } : {}
+        event.type === "hydrate" ? { scl: sclOf(context, event.upto) } : {}
       ),
       // SCL follows back-links, because the LSNs of one group are not consecutive.
-      advanceScl: assign(({ context }) => ({ scl: completeUpto(context.scl, context.hotLog) })),
+      advanceScl: assign(({ context }) => ({ scl: sclOf(context, context.scl) })),
       sendAcks: assign(({ context }) => withLatestAcks(context)),
       offerToPeers: assign(({ context }) => withLatestOffers(context)),
       transmitAcks: emitAll(({ context, event }) => acksFor(context, event)),

@@ -5,6 +5,8 @@
  *
  * @module
  */
+import { coldReportOf, runsLackedBy, visibleUpTo } from "./cold_log.ts";
+import { isInRuns, type Run, type Span } from "./runs.ts";
 import { type Message, senderOf, writerAddress } from "./messages.ts";
 import {
   type Annulment,
@@ -71,18 +73,21 @@ export function withoutOldMessages(copy: SegmentContext): Partial<SegmentContext
 
 /**
  * The in-flight gossip after the segment offers its hot log to peers. A new offer replaces an older
- * offer of the same record. An offer may still arrive after its record is garbage-collected.
+ * offer of the same record. An offer may still arrive after its record is garbage-collected,
+ * except from a segment with a cold log, whose state must not grow.
  */
 export function withLatestOffers(copy: SegmentContext): Pick<SegmentContext, "sentRecords"> {
   const { hotLog, truncationEpoch, membership } = copy;
-  const isCollected = ({ record }: SentRecord) => !hotLog.some(({ lsn }) => lsn === record.lsn);
+  const offered = new Set(hotLog.map(({ lsn }) => lsn));
+  const isCollected = ({ record }: SentRecord) => !offered.has(record.lsn);
   const offers = hotLog.map((record) => ({
     record,
     // A record that a recovery has written back may be newer than the segment's own truncation.
     truncationEpoch: Math.max(truncationEpoch, record.linkEpoch ?? FIRST_EPOCH),
     ...membershipStamp(membership),
   }));
-  return { sentRecords: [...copy.sentRecords.filter(isCollected), ...offers] };
+  const earlier = copy.home.hasColdLog ? [] : copy.sentRecords.filter(isCollected);
+  return { sentRecords: [...earlier, ...offers] };
 }
 
 /** The acknowledgements that a write request or a finished write to the disk has caused. */
@@ -100,12 +105,24 @@ export function ackMessage({ home: { name: segment, pg } }: SegmentContext, ack:
 
 /** The records that a peer lacks, by its digest: those of the log, and those to keep hidden. */
 export function missingIn(copy: SegmentContext, peer: SegmentReport): Reply[] {
+  const { coldLog, truncationEpoch, membership } = copy;
+  const isCold = (lsn: Lsn) => isInRuns(peer.cold?.runs ?? [], lsn);
   const offers = withLatestOffers(copy).sentRecords
     .filter(({ record: { lsn } }) => lsn > peer.scl && !peer.lsns.includes(lsn))
-    .filter(({ record: { lsn } }) => !isAnnulled(peer.annulled, lsn));
+    .filter(({ record: { lsn } }) => !isAnnulled(peer.annulled, lsn) && !isCold(lsn));
   const undone = (peer.annulled.some(({ hidden }) => hidden) ? keptRecords(copy) : [])
-    .filter(({ lsn }) => isHidden(peer.annulled, lsn) && !peer.hidden.includes(lsn));
+    .filter(({ lsn }) =>
+      isHidden(peer.annulled, lsn) && !peer.hidden.includes(lsn) && !isCold(lsn)
+    );
+  // A run may be long, so the peer gets one, and then asks again.
+  const runs = runsLackedBy(peer, coldLog).slice(0, 1);
   return [
+    ...runs.map((run) => ({
+      type: "gossipRun",
+      run,
+      truncationEpoch,
+      ...membershipStamp(membership),
+    })),
     ...offers.map((offer) => ({ type: "gossip", ...offer })),
     ...undone.map((record) => ({ type: "hide", record })),
   ];
@@ -139,11 +156,16 @@ export interface BlockReply {
   readonly at: Lsn;
   /** The block as of the read point. */
   readonly block: Block;
+  /** From a segment with a cold log: the records of which its disk builds the block. */
+  readonly spans?: readonly Span[];
 }
 
 /** Replies to a read with the block as of the read point. */
 export function blockReply(copy: SegmentContext, event: SegmentEvent): BlockReply {
   const { page, at } = event as Extract<SegmentEvent, { readonly type: "serve" }>;
+  if (copy.home.hasColdLog) {
+    return { type: "answer", page, at, block: [], spans: visibleUpTo(copy, at) };
+  }
   return { type: "answer", page, at, block: blockAt(copy, page, at) };
 }
 
@@ -192,15 +214,18 @@ export interface RecoveryAnswer {
   readonly annulled: readonly Annulment[];
   /** Changes and commits that were garbage-collected from its log, and remain in its blocks. */
   readonly inBlocks: readonly RedoRecord[];
+  /** The segment's cold log, unless that is empty. */
+  readonly coldLog?: readonly Run[];
 }
 
 /** Replies to a recovery with the segment's contents. */
 export function logReply(copy: SegmentContext, event: SegmentEvent): RecoveryReply {
-  const { scl, collected, truncationEpoch, annulled, inBlocks, hidden } = copy;
+  const { scl, collected, truncationEpoch, annulled, inBlocks, hidden, coldLog } = copy;
   const { pg, epoch } = event as Extract<SegmentEvent, { type: "report" }>;
   const records = durableRecords(copy);
   const answer = { pg, records, hidden, scl, collected, truncationEpoch, annulled, inBlocks };
-  return { type: "answer", epoch, answer, ...stampOf(event) };
+  const cold = coldLog.length > 0 && { coldLog };
+  return { type: "answer", epoch, answer: { ...answer, ...cold }, ...stampOf(event) };
 }
 
 /** The report that a segment sends on entering a membership epoch, or on request. */
@@ -216,7 +241,7 @@ export function reportOf(copy: SegmentContext): SegmentReport {
   const { scl, collected, epoch, truncationEpoch, annulled } = copy;
   const lsns = durableRecords(copy).map(({ lsn }) => lsn);
   const hidden = copy.hidden.map(({ lsn }) => lsn);
-  return { scl, lsns, hidden, collected, epoch, truncationEpoch, annulled };
+  return { scl, lsns, hidden, collected, epoch, truncationEpoch, annulled, ...coldReportOf(copy) };
 }
 
 /**
@@ -252,6 +277,7 @@ export function baselineReply(copy: SegmentContext, event: SegmentEvent): Baseli
     applied: recordsUpTo(copy, upto),
     blocks: blocksUpTo(copy, upto),
     inBlocks: [...inBlocks, ...transactionRecords(hotLog.filter(({ lsn }) => lsn <= upto))],
+    ...copy.home.hasColdLog && { spans: visibleUpTo(copy, upto) },
     peer: { scl, collected },
     truncationEpoch,
     ...membershipStamp(membership),

@@ -3,8 +3,9 @@
  *
  * @module
  */
-import { completeUpto } from "./log_points.ts";
+import { type ColdReport, isCold, sclOf, withRuns } from "./cold_log.ts";
 import type { TimerEvent } from "./messages.ts";
+import type { Run, Span } from "./runs.ts";
 import {
   type Annulment,
   type Epoch,
@@ -41,6 +42,8 @@ export interface HydrateEvent extends MembershipStamp {
   readonly blocks: Readonly<Record<PageId, Block>>;
   /** Changes and commits that remain only in these blocks. */
   readonly inBlocks: readonly RedoRecord[];
+  /** From a segment with a cold log: the records of which its disk builds the blocks. */
+  readonly spans?: readonly Span[];
   /** PGMRPL, the lowest read point of the group: no read is as of an earlier point. */
   readonly pgmrpl: Lsn;
   /** The SCL and the GC point of the peer. */
@@ -54,6 +57,8 @@ export interface Home {
   readonly name: SegmentId;
   readonly pg: PgId;
   readonly kind: SegmentKind;
+  /** True if durable records leave the segment's state. See `cold_log.ts`. */
+  readonly hasColdLog?: true;
 }
 
 /** The members of a group, with whom a segment exchanges records. */
@@ -88,6 +93,8 @@ export interface SegmentReport extends RecoveryKnowledge {
   readonly collected: Lsn;
   /** The LSN ranges that the segment knows to be annulled. */
   readonly annulled: readonly Annulment[];
+  /** Present if the segment has a cold log. */
+  readonly cold?: ColdReport;
 }
 
 /** The volume epochs that a segment knows. */
@@ -104,6 +111,15 @@ export type SegmentEvent =
     readonly type: "receive" | "store" | "writeBack";
     readonly record: RedoRecord;
     readonly epoch: Epoch;
+    /** In a volume with cold logs: the writer's VDL. */
+    readonly durable?: Lsn;
+  } & MembershipStamp)
+  /** A peer sends a piece of its cold log. The peer's disk may end the run at an earlier record. */
+  | ({
+    readonly type: "gossipRun";
+    readonly from: SegmentId;
+    readonly run: Run;
+    readonly truncationEpoch: Epoch;
   } & MembershipStamp)
   | ({
     readonly type: "gossip";
@@ -172,6 +188,8 @@ export type SegmentEvent =
     readonly isGood: boolean;
   }
   | { readonly type: "persist" | "sort" | "coalesce" | "stage" }
+  /** The disk of a segment with a cold log has built the blocks up to an LSN. */
+  | { readonly type: "build"; readonly upto: Lsn }
   | { readonly type: "crash" | "restart" | "destroy" };
 
 /** Checks whether the peer could build its blocks as of the baseline's LSN. */
@@ -294,9 +312,11 @@ export interface SegmentContext extends Blocks {
   readonly updateQueue: readonly RedoRecord[];
   /** Step 3: durable records, sorted by LSN and available for gossip. */
   readonly hotLog: readonly RedoRecord[];
-  /** Segment Complete LSN: the end of the unbroken chain in the hot log, inclusive. */
+  /** The durable records that have left the hot log, visible or hidden, if `home` says so. */
+  readonly coldLog: readonly Run[];
+  /** Segment Complete LSN: the end of the unbroken chain in the log, inclusive. */
   readonly scl: Lsn;
-  /** Step 5: the records applied to blocks, in the order in which they were applied. */
+  /** Step 5: the records applied to blocks, in that order. With a cold log, only the last. */
   readonly applied: readonly Lsn[];
   /** Step 6: the log is staged to the backup store up to here. */
   readonly staged: Lsn;
@@ -340,6 +360,7 @@ export const NEW_SEGMENT: SegmentContext = {
   sender: null,
   updateQueue: [],
   hotLog: [],
+  coldLog: [],
   scl: NO_LSN,
   applied: [],
   staged: NO_LSN,
@@ -365,7 +386,10 @@ export interface LastStateInEpoch {
   readonly scl: Lsn;
 }
 /** The part of a segment's log that survives a crash. */
-export type DurableLog = Pick<SegmentContext, "updateQueue" | "hotLog" | "collected" | "annulled">;
+export type DurableLog = Pick<
+  SegmentContext,
+  "updateQueue" | "hotLog" | "coldLog" | "collected" | "annulled"
+>;
 
 /** The records that survive a crash. */
 export function durableRecords(
@@ -381,7 +405,9 @@ export function keptRecords(copy: SegmentContext): RedoRecord[] {
 
 /** Does the segment hold a record durably, in its log or in its blocks? */
 export function holds(durable: DurableLog, lsn: Lsn): boolean {
-  return hasCollected(durable, lsn) || durableRecords(durable).some((record) => record.lsn === lsn);
+  const isMeant = (record: RedoRecord) => record.lsn === lsn;
+  return hasCollected(durable, lsn) || isCold(durable, lsn) || durable.hotLog.some(isMeant) ||
+    durable.updateQueue.some(isMeant);
 }
 
 /** Was a record garbage-collected? An annulled LSN does not count, even below the GC point. */
@@ -420,17 +446,19 @@ export function withGossiped(
  * no blocks, so it only skips the records up to the baseline.
  */
 export function withBaseline(
-  { incoming, updateQueue, hotLog, home }: SegmentContext,
+  copy: SegmentContext,
   { upto, applied, blocks, inBlocks }: Pick<
     HydrateEvent,
     "upto" | "applied" | "blocks" | "inBlocks"
   >,
 ): Partial<SegmentContext> {
+  const { incoming, updateQueue, hotLog, home } = copy;
   const above = ({ lsn }: RedoRecord) => lsn > upto;
   return {
     incoming: incoming.filter(above),
     updateQueue: updateQueue.filter(above),
     hotLog: hotLog.filter(above),
+    coldLog: withRuns({ ...copy, collected: upto }, []).coldLog,
     ...home.kind === "full" && { applied, blocks },
     inBlocks,
     collected: upto,
@@ -443,11 +471,12 @@ export function withGcPoint({ collected }: SegmentContext, upto: Lsn): Partial<S
 }
 
 /** Drops the log up to the GC point. Its changes and commits remain in blocks. */
-export function withoutCollected(
-  { hotLog, collected, inBlocks }: SegmentContext,
-): Pick<SegmentContext, "hotLog" | "inBlocks"> {
+export function withoutCollected(copy: SegmentContext): Partial<SegmentContext> {
+  const { hotLog, collected, inBlocks, home } = copy;
+  const left = hotLog.filter(({ lsn }) => lsn > collected);
+  if (home.hasColdLog) return withRuns({ ...copy, hotLog: left }, []);
   return {
-    hotLog: hotLog.filter(({ lsn }) => lsn > collected),
+    hotLog: left,
     inBlocks: [...inBlocks, ...transactionRecords(hotLog.filter(({ lsn }) => lsn <= collected))],
   };
 }
@@ -466,11 +495,13 @@ export function withoutAnnulled(
   const survives = ({ lsn }: Pick<RedoRecord, "lsn">) => !isAnnulled(ranges, lsn);
   const dead = durableRecords(copy).filter((record) => !survives(record));
   const left = hotLog.filter(survives);
-  const scl = completeUpto(collected, left);
+  const { coldLog } = withRuns({ ...copy, annulled: ranges }, []);
+  const scl = sclOf({ coldLog, hotLog: left, annulled: ranges }, collected);
   return {
     incoming: incoming.filter(survives),
     updateQueue: updateQueue.filter(survives),
     hotLog: left,
+    coldLog,
     scl,
     applied: applied.filter((lsn) => survives({ lsn })),
     blocks: filterBlocks(copy.blocks, (lsn) => survives({ lsn })),
@@ -505,7 +536,7 @@ export function withHiddenReleased(copy: SegmentContext): Partial<SegmentContext
   const left = { hidden: hidden.filter(({ lsn }) => isHidden(annulled, lsn)) };
   if (revealed.length === 0) return left;
   const log = sortedByLsn([...hotLog, ...revealed]);
-  return { ...left, hotLog: log, scl: completeUpto(copy.scl, log) };
+  return { ...left, hotLog: log, scl: sclOf({ ...copy, hotLog: log }, copy.scl) };
 }
 
 /**
@@ -515,18 +546,25 @@ export function withHiddenReleased(copy: SegmentContext): Partial<SegmentContext
  */
 export function sharedUpTo(
   copy: SegmentContext,
-  { at, epoch, ranges, members }: ForkRequest,
+  { at, needs, epoch, ranges, members }: ForkRequest,
 ): Partial<SegmentContext> {
-  const last = maxLsn(at, ...durableRecords(copy).map(({ lsn }) => lsn));
-  const { updateQueue, hotLog, scl, applied, blocks, staged, collected, inBlocks } = {
+  const ends = [
+    ...durableRecords(copy).map(({ lsn }) => lsn),
+    ...copy.coldLog.map(({ last }) => last),
+  ];
+  const later = { from: at, to: maxLsn(at, ...ends), groupEnds: { [copy.home.pg]: needs } };
+  // The clone never goes forward into the undone branches of its source.
+  const erased = ranges.map(({ hidden: _, ...range }) => range);
+  const { updateQueue, hotLog, coldLog, scl, applied, blocks, staged, collected, inBlocks } = {
     ...copy,
-    ...withoutAnnulled(copy, { ranges: [...ranges, { from: at, to: last }] }),
+    ...withoutAnnulled(copy, { ranges: [...erased, later] }),
   };
   return {
     home: copy.home,
     roster: { since: FIRST_EPOCH, members },
     updateQueue,
     hotLog,
+    coldLog,
     scl,
     applied,
     blocks,
@@ -568,6 +606,7 @@ export function withoutContents(copy: SegmentContext): Partial<SegmentContext> {
     sender: null,
     updateQueue: [],
     hotLog: [],
+    coldLog: [],
     hidden: [],
     applied: [],
     scl: NO_LSN,

@@ -139,6 +139,9 @@ export function membershipStamp(membership: Epoch): MembershipStamp {
   return membership === FIRST_EPOCH ? {} : { membership };
 }
 
+/** The last record of each non-empty group, at or below some LSN. */
+export type GroupEnds = Readonly<Record<PgId, Lsn>>;
+
 /** A range of LSNs whose records a recovery has voided. Source: S18 §2.4. */
 export interface Annulment {
   /** The LSN below the range. */
@@ -147,6 +150,8 @@ export interface Annulment {
   readonly to: Lsn;
   /** Set while a forward backtrack may return into the range, so that segments keep its records. */
   readonly hidden?: true;
+  /** For a backtrack of a volume with cold logs: where each group's log ends at `from`. */
+  readonly groupEnds?: GroupEnds;
 }
 
 /**

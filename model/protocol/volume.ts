@@ -22,7 +22,7 @@ import {
 } from "./messages.ts";
 import type { Group } from "./quorum.ts";
 import { FIRST_EPOCH, omit, withNames, withoutNames } from "./terms.ts";
-import { send, update, type VolumeContext, type VolumeEvent } from "./volume_state.ts";
+import { endsAtMark, send, update, type VolumeContext, type VolumeEvent } from "./volume_state.ts";
 
 /** The volume machine. */
 export const volume = rules().createMachine({
@@ -126,9 +126,10 @@ function rules() {
       sendLocated: send(({ context: { epoch }, event }) => [
         { type: "located", epoch, address: senderOf(event) },
       ]),
-      requestHold: send(({ context, event }) => [
-        { ...event, type: "hold", address: [writerAddress(context.epoch)] },
-      ]),
+      requestHold: send(({ context, event }) => {
+        const ends = endsAtMark(context, "at" in event ? event.at : undefined);
+        return [{ ...event, type: "hold", ...ends, address: [writerAddress(context.epoch)] }];
+      }),
       notePin: update(({ context: { pins }, event }) =>
         event.type === "held" ? { pins: { [event.clone]: event.point, ...pins } } : {}
       ),
@@ -149,14 +150,19 @@ function rules() {
 }
 
 /** The request that starts the recovery of the latest epoch. */
-function startRequest({ epoch, keepFrom, rewind, pins }: VolumeContext): Message {
+function startRequest(context: VolumeContext): Message {
+  const { epoch, keepFrom, rewind, pins } = context;
   const points = Object.entries(pins).map(([clone, { at }]) => [clone, at]);
+  const pinEnds = Object.entries(pins).map(([clone, { groupEnds }]) => [clone, groupEnds]);
+  const windowEnds = endsAtMark(context, keepFrom).groupEnds;
   return {
     type: "start",
     epoch,
     ...keepFrom !== undefined && { keepFrom },
     ...rewind && { rewind },
-    ...points.length > 0 && { pins: Object.fromEntries(points) },
+    ...windowEnds && { windowEnds },
+    ...points.length > 0 &&
+      { pins: Object.fromEntries(points), pinEnds: Object.fromEntries(pinEnds) },
     address: [recoveryAddress(epoch)],
   };
 }

@@ -8,7 +8,7 @@ import type { ForkPoint } from "./clone.ts";
 import type { GroupLayout, VolumeLayout } from "./layout.ts";
 import { emitAll } from "./chart.ts";
 import { type TimerEvent } from "./messages.ts";
-import type { Epoch, InstanceId, Lsn, NameSet, PgId, VolumeId } from "./terms.ts";
+import type { Epoch, GroupEnds, InstanceId, Lsn, NameSet, PgId, VolumeId } from "./terms.ts";
 
 /** The state of a volume. */
 export interface VolumeContext {
@@ -26,6 +26,8 @@ export interface VolumeContext {
   readonly marks: readonly Lsn[];
   /** The targets of a forward backtrack: the marks of the branch that was left last. */
   readonly undoneMarks: readonly Lsn[];
+  /** With cold logs, where the groups end at each mark, by its LSN. No other machine knows that. */
+  readonly markEnds?: Readonly<Record<string, GroupEnds>>;
   /** The fork point of each clone that is being made. */
   readonly pins: Readonly<Record<VolumeId, ForkPoint>>;
   /** The replicas that have asked for the writer, and are not known to have stopped. */
@@ -41,6 +43,8 @@ export interface Rewind {
   readonly epoch: Epoch;
   /** The last record that the backtrack keeps. */
   readonly target: Lsn;
+  /** With cold logs, where the groups end at the target. */
+  readonly groupEnds?: GroupEnds;
 }
 
 /** The events of a volume. */
@@ -55,7 +59,12 @@ export type VolumeEvent =
   | { readonly type: "locate" | "exit"; readonly from: InstanceId }
   | { readonly type: "backtrack"; readonly target: Lsn }
   /** The writer of an epoch names a durable point: a new mark, or the start of the window. */
-  | { readonly type: "mark" | "narrowWindow"; readonly point: Lsn; readonly epoch: Epoch }
+  | {
+    readonly type: "mark" | "narrowWindow";
+    readonly point: Lsn;
+    readonly epoch: Epoch;
+    readonly groupEnds?: GroupEnds;
+  }
   /** A clone asks for a fork point: `at`, or else the writer's VDL. */
   | { readonly type: "pin"; readonly clone: VolumeId; readonly at?: Lsn }
   /** The writer holds back garbage collection for a clone. */
@@ -63,6 +72,15 @@ export type VolumeEvent =
   | { readonly type: "unpin"; readonly clone: VolumeId }
   | { readonly type: "delete" }
   | TimerEvent<"resend" | "probe" | "timeout">;
+
+/** Where the groups end at a mark of the current branch, as a field of a message. Empty if unknown. */
+export function endsAtMark(
+  { marks, markEnds }: VolumeContext,
+  at: Lsn | undefined,
+): { groupEnds?: GroupEnds } {
+  const groupEnds = markEnds?.[`${at}`];
+  return groupEnds && marks.includes(at!) ? { groupEnds } : {};
+}
 
 /** The argument of a volume's guard. */
 export interface VolumeStep {

@@ -55,6 +55,7 @@ import {
   recordRequest,
   trimmed,
   withLsns,
+  withoutDurable,
   type WriterConfig,
   type WriterContext,
 } from "./writer_state.ts";
@@ -115,6 +116,7 @@ export const writer = (config: WriterConfig) =>
           join: { guard: "hasRoom", actions: ["gatherReadPoint", "sendStart"] },
           poll: [
             { guard: "canStream", actions: ["noteReplicaAlive", "sendStream"] },
+            { guard: "maySkip", actions: ["noteReplicaAlive", "sendSkip"] },
             { actions: "closeReplica" },
           ],
           hear: { guard: "isNewReadPoint", actions: "gatherReadPoint" },
@@ -133,6 +135,8 @@ export const writer = (config: WriterConfig) =>
       hasRoom: "A volume has at most 15 replicas (S17 §4.2.4).",
       canStream:
         "A replica that the writer has given up, or whose next records are pruned, must start again (a choice of the model).",
+      maySkip:
+        "With cold logs, a replica whose next records are pruned goes on at VDL (a choice of the model).",
       isNewReadPoint: "A read point is noted only if it has changed (a choice of the model).",
       hasRecord: "Only a record that was written can arrive (a choice of the model).",
       hasMtr: "Only an MTR that was written reaches a replica (a choice of the model).",
@@ -157,6 +161,9 @@ function rules(config: WriterConfig) {
       ...quorumWriteGuards(config),
       ...orderedCommitGuards(config),
       ...replicaGuards,
+      maySkip: ({ context, event }) =>
+        config.hasColdLog === true && event.type === "poll" &&
+        event.from in context.replicaReadPoints,
       ...retentionGuards(config),
       isRecovered: ({ context, event }) =>
         event.type === "open" && event.start !== undefined &&
@@ -176,7 +183,9 @@ function rules(config: WriterConfig) {
       takeBatch: update(({ context, event }) =>
         event.type === "submit" ? { batch: withLsns(context, event.mtr) } : {}
       ),
-      startAllocation: send(() => [toSelf("allocate")]),
+      startAllocation: send(() =>
+        (config.hasColdLog ? ["trim", "allocate"] : ["allocate"]).map((type) => toSelf(type))
+      ),
       sendHeartbeat: send(({ context: { start: { epoch } } }) => [
         { type: "heartbeat", epoch, isOpen: true, address: [FAILOVER_MONITOR] },
       ]),
@@ -198,7 +207,7 @@ function rules(config: WriterConfig) {
 function readRequest(
   context: WriterContext,
   config: WriterConfig,
-  { page, pg, segment }: WriterEventOf<"tellRead">,
+  { page, pg, segment, isRepeated }: WriterEventOf<"tellRead">,
 ): Message {
   const { vdl: at, start: { epoch }, members, acks } = context;
   const needs = groupEndsAt(context, at)[pg] ?? NO_LSN;
@@ -207,7 +216,8 @@ function readRequest(
   const chosen = segment ??
     full.find((one) => one in acks && needed.every(({ lsn }) => acks[one]!.includes(lsn)));
   const stamp = membershipStamp(knownEpoch(members, pg));
-  return { type: "serve", page, at, needs, epoch, ...stamp, address: chosen ? [chosen] : full };
+  const address = chosen && !isRepeated ? [chosen] : full;
+  return { type: "serve", page, at, needs, epoch, ...stamp, address };
 }
 
 // Replicas. Source: S17 §4.2.4, S18 §3.3-3.4.
@@ -253,6 +263,9 @@ const replicaActions = (config: WriterConfig) => ({
     if (durable > visible) messages.push({ type: "learn", vdl: durable, epoch, address });
     return messages;
   }),
+  sendSkip: send(({ context, context: { vdl, start: { epoch } }, event }) => [
+    { type: "skip", epoch, vdl, groupEnds: groupEndsAt(context, vdl), address: senderOf(event) },
+  ]),
   closeReplica: send(({ event }) => [{ type: "close", address: senderOf(event) }]),
   noteReplicaAlive: update(({ context, event }) => ({
     silentReplicas: withoutNames(context.silentReplicas, ...senderOf(event)),
@@ -296,8 +309,10 @@ const retentionGuards = (config: WriterConfig) => ({
   isDurablePoint: ({ context, event }: WriterStep) =>
     event.type === "tellMark" && isDurablePoint(context, event.at ?? context.vdl),
   isForkPoint: ({ context, context: { vdl, start }, event }: WriterStep) => {
-    const { at = vdl } = event as WriterEventOf<"hold">;
-    return at >= (start.keepFrom ?? vdl) && isDurablePoint(context, at);
+    const { at = vdl, groupEnds } = event as WriterEventOf<"hold">;
+    // The metadata service sends group ends only for a mark, which is a durable point.
+    return at >= (start.keepFrom ?? vdl) &&
+      (groupEnds !== undefined || isDurablePoint(context, at));
   },
   isOnFullSegments: ({ context, event }: WriterStep) => {
     const groups = "pg" in event ? [event.pg] : Object.keys(config.groups);
@@ -320,31 +335,44 @@ const retentionActions = (config: WriterConfig) => ({
     const { pg, upto } = event as WriterEventOf<"fetchPgmrpl">;
     return [{ type: "pgmrpl", upto, pgmrpl: pgmrplOf(context, pg), address: senderOf(event) }];
   }),
-  trimLog: update(({ context }) => trimmed(context)),
-  sendMark: send(({ context: { vdl, start: { epoch } }, event }) => {
+  trimLog: update(({ context }) => config.hasColdLog ? withoutDurable(context) : trimmed(context)),
+  sendMark: send(({ context, context: { vdl, start: { epoch } }, event }) => {
     const { at: point = vdl } = event as WriterEventOf<"tellMark">;
-    return [{ type: "mark", point, epoch, address: [VOLUME] }];
+    const ends = config.hasColdLog && { groupEnds: groupEndsAt(context, point) };
+    return [{ type: "mark", point, epoch, ...ends, address: [VOLUME] }];
   }),
   sendWindow: send(({ context: { start: { epoch } }, event }) => {
     const { vdl: point } = event as WriterEventOf<"tellWindow">;
     return [{ type: "narrowWindow", point, epoch, address: [VOLUME] }];
   }),
   moveWindow: update(({ context: { start }, event }) => {
-    const { point } = event as WriterEventOf<"keep">;
-    return { start: { ...start, keepFrom: maxLsn(point, start.keepFrom ?? point) } };
+    const { point, groupEnds } = event as WriterEventOf<"keep">;
+    const keepFrom = maxLsn(point, start.keepFrom ?? point);
+    return {
+      start: {
+        ...start,
+        keepFrom,
+        ...groupEnds && point === keepFrom && { windowEnds: groupEnds },
+      },
+    };
   }),
-  pinForkPoint: update(({ context: { start, vdl }, event }) => {
-    const { clone, at = vdl } = event as WriterEventOf<"hold">;
-    return { start: { ...start, pins: { [clone]: at, ...start.pins } } };
+  pinForkPoint: update(({ context, context: { start, vdl }, event }) => {
+    const { clone, at = vdl, groupEnds = groupEndsAt(context, at) } = event as WriterEventOf<
+      "hold"
+    >;
+    const ends = config.hasColdLog && { pinEnds: { [clone]: groupEnds, ...start.pinEnds } };
+    return { start: { ...start, pins: { [clone]: at, ...start.pins }, ...ends } };
   }),
   // Pins are sent again and again, because the answer to a pin that has ended is its release.
   sendForkPoints: send(({ context }) =>
-    Object.entries(context.start.pins ?? {}).map(([clone, at]) => (
-      { type: "held", clone, point: forkPointAt(context, config, at), address: [VOLUME] }
-    ))
+    Object.entries(context.start.pins ?? {}).map(([clone, at]) => {
+      const point = forkPointAt(context, config, at, context.start.pinEnds?.[clone]);
+      return { type: "held", clone, point, address: [VOLUME] };
+    })
   ),
   dropPin: update(({ context: { start }, event }) => {
     const { clone } = event as WriterEventOf<"release">;
-    return { start: { ...start, pins: omit(start.pins ?? {}, clone) } };
+    const ends = start.pinEnds && { pinEnds: omit(start.pinEnds, clone) };
+    return { start: { ...start, pins: omit(start.pins ?? {}, clone), ...ends } };
   }),
 });

@@ -10,6 +10,7 @@ import { type TimerEvent } from "./messages.ts";
 import type { JoinRequest, PollRequest, ReadPointReport } from "./replica.ts";
 import type { BlockReply, Rejection } from "./segment_messages.ts";
 import type {
+  GroupEnds,
   InstanceId,
   Lsn,
   MembershipStamp,
@@ -32,9 +33,14 @@ export type WriterEvent =
   /** A client has a mini-transaction that is not in the workload of the writer. */
   | { readonly type: "submit"; readonly mtr: readonly WorkloadRecord[] }
   /** The metadata service has moved the start of the backtrack window. */
-  | { readonly type: "keep"; readonly point: Lsn }
+  | { readonly type: "keep"; readonly point: Lsn; readonly groupEnds?: GroupEnds }
   /** The metadata service asks for the fork point of a clone: `at`, or else VDL. */
-  | { readonly type: "hold"; readonly clone: VolumeId; readonly at?: Lsn }
+  | {
+    readonly type: "hold";
+    readonly clone: VolumeId;
+    readonly at?: Lsn;
+    readonly groupEnds?: GroupEnds;
+  }
   /** A clone no longer needs its fork point. */
   | { readonly type: "release"; readonly clone: VolumeId }
   | MembersReply
@@ -70,6 +76,8 @@ type SendEvent =
     readonly page: PageId;
     readonly pg: PgId;
     readonly segment?: SegmentId;
+    /** True if an earlier request got no answer. All full members are then asked. */
+    readonly isRepeated?: boolean;
   }
   /** Asks the metadata service to let the backtrack window start at a durable point. */
   | { readonly type: "tellWindow"; readonly vdl: Lsn }

@@ -20,6 +20,7 @@ import {
   type Annulment,
   type Epoch,
   FIRST_EPOCH,
+  type GroupEnds,
   type InstanceId,
   type Lsn,
   maxLsn,
@@ -61,6 +62,8 @@ export interface WriterConfig {
   readonly placement?: Placement;
   /** Whether segments queue, persist and sort a record in three steps instead of one. */
   readonly hasQueues?: boolean;
+  /** Whether segments have cold logs. The writer then keeps no durable records either. */
+  readonly hasColdLog?: boolean;
 }
 
 /** A commit that waits for VDL. */
@@ -80,7 +83,7 @@ export interface WriterStart {
   readonly annulledUpto: Lsn;
   /** The recovered records up to VDL, in order. */
   readonly records: readonly RedoRecord[];
-  /** The GC point of each group. `records` contains only records above these points. */
+  /** A durable record of each group, such as its GC point. `records` has only those above it. */
   readonly collected: Readonly<Record<PgId, Lsn>>;
   /** Changes and commits that were garbage-collected from the log, and remain in blocks. */
   readonly inBlocks: readonly RedoRecord[];
@@ -94,6 +97,10 @@ export interface WriterStart {
   readonly keepFrom?: Lsn;
   /** The fork point of each clone that is being made. Default: none. */
   readonly pins?: Readonly<Record<VolumeId, Lsn>>;
+  /** With cold logs, `keepFrom` may be below the writer's log. The groups then end here. */
+  readonly windowEnds?: GroupEnds;
+  /** With cold logs, so may the fork point of a clone. */
+  readonly pinEnds?: Readonly<Record<VolumeId, GroupEnds>>;
 }
 
 /** Where the writer of a new volume starts. */
@@ -253,7 +260,10 @@ export function allocationLimit({ vdl, start }: WriterContext, { lal }: WriterCo
  * @param readPoint The lowest read point of the writer itself.
  */
 export function pgmrplOf(context: WriterContext, pg: PgId, readPoint: Lsn = context.vdl): Lsn {
-  return lastLsnOf(context.log, pg, context.start.collected, lowestNeeded(context, readPoint));
+  const { log, start: { collected, windowEnds } } = context;
+  const lowest = lowestNeeded(context, readPoint);
+  const known = [lastLsnOf(log, pg, collected, lowest), windowEnds?.[pg] ?? NO_LSN];
+  return maxLsn(NO_LSN, ...known.filter((lsn) => lsn <= lowest));
 }
 
 /** The lowest point that a replica may read at, a backtrack may go to, or a clone forks at. */
@@ -289,10 +299,14 @@ export function isDurablePoint(context: WriterContext, at: Lsn): boolean {
 }
 
 /** The fork point of a clone at a durable LSN. The clone uses the nodes of the old members. */
-export function forkPointAt(context: WriterContext, config: WriterConfig, at: Lsn): ForkPoint {
+export function forkPointAt(
+  context: WriterContext,
+  config: WriterConfig,
+  at: Lsn,
+  groupEnds: GroupEnds = groupEndsAt(context, at),
+): ForkPoint {
   const { members, start: { epoch, annulled: ranges, keepFrom } } = context;
   const groups = Object.keys(config.groups).map((pg) => [pg, oldGroup(config, members, pg)]);
-  const groupEnds = groupEndsAt(context, at);
   const hasWindow = keepFrom !== undefined;
   return { at, epoch, ranges, groupEnds, groups: Object.fromEntries(groups), hasWindow };
 }
@@ -318,6 +332,18 @@ export function trimmed(context: WriterContext): Pick<WriterContext, "log" | "st
   const collected = groupEndsAt(context, upto);
   const inBlocks = [...start.inBlocks, ...changes];
   return { log: log.filter(isKept), start: { ...start, records, collected, inBlocks } };
+}
+
+/** With cold logs: prunes the records below VDL, and forgets their transactions. */
+export function withoutDurable(context: WriterContext): Partial<WriterContext> {
+  const { start, vdl } = context;
+  const isKept = ({ lsn }: RedoRecord) => lsn >= vdl;
+  const collected = groupEndsAt(context, vdl - 1n);
+  return {
+    log: context.log.filter(isKept),
+    start: { ...start, records: start.records.filter(isKept), collected },
+    acknowledged: [],
+  };
 }
 
 // The stream to replicas: whole mini-transactions, VDL, and acknowledged commits. Source: S18

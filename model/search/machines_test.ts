@@ -128,7 +128,11 @@ describe("the state machines that model a storage volume are deterministic and h
     }),
     eventsOf("fence report enter discard", { epoch: [1, 2], pg: ["1"], membership: [2] }),
     eventsOf("probe", {
-      home: [{ name: "a1", pg: "1", kind: "full" }, { name: "a1", pg: "1", kind: "tail" }],
+      home: [{ kind: "full" }, { kind: "tail" }, { kind: "full", hasColdLog: true }].map((own) => ({
+        name: "a1",
+        pg: "1",
+        ...own,
+      })),
       members: [{ a1: true, b1: true }],
     }),
     eventsOf("digest", { from: ["b1"], report: [report] }),
@@ -140,6 +144,13 @@ describe("the state machines that model a storage volume are deterministic and h
       epoch: [2],
       ranges: [[{ from: 1n, to: 3n, hidden: true }]],
     }),
+    eventsOf("store", { record: records.slice(1), epoch: [1], durable: [1n] }),
+    eventsOf("gossipRun", {
+      from: ["b1"],
+      run: [{ prev: 0n, first: 1n, last: 2n }],
+      truncationEpoch: [1],
+    }),
+    eventsOf("build", { upto: [1n] }),
     eventsOf("hide", { record: records.slice(1) }),
     eventsOf("persist sort coalesce stage crash restart describe poll compact"),
     eventsOf("destroy expire tellTruncation inherit", { contents: [{ epoch: 2 }] }),
@@ -231,6 +242,9 @@ describe("the state machines of instances and clusters are deterministic and cov
     eventsOf("stream promote", { ...chunks, records: lists }),
     eventsOf("learn", { vdl: lsns, epoch: [1, 2] }),
     eventsOf("note", { scn: lsns, epoch: [1, 2] }),
+    eventsOf("skip", { vdl: lsns, groupEnds: [{}], epoch: [1, 2] }),
+    eventsOf("tellRead", { view: ["q1"], page: ["1-block"], pg: ["1"] }),
+    eventsOf("answer", { page: ["1-block"], at: [0n, 1n], spans: [[]] }),
     eventsOf("fetch tellRequest evict answer", {
       page: ["1-block"],
       at: [0n, 1n, 2n],

@@ -111,9 +111,10 @@ export class SimulatedCluster {
 
   /** Creates the first volume, and runs until the volume is open and no message is in flight. */
   constructor(options: ClusterOptions, observer: ClusterObserver) {
-    const { lal, hasQueues = false, mutate = (machine: Machine) => machine } = options;
+    const { lal, hasQueues = false, hasColdLog = false, mutate = (machine: Machine) => machine } =
+      options;
     const window = options.hasWindow && { keepFrom: NO_LSN };
-    this.#options = { lal, hasQueues, mutate };
+    this.#options = { lal, hasQueues, hasColdLog, mutate };
     this.#observer = observer;
     const volume = this.#addVolume();
     volume.provision(placedGroups(options));
@@ -148,7 +149,8 @@ export class SimulatedCluster {
     if (sent === undefined) return false;
     volume.timers.arm(actor, volume.actors.tagsOf(actor));
     for (const { address, ...message } of sent) {
-      for (const to of address) this.#send(volume, actor, to, message);
+      const filled = this.#options.hasColdLog ? volume.disks.fill(message) : message;
+      for (const to of address) this.#send(volume, actor, to, filled);
     }
     return true;
   }
@@ -225,11 +227,15 @@ export class SimulatedCluster {
     return ["a", "b", "c"].every((az) => (this.#counts.get(az) ?? 0) < NODES_PER_AZ - 20);
   }
 
-  /** Starts a segment for each spare, unless there is no node for one: an AZ that is down has none. */
+  /** Starts a segment for each spare that there is a node for: an AZ that is down has none. */
   #provideSpares(volume: SimulatedVolume, actor: string, { pg, spares, request }: Event): void {
     const wanted = spares as Spare[];
-    if (!this.hasSpares || wanted.some(({ az }) => this.down.has(az))) return;
+    const lacking = wanted.filter(({ az }) => this.down.has(az));
+    const isUseless = lacking.length > 0 &&
+      (lacking.length === wanted.length || lacking.some(({ replaces }) => replaces === undefined));
+    if (!this.hasSpares || isUseless) return;
     const newcomers = wanted.map(({ az, kind, replaces }) => {
+      if (this.down.has(az)) return null;
       let node = this.#next(az.toLowerCase(), FIRST_SPARE);
       while (volume.placement[node]!.kind !== kind) node = this.#next(az.toLowerCase());
       volume.addSegment(node, pg as PgId);
@@ -243,6 +249,7 @@ export class SimulatedCluster {
     const point = request["point"] as ForkPoint;
     volume.origin = { source: this.volumes.get(request["source"] as VolumeId)!, point };
     volume.provision(point.groups);
+    volume.disks.share(volume.origin.source.disks, point.at);
     this.#observer.onEvent({ type: "create", volume });
     for (const node of volume.segments.keys()) {
       if (this.destroyed.has(node)) this.give(volume, node, { type: "destroy" });
@@ -307,7 +314,8 @@ export class SimulatedCluster {
     const { views } = volume.clients;
     const open = views.get(replica);
     const view = open ?? `q${this.#counts.get("q") ?? 1}`;
-    const ask = (type: string) => this.give(volume, replica, { type, view, page });
+    const pg = groupOfPage(page);
+    const ask = (type: string) => this.give(volume, replica, { type, view, page, pg });
     if (open !== undefined) {
       ask("read");
       ask("closeView");
@@ -316,6 +324,7 @@ export class SimulatedCluster {
     if (!ask("openView")) return false;
     views.set(replica, this.#next("q"));
     ask("read");
+    if (this.#options.hasColdLog) ask("tellRead");
     return true;
   }
 

@@ -34,6 +34,8 @@ export interface Plan {
   readonly tails?: boolean;
   /** Whether segments queue, persist and sort a record in three steps instead of one. */
   readonly queues?: boolean;
+  /** Whether durable records leave the machines for the disks, as in the real cluster. No tails. */
+  readonly coldLog?: boolean;
   /** The number of pages that clients use in each group. Default: 4. */
   readonly pages?: number;
   /** LSN Allocation Limit. Unit: records. */
@@ -134,13 +136,14 @@ export function pagesOf({ pages = 4 }: Plan, pg: PgId): PageId[] {
 
 /** The cluster that a plan runs on. */
 export function clusterOptionsOf(plan: Plan): ClusterOptions {
-  const { groups, copies, tails, queues = false, lal, rates } = plan;
-  const shape = copies === 3 ? "threeCopies" : tails ? "fullAndTail" : "sixCopies";
+  const { groups, copies, tails, queues = false, coldLog = false, lal, rates } = plan;
+  const shape = copies === 3 ? "threeCopies" : tails && !coldLog ? "fullAndTail" : "sixCopies";
   return {
     volume: { groups: groups === 1 ? { p1: shape } : { p1: shape, p2: shape } },
     lal: BigInt(lal),
     hasWindow: Boolean(rates.backtrack),
     hasQueues: queues,
+    hasColdLog: coldLog,
   };
 }
 
@@ -162,8 +165,9 @@ export function describePlan(plan: Plan): string {
   const faults = FAULTS.filter((fault) => rates[fault]).map((fault) => `${fault} ${rates[fault]}`);
   return [
     `${plural(groups, "group")} of ${copies}`,
-    ...plan.tails && copies === 6 ? ["3 of them tails"] : [],
+    ...plan.tails && copies === 6 && !plan.coldLog ? ["3 of them tails"] : [],
     ...plan.queues ? ["queues"] : [],
+    ...plan.coldLog ? ["cold logs"] : [],
     `LAL ${lal}`,
     ...records === undefined ? [] : [plural(records, "record")],
     ...gc ? ["GC"] : [],

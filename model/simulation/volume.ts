@@ -29,6 +29,7 @@ import { volume } from "../protocol/volume.ts";
 import { writer } from "../protocol/writer.ts";
 import { type Actors, newActors } from "./actors.ts";
 import { Clients } from "./clients.ts";
+import { Disks } from "./disks.ts";
 import { placement, placementFor } from "./nodes.ts";
 import { Timers } from "./timers.ts";
 
@@ -50,6 +51,8 @@ export interface VolumeOptions {
   readonly lal: Lsn;
   /** Whether segments queue, persist and sort a record in three steps instead of one. */
   readonly hasQueues: boolean;
+  /** Whether durable records leave the machines for the disks. */
+  readonly hasColdLog: boolean;
   /** Returns the machine to run in place of a correct machine, such as a mutant. */
   readonly mutate: (machine: Machine) => Machine;
 }
@@ -75,6 +78,7 @@ export class SimulatedVolume {
   readonly options: VolumeOptions;
   readonly timers = new Timers();
   readonly clients = new Clients();
+  readonly disks = new Disks();
   readonly inFlight: Envelope[] = [];
   /** The messages that are stuck in the network. They outlive their senders. */
   readonly delayed: Envelope[] = [];
@@ -104,9 +108,9 @@ export class SimulatedVolume {
 
   /** Starts the metadata service and the control planes, and an empty segment for each member. */
   provision(groups: Readonly<Record<PgId, Group>>): void {
-    const { lal, hasQueues, mutate } = this.options;
+    const { lal, hasQueues, hasColdLog, mutate } = this.options;
     const placement = placementFor(groups);
-    const config = { groups, lal, placement, hasQueues, workload: [] };
+    const config = { groups, lal, placement, hasQueues, hasColdLog, workload: [] };
     this.firstGroups = groups;
     this.groups = Object.keys(groups);
     this.placement = placement;
@@ -118,7 +122,10 @@ export class SimulatedVolume {
     for (const [pg, group] of Object.entries(groups)) {
       const members = group.members.map((member) => member.segment);
       this.start(pg, mutate(membership({ pg, members, placement })));
-      this.start(controlPlaneAddress(pg), mutate(controlPlane({ pg, members, placement })));
+      this.start(
+        controlPlaneAddress(pg),
+        mutate(controlPlane({ pg, members, placement, hasColdLog })),
+      );
       for (const member of members) this.addSegment(member, pg);
     }
   }

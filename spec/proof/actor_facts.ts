@@ -6,6 +6,7 @@
  */
 import type { ActorStep, Event, LocalState } from "../../checker/mod.ts";
 import {
+  type Annulment,
   durableRecords,
   type Epoch,
   FIRST_EPOCH,
@@ -22,6 +23,7 @@ import {
   type SegmentContext,
   type SegmentId,
   type SegmentReport,
+  type Span,
   type WriterContext,
 } from "../../model/mod.ts";
 import { bit, type Bits, bitsFromTo, bitsOf, bitsOfRanges, lsnsOf } from "./bits.ts";
@@ -36,9 +38,16 @@ function collectedIn({ collected, annulled }: Log): Bits {
   return collected === NO_LSN ? 0n : bitsFromTo(1, collected) & ~bitsOfRanges(annulled);
 }
 
-/** The LSNs for which the `covers` relation of a segment is true. */
-export function coveredBy(segment: SegmentContext): Bits {
-  return collectedIn(segment) | lsnsOf(durableRecords(segment));
+/** The LSNs of a cold log that are not annulled, with the other groups' LSNs between them. */
+function coldIn(spans: readonly Span[] = [], annulled: readonly Annulment[] = []): Bits {
+  const all = spans.reduce((bits, { first, last }) => bits | bitsFromTo(first, last), 0n);
+  return all === 0n ? all : all & ~bitsOfRanges(annulled);
+}
+
+/** The LSNs for which the `covers` relation of a segment is true. `foreign` are of other groups. */
+export function coveredBy(segment: SegmentContext, foreign = 0n): Bits {
+  return collectedIn(segment) | coldIn(segment.coldLog, segment.annulled) & ~foreign |
+    lsnsOf(durableRecords(segment));
 }
 
 /** The LSNs for which the `skips` relation is true. A full segment keeps them in its blocks. */
@@ -47,7 +56,8 @@ export function skippedBy(segment: SegmentContext, isFull: boolean): Bits {
 }
 
 /** The LSNs that a report covers. */
-const coveredIn = (report: SegmentReport): Bits => collectedIn(report) | bitsOf(report.lsns);
+const coveredIn = (report: SegmentReport, foreign = 0n): Bits =>
+  collectedIn(report) | coldIn(report.cold?.runs, report.annulled) & ~foreign | bitsOf(report.lsns);
 
 /** The records that a segment stores or that a writer started with; none for other actors. */
 export function recordsIn(machine: string, context: LocalState["context"]): readonly RedoRecord[] {
@@ -118,7 +128,8 @@ export class ActorFacts extends FactSet {
     }
     if (machine === "segment" && event.type === "inherit" && before.matches("empty")) {
       const inherited: SegmentContext = after.context;
-      const votes = collectedIn(inherited) & history.countable(n, inherited.epoch);
+      const past = collectedIn(inherited) | coldIn(inherited.coldLog, inherited.annulled);
+      const votes = past & history.countable(n, inherited.epoch);
       this.add(
         "voted",
         [n, FIRST_EPOCH, inherited.epoch],
@@ -159,7 +170,8 @@ export class ActorFacts extends FactSet {
 
   #noteAnswer(n: SegmentId, c: Epoch, f: Epoch, answer: RecoveryAnswer): void {
     const lsns = lsnsOf(answer.records);
-    const lacking = this.#history.allLsns & ~(collectedIn(answer) | lsns);
+    const lacking = this.#history.allLsns &
+      ~(collectedIn(answer) | coldIn(answer.coldLog, answer.annulled) | lsns);
     this.add("voted", [n, c, f], lsns);
     for (const t of this.#history.epochsFrom(answer.truncationEpoch)) {
       this.add("answered", [n, c, f], bit(t));
@@ -181,14 +193,15 @@ export class ActorFacts extends FactSet {
     const { firstEpoch, allLsns } = this.#history;
     const f = Math.max(firstEpoch, report.epoch);
     this.add("reported", [n, f], bit(Math.max(firstEpoch, report.truncationEpoch)));
-    this.add("had", [n, f], allLsns & coveredIn(report));
+    this.add("had", [n, f], allLsns & coveredIn(report, this.#history.foreignTo(n)));
   }
 
   /** A group keeps only the union of the reports, so it knows that no segment has reported more. */
   #noteGroup(actor: string, state: LocalState): void {
     const { epoch, proposal, entered, arrived, required, caughtUp }: MembershipContext =
       state.context;
-    const held = bitsFromTo(1, required.requiredScl) | bitsOf(required.requiredLsns);
+    const held = bitsFromTo(1, required.requiredScl) | bitsOf(required.requiredLsns) |
+      coldIn(required.requiredRuns);
     const c = proposal?.epoch ?? epoch;
     for (const n of Object.keys(entered)) this.#noteEntered(n, c, required, held);
     // Of these segments, the group remembers only that they are in the epoch.

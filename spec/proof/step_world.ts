@@ -111,8 +111,9 @@ export interface SegmentState
 
 /** All that the rules can read of a segment. */
 export function segmentState(
+  n: SegmentId,
   { context, value }: LocalState,
-  isFull: boolean,
+  history: VolumeHistory,
   isDestroyed = value === "destroyed",
 ): SegmentState {
   const { epoch, truncationEpoch, membership }: SegmentContext = context;
@@ -120,8 +121,8 @@ export function segmentState(
     epoch,
     truncationEpoch,
     membership,
-    covered: coveredBy(context),
-    skipped: skippedBy(context, isFull),
+    covered: coveredBy(context, history.foreignTo(n)),
+    skipped: skippedBy(context, history.isFull(n)),
     isDestroyed,
     isDiscarded: value === "retired",
   };

@@ -180,12 +180,11 @@ export function factsMadeBy(step: ActorStep, history: VolumeHistory): ActorFacts
 function segmentsOf(step: ActorStep, history: VolumeHistory): Record<SegmentId, SegmentState>[] {
   const { actor, machine, event, before, after } = step;
   if (machine !== "segment") return [{}, {}];
-  const isFull = history.isFull(actor);
   // Only a fault destroys a disk. If a segment is emptied otherwise, its records count as dropped.
   const isDestroyed = before.value === "destroyed" || event.type === "destroy";
   return [
-    { [actor]: segmentState(before, isFull) },
-    { [actor]: segmentState(after, isFull, isDestroyed) },
+    { [actor]: segmentState(actor, before, history) },
+    { [actor]: segmentState(actor, after, history, isDestroyed) },
   ];
 }
 
@@ -292,7 +291,7 @@ export function checkStart(
     history.note(DECISIONS_OF[machine]?.(state) ?? {}, history.facts, actor);
     facts.noteState(machine, actor, state);
     if (machine !== "segment") continue;
-    segments[actor] = segmentState(state, history.isFull(actor));
+    segments[actor] = segmentState(actor, state, history);
     facts.add("truncated", [actor, FIRST_EPOCH], bit(state.context.truncationEpoch));
   }
   // A GC point is also past the annulled LSNs below it, which are not records.

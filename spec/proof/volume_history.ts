@@ -53,7 +53,7 @@ export interface Decisions {
   readonly truncations?: readonly Truncation[];
   /** The result of a recovery, once the recovery has computed it. */
   readonly recovered?:
-    & Pick<RecoveredVolume, "vdl" | "annulled" | "collected" | "rewoundFrom">
+    & Pick<RecoveredVolume, "vdl" | "annulled" | "collected" | "rewoundFrom" | "groupEnds">
     & { readonly epoch: Epoch };
 }
 
@@ -74,13 +74,14 @@ function decisionsOfWriter(writer: LocalState): Decisions {
 function decisionsOfRecovery(recovery: LocalState): Decisions {
   const { epoch, members, recovered, sentTruncations, finished }: RecoveryContext =
     recovery.context;
-  const { vdl, annulled, collected, rewoundFrom } = recovered;
+  const { vdl, annulled, collected, rewoundFrom, groupEnds } = recovered;
   const result = {
     epoch,
     vdl,
     annulled,
     collected,
     ...rewoundFrom !== undefined && { rewoundFrom },
+    ...groupEnds && { groupEnds },
   };
   return {
     logs: finished.map(({ epoch, vdl }) => ({ epoch, records: [], vdl })),
@@ -351,12 +352,17 @@ export class VolumeHistory {
     return bitsOf(this.lsns.filter((x) => this.groupOf(x) === this.groupOfActor(n)));
   }
 
+  /** The LSNs of the records that were written for other groups than that of a segment. */
+  foreignTo(n: SegmentId): Bits {
+    return this.#foreign.get(this.groupOfActor(n)) ?? 0n;
+  }
+
   /**
    * The LSNs that the writer of an epoch may count for the group of a segment: all but those of
    * other groups, and those that an epoch up to this one has annulled on opening.
    */
   countable(n: SegmentId, e: Epoch): Bits {
-    let others = this.#foreign.get(this.groupOfActor(n)) ?? 0n;
+    let others = this.foreignTo(n);
     for (const [f, annulled] of this.#annulledOnOpening) if (f <= e) others |= annulled;
     return ~others;
   }

@@ -10,7 +10,6 @@ import {
   type LocalState,
   memoizeByName,
   memoizeRule,
-  type Transition,
 } from "../../checker/mod.ts";
 import { describeBounds, NO_LSN, type VolumeId } from "../../model/basics.ts";
 import {
@@ -58,7 +57,7 @@ function observableFork(
     header: inVolume(FORK_SOURCE, [{ kind: "initial", lsn: NO_LSN }, ...groups]),
     eventsOf: (transition) =>
       actorStepsOf(transition)
-        .flatMap((step) => learnsForkPoint(step) ? cloning : linesInVolume(step, transition))
+        .flatMap((step) => learnsForkPoint(step) ? cloning : linesInVolume(step))
         .filter(({ kind }) => EVENT_KINDS.includes(kind as EventKind)),
     summary: (state) => ({
       history: () => history(state),
@@ -78,7 +77,7 @@ const learnsForkPoint = ({ machine, before, after }: ActorStep): boolean =>
 const hasForkPoint = ({ context }: LocalState): boolean => context.point !== null;
 
 /** The lines of an actor's step, in the actor's volume. */
-function linesInVolume(step: ActorStep, { after }: Transition): TraceEvent[] {
+function linesInVolume(step: ActorStep): TraceEvent[] {
   const actor = step.actor.replace(`${FORK_SOURCE}/`, "");
   const volume = actor === "writer" || actor !== step.actor ? FORK_SOURCE : FORK_CLONE;
   const recorded: RecordedVolume = {
@@ -87,7 +86,7 @@ function linesInVolume(step: ActorStep, { after }: Transition): TraceEvent[] {
     instanceOf: () => volume,
     instanceIn: () => volume,
     lastRecovery: () => undefined,
-    part: (name, of) => after.part(name, of),
+    latestBacktrack: () => undefined,
   };
   return inVolume(volume, linesOf({ ...step, actor }, recorded));
 }

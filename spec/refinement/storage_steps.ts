@@ -36,7 +36,7 @@ import {
 } from "./reads.ts";
 import { replicaEvents } from "./replica.ts";
 import { hasBeenMember } from "./steps/membership.ts";
-import { linesOf, type RecordedVolume } from "./steps/mod.ts";
+import { linesOf, type RecordedVolume, rewindEpoch } from "./steps/mod.ts";
 import { readPointEvents } from "./writer.ts";
 
 /** The events of a step, in the order in which they become true. */
@@ -72,7 +72,7 @@ function recordedVolume({ system, before, after }: StorageStep): RecordedVolume 
     },
     instanceIn: successor,
     lastRecovery: () => lastRecovery(system, before),
-    part: (actor, of) => after.part(actor, of),
+    latestBacktrack: () => after.part("volume", rewindEpoch),
   };
 }
 

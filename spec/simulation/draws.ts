@@ -61,6 +61,7 @@ const plans: fc.Arbitrary<Plan> = fc.record({
   rates,
   late: oneOf(0, 0, 10, 50),
   pace: paces,
+  coldLog: oneOf(false, false, false, true),
 }, { noNullPrototype: true }).map((plan) =>
   // Only six full segments can give up an AZ.
   plan.rates["resize"] ? { ...plan, copies: 6, tails: false } : plan

@@ -6,7 +6,14 @@
 export { type Draw } from "./draws.ts";
 export { WHOLE_PAGES } from "./page_check.ts";
 export { Recorder } from "./recorder.ts";
-export { CheckedRun, type Failure, mutating, type RunOptions, STALLED } from "./run.ts";
+export {
+  CheckedRun,
+  type Failure,
+  mutating,
+  type RunOptions,
+  SIMULATED_MACHINES,
+  STALLED,
+} from "./run.ts";
 export {
   describeDraw,
   hasMachineOf,

@@ -4,11 +4,12 @@
  *
  * @module
  */
-import type { ActorStep, LocalState } from "../../checker/mod.ts";
+import type { ActorStep } from "../../checker/mod.ts";
 import {
   type FinishedRecovery,
   FIRST_EPOCH,
   NO_LSN,
+  pageLsn,
   type Placement,
   type RecoveryContext,
 } from "../../model/basics.ts";
@@ -21,25 +22,31 @@ import {
 } from "../../model/simulation/mod.ts";
 import { type EventKind, type TraceEvent, VERSION } from "../../traces/mod.ts";
 import { getOrAdd } from "../monitor/collections.ts";
-import { linesOf, type RecordedVolume } from "../refinement/steps/mod.ts";
+import {
+  linesOf,
+  type RecordedDisks,
+  type RecordedVolume,
+  rewindEpoch,
+} from "../refinement/steps/mod.ts";
 
 const KINDS = `write store gossip baseline ack scl pgcl vcl vdl coalesce stage collect
   commit-requested commit-acked volume-epoch membership-epoch truncate start recovery open discard
   close backtrack clone inherit delete-volume read replica-vdl crash restart az-down az-up disk-loss`;
 
-const DECLARED: ReadonlySet<string> = new Set(KINDS.split(/\s+/));
+/** The kinds that the machines record. With cold logs, they do not apply single records to blocks. */
+export function recordedKinds(hasColdLog: boolean): EventKind[] {
+  const unrecorded = hasColdLog ? ["coalesce", "stage"] : [];
+  return KINDS.split(/\s+/).filter((kind) => !unrecorded.includes(kind)) as EventKind[];
+}
 
 /** The lines that the trace of a simulated cluster begins with. */
-export const HEADER: readonly TraceEvent[] = [
-  {
-    kind: "trace",
-    version: VERSION,
-    clock: "order",
-    system: "the simulated cluster",
-    profile: "aurora",
-  },
-  { kind: "declares", kinds: [...DECLARED] as EventKind[] },
-];
+export function headerOf(hasColdLog = false): TraceEvent[] {
+  const system = "the simulated cluster";
+  return [
+    { kind: "trace", version: VERSION, clock: "order", system, profile: "aurora" },
+    { kind: "declares", kinds: recordedKinds(hasColdLog) },
+  ];
+}
 
 /** Turns what happens in a cluster into trace events. */
 export class Recorder implements ClusterObserver {
@@ -50,9 +57,12 @@ export class Recorder implements ClusterObserver {
   /** The lines about each spare that no `group` line has named yet. */
   readonly #heldBack = new Map<string, TraceEvent[]>();
 
-  constructor(write: (event: TraceEvent) => void) {
+  readonly #declared: ReadonlySet<string>;
+
+  constructor(write: (event: TraceEvent) => void, hasColdLog = false) {
     this.#write = write;
-    HEADER.forEach(write);
+    this.#declared = new Set(recordedKinds(hasColdLog));
+    headerOf(hasColdLog).forEach(write);
   }
 
   /** Writes a line. A spare may never become a member, so its lines wait for its `group` line. */
@@ -78,7 +88,7 @@ export class Recorder implements ClusterObserver {
     if (volume.groups.length === 0) return;
     const recorded = getOrAdd(this.#volumes, volume, () => new RecordedSimulation(volume));
     for (const line of recorded.linesOf(step)) {
-      if (line.kind === "group" || DECLARED.has(line.kind)) {
+      if (line.kind === "group" || this.#declared.has(line.kind)) {
         this.#record({ ...line, volume: volume.name });
       }
     }
@@ -95,6 +105,15 @@ function storageNodeOf(line: TraceEvent): string | undefined {
 class RecordedSimulation implements RecordedVolume {
   readonly placement: Placement;
   readonly instanceOf = instanceOf;
+  readonly disks: RecordedDisks = {
+    lsnsIn: (segment, spans) =>
+      this.#volume.disks.recordsIn(spans).filter(({ pg }) => pg === this.groupOf(segment))
+        .map(({ lsn }) => lsn),
+    versionOf: (_, page, spans) => ({
+      page,
+      lsn: pageLsn(this.#volume.disks.blockOf(page, spans)),
+    }),
+  };
   readonly #volume: SimulatedVolume;
   /** Kept here, because a recovery's actor is removed with its instance. */
   #lastRecovery: FinishedRecovery | undefined;
@@ -134,8 +153,8 @@ class RecordedSimulation implements RecordedVolume {
     return this.#lastRecovery;
   }
 
-  part<T>(actor: string, of: (state: LocalState) => T): T {
-    return of(inspect(this.#volume).local(actor)!);
+  latestBacktrack(): number | undefined {
+    return rewindEpoch(inspect(this.#volume).local("volume")!);
   }
 }
 

@@ -133,7 +133,7 @@ export class CheckedRun {
       onLine?.(event);
       line++;
       this.#monitor.take(new PrintedOnDemand(event, line));
-    });
+    }, plan.coldLog);
     const options = clusterOptionsOf(plan);
     const mutate = mutant && mutating(mutant, options);
     this.#plan = plan;

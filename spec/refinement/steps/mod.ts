@@ -10,10 +10,11 @@ import { membershipLines } from "./membership.ts";
 import { metadataLines, recoveryLines } from "./recovery.ts";
 import { replicaLines } from "./replica.ts";
 import { readLine, segmentLines } from "./segment.ts";
-import type { RecordedVolume, Step } from "./step.ts";
+import type { RecordedDisks, RecordedVolume, Step } from "./step.ts";
 import { writerLines } from "./writer.ts";
 
-export type { RecordedVolume };
+export { rewindEpoch } from "./recovery.ts";
+export type { RecordedDisks, RecordedVolume };
 
 type LinesOf = (step: Step<never, never>, volume: RecordedVolume) => TraceEvent[];
 

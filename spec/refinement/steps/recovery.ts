@@ -14,7 +14,7 @@ export function metadataLines(
   volume: RecordedVolume,
 ): TraceEvent[] {
   if (type === "narrowWindow" && now !== old) return [{ kind: "rewindable", at: now.keepFrom! }];
-  if (type !== "raiseEpoch" && type !== "backtrack") return [];
+  if (type !== "raiseEpoch" && type !== "backtrack" || now.epoch === old.epoch) return [];
   return [
     type === "backtrack"
       ? { kind: "start", op: type, keeps: now.rewind!.target }
@@ -57,9 +57,10 @@ function backtrackLines(
   { order: { rewind }, recovered }: RecoveryContext,
   volume: RecordedVolume,
 ): TraceEvent[] {
-  if (rewind === undefined || rewind.epoch !== volume.part("volume", rewindEpoch)) return [];
+  if (rewind === undefined || rewind.epoch !== volume.latestBacktrack()) return [];
   const hasEnded = rewind.epoch <= (volume.lastRecovery()?.epoch ?? FIRST_EPOCH);
   return hasEnded ? [] : [{ kind: "backtrack", target: rewind.target, actual: recovered.vdl }];
 }
 
-const rewindEpoch = ({ context }: LocalState): number | undefined => context.rewind?.epoch;
+/** The epoch of the latest backtrack, from the state of the metadata service. */
+export const rewindEpoch = ({ context }: LocalState): number | undefined => context.rewind?.epoch;

@@ -8,17 +8,20 @@ import type { ActorStep } from "../../../checker/mod.ts";
 import {
   type Annulment,
   type Block,
-  completeUpto,
   type FinishedRecovery,
   FIRST_EPOCH,
+  holds,
   isAnnulled,
   isHidden,
   keptRecords,
   type Lsn,
   pageLsn,
   type RedoRecord,
+  runsWithout,
   type SegmentContext,
   type SegmentEvent,
+  type Span,
+  visibleRuns,
   withoutAnnulled,
 } from "../../../model/basics.ts";
 import type { TraceEvent } from "../../../traces/mod.ts";
@@ -35,8 +38,8 @@ export function segmentLines(step: SegmentStep, volume: RecordedVolume): TraceEv
     lines.push({ kind: "membership-epoch", pg: volume.groupOf(seg), mepoch: now.membership, seg });
   }
   if (now.epoch !== old.epoch) lines.push({ kind: "volume-epoch", vepoch: now.epoch, seg });
-  if (event.type === "inherit") return [...lines, ...inheritLines(step)];
-  lines.push(...logLines(step), ...sclLines(step, volume), ...blockLines(step));
+  if (event.type === "inherit") return [...lines, ...inheritLines(step, volume)];
+  lines.push(...logLines(step, volume), ...sclLines(step, volume), ...blockLines(step));
   return lines;
 }
 
@@ -50,28 +53,35 @@ export function readLine(
     { type: "serve" }
   >;
   const instance = volume.instanceOf(event["from"] as string);
-  const lsn = pageLsn(sent[0]!["block"] as Block);
-  return { kind: "read", page, at, lsn, seg, instance, vepoch, mepoch };
+  const { block, spans } = sent[0] as { block?: Block; spans?: Span[] };
+  const version = spans
+    ? volume.disks!.versionOf(seg, page, spans)
+    : { page, lsn: pageLsn(block!) };
+  return { kind: "read", ...version, at, seg, instance, vepoch, mepoch };
 }
 
 /** The lines for what a segment of a clone has got: a complete log, and any records behind a gap. */
-function inheritLines({ actor: seg, old, now }: SegmentStep): TraceEvent[] {
+function inheritLines({ actor: seg, old, now }: SegmentStep, volume: RecordedVolume): TraceEvent[] {
   if (now === old) return [];
   const { scl, collected } = now;
-  const behindGap = onDisk(now).filter(({ lsn }) => lsn > scl);
+  const cold = volume.disks?.lsnsIn(seg, now.coldLog.filter(({ last }) => last > scl)) ?? [];
+  const behindGap = [...cold, ...onDisk(now).map(({ lsn }) => lsn)].filter((lsn) => lsn > scl);
   return [
     { kind: "inherit", seg, upto: scl, collected },
-    ...behindGap.map(({ lsn }) => ({ kind: "store", seg, lsn }) as const),
+    ...behindGap.map((lsn) => ({ kind: "store", seg, lsn }) as const),
   ];
 }
 
 /** The lines for the records that a segment takes or drops. */
-function logLines(step: SegmentStep): TraceEvent[] {
+function logLines(step: SegmentStep, volume: RecordedVolume): TraceEvent[] {
   const { actor: seg, event, old, now } = step;
-  if (event.type === "truncate") return [...truncationLines(step), ...revealLines(step)];
+  if (event.type === "truncate") return [...truncationLines(step), ...revealLines(step, volume)];
   const { from, membership: mepoch = FIRST_EPOCH } = event as { from: string; membership?: number };
   if (event.type === "hydrate") {
     return [{ kind: "baseline", seg, from, upto: now.collected, mepoch }];
+  }
+  if (event.type === "gossipRun") {
+    return newColdLsns(step, volume).map((lsn) => ({ kind: "gossip", seg, from, lsn, mepoch }));
   }
   const isSame = now.updateQueue === old.updateQueue && now.hotLog === old.hotLog;
   const stored = isSame ? [] : newLsns(onDisk(old), onDisk(now));
@@ -98,6 +108,15 @@ function newLsns(old: readonly RedoRecord[], now: readonly RedoRecord[]): Lsn[] 
   return now.map(({ lsn }) => lsn).filter((lsn) => !known.has(lsn));
 }
 
+/** The records that have become visible in the cold log, and that the segment did not hold. */
+function newColdLsns({ actor, old, now }: SegmentStep, { disks }: RecordedVolume): Lsn[] {
+  const runs = runsWithout(
+    visibleRuns(now.coldLog, now.annulled),
+    visibleRuns(old.coldLog, old.annulled),
+  );
+  return disks?.lsnsIn(actor, runs).filter((lsn) => !holds(old, lsn)) ?? [];
+}
+
 /** The `truncate` lines for the annulled ranges that a segment has just learned. */
 function truncationLines({ actor: seg, old, now }: SegmentStep): TraceEvent[] {
   const nameOf = ({ from, to, hidden }: Annulment) => `${from} ${to} ${hidden}`;
@@ -107,14 +126,16 @@ function truncationLines({ actor: seg, old, now }: SegmentStep): TraceEvent[] {
   const ofNewEpoch = now.truncationEpoch !== old.truncationEpoch && now.annulled.at(-1);
   return now.annulled
     .filter((range) => range === ofNewEpoch || !known.has(nameOf(range)))
-    .map(({ hidden, ...range }) => hidden && !hasErased ? { ...range, hidden } : range)
+    .map(({ from, to, hidden }) => hidden && !hasErased ? { from, to, hidden } : { from, to })
     .map((range) => ({ kind: "truncate", seg, vepoch: now.truncationEpoch, ...range }));
 }
 
 /** The `store` lines for the hidden records that a truncation returns to the log. */
-function revealLines({ actor: seg, old, now }: SegmentStep): TraceEvent[] {
+function revealLines(step: SegmentStep, volume: RecordedVolume): TraceEvent[] {
+  const { actor: seg, old, now } = step;
   const epochs = { vepoch: now.epoch, mepoch: now.membership };
-  return newLsns(onDisk(old), onDisk(now)).map((lsn) => ({ kind: "store", seg, lsn, ...epochs }));
+  return [...newColdLsns(step, volume), ...newLsns(onDisk(old), onDisk(now))]
+    .map((lsn) => ({ kind: "store", seg, lsn, ...epochs }));
 }
 
 /** The `scl` line, if the SCL changes, or if a truncation leaves another SCL than it should. */
@@ -130,10 +151,12 @@ function sclLines({ actor: seg, event, old, now }: SegmentStep, volume: Recorded
 
 /** The SCL of a segment without the records that a recovery annulled unknown to the segment. */
 export function survivingScl(copy: SegmentContext, recovery: FinishedRecovery | undefined): Lsn {
-  const { scl, collected, hotLog, truncationEpoch } = copy;
+  const { scl, truncationEpoch } = copy;
   if (recovery === undefined || truncationEpoch >= recovery.epoch) return scl;
   if (!isAnnulled(recovery.ranges, scl)) return scl;
-  return completeUpto(collected, hotLog.filter(({ lsn }) => !isAnnulled(recovery.ranges, lsn)));
+  // The records that the recovery has brought back are still hidden here.
+  const coldLog = visibleRuns(copy.coldLog, copy.annulled);
+  return withoutAnnulled({ ...copy, coldLog }, recovery).scl!;
 }
 
 /** The lines for the blocks of a segment, and for the log that the blocks replace. */

@@ -3,8 +3,17 @@
  *
  * @module
  */
-import type { Event, LocalState } from "../../../checker/mod.ts";
-import type { FinishedRecovery, InstanceId, PgId, Placement } from "../../../model/basics.ts";
+import type { Event } from "../../../checker/mod.ts";
+import type {
+  FinishedRecovery,
+  InstanceId,
+  Lsn,
+  PageId,
+  PgId,
+  Placement,
+  SegmentId,
+  Span,
+} from "../../../model/basics.ts";
 
 /** A step of an actor, with the actor's context before (`old`) and after (`now`) the step. */
 export interface Step<Context, Taken = Event> {
@@ -15,9 +24,19 @@ export interface Step<Context, Taken = Event> {
   readonly sent: readonly Event[];
 }
 
+/** What the disks of segments with cold logs know, and the segments do not. */
+export interface RecordedDisks {
+  /** The records of a segment in some spans, in order. */
+  lsnsIn(segment: SegmentId, spans: readonly Span[]): Lsn[];
+  /** A page that is built from some spans: its name in `write` lines, and its last record. */
+  versionOf(segment: SegmentId, page: PageId, spans: readonly Span[]): { page: PageId; lsn: Lsn };
+}
+
 /** What a line needs that the step of one actor does not say. */
 export interface RecordedVolume {
   readonly placement: Placement;
+  /** Present if the segments have cold logs. */
+  readonly disks?: RecordedDisks;
   /** The group of a segment, or of a membership actor. */
   groupOf(actor: string): PgId;
   /** The instance on which a writer, a recovery, a reader or a replica runs. */
@@ -26,6 +45,6 @@ export interface RecordedVolume {
   instanceIn(epoch: number): InstanceId;
   /** The recovery with the highest epoch that has opened the volume before the step. */
   lastRecovery(): FinishedRecovery | undefined;
-  /** A projection of the state of another actor, as in `GlobalState.part`. */
-  part<T>(actor: string, of: (state: LocalState) => T): T;
+  /** The epoch that the latest backtrack has started. Without it, no `backtrack` line is recorded. */
+  latestBacktrack(): number | undefined;
 }
