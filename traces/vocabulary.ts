@@ -130,6 +130,7 @@ export const EVENTS = {
         "in microseconds. Every event then needs `t`.",
       ],
       system: ["text?", "The recorded system and its version, in words."],
+      run: ["name?", "An id of the run. `check` merges the logs that have the same id."],
       terms: [
         "flag",
         "LSNs may be reused, so a record is named by its term and LSN (Raft terms, PostgreSQL " +

@@ -322,6 +322,8 @@ class Descriptions {
 
 /** A summary of the first events of a trace. */
 interface Beginning {
+  /** The header's `run`. */
+  readonly run: string | undefined;
   /** Whether the header has `clock=wall`. */
   readonly isWall: boolean;
   /** Whether the header has `terms`. */
@@ -369,10 +371,12 @@ export async function areLogsOfOneRun(traces: readonly InputTrace[]): Promise<bo
 }
 
 /**
- * Do the logs form one run? No fact may be recorded twice, and the logs must refer to each other's
- * facts or use the wall clocks of different nodes.
+ * Do the logs form one run? Unless they name their run, no fact may be recorded twice, and the logs
+ * must refer to each other's facts or use the wall clocks of different nodes.
  */
 function fitTogether(all: readonly Beginning[]): boolean {
+  const runs = new Set(all.map(({ run }) => run));
+  if (!runs.has(undefined)) return all.length > 1 && runs.size === 1;
   // With terms, two leaders may write the same LSN, so such records may appear in two logs.
   const facts = all.flatMap(({ shows, hasTerms }) =>
     [...shows].filter((key) => !hasTerms || !key.startsWith("record "))
@@ -455,5 +459,6 @@ function beginningOf(events: readonly TraceEvent[]): Beginning {
   const recorded = events.filter(({ kind }) => kind !== "end" && !HEADER_KINDS.has(kind));
   const nodes = new Set(recorded.map(recorderOf));
   const namesNodes = recorded.every(({ by }) => by !== undefined);
-  return { isWall, hasTerms, nodes, namesNodes, members, copies, shows, mentions };
+  const run = header?.run;
+  return { run, isWall, hasTerms, nodes, namesNodes, members, copies, shows, mentions };
 }

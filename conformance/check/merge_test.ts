@@ -199,6 +199,22 @@ describe("`check` merges the per-node logs of one run, and reports logs that are
     }
   });
 
+  it("`check` merges logs that name the same run, even if they do not refer to each other", async () => {
+    const log = (run: string, line: string) => [
+      `trace version=2 clock=logical run=${run}`,
+      "declares kinds=write",
+      GROUP,
+      `${line} t=1`,
+    ];
+    const a = log("r1", "write lsn=1 pg=p0 prev=0 cpl by=a");
+    const idleIn = (run: string) => log(run, "x-started by=b");
+    assertStringIncludes((await check({ a, b: idleIn("r1") })).out, "merged logs  ");
+    assertStringIncludes(
+      (await check({ a, b: idleIn("r2") })).err,
+      "--merge checks them as one run",
+    );
+  });
+
   it("`check` asks for --merge if a node's log was rotated, and then accepts both parts", async () => {
     const part = (lsn: number) => [...header("scl"), `scl seg=a lsn=${lsn} by=a t=${lsn}`];
     const rotated = {
