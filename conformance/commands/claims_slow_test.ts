@@ -27,7 +27,6 @@ Deno.test("`claims`, `compare` and `explore` exit with 3 for unknown claims and 
       [["claims", "1-99"], "there is no claim 1-99; the claims are\n    0-1 to 0-16, 1-1 to 1-13"],
       [["claims", "1-7", "--ledger", "some.json"], "--ledger records all claims"],
       [["explore", "1-99"], "there is no claim 1-99"],
-      [["compare", "--postgres", "--out", "some.svg"], "--out draws the models"],
       [["claims", "blockchain"], "no claim speaks of blockchain"],
       [["compare", "aurora"], "compare takes all designs"],
     ] as const

@@ -11,7 +11,6 @@ import { comparisonSvg } from "../reports/comparison_chart.ts";
 import { reportingBeside, reportWritten, writeOutput } from "../runtime/files.ts";
 
 export const options = {
-  postgres: { type: "boolean", summary: "Compares a live PostgreSQL with its model instead" },
   out: { type: "string", value: "FILE", summary: "Also writes the figures as an SVG chart" },
   json: { type: "boolean", summary: "Prints one JSON document" },
 } as const satisfies Options;
@@ -19,11 +18,9 @@ export const options = {
 /** Compares the designs. Throws a {@link UsageError} for wrong arguments. */
 export async function run(args: string[], terminal: Io): Promise<number> {
   const { values, positionals: [stray] } = readArguments(args, options);
-  const { json = false, postgres, out } = values;
+  const { json = false, out } = values;
   const io = reportingBeside([out], terminal);
   if (stray !== undefined) throw new UsageError(`compare takes all designs, and no ${stray}`);
-  if (postgres && out !== undefined) throw new UsageError("--out draws the models, not --postgres");
-  if (postgres) return (await import("../postgres/measurement.ts")).compareWithServer(json, io);
   const status = statusLine(io);
   const comparison = compare((design) => status.show(() => `measuring ${design}`));
   status.done();

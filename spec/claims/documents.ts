@@ -205,7 +205,7 @@ const onTwoTalks = claimsOf("notes on two talks at re:Invent 2018", {
       .sometimes("postgres", "one-flush-for-two-commits"),
     that("commit_delay makes the leader wait.").bySource(
       true,
-      "if commit_siblings other transactions are open (PostgreSQL: WAL Configuration); compare --postgres measures it",
+      "if commit_siblings other transactions are open (PostgreSQL: WAL Configuration)",
     ),
   ],
   "2-5 Aurora has no log buffer.": [
