@@ -1,0 +1,97 @@
+/**
+ * SQLite as an engine on a `Storage`, with a session for each client.
+ *
+ * @module
+ */
+
+import { fatal, messageOf, type SqlError } from "./errors.ts";
+import { Instance } from "./instance.ts";
+import { Session } from "./session.ts";
+import { splitStatements } from "./statements.ts";
+import { PAGE_SIZE, type Storage, type View } from "./storage.ts";
+import { instantiate } from "./wasm.ts";
+import { WriteLock } from "./write_lock.ts";
+
+/** How long a writer waits for the write lock by default. Unit: milliseconds. */
+const LOCK_TIMEOUT = 10_000;
+
+/**
+ * An engine. It serves one history and ends with its storage: SQLite's caches cannot tell two
+ * histories apart, so a backtrack or a failover needs a new engine.
+ */
+export class Engine {
+  readonly #storage: Storage;
+  readonly #lock: WriteLock;
+  readonly #sessions = new Set<Session>();
+  #instance: Promise<Instance> | undefined;
+
+  private constructor(storage: Storage, lockTimeout: number) {
+    this.#storage = storage;
+    this.#lock = new WriteLock(lockTimeout);
+    storage.closed.addEventListener("abort", () => this.#endSessions(this.#shutdownError()));
+  }
+
+  /** Opens an engine. No page is read until the first session connects. */
+  static async open(storage: Storage, { lockTimeout = LOCK_TIMEOUT } = {}): Promise<Engine> {
+    const engine = new Engine(storage, lockTimeout);
+    await engine.#liveInstance();
+    return engine;
+  }
+
+  /** Begins a session, which the caller must close. */
+  async connect(): Promise<Session> {
+    const instance = await this.#liveInstance();
+    if (this.#storage.closed.aborted) throw this.#shutdownError();
+    const session = new Session(this.#storage, instance, this.#lock);
+    this.#sessions.add(session);
+    session.ended.addEventListener("abort", () => this.#sessions.delete(session));
+    try {
+      await session.open();
+      return session;
+    } catch (error) {
+      await session.close();
+      throw error;
+    }
+  }
+
+  /** An instance that crashes takes its sessions with it. Later sessions get a new instance. */
+  #liveInstance(): Promise<Instance> {
+    const onCrash = (error: SqlError) => {
+      this.#instance = undefined;
+      this.#endSessions(error);
+    };
+    this.#instance ??= instantiate().then((wasm) => new Instance(wasm, onCrash));
+    return this.#instance;
+  }
+
+  #endSessions(reason: SqlError): void {
+    for (const session of this.#sessions) void session.close(reason);
+  }
+
+  #shutdownError(): SqlError {
+    return fatal("57P01", messageOf(this.#storage.closed.reason));
+  }
+}
+
+/** A view of an empty volume that forgets what is written to it. */
+const SCRATCH_VIEW: View = {
+  page: () => new Uint8Array(PAGE_SIZE),
+  write: () => Promise.resolve(),
+  durable: () => Promise.resolve(),
+  commit: () => Promise.resolve(),
+  abandon() {},
+};
+
+/**
+ * Compiles SQLite ahead of time, so that a failover does not wait for it. V8 compiles a function at
+ * its first call, so this also runs a transaction.
+ */
+export async function warmUp(): Promise<void> {
+  const closed = new AbortController().signal;
+  const engine = await Engine.open({ isReadOnly: false, closed, begin: () => SCRATCH_VIEW });
+  const session = await engine.connect();
+  const script = `begin; create table t (k integer primary key, v text unique);
+    insert into t values (1, 'a'); update t set v = 'b' where k = 1; select * from t; commit`;
+  for (const statement of splitStatements(script)) await session.run(statement);
+  await session.close();
+}

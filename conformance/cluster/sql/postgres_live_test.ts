@@ -1,0 +1,207 @@
+import { assert, assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
+import { describe, it } from "@std/testing/bdd";
+import { Buffer } from "node:buffer";
+import { once } from "node:events";
+import { type AddressInfo, connect, createServer, type Server, type Socket } from "node:net";
+import { setTimeout as sleep } from "node:timers/promises";
+import pg from "pg";
+import { Engine } from "./engine.ts";
+import { int32, message } from "./messages.ts";
+import { servePostgres } from "./postgres.ts";
+import { readStartup, startupMessage } from "./startup.ts";
+import { MemoryStorage } from "./testing/memory_storage.ts";
+
+const PASSWORD = "secret";
+const HOST = "127.0.0.1";
+const ENDLESS = "with recursive n(i) as (select 1 union all select i + 1 from n) " +
+  "select max(i) from n";
+
+let storage: MemoryStorage;
+let servers: Server[];
+let clients: pg.Client[];
+let port: number;
+
+async function listen(serve: (socket: Socket) => void): Promise<number> {
+  const server = createServer(serve).listen(0, HOST);
+  servers.push(server);
+  await once(server, "listening");
+  return (server.address() as AddressInfo).port;
+}
+
+async function login(options: object = {}): Promise<pg.Client> {
+  const defaults = { host: HOST, port, user: "anyone", password: PASSWORD, database: "main" };
+  const client = new pg.Client({ ...defaults, ...options });
+  client.on("error", () => {});
+  clients.push(client);
+  await client.connect();
+  return client;
+}
+
+async function failure(answer: Promise<unknown>): Promise<string> {
+  return (await assertRejects(() => answer) as { code: string }).code;
+}
+
+/** Runs one of Debian's PostgreSQL programs, and returns all that it printed. */
+async function program(name: string, args: string[], input = ""): Promise<string> {
+  const version = [...Deno.readDirSync("/usr/lib/postgresql")][0]!.name;
+  const child = new Deno.Command(`/usr/lib/postgresql/${version}/bin/${name}`, {
+    args,
+    env: { PGHOST: HOST, PGPORT: String(port), PGPASSWORD: PASSWORD, PGDATABASE: "main" },
+    stdin: "piped",
+    stdout: "piped",
+    stderr: "piped",
+  }).spawn();
+  await new Blob([input]).stream().pipeTo(child.stdin);
+  const { stdout, stderr } = await child.output();
+  return Buffer.concat([stdout, stderr]).toString();
+}
+
+/** Sends bytes, and returns all that the server says before it hangs up. */
+async function exchange(bytes: Uint8Array): Promise<string> {
+  const socket = connect(port, HOST);
+  socket.write(bytes);
+  return Buffer.concat(await socket.toArray()).toString();
+}
+
+async function startServer(): Promise<void> {
+  servers = [];
+  clients = [];
+  storage = new MemoryStorage();
+  const engine = await Engine.open(storage);
+  const open = (database: string) => {
+    if (database === "main") return Promise.resolve(engine);
+    const code = database === "missing" ? "3D000" : "EPIPE";
+    return Promise.reject(Object.assign(new Error("cannot open"), { code }));
+  };
+  port = await listen((socket) => servePostgres(socket, { password: PASSWORD, open }));
+  await (await login()).query("create table t (k integer primary key, v text)");
+}
+
+/** A test with a server of its own, which has the empty table `t`. */
+function itWithServer(title: string, test: () => Promise<void>): void {
+  it(title, async () => {
+    await startServer();
+    try {
+      await test();
+    } finally {
+      await Promise.all(clients.map((client) => client.end()));
+      await Promise.all(servers.map((server) => once(server.close(), "close")));
+    }
+  });
+}
+
+describe("servePostgres", () => {
+  itWithServer(
+    "rejects a wrong password, and passes on why a database cannot be opened",
+    async () => {
+      assertEquals(await failure(login({ password: "wrong" })), "28P01");
+      assertEquals(await failure(login({ database: "missing" })), "3D000");
+      assertEquals(await failure(login({ database: "broken" })), "57P03");
+    },
+  );
+
+  itWithServer("answers garbage and oversized messages with an error", async () => {
+    assertStringIncludes(await exchange(Buffer.from("GET / HTTP/1.1\r\n\r\n")), "08P01");
+    const oversized = [startupMessage({ user: "u" }), Buffer.from("p"), int32(2 ** 30)];
+    assertStringIncludes(await exchange(Buffer.concat(oversized)), "08P01");
+  });
+
+  itWithServer("gives pg numbers, exact large integers, buffers and nulls", async () => {
+    const client = await login();
+    const sql = "select $1 a, $2 b, $3 c, $4 d, $5 e, $6 f";
+    const values = [5, "9223372036854775807", 0.25, Buffer.from([0, 255]), null, "007"];
+    assertEquals(Object.values((await client.query(sql, values)).rows[0]), values);
+  });
+
+  itWithServer("treats untyped parameters as numbers without changing stored text", async () => {
+    const client = await login();
+    const texts = ["5", "05", "-0", "0.1", "1.10", "0.0001", "0.00001", "1234567.891234", "1e3"];
+    for (const text of texts) await client.query("insert into t (v) values ($1)", [text]);
+    const sql = "select v from t where k >= $2 and length(v) >= $2 limit $1";
+    const { rows } = await client.query(sql, [20, 1]);
+    assertEquals(rows.map(({ v }: { v: string }) => v), texts);
+  });
+
+  itWithServer("sends a result in parts if the client asks for that", async () => {
+    const client = await login();
+    await client.query("insert into t (k) values (1), (2), (3)");
+    const inParts = { text: "select k from t", rows: 2 };
+    assertEquals((await client.query(inParts)).rows, [{ k: 1 }, { k: 2 }, { k: 3 }]);
+  });
+
+  itWithServer("fails a transaction as PostgreSQL does", async () => {
+    const client = await login();
+    await client.query("begin");
+    assertEquals(await failure(client.query("insert into t (k) values ($1), ($1)", [1])), "23505");
+    assertEquals(await failure(client.query("select 1")), "25P02");
+    assertEquals((await client.query("commit")).command, "ROLLBACK");
+  });
+
+  itWithServer("interrupts a statement on a CancelRequest", async () => {
+    const client = await login();
+    const answer = failure(client.query(ENDLESS));
+    await sleep(30);
+    const { processID, secretKey } = client as unknown as Record<string, number>;
+    const start = performance.now();
+    await exchange(message("", [80877102, processID!, secretKey!].map(int32)));
+    assertEquals(await answer, "57014");
+    assert(performance.now() - start < 2000, "the statement kept sockets from being polled");
+  });
+
+  itWithServer("interrupts and rolls back a client that disconnects", async () => {
+    const [leaving, staying] = await Promise.all([login(), login()]);
+    const answer = failure(leaving.query(`begin; insert into t (k) values (1); ${ENDLESS}`));
+    await sleep(30);
+    await Promise.all([leaving.end(), answer]);
+    assertEquals((await staying.query("insert into t (k) values (1)")).rowCount, 1);
+  });
+
+  itWithServer(
+    "tells a committing client 40003 and an idle client 57P01 when storage closes",
+    async () => {
+      const [busy, idle] = await Promise.all([login(), login()]);
+      storage.hold();
+      const answer = failure(busy.query("insert into t (k) values (1)"));
+      const notice = once(idle, "error");
+      await sleep(30);
+      storage.close("fenced");
+      assertEquals(await answer, "40003");
+      assertEquals((await notice)[0].code, "57P01");
+    },
+  );
+
+  itWithServer("reports a commit that became durable just before storage closed", async () => {
+    const client = await login();
+    storage.hold();
+    const answer = client.query("insert into t (k) values ($1)", [1]);
+    await sleep(30);
+    storage.release();
+    queueMicrotask(() => storage.close("fenced"));
+    assertEquals((await answer).rowCount, 1);
+  });
+
+  itWithServer("serves psql through a proxy, and explains why \\d cannot work", async () => {
+    const serverPort = port;
+    port = await listen(async (client) => {
+      const startup = await readStartup(client);
+      assert("parameters" in startup);
+      const server = connect(serverPort, HOST);
+      server.write(startupMessage(startup.parameters));
+      client.pipe(server).pipe(client);
+    });
+    const script = "insert into t values (1, 'x'); update t set v = 'y'; select * from t;\n\\d";
+    const printed = await program("psql", ["-XAt"], script);
+    assertStringIncludes(printed, "INSERT 0 1\nUPDATE 1\n1|y\n");
+    assertStringIncludes(printed, "select * from sqlite_schema");
+  });
+
+  for (const mode of ["simple", "extended", "prepared"]) {
+    itWithServer(`loses no update of pgbench in its ${mode} mode`, async () => {
+      const client = await login();
+      await client.query("insert into t values (1, 0)");
+      const script = "begin;\nselect v from t \\gset\nupdate t set v = :v + 1;\nend;\n";
+      const printed = await program("pgbench", ["-n", "-f-", "-c4", "-t25", "-M", mode], script);
+      assertEquals((await client.query("select v from t")).rows, [{ v: "100" }], printed);
+    });
+  }
+});

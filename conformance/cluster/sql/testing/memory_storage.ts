@@ -1,0 +1,71 @@
+/**
+ * A `Storage` in memory, whose durability a test can hold back.
+ *
+ * @module
+ */
+
+import { PAGE_SIZE, type Storage, type View } from "../storage.ts";
+
+const ZEROS = new Uint8Array(PAGE_SIZE);
+
+/** A writer, or a replica of one. */
+export class MemoryStorage implements Storage {
+  readonly isReadOnly: boolean;
+  readonly #pages: Map<number, Uint8Array>;
+  readonly #closing = new AbortController();
+  readonly closed: AbortSignal = this.#closing.signal;
+  #held: PromiseWithResolvers<void> | undefined;
+  /** If true, every page comes as a promise, as on a miss in a cache. */
+  isCold = false;
+  writes = 0;
+  openViews = 0;
+
+  /** With `writer`, makes a replica of that storage. */
+  constructor(writer?: MemoryStorage) {
+    this.isReadOnly = writer !== undefined;
+    this.#pages = writer ? writer.#pages : new Map();
+  }
+
+  /** Makes every wait for durability last until `release` or `close`. */
+  hold(): void {
+    this.#held = Promise.withResolvers();
+  }
+
+  release(): void {
+    this.#held?.resolve();
+  }
+
+  close(reason: string): void {
+    this.#closing.abort(new Error(reason));
+    this.release();
+  }
+
+  begin(): View {
+    const pages = this.isReadOnly ? new Map(this.#pages) : this.#pages;
+    const durable = async () => {
+      await this.#held?.promise;
+      this.closed.throwIfAborted();
+    };
+    this.openViews++;
+    return {
+      page: (number) => {
+        const page = pages.get(number) ?? ZEROS;
+        return this.isCold ? Promise.resolve(page) : page;
+      },
+      write: (changed) => {
+        if (this.closed.aborted) return Promise.reject(this.closed.reason);
+        for (const [number, page] of changed) pages.set(number, page);
+        this.writes++;
+        return Promise.resolve();
+      },
+      durable,
+      commit: () => {
+        this.openViews--;
+        return durable();
+      },
+      abandon: () => {
+        this.openViews--;
+      },
+    };
+  }
+}

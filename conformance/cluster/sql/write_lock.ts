@@ -1,0 +1,55 @@
+/**
+ * The lock that lets one transaction write at a time.
+ *
+ * @module
+ */
+
+import { SqlError } from "./errors.ts";
+
+/** A lock that is granted in the order of the requests. An owner is any object. */
+export class WriteLock {
+  readonly #timeout: number;
+  #holder: object | undefined;
+  /** For each owner that waits, oldest first, the function that ends its wait. */
+  readonly #waiting = new Map<object, (error?: Error) => void>();
+
+  /** `timeout` is the longest wait. Unit: milliseconds. */
+  constructor(timeout: number) {
+    this.#timeout = timeout;
+  }
+
+  /** Takes the lock if it is free. Returns whether `owner` holds the lock. */
+  tryAcquire(owner: object): boolean {
+    this.#holder ??= owner;
+    return this.#holder === owner;
+  }
+
+  /** Resolves when `owner` holds the lock. */
+  acquire(owner: object): Promise<void> {
+    if (this.tryAcquire(owner)) return Promise.resolve();
+    return new Promise((resolve, reject) => {
+      const timer = setTimeout(() => {
+        const message = `another transaction held the write lock for ${this.#timeout} ms`;
+        this.stopWaiting(owner, new SqlError("55P03", message));
+      }, this.#timeout);
+      this.#waiting.set(owner, (error) => {
+        clearTimeout(timer);
+        this.#waiting.delete(owner);
+        if (error) reject(error);
+        else resolve();
+      });
+    });
+  }
+
+  /** Makes the pending `acquire` of `owner`, if there is one, reject with `error`. */
+  stopWaiting(owner: object, error: Error): void {
+    this.#waiting.get(owner)?.(error);
+  }
+
+  /** Passes the lock on, if `owner` holds it. */
+  release(owner: object): void {
+    if (this.#holder !== owner) return;
+    this.#holder = this.#waiting.keys().next().value;
+    if (this.#holder) this.#waiting.get(this.#holder)!();
+  }
+}
