@@ -13,7 +13,7 @@ const PURE_PACKAGES: readonly string[] = PACKAGES.slice(0, 4);
 
 /** The entry points through which other packages must import a package. */
 const DOORS =
-  /^([a-z]+(\/simulation|\/history|\/proof)?\/mod|checker\/delta_debugger|model\/basics|spec\/history\/(levels|effects)|spec\/(verification|trial))\.ts$/;
+  /^([a-z]+(\/protocol|\/simulation|\/history|\/proof|\/refinement\/steps)?\/mod|checker\/delta_debugger|model\/basics|spec\/history\/(levels|effects)|spec\/(verification|trial))\.ts$/;
 
 /** The npm packages and Node modules that a pure package may import. */
 const ALLOWED_IMPORTS: Readonly<Record<string, RegExp>> = {
@@ -249,6 +249,7 @@ const MACHINE_MAKERS: ReadonlySet<string> = new Set([
 const TAKES_STEPS: Readonly<Record<string, string>> = {
   "checker/system/machine_transitions.ts": "asks, for whoever explores",
   "checker/system/actor_network.ts": "runs the actors of a simulation",
+  "conformance/cluster/host/actors.ts": "runs the actors of a real process",
   "checker/search/replay.ts": "plays what was found again, so it must not lean on the one above",
 };
 

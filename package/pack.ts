@@ -15,6 +15,7 @@ import { build, stop } from "esbuild";
 import { commands } from "../conformance/cli.ts";
 import { bundledParts } from "../conformance/explorer/bundle.ts";
 import { temporaryFolder } from "../conformance/runtime/file_system.ts";
+import { PROGRAMS } from "../conformance/runtime/programs.ts";
 import manifest from "../deno.json" with { type: "json" };
 
 const { "./cli": command, ...libraries } = manifest.exports;
@@ -41,7 +42,9 @@ const npmManifest = {
     // `deno test` checks types, and needs these for any import of a `node:` module.
     "@types/node": "22.20.8",
     ...versionsOf(
+      "@journeyapps/wa-sqlite",
       "@nats-io/transport-node",
+      "cbor-x",
       "elkjs",
       "esbuild",
       "fast-check",
@@ -66,8 +69,7 @@ async function bundle(outdir: string): Promise<void> {
     entryPoints: [
       ...Object.entries(libraries).map(([entry, source]) => ({ in: source, out: bundleOf(entry) })),
       { in: command, out: "redoubt" },
-      { in: "conformance/drive/host.ts", out: "host" },
-      { in: "conformance/drive/embed.ts", out: "embed" },
+      ...Object.entries(PROGRAMS).map(([out, source]) => ({ in: source, out })),
       { in: "conformance/searches/swarm_worker.ts", out: "swarm_worker" },
     ],
     outdir,

@@ -1,0 +1,291 @@
+/**
+ * The control plane: the host of each volume's metadata service, failover monitor and cloner, and of
+ * each group's membership and failure detector. Its disk may lose power, but must not be lost.
+ *
+ * @module
+ */
+import type { AnyMachineSnapshot } from "xstate";
+import type { ActorStep, Event, Machine } from "../../../checker/mod.ts";
+import {
+  clone,
+  CLONER,
+  controlPlane,
+  controlPlaneAddress,
+  type Epoch,
+  failover,
+  FAILOVER_MONITOR,
+  FIRST_EPOCH,
+  type ForkPoint,
+  type Group,
+  groupOf,
+  type GroupStatus,
+  inVolume,
+  layoutOf,
+  type Lsn,
+  mapGroups,
+  membership,
+  NO_LSN,
+  type PgId,
+  type SegmentSet,
+  type Spare,
+  VOLUME,
+  volume as volumeMachine,
+  type VolumeId,
+  writerAddress,
+} from "../../../model/protocol/mod.ts";
+import { GROUPS, LAL, LAYOUT, PLACEMENT, type Report } from "../directory.ts";
+import type { Database } from "../disk/database.ts";
+import type { ActorId, SavedState } from "../host/actors.ts";
+import { Host, type HostOptions, type Letter } from "../host/host.ts";
+import { type Lines, Trace } from "../host/trace.ts";
+import type { Bulletin } from "../host/worker.ts";
+import type { Connection } from "../net/connection.ts";
+import type { Service } from "../net/network.ts";
+import { Registry } from "./registry.ts";
+import { Staffing } from "./staffing.ts";
+
+/** The host starts the instance of each epoch, so the failover machine knows of no reader to promote. */
+const ONE_INSTANCE = failover({ instances: { w: { az: "A", tier: 0, size: 1 } }, writer: "w" });
+
+/** What each failure detector need not keep: who has answered in the present round. */
+const VOLATILE: Readonly<Record<string, object>> = {
+  controlPlane: { silent: {} },
+  failover: { isHeard: true },
+};
+
+/** The marks of a volume, as its metadata service has told them. */
+export interface Marks {
+  readonly marks: readonly Lsn[];
+  readonly undoneMarks: readonly Lsn[];
+}
+
+/** The control plane's process. */
+export class ControlPlane extends Host {
+  readonly database: Database;
+  readonly registry: Registry;
+  readonly staffing: Staffing;
+  /** What each group has said last about its members, by `VOLUME/GROUP`. */
+  readonly statuses = new Map<string, GroupStatus>();
+  readonly #changed = new Map<string, ActorId>();
+
+  constructor(options: HostOptions, database: Database) {
+    super(options, new Trace(options, database.load("lines")));
+    this.database = database;
+    this.registry = new Registry(database.load("inventory"));
+    this.staffing = new Staffing(this);
+    this.directory = this.registry.directory;
+    for (const name of database.names.filter((name) => name.includes("/"))) {
+      const [volume, actor] = name.split("/") as [string, string];
+      this.actors.start({ volume, actor }, this.#machineOf({ volume, actor }), database.load(name));
+    }
+  }
+
+  /** Begins to listen. `service` has the operator's requests. */
+  async start(service: Service): Promise<void> {
+    await this.listen({
+      ...service,
+      report: (report: Report, caller: Connection) => this.#hear(report, caller),
+    });
+  }
+
+  #machineOf({ volume, actor }: ActorId): Machine {
+    if (actor === VOLUME) return volumeMachine;
+    if (actor === CLONER) return clone;
+    if (actor === FAILOVER_MONITOR) return ONE_INSTANCE;
+    const pg = GROUPS.find((one) => actor === one || actor === controlPlaneAddress(one))!;
+    const members = this.directory.volumes[volume]!.groups[pg]!.members.map(({ segment }) =>
+      segment
+    );
+    const config = { pg, members, placement: PLACEMENT, hasColdLog: true };
+    return actor === pg ? membership(config) : controlPlane(config);
+  }
+
+  #startActor(id: ActorId): void {
+    this.actors.start(id, this.#machineOf(id));
+    this.#changed.set(inVolume(id.volume, id.actor), id);
+  }
+
+  #hear(report: Report, caller: Connection): Bulletin {
+    if (report.version > this.directory.version) {
+      this.options.fail(
+        new Error(
+          `the disk is lost or outdated: ${report.name} knows a later state of the cluster`,
+        ),
+      );
+    }
+    this.registry.hear(report, caller);
+    this.staffing.tend();
+    this.flush();
+    return {
+      time: this.trace.time,
+      ...report.version < this.directory.version && { directory: this.directory },
+    };
+  }
+
+  // Volumes.
+
+  /** Creates the first volume. Like a clone, it is opened by a recovery. */
+  create(name: string): void {
+    const volume = this.#addVolume(name);
+    const groups = mapGroups(LAYOUT, (shape, nth) => groupOf(layoutOf(shape, nth)));
+    this.registry.placeGroups(volume, groups);
+    this.trace.add({ kind: "initial", lsn: NO_LSN, volume });
+    this.#provision(volume, groups);
+    const metadata = { volume, actor: VOLUME };
+    this.actors.give(metadata, { type: "create", plan: LAYOUT, keepFrom: NO_LSN });
+    this.actors.give(metadata, { type: "probe" });
+    this.actors.give(metadata, { type: "raiseEpoch" });
+  }
+
+  /** Begins a clone at the VDL of a volume, or at one of its marks. */
+  beginClone(source: VolumeId, name: string, at: Lsn | undefined): VolumeId {
+    const volume = this.#addVolume(name);
+    this.#startActor({ volume, actor: CLONER });
+    this.actors.give({ volume, actor: CLONER }, {
+      type: "begin",
+      order: { name: volume, source, ...at !== undefined && { at } },
+    });
+    return volume;
+  }
+
+  #addVolume(name: string): VolumeId {
+    const volume = this.registry.nextName("v");
+    this.directory.volumes[volume] = { name, groups: {}, segments: {}, instances: {} };
+    return volume;
+  }
+
+  #provision(volume: VolumeId, groups: Readonly<Record<PgId, Group>>): void {
+    this.directory.volumes[volume]!.groups = groups;
+    this.registry.touch();
+    this.trace.add({ kind: "lal", records: LAL, volume });
+    for (const [pg, group] of Object.entries(groups)) {
+      this.trace.add({ kind: "membership-epoch", pg, mepoch: FIRST_EPOCH, volume });
+      this.trace.add({ kind: "group", pg, ...group, volume });
+    }
+    for (const actor of [VOLUME, FAILOVER_MONITOR, ...GROUPS, ...GROUPS.map(controlPlaneAddress)]) {
+      this.#startActor({ volume, actor });
+    }
+  }
+
+  /** The segments of a clone are on the disks of their sources. */
+  #provisionClone(volume: VolumeId, source: VolumeId, { at, groups }: ForkPoint): void {
+    const { volumes } = this.directory;
+    for (const [pg, { members }] of Object.entries(groups)) {
+      for (const { segment } of members) {
+        const { process = "", life = "" } = volumes[source]!.segments[segment] ?? {};
+        volumes[volume]!.segments[segment] = { process, life, pg };
+      }
+    }
+    this.trace.add({ kind: "clone", of: source, as: volume, at });
+    this.#provision(volume, groups);
+  }
+
+  /** The cloner stays, because it may still have to release its pin. */
+  #deprovision(volume: VolumeId): void {
+    const hasGroups = Object.keys(this.directory.volumes[volume]!.groups).length > 0;
+    if (hasGroups) this.trace.add({ kind: "delete-volume", name: volume });
+    for (
+      const id of this.actors.all.filter((one) => one.volume === volume && one.actor !== CLONER)
+    ) {
+      this.actors.stop(id);
+      this.#changed.delete(inVolume(volume, id.actor));
+      this.database.remove(inVolume(volume, id.actor));
+    }
+    delete this.directory.volumes[volume];
+    this.registry.touch();
+  }
+
+  /** The targets of a backtrack, for the operator. */
+  marksOf(volume: VolumeId): Marks {
+    return this.actors.stateOf({ volume, actor: VOLUME })?.context ??
+      { marks: [], undoneMarks: [] };
+  }
+
+  // What the machines ask of their host.
+
+  protected follow(volume: VolumeId, { actor, before, after }: ActorStep): void {
+    if (after !== before) this.#changed.set(inVolume(volume, actor), { volume, actor });
+    if (actor !== VOLUME) return;
+    const entry = this.directory.volumes[volume]!;
+    const isBacktracking = ["closing", "rewinding"].some((available) =>
+      after.matches({ available })
+    );
+    if (isBacktracking === (entry.isBacktracking ?? false)) return;
+    entry.isBacktracking = isBacktracking;
+    this.registry.touch();
+    // No recovery can know whether it is the first to open after a backtrack, so the line is written here.
+    const { target } = after.context.rewind;
+    if (!isBacktracking) this.trace.add({ kind: "backtrack", target, actual: target, volume });
+  }
+
+  protected serve(from: ActorId, message: Event): void {
+    const { volume, actor } = from;
+    if (message.type === "status") {
+      this.statuses.set(inVolume(volume, actor), message["status"] as GroupStatus);
+    }
+    if (message.type === "requestSpares") this.#provideSpares(from, message);
+    if (message.type === "provision") {
+      this.#provisionClone(volume, message["source"] as VolumeId, message["point"] as ForkPoint);
+    }
+    if (message.type === "deprovision") this.#deprovision(volume);
+    if (message.type === "terminate") {
+      this.staffing.terminate(volume, message["instances"] as string[]);
+    }
+  }
+
+  #provideSpares(from: ActorId, { pg, spares, kept, request }: Event): void {
+    const newcomers = this.registry.provideSpares(
+      from.volume,
+      pg as PgId,
+      spares as Spare[],
+      kept as SegmentSet,
+    );
+    if (newcomers.length > 0 && newcomers.every((one) => one === null)) return;
+    this.actors.give(from, { type: "spares", newcomers, request });
+  }
+
+  /** The first `start` of an epoch starts its instance. A `discard` waits for a node that is down. */
+  protected override post(letter: Letter): void {
+    const { volume, actor, event } = letter;
+    if (event.type === "start") this.staffing.startWriter(volume, event["epoch"] as Epoch);
+    const place = event.type === "discard" && this.directory.volumes[volume]!.segments[actor];
+    if (place) {
+      place.discardedIn = event["membership"] as Epoch;
+      this.registry.touch();
+    }
+    super.post(letter);
+  }
+
+  /** Sends an event of the operator to a volume's writer. */
+  tellWriter(volume: VolumeId, event: Event): void {
+    this.post({
+      volume,
+      actor: writerAddress(this.registry.inventory.started[volume]!),
+      from: VOLUME,
+      event,
+    });
+    this.endTurn();
+  }
+
+  /** A new directory goes out before the letters of the turn, which may be for actors that it lists. */
+  protected override sync(lines: Lines): void {
+    const isNew = this.registry.publish();
+    if (isNew) this.database.save("inventory", this.registry.inventory);
+    for (const [name, id] of this.#changed) {
+      const { value, context, machine } = this.actors.stateOf(id)! as AnyMachineSnapshot;
+      this.database.save(
+        name,
+        { value, context: { ...context, ...VOLATILE[machine.id] } } satisfies SavedState,
+      );
+    }
+    this.#changed.clear();
+    if (this.database.hasChanges) this.database.save("lines", lines);
+    this.database.commit();
+    this.trace.flush();
+    if (!isNew) return;
+    const bulletin: Bulletin = { time: this.trace.time, directory: this.directory };
+    for (const [name, { endpoint }] of Object.entries(this.directory.members)) {
+      if (this.registry.isUp(name)) this.network.post(endpoint, "bulletin", bulletin);
+    }
+  }
+}

@@ -1,0 +1,302 @@
+/**
+ * The operator's requests to a cluster. Each gives the machines the events that the simulator's operator
+ * gives them, and answers when the volume serves again.
+ *
+ * @module
+ */
+import { setTimeout as sleep } from "node:timers/promises";
+import {
+  FAILOVER_MONITOR,
+  type Lsn,
+  minLsn,
+  VOLUME,
+  type VolumeId,
+} from "../../../model/protocol/mod.ts";
+import { FIRST_NODES } from "../directory.ts";
+import { Database } from "../disk/database.ts";
+import type { HostOptions } from "../host/host.ts";
+import type { MarkRequest } from "../instance/instance.ts";
+import { Refusal } from "../net/network.ts";
+import { ControlPlane } from "./control_plane.ts";
+import { OPERATION_MS, type Requests, type Target } from "./requests.ts";
+import { type ClusterStatus, statusOf } from "./status.ts";
+import { type Moment, Timeline } from "./timeline.ts";
+
+const POLL_MS = 4;
+const TEND_MS = 100;
+
+/** How often a volume that changes gets a mark: the precision of a backtrack to a time. Unit: ms. */
+const MARK_MS = 1000;
+
+/** The settings of the control plane. */
+export interface ControlSettings {
+  /** The name of the volume that a new cluster has. */
+  readonly firstVolume: string;
+  /** How far back a volume can go. Unit: seconds. */
+  readonly window: number;
+}
+
+/** Starts the control plane. */
+export async function startControlPlane(
+  options: HostOptions,
+  settings: ControlSettings,
+): Promise<void> {
+  const control = new ControlPlane(options, new Database(options.dir, options.fail));
+  const operator = new Operator(control, settings);
+  const requests = [
+    "status",
+    "marks",
+    "failOver",
+    "mark",
+    "backtrack",
+    "clone",
+    "delete",
+    "collect",
+    "drain",
+  ] as const;
+  await control.start(
+    Object.fromEntries(requests.map((name) => [name, operator[name].bind(operator)])),
+  );
+  setInterval(() => operator.tend(), TEND_MS);
+  setInterval(() => operator.keepMarks(), MARK_MS);
+}
+
+/** The requests. Each throws a {@link Refusal} if it has had no effect. */
+export class Operator {
+  readonly #control: ControlPlane;
+  readonly #settings: ControlSettings;
+  readonly #timeline: Timeline;
+
+  constructor(control: ControlPlane, settings: ControlSettings) {
+    this.#control = control;
+    this.#settings = settings;
+    this.#timeline = new Timeline(control.database);
+  }
+
+  /** Creates the first volume once its nodes are there, and looks after all volumes. */
+  tend(): void {
+    const { registry, staffing } = this.#control;
+    const isComplete = FIRST_NODES.every((node) => registry.isUp(node)) &&
+      registry.upAmong("instances").length > 0;
+    if (isComplete && registry.inventory.counts["v"] === undefined) {
+      this.#control.create(this.#settings.firstVolume);
+    }
+    staffing.tend();
+    this.#control.flush();
+  }
+
+  /** Marks each volume that has changed, and lets its window begin at the last mark before the window's time. */
+  keepMarks(): void {
+    const start = Date.now() - 1000 * this.#settings.window;
+    for (const volume of Object.keys(this.#control.directory.volumes)) {
+      if (!this.#writerOf(volume)) continue;
+      const { marks, undoneMarks } = this.#control.marksOf(volume);
+      this.#timeline.keepOnly(volume, [...marks, ...undoneMarks]);
+      const moments = this.#timeline.of(volume);
+      const first = moments.findLastIndex(({ time }) => time < start);
+      if (first >= 0) this.#narrowWindow(volume, moments.slice(first));
+      this.#setMark(volume, { isOptional: true }).catch(() => {});
+    }
+  }
+
+  /** Lets the window begin at the last mark that keeps some moments. Returns that mark. */
+  #narrowWindow(volume: VolumeId, kept: readonly Moment[]): Lsn | undefined {
+    // After a backtrack, a later moment may have a lower LSN.
+    const lowest = kept.length > 0 ? minLsn(...kept.map(({ lsn }) => lsn)) : Infinity;
+    const vdl = this.#control.marksOf(volume).marks.findLast((mark) => mark <= lowest);
+    if (vdl !== undefined) this.#control.tellWriter(volume, { type: "tellWindow", vdl });
+    return vdl;
+  }
+
+  status(): ClusterStatus {
+    return statusOf(this.#control);
+  }
+
+  /** The moments that a backtrack can go to, oldest first. */
+  marks({ volume: name }: Requests["marks"]): (Moment & { readonly isUndone: boolean })[] {
+    const volume = this.#idOf(name);
+    const { marks, undoneMarks } = this.#control.marksOf(volume);
+    const [current, undone] = [new Set(marks), new Set(undoneMarks)];
+    return this.#timeline.of(volume).filter(({ lsn }) => current.has(lsn) || undone.has(lsn))
+      .map((moment) => ({ ...moment, isUndone: undone.has(moment.lsn) }));
+  }
+
+  /** Replaces the writer. Returns the instance that has taken over. */
+  async failOver({ volume: name }: Requests["failOver"]): Promise<string> {
+    const volume = this.#idOf(name);
+    const before = this.#control.registry.inventory.started[volume] ?? 0;
+    this.#control.actors.give({ volume, actor: FAILOVER_MONITOR }, { type: "failOver" });
+    return (await this.#untilWriter(volume, before, "the failover")).process;
+  }
+
+  /** Names the present state of a volume. */
+  async mark({ volume: name, mark }: Requests["mark"]): Promise<Moment> {
+    const volume = this.#idOf(name);
+    const attempt = () =>
+      this.#setMark(volume, { isOptional: false, name: mark }).catch(() => undefined);
+    return await this.#until(attempt, () => new Refusal(`${name} has no writer`));
+  }
+
+  async #setMark(
+    volume: VolumeId,
+    { isOptional, name }: { isOptional: boolean; name?: string },
+  ): Promise<Moment | undefined> {
+    const { network, directory } = this.#control;
+    const writer = this.#writerOf(volume);
+    if (writer === undefined) return undefined;
+    const time = Date.now();
+    const request: MarkRequest = { volume, actor: writer.actor, isOptional };
+    const lsn = await network.call<Lsn | undefined>(
+      directory.members[writer.process]!.endpoint,
+      "mark",
+      request,
+    );
+    if (lsn === undefined) return undefined;
+    await this.#until(
+      () => this.#control.marksOf(volume).marks.includes(lsn),
+      () => new Error("the mark is lost"),
+      MARK_MS,
+    );
+    // The VDL of a writer that has been replaced meanwhile may lack commits of its successor.
+    if (this.#writerOf(volume)?.actor !== writer.actor) return undefined;
+    const moment = { lsn, time, ...name !== undefined && { name } };
+    this.#timeline.add(volume, moment);
+    this.#control.flush();
+    return moment;
+  }
+
+  /** Takes a volume back or forward. Returns the moment that it has reached. */
+  async backtrack({ volume: name, to }: Requests["backtrack"]): Promise<Moment> {
+    const volume = this.#idOf(name);
+    this.#momentAt(name, to);
+    // This mark is where a later backtrack can go forward to.
+    await this.#setMark(volume, { isOptional: true }).catch(() => {});
+    const moment = this.#momentAt(name, to);
+    const before = this.#control.registry.inventory.started[volume]!;
+    const ask = () =>
+      this.#control.actors.give({ volume, actor: VOLUME }, {
+        type: "backtrack",
+        target: moment.lsn,
+      });
+    await this.#until(
+      ask,
+      () => new Refusal(`a clone or another backtrack of ${name} is still under way`),
+    );
+    this.#timeline.add(volume, { lsn: moment.lsn, time: Date.now() });
+    await this.#untilWriter(volume, before, "the backtrack");
+    await this.#setMark(volume, { isOptional: true }).catch(() => {});
+    return moment;
+  }
+
+  #momentAt(volume: string, target: Target): Moment & { readonly isUndone: boolean } {
+    const moments = this.marks({ volume });
+    const moment = moments.findLast(({ name, time }) =>
+      "mark" in target ? name === target.mark : time <= target.time
+    );
+    if (moment !== undefined) return moment;
+    if ("mark" in target) throw new Refusal(`${volume} has no mark ${target.mark} within reach`);
+    throw new Refusal(
+      `${volume} cannot go back before ${new Date(moments[0]?.time ?? Date.now()).toISOString()}`,
+    );
+  }
+
+  /** Makes the volume `as` from the present state of a volume, or from an earlier one. */
+  async clone({ volume: name, as, at }: Requests["clone"]): Promise<void> {
+    const source = this.#idOf(name);
+    const { volumes } = this.#control.directory;
+    if (Object.values(volumes).some((one) => one.name === as)) {
+      throw new Refusal(`there is already a volume ${as}`);
+    }
+    const moment = at && this.#momentAt(name, at);
+    if (moment?.isUndone) {
+      throw new Refusal("a backtrack has undone that state, so it is out of reach for a clone");
+    }
+    const volume = this.#control.beginClone(source, as, moment?.lsn);
+    const isOver = () => !volumes[volume] || this.#writerOf(volume) !== undefined;
+    await this.#until(isOver, () => new Error(`the clone ${as} is not open yet`));
+    if (!volumes[volume]) {
+      throw new Refusal(`the clone has failed, because ${name} has no writer or no write quorum`);
+    }
+  }
+
+  /** Deletes a volume. Its clones stay. */
+  async delete({ volume: name }: Requests["delete"]): Promise<void> {
+    const volume = this.#idOf(name);
+    const { volumes } = this.#control.directory;
+    if (Object.keys(volumes).length === 1) throw new Refusal(`${name} is the only volume`);
+    const ask = () =>
+      !volumes[volume] || this.#control.actors.give({ volume, actor: VOLUME }, { type: "delete" });
+    await this.#until(ask, () => new Refusal(`a clone of ${name} is still being made`));
+    this.#timeline.keepOnly(volume, []);
+    this.#control.flush();
+  }
+
+  /** Lets the window of a volume begin at its oldest named mark, or else now. Returns that LSN. */
+  async collect({ volume: name }: Requests["collect"]): Promise<Lsn | undefined> {
+    const volume = this.#idOf(name);
+    await this.#until(
+      () => this.#setMark(volume, { isOptional: false }),
+      () => new Refusal(`${name} has no writer`),
+    );
+    return this.#narrowWindow(
+      volume,
+      this.marks({ volume: name }).filter((one) => one.name !== undefined),
+    );
+  }
+
+  /** Says whether a storage node is to give up its segments, for which another node of its AZ must be up. */
+  drain({ node, isDrained }: Requests["drain"]): void {
+    const { registry } = this.#control;
+    const others = registry.inventory.drained.filter((one) => one !== node);
+    registry.inventory.drained = isDrained ? [...others, node] : others;
+    registry.touch();
+    this.#control.flush();
+  }
+
+  #idOf(name: string): VolumeId {
+    const { volumes } = this.#control.directory;
+    const id = Object.keys(volumes).find((one) => volumes[one]!.name === name);
+    if (id !== undefined) return id;
+    throw new Refusal(
+      `there is no volume ${name}; the volumes are ${
+        Object.values(volumes).map((one) => one.name).join(", ")
+      }`,
+    );
+  }
+
+  /** The writer of a volume, if it serves. */
+  #writerOf(volume: VolumeId) {
+    const { registry, directory } = this.#control;
+    const writer = registry.latestWriter(volume);
+    return writer && registry.reportOn(writer)?.isReady &&
+        !directory.volumes[volume]!.isBacktracking
+      ? writer
+      : undefined;
+  }
+
+  #untilWriter(volume: VolumeId, after: number, what: string) {
+    const next = () => {
+      const writer = this.#writerOf(volume);
+      return writer && writer.epoch! > after ? writer : undefined;
+    };
+    return this.#until(
+      next,
+      () => new Error(`${what} has begun, and ends when an instance and a write quorum are up`),
+    );
+  }
+
+  /** Repeats an attempt until it has a result. */
+  async #until<Result>(
+    attempt: () => Result | Promise<Result>,
+    failure: () => Error,
+    ms = OPERATION_MS,
+  ): Promise<NonNullable<Result>> {
+    const end = performance.now() + ms;
+    for (;;) {
+      const result = await attempt();
+      if (result) return result;
+      if (performance.now() > end) throw failure();
+      await sleep(POLL_MS);
+    }
+  }
+}

@@ -1,0 +1,209 @@
+/**
+ * The control plane's inventory: which processes there are, and which actor runs on which. It provides
+ * nodes for segments and instances for writers, as a cloud provides machines.
+ *
+ * @module
+ */
+import {
+  type Epoch,
+  type Group,
+  type PgId,
+  type SegmentId,
+  type SegmentSet,
+  type Spare,
+  type VolumeId,
+} from "../../../model/protocol/mod.ts";
+import {
+  type ActorReport,
+  azOf,
+  type Directory,
+  FIRST_NODES,
+  GROUPS,
+  type InstancePlace,
+  type Place,
+  type Report,
+} from "../directory.ts";
+import type { ActorId } from "../host/actors.ts";
+import type { Connection } from "../net/connection.ts";
+
+/** A process counts as down once it has been silent for this long. Unit: milliseconds. */
+const SILENCE_MS = 1500;
+
+/** What the control plane keeps on its disk, besides its actors. */
+export interface Inventory {
+  readonly directory: Directory;
+  /** The last number that was used for each kind of name. */
+  readonly counts: Record<string, number>;
+  /** The highest volume epoch of each volume for which an instance was started. */
+  readonly started: Record<VolumeId, Epoch>;
+  /** The storage nodes that are to hold no segment. */
+  drained: string[];
+}
+
+/** The last report of a process, with the time of its arrival by `performance.now()`. */
+interface Heard {
+  readonly report: Report;
+  readonly at: number;
+  readonly connection: Connection;
+}
+
+/** The inventory, and the latest reports. */
+export class Registry {
+  readonly inventory: Inventory;
+  readonly #heard = new Map<string, Heard>();
+  #hasChanged = false;
+
+  constructor(saved?: Inventory) {
+    const directory = { version: 0, members: {}, volumes: {} };
+    this.inventory = saved ?? { directory, counts: {}, started: {}, drained: [] };
+  }
+
+  get directory(): Directory {
+    return this.inventory.directory;
+  }
+
+  /** Must follow each change of the inventory. Returns the version that will show the change. */
+  touch(): number {
+    this.#hasChanged = true;
+    return this.directory.version + 1;
+  }
+
+  /** Ends the changes of a turn. Returns whether the directory has a new version. */
+  publish(): boolean {
+    const hasChanged = this.#hasChanged;
+    if (hasChanged) this.directory.version++;
+    this.#hasChanged = false;
+    return hasChanged;
+  }
+
+  /** The next name with a prefix: `r1`, then `r2`. */
+  nextName(prefix: string, first = 1): string {
+    const { counts } = this.inventory;
+    counts[prefix] = (counts[prefix] ?? first - 1) + 1;
+    this.touch();
+    return `${prefix}${counts[prefix]}`;
+  }
+
+  // Processes.
+
+  hear(report: Report, connection: Connection): void {
+    const { name, endpoint, sql, life } = report;
+    const member = { endpoint, ...sql && { sql }, life };
+    this.#heard.set(name, { report, at: performance.now(), connection });
+    if (JSON.stringify(member) === JSON.stringify(this.directory.members[name])) return;
+    this.directory.members[name] = member;
+    this.touch();
+  }
+
+  heardFrom(name: string): Heard | undefined {
+    return this.#heard.get(name);
+  }
+
+  isUp(name: string): boolean {
+    const heard = this.#heard.get(name);
+    return heard !== undefined && heard.connection.isOpen &&
+      performance.now() - heard.at < SILENCE_MS;
+  }
+
+  /** The storage nodes, or the instances, that are up. */
+  upAmong(kind: "nodes" | "instances"): string[] {
+    const { members } = this.directory;
+    return Object.keys(members).filter((name) =>
+      this.isUp(name) && "sql" in members[name]! === (kind === "instances")
+    ).sort();
+  }
+
+  /** Has the process of an actor lost the actor, with its disk or its memory? */
+  isGone({ process, life }: Place): boolean {
+    return this.directory.members[process]?.life !== life;
+  }
+
+  /** What the process of an actor has said of it last, unless the process is down. */
+  reportOn({ volume, actor }: ActorId): ActorReport | undefined {
+    const entry = this.directory.volumes[volume];
+    const place = entry?.segments[actor] ?? entry?.instances[actor];
+    if (place === undefined || this.isGone(place) || !this.isUp(place.process)) return undefined;
+    return this.#heard.get(place.process)!.report.actors.find((one) =>
+      one.volume === volume && one.actor === actor
+    );
+  }
+
+  #placeOn(process: string): Place {
+    return { process, life: this.directory.members[process]!.life };
+  }
+
+  // Segments.
+
+  /** Places the segments of the first volume: one of each group on each of the first nodes. */
+  placeGroups(volume: VolumeId, groups: Readonly<Record<PgId, Group>>): void {
+    for (const [pg, { members }] of Object.entries(groups)) {
+      for (const [nth, { segment }] of members.entries()) {
+        this.directory.volumes[volume]!.segments[segment] = {
+          ...this.#placeOn(FIRST_NODES[nth]!),
+          pg,
+        };
+      }
+    }
+    this.touch();
+  }
+
+  /**
+   * Starts a segment for each spare that has a node: one of its AZ that is up, and has no kept segment
+   * of the group. A member is replaced on its own node if that has a new disk.
+   */
+  provideSpares(
+    volume: VolumeId,
+    pg: PgId,
+    spares: readonly Spare[],
+    kept: SegmentSet,
+  ): (SegmentId | null)[] {
+    const { segments } = this.directory.volumes[volume]!;
+    const free = new Set(this.freeNodes(volume, kept));
+    const take = (node: string | undefined) =>
+      node !== undefined && free.delete(node) ? node : undefined;
+    const own = spares.map(({ replaces }) => take(segments[replaces ?? ""]?.process));
+    return spares.map(({ az }, nth) => {
+      const node = own[nth] ?? take([...free].find((one) => azOf(one) === az));
+      if (node === undefined) return null;
+      const name = this.nextName(az.toLowerCase(), 2 * GROUPS.length + 1);
+      segments[name] = { ...this.#placeOn(node), pg };
+      return name;
+    });
+  }
+
+  /** The nodes that could take a new segment of a group, beside some that it has. */
+  freeNodes(volume: VolumeId, kept: SegmentSet): string[] {
+    const { segments } = this.directory.volumes[volume]!;
+    const taken = Object.keys(kept).flatMap((one) => segments[one] ?? []).filter((place) =>
+      !this.isGone(place)
+    ).map(({ process }) => process);
+    return this.upAmong("nodes").filter((node) =>
+      !taken.includes(node) && !this.inventory.drained.includes(node)
+    );
+  }
+
+  // Instances.
+
+  placeInstance(volume: VolumeId, actor: string, process: string, epoch?: Epoch): void {
+    const since = this.touch();
+    this.directory.volumes[volume]!.instances[actor] = {
+      ...this.#placeOn(process),
+      since,
+      ...epoch !== undefined && { epoch },
+    };
+  }
+
+  /** The writer of the latest epoch that has an instance. */
+  latestWriter(volume: VolumeId): (InstancePlace & ActorId) | undefined {
+    const actor = `w${this.inventory.started[volume]}`;
+    const place = this.directory.volumes[volume]?.instances[actor];
+    return place && { ...place, volume, actor };
+  }
+
+  /** Is it certain that the instance of a writer or a replica no longer runs it? */
+  hasEnded({ volume, actor }: ActorId, place: InstancePlace): boolean {
+    const report = this.#heard.get(place.process)?.report;
+    return this.isGone(place) || report !== undefined && report.version >= place.since &&
+        !report.actors.some((one) => one.volume === volume && one.actor === actor);
+  }
+}

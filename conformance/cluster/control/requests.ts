@@ -1,0 +1,34 @@
+/**
+ * What an operator can ask of the control plane. `operator.ts` carries it out.
+ *
+ * @module
+ */
+
+/** How long a request waits for the cluster. Unit: milliseconds. */
+export const OPERATION_MS = 15_000;
+
+/** A mark by its name, or the last one before a time in milliseconds since 1970. */
+export type Target = { readonly mark: string } | { readonly time: number };
+
+/** A request about one volume. */
+export interface OnVolume {
+  readonly volume: string;
+}
+
+/** The fields of each request. */
+export interface Requests {
+  readonly status: object;
+  readonly marks: OnVolume;
+  readonly failOver: OnVolume;
+  readonly mark: OnVolume & { readonly mark: string };
+  readonly backtrack: OnVolume & { readonly to: Target };
+  readonly clone: OnVolume & { readonly as: string; readonly at?: Target };
+  readonly delete: OnVolume;
+  readonly collect: OnVolume;
+  readonly drain: { readonly node: string; readonly isDrained: boolean };
+}
+
+/** A request with its name. */
+export type OperatorRequest = {
+  [Verb in keyof Requests]: { readonly verb: Verb } & Requests[Verb];
+}[keyof Requests];

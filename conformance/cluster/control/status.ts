@@ -1,0 +1,126 @@
+/**
+ * The status of a cluster, as the control plane knows it from the latest reports.
+ *
+ * @module
+ */
+import {
+  allMembers,
+  inVolume,
+  type Lsn,
+  NO_LSN,
+  type PgId,
+  type VolumeId,
+} from "../../../model/protocol/mod.ts";
+import { GROUPS, type VolumeEntry } from "../directory.ts";
+import type { Endpoint } from "../net/network.ts";
+import type { ControlPlane } from "./control_plane.ts";
+
+/** A segment that is a member of its group. */
+export interface SegmentStatus {
+  readonly segment: string;
+  readonly node: string;
+  /** `joining`: a newcomer that does not count alone yet. `lost`: its disk is gone. */
+  readonly state: "up" | "down" | "joining" | "lost";
+  /** Segment Complete LSN, and the GC point. Absent unless the node has reported them. */
+  readonly scl?: Lsn;
+  readonly collected?: Lsn;
+}
+
+/** One protection group. */
+export interface GroupState {
+  readonly pg: PgId;
+  readonly membershipEpoch: number;
+  /** True if no change of members is under way. */
+  readonly isStable: boolean;
+  /** Protection Group Complete LSN. Absent without a writer. */
+  readonly pgcl?: Lsn;
+  readonly segments: readonly SegmentStatus[];
+}
+
+/** An instance that serves a volume. */
+export interface InstanceStatus {
+  readonly instance: string;
+  readonly sql: Endpoint;
+  /** Volume Durable LSN, as the instance knows it. */
+  readonly vdl: Lsn;
+}
+
+/** One volume. */
+export interface VolumeStatus {
+  readonly name: string;
+  /** The name of the volume in traces. */
+  readonly id: VolumeId;
+  readonly epoch: number;
+  /** Absent while the volume is being recovered. */
+  readonly writer?: InstanceStatus;
+  readonly replicas: readonly InstanceStatus[];
+  readonly groups: readonly GroupState[];
+}
+
+/** A whole cluster. */
+export interface ClusterStatus {
+  /** Whether each storage node and instance that has ever reported is up. */
+  readonly processes: Readonly<Record<string, boolean>>;
+  /** The volumes, oldest first. */
+  readonly volumes: readonly VolumeStatus[];
+}
+
+/** The status now. */
+export function statusOf(control: ControlPlane): ClusterStatus {
+  const { members, volumes } = control.directory;
+  return {
+    processes: Object.fromEntries(
+      Object.keys(members).sort().map((name) => [name, control.registry.isUp(name)]),
+    ),
+    volumes: Object.entries(volumes).map(([id, entry]) => volumeStatusOf(control, id, entry)),
+  };
+}
+
+function volumeStatusOf(control: ControlPlane, volume: VolumeId, entry: VolumeEntry): VolumeStatus {
+  const { registry, directory } = control;
+  const serving = (actor: string): InstanceStatus[] => {
+    const report = registry.reportOn({ volume, actor });
+    if (!report?.isReady || entry.isBacktracking) return [];
+    const instance = entry.instances[actor]!.process;
+    return [{ instance, sql: directory.members[instance]!.sql!, vdl: report.lsn }];
+  };
+  const latest = registry.latestWriter(volume);
+  const [writer] = latest ? serving(latest.actor) : [];
+  const replicas = Object.keys(entry.instances).filter((actor) =>
+    entry.instances[actor]!.epoch === undefined
+  );
+  const pgcls = writer && registry.reportOn(latest!)!.pgcl;
+  return {
+    name: entry.name,
+    id: volume,
+    epoch: registry.inventory.started[volume] ?? 0,
+    ...writer && { writer },
+    replicas: replicas.flatMap(serving),
+    groups: GROUPS.flatMap((pg) => groupStateOf(control, volume, pg, pgcls?.[pg])),
+  };
+}
+
+function groupStateOf(
+  control: ControlPlane,
+  volume: VolumeId,
+  pg: PgId,
+  pgcl: Lsn | undefined,
+): GroupState[] {
+  const { registry, directory, statuses } = control;
+  const status = statuses.get(inVolume(volume, pg));
+  if (status === undefined) return [];
+  const { epoch, configuration, proposal } = status;
+  const segments = Object.keys(allMembers(configuration)).map((segment): SegmentStatus => {
+    const place = directory.volumes[volume]!.segments[segment];
+    const report = registry.reportOn({ volume, actor: segment });
+    const known = { segment, node: place?.process ?? "" };
+    if (place === undefined || registry.isGone(place)) return { ...known, state: "lost" };
+    if (report === undefined) {
+      return { ...known, state: registry.isUp(place.process) ? "joining" : "down" };
+    }
+    const state = configuration.memberships[0]![segment] ? "up" : "joining";
+    return { ...known, state, scl: report.lsn, collected: report.collected ?? NO_LSN };
+  });
+  const isStable = proposal === null && configuration.memberships.length === 1;
+  return [{ pg, membershipEpoch: epoch, isStable, ...pgcl !== undefined && { pgcl }, segments }];
+}

@@ -1,0 +1,53 @@
+/**
+ * When each mark of a volume was set, and under which name. The machines know marks only as LSNs.
+ *
+ * @module
+ */
+import type { Lsn, VolumeId } from "../../../model/protocol/mod.ts";
+import type { Database } from "../disk/database.ts";
+
+/** A state of a volume that a backtrack or a clone can go to. */
+export interface Moment {
+  readonly lsn: Lsn;
+  /** The state has every commit that was acknowledged before this time. Unit: milliseconds since 1970. */
+  readonly time: number;
+  readonly name?: string;
+}
+
+/** The moments of all volumes, oldest first. They are saved with the next turn of the control plane. */
+export class Timeline {
+  readonly #database: Database;
+  readonly #moments = new Map<VolumeId, readonly Moment[]>();
+
+  constructor(database: Database) {
+    this.#database = database;
+  }
+
+  of(volume: VolumeId): readonly Moment[] {
+    const moments = this.#moments.get(volume) ??
+      this.#database.load<Moment[]>(`moments of ${volume}`) ?? [];
+    this.#moments.set(volume, moments);
+    return moments;
+  }
+
+  /** Adds a moment. An older moment of the same name keeps only its time. */
+  add(volume: VolumeId, moment: Moment): void {
+    const others = this.of(volume).map((one) =>
+      one.name === moment.name ? { lsn: one.lsn, time: one.time } : one
+    );
+    this.#set(volume, [...others, moment].sort((a, b) => a.time - b.time));
+  }
+
+  /** Forgets the moments that no backtrack can reach any more. */
+  keepOnly(volume: VolumeId, reachable: readonly Lsn[]): void {
+    const lsns = new Set(reachable);
+    const kept = this.of(volume).filter(({ lsn }) => lsns.has(lsn));
+    if (kept.length < this.of(volume).length) this.#set(volume, kept);
+  }
+
+  #set(volume: VolumeId, moments: readonly Moment[]): void {
+    this.#moments.set(volume, moments);
+    if (moments.length === 0) this.#database.remove(`moments of ${volume}`);
+    else this.#database.save(`moments of ${volume}`, moments);
+  }
+}

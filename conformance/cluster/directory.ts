@@ -1,0 +1,129 @@
+/**
+ * What the processes of a cluster tell each other besides the messages of the machines. The control
+ * plane publishes a directory of where each actor runs, and every other process reports what it runs.
+ *
+ * @module
+ */
+import type {
+  Epoch,
+  Group,
+  Lsn,
+  PgId,
+  Placement,
+  SegmentId,
+  VolumeId,
+  VolumeLayout,
+  WriterConfig,
+} from "../../model/protocol/mod.ts";
+import type { Endpoint } from "./net/network.ts";
+
+/** The protection groups of a volume. */
+export const LAYOUT: VolumeLayout = { groups: { p1: "sixCopies", p2: "sixCopies" } };
+
+/** The names of the groups. */
+export const GROUPS: readonly PgId[] = Object.keys(LAYOUT.groups);
+
+/** The storage nodes of a new cluster. A node's name begins with the letter of its AZ. */
+export const FIRST_NODES: readonly string[] = ["a1", "a2", "b1", "b2", "c1", "c2"];
+
+/** The name of the control plane's process. */
+export const CONTROL = "control";
+
+/** LSN Allocation Limit. Unit: records. */
+export const LAL: Lsn = 128n;
+
+/**
+ * How long a replica may serve after it has sent a report that was answered. The control plane cannot
+ * kill a replica that is cut off, so it waits this long instead. Unit: milliseconds.
+ */
+export const LEASE_MS = 2000;
+
+/** The AZ of a node or of a segment. */
+export const azOf = (name: string): string => name[0]!.toUpperCase();
+
+/** The group that stores a page. */
+export const groupOfPage = (page: number): PgId => GROUPS[page % GROUPS.length]!;
+
+/** The placement of every segment that there may ever be. It follows from the segment's name. */
+export const PLACEMENT: Placement = new Proxy({}, {
+  get: (_, segment: string) => ({ segment, az: azOf(segment), kind: "full" }),
+});
+
+/** The configuration of the writers and recoveries of a volume that was created with some groups. */
+export function configOf(groups: Readonly<Record<PgId, Group>>): WriterConfig {
+  return { groups, lal: LAL, placement: PLACEMENT, hasColdLog: true, workload: [] };
+}
+
+/** A process that has reported. */
+export interface Member {
+  readonly endpoint: Endpoint;
+  /** Where an instance takes SQL. Absent for a storage node. */
+  readonly sql?: Endpoint;
+  /**
+   * Changes whenever the process has lost its actors: with the disk of a storage node, and with each
+   * start of an instance. So nobody takes an empty successor for the actor that it replaces.
+   */
+  readonly life: string;
+}
+
+/** Where an actor runs. */
+export interface Place {
+  readonly process: string;
+  readonly life: string;
+}
+
+/** Where a segment runs. */
+export interface SegmentPlace extends Place {
+  readonly pg: PgId;
+  /** The membership epoch of the `discard` that was sent to the segment, whose node may be down. */
+  discardedIn?: Epoch;
+}
+
+/** Where a writer and its recovery, or a replica, run. */
+export interface InstancePlace extends Place {
+  /** The version of the directory that has first listed the actor. */
+  readonly since: number;
+  /** The volume epoch of a writer. Absent for a replica. */
+  readonly epoch?: Epoch;
+}
+
+/** The actors of a volume that run outside the control plane. */
+export interface VolumeEntry {
+  /** The name that clients use. It may be used again, unlike the volume's id. */
+  readonly name: string;
+  /** The groups with which the volume was created. Empty for a clone without a fork point. */
+  groups: Readonly<Record<PgId, Group>>;
+  readonly segments: Record<SegmentId, SegmentPlace>;
+  readonly instances: Record<string, InstancePlace>;
+  /** True until the control plane has heard that a backtrack is done. The volume takes no SQL. */
+  isBacktracking?: boolean;
+}
+
+/** All processes and volumes. Only the control plane changes it. */
+export interface Directory {
+  version: number;
+  readonly members: Record<string, Member>;
+  readonly volumes: Record<VolumeId, VolumeEntry>;
+}
+
+/** What a process says of one of its actors. */
+export interface ActorReport {
+  readonly volume: VolumeId;
+  readonly actor: string;
+  /** True if the actor serves: a segment that is not retired, or an instance that takes SQL. */
+  readonly isReady: boolean;
+  /** The SCL of a segment, or the VDL of an instance. */
+  readonly lsn: Lsn;
+  /** The GC point of a segment. */
+  readonly collected?: Lsn;
+  /** The PGCL of each group, from a writer. */
+  readonly pgcl?: Readonly<Record<PgId, Lsn>>;
+}
+
+/** The sign of life of a process. */
+export interface Report extends Member {
+  readonly name: string;
+  /** The version of the directory that the process has followed. */
+  readonly version: number;
+  readonly actors: readonly ActorReport[];
+}

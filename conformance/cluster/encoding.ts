@@ -1,0 +1,20 @@
+/**
+ * The bytes of a value, on a connection and on a disk: CBOR, which keeps LSNs, maps and byte arrays as
+ * they are. `node:v8` would too, but Deno 2.9 never frees a value that it has deserialized.
+ *
+ * @module
+ */
+import { Buffer } from "node:buffer";
+import { Encoder } from "cbor-x/encode";
+
+const cbor = new Encoder({ useRecords: false, mapsAsObjects: true, copyBuffers: true });
+
+/** Encodes plain data. The encoder's own buffer is large, so the result is a copy. */
+export function encode(value: unknown): Buffer {
+  return Buffer.from(cbor.encode(value));
+}
+
+/** @throws If the bytes are not those of one value. */
+export function decode<Value>(bytes: Uint8Array): Value {
+  return cbor.decode(bytes);
+}

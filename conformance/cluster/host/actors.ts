@@ -1,0 +1,143 @@
+/**
+ * Runs the actors of one process, and fires their timers on the real clock.
+ *
+ * @module
+ */
+import { type AnyActorRef, type AnyStateMachine, createActor } from "xstate";
+import type { ActorStep, Event, LocalState, Machine } from "../../../checker/mod.ts";
+import {
+  inVolume,
+  type Message,
+  SELF,
+  type Timer,
+  TIMERS,
+  type VolumeId,
+} from "../../../model/protocol/mod.ts";
+
+/** The period of each timer. Unit: milliseconds. */
+const PERIODS: Readonly<Record<Timer, number>> = {
+  resend: 40,
+  poll: 100,
+  compact: 250,
+  probe: 200,
+  timeout: 1000,
+};
+
+/** The machines with periods of their own. A replica lags by its `poll`. */
+const OWN_PERIODS: Readonly<Record<string, Partial<typeof PERIODS>>> = {
+  replica: { poll: 40 },
+  clone: { timeout: 4000 },
+};
+
+/** A `resend` timer doubles its period each time, up to this limit. Unit: milliseconds. */
+const LONGEST_RESEND = 320;
+
+/** An actor by its volume and its name there. */
+export interface ActorId {
+  readonly volume: VolumeId;
+  readonly actor: string;
+}
+
+/** The state of an actor as plain data. */
+export type SavedState = Pick<LocalState, "value" | "context">;
+
+/** What a process does for its actors. */
+export interface Surroundings {
+  /** Called for each step, before the step's messages are sent. */
+  onStep(volume: VolumeId, step: ActorStep): void;
+  /** Called for each message that is not to the actor itself. */
+  send(from: ActorId, address: readonly string[], message: Event): void;
+}
+
+interface Running extends ActorId {
+  readonly ref: AnyActorRef;
+  readonly timers: Map<Timer, ReturnType<typeof setTimeout>>;
+}
+
+/** The actors of one process. */
+export class Actors {
+  readonly #running = new Map<string, Running>();
+  readonly #surroundings: Surroundings;
+  readonly #mutate: (machine: Machine) => Machine;
+  #sent: Message[] = [];
+
+  /** @param mutate Returns the machine to run in place of a correct machine. */
+  constructor(surroundings: Surroundings, mutate: (machine: Machine) => Machine) {
+    this.#surroundings = surroundings;
+    this.#mutate = mutate;
+  }
+
+  /** Starts an actor, in its first state or in one that was saved. */
+  start({ volume, actor }: ActorId, machine: Machine, saved?: SavedState): void {
+    const restored = saved &&
+      { snapshot: { ...saved, status: "active", children: {}, historyValue: {} } };
+    const ref = createActor(this.#mutate(machine) as AnyStateMachine, restored as never);
+    ref.on("*", (message) => this.#sent.push(message));
+    // Without a subscriber XState would report an error later, outside of the step.
+    ref.subscribe({ error() {} });
+    const running = { volume, actor, ref: ref.start(), timers: new Map() };
+    this.#running.set(inVolume(volume, actor), running);
+    this.#arm(running);
+  }
+
+  stop({ volume, actor }: ActorId): void {
+    this.#running.get(inVolume(volume, actor))?.timers.forEach(clearTimeout);
+    this.#running.delete(inVolume(volume, actor));
+  }
+
+  get all(): ActorId[] {
+    return Array.from(this.#running.values(), ({ volume, actor }) => ({ volume, actor }));
+  }
+
+  /** The state of an actor, to save or to report. A host decides nothing by it. */
+  stateOf({ volume, actor }: ActorId): LocalState | undefined {
+    return this.#running.get(inVolume(volume, actor))?.ref.getSnapshot();
+  }
+
+  /** Gives an event to an actor, and sends what the actor emits. False if the actor ignores it. */
+  give(id: ActorId, event: Event): boolean {
+    const running = this.#running.get(inVolume(id.volume, id.actor));
+    if (running === undefined) return false;
+    const before = running.ref.getSnapshot();
+    const sent: Message[] = [];
+    this.#sent = sent;
+    running.ref.send(event);
+    const after = running.ref.getSnapshot();
+    if (after.status === "error") throw after.error;
+    if (after === before && sent.length === 0) return false;
+    if (after.tags !== before.tags) this.#arm(running);
+    const step = { actor: id.actor, machine: before.machine.id, event, before, after, sent };
+    this.#surroundings.onStep(id.volume, step);
+    for (const { address, ...message } of sent) {
+      if (address[0] === SELF) this.give(id, message);
+      else this.#surroundings.send(id, address, message);
+    }
+    return true;
+  }
+
+  /** Starts the timers that an actor's tags name, unless they already run, and stops the others. */
+  #arm(running: Running): void {
+    const { tags, machine } = running.ref.getSnapshot();
+    for (const timer of TIMERS) {
+      if (tags.has(timer) === running.timers.has(timer)) continue;
+      if (tags.has(timer)) {
+        this.#schedule(running, timer, OWN_PERIODS[machine.id]?.[timer] ?? PERIODS[timer]);
+      } else {
+        clearTimeout(running.timers.get(timer));
+        running.timers.delete(timer);
+      }
+    }
+  }
+
+  #schedule(running: Running, timer: Timer, period: number): void {
+    const fire = () => {
+      this.#schedule(
+        running,
+        timer,
+        timer === "resend" ? Math.min(2 * period, LONGEST_RESEND) : period,
+      );
+      this.give(running, { type: timer });
+    };
+    running.timers.set(timer, setTimeout(fire, period));
+  }
+}

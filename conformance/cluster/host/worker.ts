@@ -1,0 +1,65 @@
+/**
+ * A process that runs the actors which the directory lists for it: a storage node or an instance.
+ *
+ * @module
+ */
+import type { ActorReport, Directory, Member, Report } from "../directory.ts";
+import type { Endpoint, Service } from "../net/network.ts";
+import { Host } from "./host.ts";
+
+/** How often a process reports to the control plane. Unit: milliseconds. */
+const REPORT_MS = 250;
+
+/** The directory, and the control plane's logical time. */
+export interface Bulletin {
+  readonly time: number;
+  /** Absent if the receiver has the latest. */
+  readonly directory?: Directory;
+}
+
+/** A host that follows the directory, and reports to the control plane. */
+export abstract class Worker extends Host {
+  /** When the latest report that was answered was sent, by `performance.now()`. */
+  protected confirmedAt = -Infinity;
+  #member: Member | undefined;
+
+  /** Starts the actors that the directory lists for this process, and stops the others. */
+  protected abstract followDirectory(): void;
+
+  protected abstract reportActors(): ActorReport[];
+
+  /** Begins to listen and to report. */
+  protected async join(member: Omit<Member, "endpoint">, service: Service = {}): Promise<void> {
+    const bulletin = (news: Bulletin) => {
+      if (this.#read(news)) this.report();
+    };
+    const endpoint: Endpoint = await this.listen({ ...service, bulletin });
+    this.#member = { ...member, endpoint };
+    setInterval(() => this.report(), REPORT_MS);
+    this.report();
+  }
+
+  /** Reports at once. A report that is lost needs no repeat, because the next one follows. */
+  protected async report(): Promise<void> {
+    const { name, directory: { version } } = this;
+    this.flush();
+    const report: Report = { ...this.#member!, name, version, actors: this.reportActors() };
+    const sentAt = performance.now();
+    const news = await this.network.call<Bulletin>(this.options.control, "report", report).catch(
+      () => undefined,
+    );
+    if (news === undefined) return;
+    const isNew = this.#read(news);
+    this.confirmedAt = Math.max(this.confirmedAt, sentAt);
+    if (isNew) await this.report();
+  }
+
+  /** Returns whether a bulletin has a newer directory. */
+  #read({ time, directory }: Bulletin): boolean {
+    this.trace.hear(time);
+    if (directory === undefined || directory.version <= this.directory.version) return false;
+    this.directory = directory;
+    this.followDirectory();
+    return true;
+  }
+}

@@ -1,0 +1,249 @@
+/**
+ * An instance: the host of writers, their recoveries, and replicas. It has no disk. For each volume it
+ * is the writer or a replica, and serves SQL under the volume's name.
+ *
+ * @module
+ */
+import { randomUUID } from "node:crypto";
+import { createServer } from "node:net";
+import type { ActorStep, Event } from "../../../checker/mod.ts";
+import {
+  type Epoch,
+  FIRST_EPOCH,
+  inVolume,
+  type Lsn,
+  recovery,
+  recoveryAddress,
+  type RedoRecord,
+  replica,
+  type VolumeId,
+  writer,
+} from "../../../model/protocol/mod.ts";
+import { type ActorReport, configOf, GROUPS, LEASE_MS } from "../directory.ts";
+import type { ActorId } from "../host/actors.ts";
+import { type HostOptions, instanceOf, type Letter, type Parcel } from "../host/host.ts";
+import { Trace } from "../host/trace.ts";
+import { Worker } from "../host/worker.ts";
+import { type Endpoint, listen, Refusal } from "../net/network.ts";
+import type { Piece } from "../redo.ts";
+import { Engine, warmUp } from "../sql/engine.ts";
+import { servePostgres } from "../sql/postgres.ts";
+import { ReplicaStorage } from "./replica_storage.ts";
+import { WriterStorage } from "./writer_storage.ts";
+
+/** A request for a mark at the VDL of a writer. */
+export interface MarkRequest extends ActorId {
+  /** True to skip the mark if no page has changed since the last. */
+  readonly isOptional: boolean;
+}
+
+/** A writer with its recovery, or a replica. */
+interface Tenant extends ActorId {
+  /** The volume epoch of a writer. */
+  readonly epoch: Epoch | undefined;
+  /** The redo that segments have sent to the recovery, which may have to write it back. */
+  readonly recovered: Map<Lsn, Piece[]>;
+  /** Present while the writer is open, or the replica is attached. */
+  service?: Service | undefined;
+}
+
+interface Service {
+  readonly storage: WriterStorage | ReplicaStorage;
+  readonly closing: AbortController;
+  engine?: Promise<Engine>;
+}
+
+/** Starts an instance that takes SQL at `sql`. */
+export async function startInstance(options: HostOptions, sql: Endpoint): Promise<void> {
+  await new Instance(options, new Trace(options)).start(sql);
+}
+
+class Instance extends Worker {
+  readonly #life = randomUUID();
+  readonly #tenants = new Map<string, Tenant>();
+  /** The highest version of the directory whose actors were started. None is started twice. */
+  #startedUpTo = 0;
+  /** The bytes of the letter that is being delivered. */
+  #arriving: readonly Piece[] | undefined;
+  /** The point of the last mark that a writer has sent. */
+  #marked: Lsn | undefined;
+
+  async start(at: Endpoint): Promise<void> {
+    const { secret: password } = this.options;
+    const server = createServer((socket) =>
+      servePostgres(socket, { password, open: (name) => this.#engineOf(name) })
+    );
+    await warmUp();
+    const sql = await listen(server, at);
+    await this.join({ life: this.#life, sql }, {
+      mark: (request: MarkRequest) => this.#mark(request),
+    });
+  }
+
+  protected followDirectory(): void {
+    const { volumes, version } = this.directory;
+    for (const tenant of this.#tenants.values()) {
+      if (volumes[tenant.volume] === undefined) this.#stop(tenant, "the volume was deleted");
+      else if (!volumes[tenant.volume]!.instances[tenant.actor]) {
+        this.#stop(tenant, "the instance has a new role");
+      }
+    }
+    for (const [volume, { instances }] of Object.entries(volumes)) {
+      for (const [actor, { life, since, epoch }] of Object.entries(instances)) {
+        if (life === this.#life && since > this.#startedUpTo) {
+          this.#start({ volume, actor, epoch, recovered: new Map() });
+        }
+      }
+    }
+    this.#startedUpTo = version;
+  }
+
+  #start(tenant: Tenant): void {
+    const { volume, actor, epoch } = tenant;
+    this.#tenants.set(inVolume(volume, actor), tenant);
+    if (epoch === undefined) return this.actors.start(tenant, replica);
+    const config = configOf(this.directory.volumes[volume]!.groups);
+    this.actors.start(tenant, writer(config));
+    this.actors.start({ volume, actor: recoveryAddress(epoch) }, recovery(config));
+  }
+
+  #stop(tenant: Tenant, why: string): void {
+    const { volume, actor, epoch, service } = tenant;
+    this.#tenants.delete(inVolume(volume, actor));
+    this.actors.stop(tenant);
+    if (epoch !== undefined) this.actors.stop({ volume, actor: recoveryAddress(epoch) });
+    service?.closing.abort(new Error(why));
+  }
+
+  #tenantOf({ volume, actor }: ActorId): Tenant | undefined {
+    return this.#tenants.get(inVolume(volume, instanceOf(actor)));
+  }
+
+  /** Stops a replica whose lease has ended: a backtrack may have taken it for dead. */
+  #hasLease(tenant: Tenant): boolean {
+    if (tenant.epoch !== undefined || performance.now() < this.confirmedAt + LEASE_MS) return true;
+    this.#stop(tenant, "the replica has lost touch with the control plane");
+    return false;
+  }
+
+  #isReady({ volume, service }: Tenant): boolean {
+    return service !== undefined && !this.directory.volumes[volume]?.isBacktracking;
+  }
+
+  protected reportActors(): ActorReport[] {
+    return Array.from(this.#tenants.values(), (tenant) => {
+      const { vdl: lsn, pgcl } = this.actors.stateOf(tenant)!.context;
+      return {
+        volume: tenant.volume,
+        actor: tenant.actor,
+        isReady: this.#isReady(tenant),
+        lsn,
+        ...pgcl && { pgcl },
+      };
+    });
+  }
+
+  protected override deliver(letter: Letter): void {
+    const tenant = this.#tenantOf(letter);
+    if (tenant === undefined || !this.#hasLease(tenant)) return;
+    if (letter.actor !== tenant.actor && tenant.service === undefined) {
+      for (const [lsn, pieces] of Map.groupBy(letter.pieces ?? [], ({ lsn }) => lsn)) {
+        tenant.recovered.set(lsn, pieces);
+      }
+    }
+    this.#arriving = letter.pieces;
+    super.deliver(letter);
+  }
+
+  protected follow(volume: VolumeId, step: ActorStep): void {
+    const { actor, machine, event, after } = step;
+    const tenant = this.#tenantOf({ volume, actor })!;
+    if (machine === "recovery") {
+      if (event.type === "open") this.#recordFirstMembers(tenant, after.context.members);
+    } else if (event.type === "attach" || machine === "writer" && event.type === "open") {
+      this.#open(tenant);
+    } else {
+      if (event.type === "tellMark") this.#marked = step.sent[0]!["point"] as Lsn;
+      tenant.service?.storage.follow(step);
+    }
+  }
+
+  /** A group's members may change while a recovery is under way that knows only the first. */
+  #recordFirstMembers({ volume, actor }: Tenant, members: object): void {
+    for (const pg of GROUPS.filter((one) => !(one in members))) {
+      this.trace.add({
+        kind: "membership-epoch",
+        pg,
+        mepoch: FIRST_EPOCH,
+        instance: actor,
+        volume,
+        by: actor,
+      });
+    }
+  }
+
+  /** SQLite does not notice that its file has another history, so each writer gets a new engine. */
+  #open(tenant: Tenant): void {
+    tenant.service?.closing.abort(new Error("the volume has a new writer"));
+    tenant.recovered.clear();
+    const closing = new AbortController();
+    const give = (event: Event) => this.#hasLease(tenant) && this.actors.give(tenant, event);
+    const storage = tenant.epoch === undefined
+      ? new ReplicaStorage(give, closing.signal)
+      : new WriterStorage(`${tenant.volume}.${tenant.actor}`, give, closing.signal);
+    tenant.service = { storage, closing };
+    setTimeout(() => this.report());
+  }
+
+  protected serve(from: ActorId, message: Event): void {
+    const tenant = this.#tenantOf(from);
+    if (tenant === undefined) return;
+    if (message.type !== "exit") return tenant.service?.storage.hear(message, this.#arriving);
+    this.#stop(
+      tenant,
+      tenant.epoch === undefined ? "the replica was closed" : "another writer has taken over",
+    );
+    setTimeout(() => this.report());
+  }
+
+  protected override pack(from: ActorId, event: Event): Parcel {
+    const record = event["record"] as RedoRecord | undefined;
+    if (record === undefined) return { event };
+    const { service, recovered } = this.#tenantOf(from)!;
+    const pieces = (service?.storage as WriterStorage | undefined)?.redoOf(record.lsn) ??
+      recovered.get(record.lsn);
+    return { event, ...pieces && { pieces } };
+  }
+
+  /** Has a writer send a mark, and returns the mark's point. */
+  #mark({ isOptional, ...id }: MarkRequest): Lsn | undefined {
+    const storage = this.#tenantOf(id)?.service?.storage;
+    if (!(storage instanceof WriterStorage)) throw new Refusal("the writer is not open");
+    if (isOptional && !storage.hasChanged) return undefined;
+    storage.hasChanged = false;
+    this.#marked = undefined;
+    this.actors.give(id, { type: "tellMark" });
+    this.flush();
+    return this.#marked;
+  }
+
+  /** The engine of a volume: that of the newest writer here, or else that of a replica. */
+  async #engineOf(name: string): Promise<Engine> {
+    const volume = Object.keys(this.directory.volumes).find((id) =>
+      this.directory.volumes[id]!.name === name
+    );
+    if (volume === undefined && this.directory.version > 0) {
+      throw Object.assign(new Error(`there is no volume ${name}`), { code: "3D000" });
+    }
+    const [tenant] = [...this.#tenants.values()].filter((one) => one.volume === volume).sort((
+      a,
+      b,
+    ) => (b.epoch ?? 0) - (a.epoch ?? 0));
+    if (tenant === undefined || !this.#isReady(tenant)) {
+      throw new Error(`${this.name} has not opened ${name} yet`);
+    }
+    const service = tenant.service!;
+    service.engine ??= Engine.open(service.storage);
+    return await service.engine;
+  }
+}

@@ -1,0 +1,75 @@
+/**
+ * The pages that an instance waits for. A page is asked of the segment that answered last, and then of
+ * all. Source: S18 §3.1.
+ *
+ * @module
+ */
+import type { Event } from "../../../checker/mod.ts";
+import type { Lsn, PgId, SegmentId } from "../../../model/protocol/mod.ts";
+import { groupOfPage } from "../directory.ts";
+
+/** The first wait for an answer. Each further wait is twice as long. Unit: milliseconds. */
+const FIRST_WAIT_MS = 20;
+
+/** How long a client waits for storage. Unit: milliseconds. */
+export const PATIENCE_MS = 10_000;
+
+interface Read {
+  readonly page: number;
+  readonly isAnswer: (at: Lsn) => boolean;
+  readonly end: (result: Uint8Array | Error) => void;
+}
+
+/** The reads of one writer or replica. */
+export class PageReads {
+  readonly #reads = new Set<Read>();
+  readonly #fastest = new Map<PgId, SegmentId>();
+  readonly #closed: AbortSignal;
+
+  constructor(closed: AbortSignal) {
+    this.#closed = closed;
+    closed.addEventListener("abort", () => this.#reads.forEach(({ end }) => end(closed.reason)));
+  }
+
+  /**
+   * Asks for a page until it arrives.
+   *
+   * @param ask Gives a `tellRead` event to the actor.
+   * @param isAnswer Is a page as of this read point the one that is wanted?
+   */
+  read(page: number, ask: (event: Event) => void, isAnswer: Read["isAnswer"]): Promise<Uint8Array> {
+    const pg = groupOfPage(page);
+    const request = { type: "tellRead", page: `${page}`, pg };
+    return new Promise((resolve, reject) => {
+      this.#closed.throwIfAborted();
+      let timer: ReturnType<typeof setTimeout>;
+      const end = (result: Uint8Array | Error) => {
+        clearTimeout(timer);
+        this.#reads.delete(read);
+        if (result instanceof Error) reject(result);
+        else resolve(result);
+      };
+      const repeatAfter = (ms: number, waited: number) => {
+        timer = setTimeout(() => {
+          if (waited >= PATIENCE_MS) return end(new Error(`no storage node serves page ${page}`));
+          repeatAfter(Math.min(2 * ms, 16 * FIRST_WAIT_MS), waited + ms);
+          ask({ ...request, isRepeated: true });
+        }, ms);
+      };
+      const read = { page, isAnswer, end };
+      this.#reads.add(read);
+      repeatAfter(FIRST_WAIT_MS, 0);
+      const segment = this.#fastest.get(pg);
+      ask({ ...request, ...segment && { segment } });
+    });
+  }
+
+  /** Takes the `page` message of the actor, with the bytes that came with the segment's answer. */
+  take({ page, at, from }: Event, bytes: Uint8Array): void {
+    for (const read of this.#reads) {
+      if (`${read.page}` !== page || !read.isAnswer(at as Lsn)) continue;
+      this.#fastest.set(groupOfPage(read.page), from as SegmentId);
+      read.end(bytes);
+    }
+  }
+}

@@ -1,0 +1,74 @@
+/**
+ * The SQL engine's storage on a replica: a client of the replica machine. A transaction is a read view,
+ * whose pages come from the segments as of its read point.
+ *
+ * @module
+ */
+import type { ActorStep, Event } from "../../../checker/mod.ts";
+import { type Lsn, NO_LSN, type ReplicaContext } from "../../../model/protocol/mod.ts";
+import type { Piece } from "../redo.ts";
+import type { Storage, View } from "../sql/storage.ts";
+import { PageCache } from "./page_cache.ts";
+import { PageReads } from "./page_reads.ts";
+
+/** The storage of a replica while it follows one writer. */
+export class ReplicaStorage implements Storage {
+  readonly isReadOnly = true;
+  readonly closed: AbortSignal;
+  readonly #give: (event: Event) => boolean;
+  readonly #reads: PageReads;
+  /** The read point of the latest view, and the pages that were read there. */
+  #latest = { at: NO_LSN, cache: new PageCache() };
+  #views = 0;
+
+  /** @param give Closes the storage, instead of giving the event, once the replica's lease has ended. */
+  constructor(give: (event: Event) => boolean, closed: AbortSignal) {
+    this.#give = give;
+    this.closed = closed;
+    this.#reads = new PageReads(closed);
+  }
+
+  begin(): View {
+    this.#views++;
+    const view = `q${this.#views}`;
+    this.#give({ type: "openView", view });
+    this.closed.throwIfAborted();
+    const { at, cache } = this.#latest;
+    const fetch = async (number: number) => {
+      const page = await this.#reads.read(
+        number,
+        (event) => this.#give({ ...event, view }),
+        (point) => point === at,
+      );
+      cache.set(number, page);
+      return page;
+    };
+    const abandon = () => {
+      if (!this.closed.aborted) this.#give({ type: "closeView", view });
+    };
+    const confirm = () =>
+      this.closed.aborted ? Promise.reject(this.closed.reason) : Promise.resolve();
+    return {
+      page: (number) => cache.get(number) ?? fetch(number),
+      write: () => Promise.reject(new Error("a replica cannot write")),
+      durable: confirm,
+      commit() {
+        abandon();
+        return confirm();
+      },
+      abandon,
+    };
+  }
+
+  /** Notes the read point that the replica has given to a new view. */
+  follow({ event, after }: ActorStep): void {
+    if (event.type !== "openView") return;
+    const at: Lsn = (after.context as ReplicaContext).views[event["view"] as string]!;
+    if (at !== this.#latest.at) this.#latest = { at, cache: new PageCache() };
+  }
+
+  /** Takes a message of the replica to its client. */
+  hear(message: Event, pieces?: readonly Piece[]): void {
+    if (message.type === "page") this.#reads.take(message, pieces![0]!.bytes);
+  }
+}

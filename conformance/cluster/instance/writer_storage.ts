@@ -1,0 +1,187 @@
+/**
+ * The SQL engine's storage on the writer: a client of the writer machine. The transactions of one turn
+ * form a batch, which is one mini-transaction of redo, with a record for each group that it changes.
+ *
+ * @module
+ */
+import { setImmediate } from "node:timers";
+import type { ActorStep, Event } from "../../../checker/mod.ts";
+import { type Lsn, NO_LSN, type RedoRecord, type TxnId } from "../../../model/protocol/mod.ts";
+import { groupOfPage, GROUPS } from "../directory.ts";
+import { NO_PAGE, type Piece, redoBetween } from "../redo.ts";
+import type { Storage, View } from "../sql/storage.ts";
+import { PageCache } from "./page_cache.ts";
+import { PageReads, PATIENCE_MS } from "./page_reads.ts";
+
+/** The next batch stays open, and grows, while this many wait for their quorums. */
+const MOST_IN_FLIGHT = 2;
+
+/** Some transactions, from their first write until they are durable. */
+class Batch {
+  /** The pages that the batch changes, each before and after. A page that was not cached has no `before`. */
+  readonly pages = new Map<
+    number,
+    { readonly before: Uint8Array | undefined; readonly after: Uint8Array }
+  >();
+  /** The redo of each record, once the batch has its LSNs. */
+  readonly redo = new Map<Lsn, readonly Piece[]>();
+  readonly txn: TxnId;
+  readonly #durability = Promise.withResolvers<void>();
+  readonly #timer: ReturnType<typeof setTimeout>;
+
+  constructor(txn: TxnId) {
+    this.txn = txn;
+    // Nobody may be waiting when the batch fails.
+    this.durable.catch(() => {});
+    const giveUp = () =>
+      this.end(new Error(`no write quorum has answered for ${PATIENCE_MS / 1000} s`));
+    this.#timer = setTimeout(giveUp, PATIENCE_MS);
+  }
+
+  /** Rejects if the clients are to stop waiting. The batch may still commit. */
+  get durable(): Promise<void> {
+    return this.#durability.promise;
+  }
+
+  /** A batch without a change still has a record, which shows that the writer can commit. */
+  get mtr(): object[] {
+    const changed = GROUPS.filter((pg) =>
+      this.pages.keys().some((page) => groupOfPage(page) === pg)
+    );
+    const last = changed.pop() ?? GROUPS[0]!;
+    return [...changed.map((pg) => ({ pg })), { pg: last, commits: this.txn }];
+  }
+
+  allocate(records: readonly RedoRecord[]): void {
+    for (const { lsn, pg } of records) {
+      const pieces = [...this.pages].filter(([page]) => groupOfPage(page) === pg)
+        .map(([page, { before, after }]) => ({ lsn, page, bytes: redoBetween(before, after) }));
+      this.redo.set(
+        lsn,
+        pieces.length > 0 ? pieces : [{ lsn, page: NO_PAGE, bytes: new Uint8Array() }],
+      );
+    }
+  }
+
+  end(error?: Error): void {
+    clearTimeout(this.#timer);
+    if (error) this.#durability.reject(error);
+    else this.#durability.resolve();
+  }
+}
+
+/** The storage of one open writer. */
+export class WriterStorage implements Storage {
+  readonly isReadOnly = false;
+  readonly closed: AbortSignal;
+  /** True if pages have changed since the last mark. A new writer cannot know. */
+  hasChanged = true;
+  readonly #name: string;
+  readonly #give: (event: Event) => boolean;
+  readonly #cache = new PageCache();
+  readonly #reads: PageReads;
+  /** The batch that takes the next transaction, unless it is empty. */
+  #open: Batch | undefined;
+  /** The batches that have LSNs and are not durable, in the order of the log. */
+  #inFlight: Batch[] = [];
+  #batches = 0;
+  #isSubmissionDue = false;
+  /** The last record of the last durable batch. */
+  #durable = NO_LSN;
+
+  /** @param name Distinguishes this writer's batches from those of all other writers. */
+  constructor(name: string, give: (event: Event) => boolean, closed: AbortSignal) {
+    this.#name = name;
+    this.#give = give;
+    this.closed = closed;
+    this.#reads = new PageReads(closed);
+    closed.addEventListener("abort", () => {
+      for (const batch of [...this.#inFlight, this.#open]) batch?.end(closed.reason);
+    });
+  }
+
+  begin(): View {
+    this.closed.throwIfAborted();
+    let own: Batch | undefined;
+    return {
+      page: (number) => this.#cached(number) ?? this.#fetch(number),
+      write: (pages) => {
+        own = this.#openBatch();
+        for (const [number, after] of pages) {
+          const { before } = own.pages.get(number) ?? { before: this.#cache.get(number) };
+          own.pages.set(number, { before, after });
+          this.#cache.set(number, after);
+        }
+        return Promise.resolve();
+      },
+      durable: () => this.#allDurable(),
+      // A replaced writer must not answer a read from its cache, so a read too waits for a batch.
+      commit: async () => await (own ?? this.#openBatch()).durable,
+      abandon() {},
+    };
+  }
+
+  #cached(number: number): Uint8Array | undefined {
+    return this.#cache.get(number) ?? this.#open?.pages.get(number)?.after;
+  }
+
+  async #allDurable(): Promise<void> {
+    this.closed.throwIfAborted();
+    await (this.#open ?? this.#inFlight.at(-1))?.durable;
+  }
+
+  /** Storage has a page as of VDL, so the read waits until no change is above VDL. */
+  async #fetch(number: number): Promise<Uint8Array> {
+    await this.#allDurable();
+    const durable = this.#durable;
+    const page = await this.#reads.read(number, this.#give, (at) => at >= durable);
+    this.#cache.set(number, page);
+    return page;
+  }
+
+  #openBatch(): Batch {
+    this.closed.throwIfAborted();
+    if (this.#open === undefined) this.#batches++;
+    this.#open ??= new Batch(`${this.#name}.${this.#batches}`);
+    this.#submitSoon();
+    return this.#open;
+  }
+
+  /** The writer may decline a batch, as while it learns new members. Its next step brings another try. */
+  #submitSoon(): void {
+    if (
+      this.#isSubmissionDue || this.#open === undefined || this.#inFlight.length >= MOST_IN_FLIGHT
+    ) return;
+    this.#isSubmissionDue = true;
+    setImmediate(() => {
+      if (!this.closed.aborted) this.#give({ type: "submit", mtr: this.#open!.mtr });
+      this.#isSubmissionDue = false;
+    });
+  }
+
+  /** Notes the LSNs that a step of the writer has allocated, before its records are sent. */
+  follow({ sent }: ActorStep): void {
+    const allocated = sent.find(({ type }) => type === "allocated");
+    if (allocated === undefined) return this.#submitSoon();
+    this.#open!.allocate(allocated["records"] as RedoRecord[]);
+    this.#inFlight.push(this.#open!);
+    this.#open = undefined;
+  }
+
+  /** The redo of a record that is not durable yet. */
+  redoOf(lsn: Lsn): readonly Piece[] | undefined {
+    return this.#inFlight.find(({ redo }) => redo.has(lsn))?.redo.get(lsn);
+  }
+
+  /** Takes a message of the writer to its client. */
+  hear(message: Event, pieces?: readonly Piece[]): void {
+    if (message.type === "page") this.#reads.take(message, pieces![0]!.bytes);
+    if (message.type !== "committed") return;
+    const batch = this.#inFlight.find(({ txn }) => txn === message["txn"])!;
+    this.#inFlight = this.#inFlight.filter((one) => one !== batch);
+    this.#durable = message["scn"] as Lsn;
+    this.hasChanged ||= batch.pages.size > 0;
+    batch.end();
+    this.#submitSoon();
+  }
+}

@@ -1,0 +1,78 @@
+/**
+ * One process of a cluster on this machine. It is started again when it ends by itself.
+ *
+ * @module
+ */
+import { type ChildProcess, spawn } from "node:child_process";
+import { once } from "node:events";
+import { createInterface } from "node:readline";
+import { commandOf } from "../../runtime/programs.ts";
+import type { ProcessTask } from "../process.ts";
+
+/** The wait before a process that has ended is started again. Unit: milliseconds. */
+const RESTART_MS = 1000;
+
+/** The command of a process. */
+export function commandFor(task: ProcessTask): string[] {
+  return [...commandOf(task.mutant === undefined ? "node" : "mutated_node"), JSON.stringify(task)];
+}
+
+/** A supervised process. */
+export class Child {
+  /** The last line that the process has printed, which says why it has ended. */
+  lastWords: string | undefined;
+  readonly #task: ProcessTask;
+  readonly #say: (line: string) => void;
+  #process: ChildProcess | undefined;
+  #restart: ReturnType<typeof setTimeout> | undefined;
+  #shouldRun = false;
+
+  /** @param say Called with each line of the process that does not repeat the one before. */
+  constructor(task: ProcessTask, say: (line: string) => void) {
+    this.#task = task;
+    this.#say = say;
+  }
+
+  /** The id of the process, while it runs. */
+  get pid(): number | undefined {
+    return this.#process?.pid;
+  }
+
+  /** True from `kill` until `start`. */
+  get isKilled(): boolean {
+    return !this.#shouldRun;
+  }
+
+  start(): void {
+    this.#shouldRun = true;
+    clearTimeout(this.#restart);
+    if (this.#process !== undefined) return;
+    const [program, ...args] = commandFor({ ...this.#task, followsParent: true });
+    // The process is in a group of its own, so that Ctrl-C reaches only its parent.
+    const child = spawn(program!, args, { stdio: ["pipe", "ignore", "pipe"], detached: true });
+    this.#process = child;
+    child.on("error", ({ message }) => this.#hear(message));
+    createInterface({ input: child.stderr }).on("line", (line) => this.#hear(line));
+    child.on("close", (_, signal) => {
+      child.stdin.destroy();
+      this.#process = undefined;
+      if (!this.#shouldRun) return;
+      if (signal) this.#say(`ended by ${signal}, and is started again`);
+      this.#restart = setTimeout(() => this.start(), RESTART_MS);
+    });
+  }
+
+  #hear(line: string): void {
+    if (line !== this.lastWords) this.#say(line);
+    this.lastWords = line;
+  }
+
+  async kill(): Promise<void> {
+    this.#shouldRun = false;
+    clearTimeout(this.#restart);
+    if (this.#process === undefined) return;
+    const closed = once(this.#process, "close");
+    this.#process.kill("SIGKILL");
+    await closed;
+  }
+}

@@ -1,0 +1,127 @@
+/**
+ * The connections of one process: messages without an answer, and calls with one.
+ *
+ * @module
+ */
+import { once } from "node:events";
+import { type AddressInfo, connect, createServer, type Server } from "node:net";
+import { Connection } from "./connection.ts";
+
+/** Where a process listens. */
+export interface Endpoint {
+  readonly host: string;
+  readonly port: number;
+}
+
+/** A request that was not carried out and will not be. Any other error leaves that open. */
+export class Refusal extends Error {
+  override readonly name = "Refusal";
+}
+
+/** The functions that a process offers, by name. Each takes one value, and the caller's connection. */
+export type Service = Record<string, (request: never, caller: Connection) => unknown>;
+
+type Packet =
+  | { readonly call: string; readonly request: unknown; readonly id?: number }
+  | {
+    readonly id: number;
+    readonly result?: unknown;
+    readonly error?: string;
+    readonly isRefusal?: boolean;
+  };
+
+/** How long a call may take, unless the caller says otherwise. Unit: milliseconds. */
+const CALL_MS = 2000;
+
+/** Starts a server, and returns where it listens. Port 0 stands for any free port. */
+export async function listen(server: Server, { host, port }: Endpoint): Promise<Endpoint> {
+  await once(server.listen(port, host), "listening");
+  return { host, port: (server.address() as AddressInfo).port };
+}
+
+/** Dials other processes on demand, and answers their calls. */
+export class Network {
+  readonly #secret: string;
+  readonly #dialed = new Map<string, Connection>();
+  readonly #accepted = new Set<Connection>();
+  readonly #calls = new Map<
+    number,
+    { connection: Connection; settle(packet: Packet | Error): void }
+  >();
+  #server: Server | undefined;
+  #lastCall = 0;
+
+  constructor(secret: string) {
+    this.#secret = secret;
+  }
+
+  /** Offers a service. Errors of a message without an answer are not caught. */
+  serve(at: Endpoint, service: Service): Promise<Endpoint> {
+    this.#server = createServer((socket) => {
+      const connection: Connection = new Connection(socket, this.#secret, "listener", (packet) => {
+        const { call, request, id } = packet as Extract<Packet, { call: string }>;
+        const work = () => service[call]!(request as never, connection);
+        if (id === undefined) work();
+        else answer(connection, id, work);
+      });
+      this.#accepted.add(connection);
+      connection.closed.then(() => this.#accepted.delete(connection));
+    });
+    return listen(this.#server, at);
+  }
+
+  /** Sends a message, which may be lost. */
+  post(to: Endpoint, call: string, request: unknown): void {
+    this.#connectionTo(to).send({ call, request });
+  }
+
+  /** Calls a function of another process. Rejects with a {@link Refusal} if that function throws one. */
+  call<Result>(to: Endpoint, call: string, request: unknown, ms = CALL_MS): Promise<Result> {
+    this.#lastCall++;
+    const id = this.#lastCall;
+    const connection = this.#connectionTo(to);
+    return new Promise((resolve, reject) => {
+      const timer = setTimeout(() => settle(new Error(`no answer in ${ms / 1000} s`)), ms);
+      const settle = (packet: Packet | Error) => {
+        clearTimeout(timer);
+        this.#calls.delete(id);
+        if (packet instanceof Error) return reject(packet);
+        const { result, error, isRefusal } = packet as Exclude<Packet, { call: string }>;
+        if (error === undefined) resolve(result as Result);
+        else reject(isRefusal ? new Refusal(error) : new Error(error));
+      };
+      this.#calls.set(id, { connection, settle });
+      connection.send({ call, request, id });
+    });
+  }
+
+  close(): void {
+    this.#server?.close();
+    for (const connection of [...this.#dialed.values(), ...this.#accepted]) connection.close();
+  }
+
+  #connectionTo({ host, port }: Endpoint): Connection {
+    const name = `${host}:${port}`;
+    const known = this.#dialed.get(name);
+    if (known?.isOpen) return known;
+    const onAnswer = (packet: unknown) =>
+      this.#calls.get((packet as Packet).id!)?.settle(packet as Packet);
+    const connection = new Connection(connect(port, host), this.#secret, "dialer", onAnswer);
+    this.#dialed.set(name, connection);
+    connection.closed.then((error) => {
+      if (this.#dialed.get(name) === connection) this.#dialed.delete(name);
+      for (const call of this.#calls.values()) {
+        if (call.connection === connection) call.settle(error);
+      }
+    });
+    return connection;
+  }
+}
+
+async function answer(connection: Connection, id: number, work: () => unknown): Promise<void> {
+  try {
+    connection.send({ id, result: await work() });
+  } catch (error) {
+    connection.send({ id, error: (error as Error).message, isRefusal: error instanceof Refusal });
+  }
+}

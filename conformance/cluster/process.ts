@@ -1,0 +1,68 @@
+/**
+ * One process of a cluster: a storage node, an instance or the control plane. Any error ends it with one
+ * line. A process keeps nothing but its disk, so to start it again is always safe.
+ *
+ * @module
+ */
+import { readFileSync } from "node:fs";
+import process from "node:process";
+import type { Machine } from "../../checker/mod.ts";
+import { type ControlSettings, startControlPlane } from "./control/operator.ts";
+import { isDamage } from "./disk/database.ts";
+import type { HostOptions } from "./host/host.ts";
+import { startInstance } from "./instance/instance.ts";
+import type { Endpoint } from "./net/network.ts";
+import { startStorageNode } from "./storage_node.ts";
+
+/** The kind of a process, with the settings of that kind. */
+export type Role =
+  | { readonly role: "storage" }
+  | { readonly role: "instance"; readonly sql: Endpoint }
+  | { readonly role: "control" } & ControlSettings;
+
+/** The one argument of a process, as JSON. */
+export type ProcessTask = Role & Omit<HostOptions, "secret" | "mutate" | "fail"> & {
+  /** The file with the cluster's secret. */
+  readonly secretFile: string;
+  /** The name of a mutant to run in place of the correct machines. */
+  readonly mutant?: string;
+  /** True if the process is to end when its standard input does, so that it never outlives its parent. */
+  readonly followsParent?: boolean;
+};
+
+const SQLITE_FULL = 13;
+
+/** Runs the process that the program's argument describes. */
+export async function runProcess(
+  mutationOf: (task: ProcessTask) => (machine: Machine) => Machine,
+): Promise<void> {
+  const task: ProcessTask = JSON.parse(process.argv[2]!);
+  const warn = (line: string) => process.stderr.write(`${line}\n`);
+  const fail = (error: unknown): never => {
+    warn(reasonOf(error));
+    return process.exit(1);
+  };
+  process.on("uncaughtException", fail).on("unhandledRejection", fail);
+  if (task.followsParent) process.stdin.on("end", () => process.exit(0)).resume();
+  try {
+    const options = {
+      ...task,
+      secret: readFileSync(task.secretFile, "utf8").trim(),
+      mutate: mutationOf(task),
+      fail,
+    };
+    if (options.role === "storage") await startStorageNode(options, warn);
+    if (options.role === "instance") await startInstance(options, options.sql);
+    if (options.role === "control") await startControlPlane(options, options);
+  } catch (error) {
+    fail(error);
+  }
+}
+
+function reasonOf(error: unknown): string {
+  const { message, stack, code, errcode } = error as Error & { code?: string; errcode?: number };
+  if (code === "ENOSPC" || errcode === SQLITE_FULL) return "the disk is full";
+  if (isDamage(error)) return `the disk is damaged: ${message}`;
+  if (errcode !== undefined) return `the disk has failed: ${message}`;
+  return code === undefined && error instanceof TypeError ? `${stack}` : message;
+}

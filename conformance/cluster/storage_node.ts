@@ -1,0 +1,225 @@
+/**
+ * A storage node: the host of segments. Its disk follows their steps, and adds the bytes to their
+ * messages.
+ *
+ * A node that finds any damage sets its disk aside, and starts with an empty one. The control plane
+ * then replaces its segments from their peers, as after the loss of a disk.
+ *
+ * @module
+ */
+import { randomUUID } from "node:crypto";
+import { renameSync, rmSync } from "node:fs";
+import type { ActorStep, Event } from "../../checker/mod.ts";
+import {
+  inVolume,
+  maxLsn,
+  NEW_SEGMENT,
+  pageOfRecord,
+  type RecoveryAnswer,
+  type RedoRecord,
+  type Run,
+  segment,
+  type SegmentContext,
+  type Span,
+  type VolumeId,
+} from "../../model/protocol/mod.ts";
+import type { RecordedVolume } from "../../spec/refinement/steps/mod.ts";
+import type { ActorReport } from "./directory.ts";
+import { Database, isDamage } from "./disk/database.ts";
+import { PageStore } from "./disk/page_store.ts";
+import type { ActorId, SavedState } from "./host/actors.ts";
+import type { HostOptions, Letter, Parcel } from "./host/host.ts";
+import { type Lines, Trace } from "./host/trace.ts";
+import { Worker } from "./host/worker.ts";
+import type { Piece } from "./redo.ts";
+
+/** About the most pieces in one message of gossip. */
+const MOST_PIECES = 2000;
+
+/** What a segment need not keep: its messages in flight, whom it has polled, and how far it has built. */
+const VOLATILE: Partial<SegmentContext> = {
+  sentAcks: [],
+  sentRecords: [],
+  polled: NEW_SEGMENT.polled,
+  applied: [],
+  staged: NEW_SEGMENT.staged,
+};
+
+const nameOf = ({ volume, actor }: ActorId) => inVolume(volume, actor);
+
+function idOf(name: string): ActorId {
+  const [volume, actor] = name.split("/") as [string, string];
+  return { volume, actor };
+}
+
+/** Starts a storage node, on an empty disk if its own is damaged. */
+export async function startStorageNode(
+  options: HostOptions,
+  warn: (line: string) => void,
+): Promise<void> {
+  const open = () => new StorageNode(options, new Database(options.dir, options.fail));
+  let node: StorageNode;
+  try {
+    node = open();
+  } catch (error) {
+    if (!isDamage(error)) throw error;
+    const aside = `${options.dir}.damaged`;
+    rmSync(aside, { recursive: true, force: true });
+    renameSync(options.dir, aside);
+    warn(
+      `the disk is damaged (${
+        (error as Error).message
+      }). It is kept as ${aside}, and the node is repaired from its peers`,
+    );
+    node = open();
+  }
+  await node.start();
+}
+
+class StorageNode extends Worker {
+  readonly #database: Database;
+  readonly #pages: PageStore;
+  readonly #life: string;
+  /** The segments that have taken a step in this turn. */
+  readonly #changed = new Set<string>();
+  /** The bytes of the letter that is being delivered. */
+  #arriving: readonly Piece[] | undefined;
+
+  constructor(options: HostOptions, database: Database) {
+    super(options, new Trace(options, database.load("lines")));
+    this.#database = database;
+    this.#pages = new PageStore(database, (name) => this.#contextOf(idOf(name)));
+    this.#life = database.load<string>("life") ?? randomUUID();
+    database.save("life", this.#life);
+    // The segments must not be removed by an older directory than the one that has listed them.
+    this.directory = database.load("directory") ?? this.directory;
+  }
+
+  async start(): Promise<void> {
+    for (const name of this.#database.names.filter((name) => name.includes("/"))) {
+      this.actors.start(idOf(name), segment, this.#database.load(name));
+      for (const type of ["crash", "restart"]) this.actors.give(idOf(name), { type });
+    }
+    await this.join({ life: this.#life });
+  }
+
+  #contextOf(id: ActorId): SegmentContext {
+    return this.actors.stateOf(id)!.context;
+  }
+
+  protected followDirectory(): void {
+    const listed = Object.entries(this.directory.volumes).flatMap(([volume, { segments }]) =>
+      Object.entries(segments).filter(([, { life }]) => life === this.#life)
+        .map(([actor, { discardedIn }]) => ({ volume, actor, discardedIn }))
+    );
+    const names = listed.map(nameOf);
+    for (const id of this.actors.all.filter((one) => !names.includes(nameOf(one)))) {
+      this.#pages.remove(nameOf(id));
+      this.actors.stop(id);
+      this.#database.remove(nameOf(id));
+      this.#changed.delete(nameOf(id));
+    }
+    for (const { discardedIn, ...id } of listed) {
+      if (this.actors.stateOf(id) === undefined) {
+        this.actors.start(id, segment);
+        this.#pages.create(nameOf(id));
+        this.#changed.add(nameOf(id));
+      }
+      if (discardedIn !== undefined) {
+        this.actors.give(id, { type: "discard", membership: discardedIn });
+      }
+    }
+    this.#database.save("directory", this.directory);
+  }
+
+  protected reportActors(): ActorReport[] {
+    return this.actors.all.map((id) => {
+      const { scl, collected } = this.#contextOf(id);
+      return { ...id, isReady: this.actors.stateOf(id)!.matches("online"), lsn: scl, collected };
+    });
+  }
+
+  protected override deliver(letter: Letter): void {
+    this.#arriving = letter.pieces;
+    super.deliver(letter);
+    this.#arriving = undefined;
+  }
+
+  protected follow(volume: VolumeId, { actor, event, before, after }: ActorStep): void {
+    const pieces = this.#arriving;
+    this.#arriving = undefined;
+    const [old, now] = [before.context, after.context] as [SegmentContext, SegmentContext];
+    if (now === old && after.value === before.value) return;
+    const name = inVolume(volume, actor);
+    this.#changed.add(name);
+    if (event.type === "inherit") {
+      if (before.matches("empty")) {
+        this.#pages.share(event["from"] as string, name, lastRecordOf(now));
+      }
+    } else if (event.type === "hydrate") this.#pages.addBaseline(name, pieces!, old.collected);
+    else if (pieces !== undefined) this.#pages.addRedo(name, pieces);
+    else if (now.collected > old.collected) this.#pages.collect(name, old.collected);
+  }
+
+  /** A retired segment stays until the directory has dropped it, so `exit` needs nothing. */
+  protected serve(from: ActorId, message: Event): void {
+    if (message.type !== "build") return;
+    this.#pages.build(nameOf(from), message["spans"] as Span[]);
+    this.actors.give(from, message);
+  }
+
+  protected override pack(from: ActorId, event: Event): Parcel {
+    const name = nameOf(from);
+    const { record, run, spans, page, answer } = event as Event & Partial<Contents>;
+    const redoOf = ({ lsn }: RedoRecord) => this.#pages.redoIn(name, { first: lsn, last: lsn });
+    if (record) return { event, pieces: redoOf(record) };
+    if (answer) return { event, pieces: [...answer.records, ...answer.hidden].flatMap(redoOf) };
+    if (spans && page) return { event, pieces: [this.#pages.page(name, Number(page), spans)] };
+    if (spans) return { event, pieces: this.#pages.pages(name, spans) };
+    if (run === undefined) return { event };
+    const pieces = this.#pages.redoIn(name, run, MOST_PIECES);
+    return { event: { ...event, run: { ...run, last: pieces.at(-1)!.lsn } }, pieces };
+  }
+
+  /** A record changes all pages of a transaction in its group, so a trace counts a group as one page. */
+  protected override recorded(volume: VolumeId): RecordedVolume {
+    const groupOf = (actor: string) => this.#contextOf({ volume, actor }).home.pg;
+    return {
+      ...super.recorded(volume),
+      groupOf,
+      disks: {
+        lsnsIn: (actor, spans) => this.#pages.lsnsIn(inVolume(volume, actor), spans),
+        versionOf: (actor, _, spans) => ({
+          page: pageOfRecord({ pg: groupOf(actor) }),
+          lsn: this.#pages.lastLsnIn(inVolume(volume, actor), spans),
+        }),
+      },
+    };
+  }
+
+  protected override sync(lines: Lines): void {
+    for (const name of this.#changed) {
+      const { value, context } = this.actors.stateOf(idOf(name))!;
+      this.#database.save(
+        name,
+        { value, context: { ...context, ...VOLATILE } } satisfies SavedState,
+      );
+    }
+    this.#changed.clear();
+    if (this.#database.hasChanges) this.#database.save("lines", lines);
+    this.#database.commit();
+  }
+}
+
+/** The fields by which the messages of a segment name bytes. */
+interface Contents {
+  readonly record: RedoRecord;
+  readonly run: Run;
+  readonly spans: readonly Span[];
+  readonly page: string;
+  readonly answer: RecoveryAnswer;
+}
+
+function lastRecordOf({ scl, coldLog, hotLog }: SegmentContext) {
+  return maxLsn(scl, ...coldLog.map(({ last }) => last), ...hotLog.map(({ lsn }) => lsn));
+}
