@@ -1,7 +1,6 @@
 /**
  * A small database engine on one volume of the simulated cluster. A key is a page, and an append is
- * a redo record. The storage machines know only LSNs, so a block comes back as a list of LSNs, and
- * the engine looks up the payload of each record.
+ * a redo record that carries its value.
  *
  * @module
  */
@@ -16,20 +15,18 @@ import {
   type VolumeState,
 } from "../../../../model/simulation/mod.ts";
 import type { ListOperation, Reply } from "../../protocol/protocol.ts";
+import { Contents, type Entry, type Value } from "./contents.ts";
 import type { PageTable } from "./page_table.ts";
 
 /** A coroutine that runs over several ticks, and yields whenever it has to wait. */
 export type Task<Result = Reply> = Generator<void, Result>;
 
-/**
- * The content of a redo record: a value with its commit's SCN, or the LSN of the record to undo.
- */
-type Payload = { readonly value: number; scn: Lsn } | { readonly undoes: Lsn };
-
 /** A fetched block and its read point. */
 interface Fetched {
   readonly block: Block;
   readonly at: Lsn;
+  /** The records of a block that has come from the page table. */
+  readonly entries?: readonly Entry[];
 }
 
 /** What all engines of a run share. */
@@ -49,8 +46,7 @@ export class Engine {
   readonly volume: SimulatedVolume;
   readonly state: VolumeState;
   readonly #site: Site;
-  /** The payload of each redo record, by `PAGE LSN`. */
-  readonly #payloads: Map<string, Payload>;
+  readonly #contents: Contents;
   /** The LSNs that each writer has written to each page, by `WRITER PAGE`. */
   readonly #written = new Map<string, Lsn[]>();
   /** The last block that each instance has received of each page, by `INSTANCE PAGE`. */
@@ -59,14 +55,14 @@ export class Engine {
   readonly #undone = new Map<string, Lsn>();
   /** The transactions whose commit a writer has acknowledged, until their client has heard. */
   readonly #committed = new Set<string>();
-  /** The transaction that each writer has begun and not committed yet. */
-  readonly #holders = new Map<string, object>();
+  /** The writers that have begun a transaction and not committed it yet. */
+  readonly #holders = new Set<string>();
 
   constructor(volume: SimulatedVolume, site: Site, source?: Engine) {
     this.volume = volume;
     this.state = inspect(volume);
     this.#site = site;
-    this.#payloads = new Map(source ? source.#payloads : []);
+    this.#contents = new Contents(source ? source.#contents : undefined);
   }
 
   /** The name of the latest volume epoch's writer, whether or not it is open. */
@@ -91,7 +87,9 @@ export class Engine {
   }
 
   /** Notes the pages and commits that writers return, and applies durable records to the page table. */
-  onStep({ actor, machine, after, sent }: ActorStep): void {
+  onStep(step: ActorStep): void {
+    const { actor, machine, after, sent } = step;
+    this.#contents.follow(step);
     if (machine !== "writer") return;
     for (const message of sent) {
       if (message.type === "committed") this.#committed.add(message["txn"] as string);
@@ -114,7 +112,7 @@ export class Engine {
       while (true) {
         const records = cluster.undo(this.volume, writer);
         if (records.length === 0) break;
-        for (const record of records) this.#note(writer, record, { undoes: record.undoes! });
+        for (const record of records) this.#note(writer, record);
       }
       const { log, vdl } = this.state.writer(writer)!;
       // The LSN allocation limit can interrupt undo, so undo is done only if all records are
@@ -123,10 +121,8 @@ export class Engine {
     }
   }
 
-  #note(writer: string, { page, lsn }: RedoRecord, payload?: Payload): void {
-    if (payload === undefined) return;
+  #note(writer: string, { page, lsn }: RedoRecord): void {
     const name = `${writer} ${page}`;
-    this.#payloads.set(`${page} ${lsn}`, payload);
     this.#written.set(name, [...this.#written.get(name) ?? [], lsn]);
   }
 
@@ -136,16 +132,10 @@ export class Engine {
   }
 
   /** Returns a page's values: those in the block, then those that `writer` added later. */
-  #valuesOf(page: PageId, { block, at }: Fetched, writer?: string) {
-    const later = writer && this.#written.get(`${writer} ${page}`)?.filter((lsn) => lsn > at);
-    let values: { lsn: Lsn; value: number; scn: Lsn }[] = [];
-    for (const lsn of [...block, ...later || []]) {
-      const payload = this.#payloads.get(`${page} ${lsn}`);
-      if (payload && "undoes" in payload) {
-        values = values.filter((one) => one.lsn !== payload.undoes);
-      } else if (payload) values.push({ lsn, ...payload });
-    }
-    return values;
+  #valuesOnWriter(writer: string, page: PageId, { block, at, entries }: Fetched): Value[] {
+    const later = this.#written.get(`${writer} ${page}`)?.filter((lsn) => lsn > at) ?? [];
+    const stored = entries ?? this.#contents.entriesOf(writer, block);
+    return valuesOf(page, [...stored, ...this.#contents.entriesOf(writer, later)]);
   }
 
   /** Requests pages from random members until all pages have arrived. */
@@ -192,7 +182,9 @@ export class Engine {
       const page = this.#pageOf(key);
       if (kind === "append") own.set(page, [...own.get(page) ?? [], value]);
       if (kind === "append") return [];
-      const values = this.#valuesOf(page, blocks.get(page)!, writer).map(({ value }) => value);
+      const values = this.#valuesOnWriter(writer, page, blocks.get(page)!).map(({ value }) =>
+        value
+      );
       return [[...values, ...own.get(page) ?? []]];
     });
     const { txn, scn } = yield* this.#write(writer, operations, onWrite);
@@ -206,8 +198,9 @@ export class Engine {
     const appends = operations.flatMap((one) => one[0] === "append" ? [one] : []);
     const txn = `T${cluster.records}.${writer}`;
     const draft = (page: PageId) => ({ pg: groupOfPage(page), page });
-    const changes = appends.map(([, key]) => ({
+    const changes = appends.map(([, key, value]) => ({
       ...draft(this.#pageOf(key)),
+      redo: { value, scn: 2n ** 64n },
       ...hasUndo && { txn },
     }));
     const commit = { ...draft(`${this.#site.pick(this.volume.groups)}.0`), commits: txn };
@@ -216,9 +209,8 @@ export class Engine {
     const mtrs = hasUndo || changes.length === 0
       ? [...changes.map((change) => [change]), [commit]]
       : [changes.map((change) => change === committing ? { ...commit, ...change } : change)];
-    const payloads = appends.map(([, , value]) => ({ value, scn: 2n ** 64n }));
     const records: RedoRecord[] = [];
-    this.#holders.set(writer, payloads);
+    this.#holders.add(writer);
     onWrite();
     for (const mtr of mtrs) {
       let written = cluster.write(this.volume, writer, mtr);
@@ -227,13 +219,13 @@ export class Engine {
         written = cluster.write(this.volume, writer, mtr);
       }
       for (const record of written) {
-        this.#note(writer, record, payloads[records.length]);
+        this.#note(writer, record);
         records.push(record);
       }
     }
     this.#holders.delete(writer);
     const scn = records.at(-1)!.lsn;
-    for (const payload of payloads) payload.scn = scn;
+    for (const { redo } of changes) redo.scn = scn;
     return { txn, scn };
   }
 
@@ -250,9 +242,20 @@ export class Engine {
     if (!state()) return { outcome: "failed", error: "the replica has stopped" };
     const { vdl, pages: cache } = state()!;
     const reads = pages.map((page) =>
-      this.#valuesOf(page, { block: cache[page]!, at: vdl })
+      valuesOf(page, this.#contents.entriesOf(replica, cache[page]!))
         .filter(({ scn }) => scn <= vdl).map(({ value }) => value)
     );
     return { outcome: "ok", reads, node: replica };
   }
+}
+
+/** The values that some records leave on a page. */
+function valuesOf(page: PageId, entries: readonly Entry[]): Value[] {
+  let left: Entry[] = [];
+  for (const entry of entries.filter((one) => one.page === page)) {
+    left = entry.undoes === undefined
+      ? [...left, entry]
+      : left.filter(({ lsn }) => lsn !== entry.undoes);
+  }
+  return left.flatMap(({ redo }) => redo ?? []);
 }

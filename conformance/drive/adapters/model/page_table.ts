@@ -4,8 +4,9 @@
  * @module
  */
 import { ActorNetwork, type Machine } from "../../../../checker/mod.ts";
-import type { Block, Lsn, PageId, RedoRecord, VolumeId } from "../../../../model/basics.ts";
+import type { Block, Lsn, PageId, VolumeId } from "../../../../model/basics.ts";
 import { pages, type PagesContext, type PagesEvent } from "../../../../model/mod.ts";
+import type { Entry } from "./contents.ts";
 
 /** Aurora's limit of clones that share pages. */
 const SHARING = 15;
@@ -17,11 +18,14 @@ export class PageTable {
   readonly #actors = new ActorNetwork(() => {});
   /** The last record that is applied to each volume. */
   readonly #applied = new Map<VolumeId, Lsn>();
+  /** The records that each volume has applied or inherited, by `PAGE LSN`. */
+  readonly #entries = new Map<VolumeId, Map<string, Entry>>();
 
   constructor(first: VolumeId, mutate: (machine: Machine) => Machine) {
     this.#actors.spawn("pages", mutate(pages(SHARING)));
     this.#send({ type: "create", from: first });
     this.#applied.set(first, 0n);
+    this.#entries.set(first, new Map());
   }
 
   #send(event: PagesEvent): void {
@@ -33,21 +37,22 @@ export class PageTable {
   }
 
   /** Applies the records of a log up to a durable point. */
-  apply(from: VolumeId, log: readonly RedoRecord[], vdl: Lsn): void {
-    for (const { lsn, page } of log) {
+  apply(from: VolumeId, log: readonly Entry[], vdl: Lsn): void {
+    for (const entry of log) {
+      const { lsn, page } = entry;
       if (lsn <= this.#applied.get(from)! || lsn > vdl) continue;
       this.#send({ type: "apply", from, page: page!, lsn });
       this.#applied.set(from, lsn);
+      this.#entries.get(from)!.set(`${page} ${lsn}`, entry);
     }
   }
 
-  /** Returns a page's block and the LSN as of which the block is current. */
-  read(volume: VolumeId, page: PageId): { readonly block: Block; readonly at: Lsn } {
+  /** Returns a page's block with its records, and the LSN as of which the block is current. */
+  read(volume: VolumeId, page: PageId): { block: Block; at: Lsn; entries: Entry[] } {
     const { pointers, contents } = this.#context;
-    return {
-      block: contents[pointers[volume]?.[page] ?? ""] ?? [],
-      at: this.#applied.get(volume)!,
-    };
+    const block = contents[pointers[volume]?.[page] ?? ""] ?? [];
+    const entries = block.flatMap((lsn) => this.#entries.get(volume)!.get(`${page} ${lsn}`) ?? []);
+    return { block, at: this.#applied.get(volume)!, entries };
   }
 
   rewind(from: VolumeId, to: Lsn): void {
@@ -60,6 +65,7 @@ export class PageTable {
     this.hasShared = true;
     this.#send({ type: "clone", of, from });
     this.#applied.set(from, this.#applied.get(of)!);
+    this.#entries.set(from, new Map(this.#entries.get(of)));
     this.rewind(from, at);
   }
 
