@@ -3,12 +3,11 @@
  *
  * @module
  */
-import { existsSync } from "node:fs";
-import { join, resolve } from "node:path";
 import process from "node:process";
 import { fileURLToPath } from "node:url";
 import { ROOT } from "../cli/installation.ts";
 import { runToEnd } from "../runtime/processes.ts";
+import { commandOf, denoConfig, urlOf } from "../runtime/programs.ts";
 import type { HostTask, StoreSource } from "./host_task.ts";
 import { AdapterError } from "./protocol/protocol.ts";
 import type { FileSystem } from "./testbed/disk.ts";
@@ -62,7 +61,8 @@ export async function testbedCommand(
 
 /** Fills Deno's cache with the programs of a remote Redoubt, because the testbed has no route out. */
 async function download(): Promise<void> {
-  const args = ["cache", "--no-lock", urlOf("host").href, urlOf("embed").href];
+  const programs = (["host", "embed", "node"] as const).map((program) => urlOf(program).href);
+  const args = ["cache", "--no-lock", ...programs];
   await runToEnd(process.execPath, args, { timeout: LOAD_MS });
 }
 
@@ -81,34 +81,4 @@ async function bestIsolation(isRoot: boolean): Promise<Isolation> {
   const isolation = isRoot ? "root" : "user";
   const [program, ...args] = PREFIXES[isolation];
   return (await runToEnd(program!, [...args, "true"])).success ? isolation : "none";
-}
-
-/** The programs of the testbed. */
-type Program = "host" | "embed";
-
-function urlOf(program: Program): URL {
-  const isBundled = import.meta.url.endsWith(".js");
-  return new URL(isBundled ? `dist/${program}.js` : `conformance/drive/${program}.ts`, ROOT);
-}
-
-/** The command of a program, which resolves imports as this process does. */
-function commandOf(program: Program): Command {
-  const url = urlOf(program);
-  if (!process.versions.deno) {
-    return [process.execPath, "--experimental-strip-types", "--no-warnings", fileURLToPath(url)];
-  }
-  const config = denoConfig();
-  const flags = ["--allow-all", "--quiet", "--no-lock", ...config ? ["--config", config] : []];
-  return [process.execPath, "run", ...flags, url.href];
-}
-
-/** The configuration of the nearest project above the main module, as Deno itself finds it. */
-function denoConfig(): string | undefined {
-  const isInstalled = ROOT.protocol !== "file:" || import.meta.url.endsWith(".js");
-  let folder = isInstalled ? process.cwd() : resolve(process.argv[1]!, "..");
-  for (;;) {
-    const config = ["deno.json", "deno.jsonc"].map((name) => join(folder, name)).find(existsSync);
-    if (config !== undefined || resolve(folder, "..") === folder) return config;
-    folder = resolve(folder, "..");
-  }
 }

@@ -8,6 +8,10 @@ import type { ShippedAdapters } from "./shipped.ts";
 
 /** The shipped stores with server programs, by name. */
 export const SERVERS: ShippedAdapters = {
+  cluster: {
+    summary: "The reference cluster: the model's machines as real processes, with SQL on top",
+    load: () => import("./cluster/mod.ts"),
+  },
   postgres: {
     summary: "Six PostgreSQL servers with quorum commit and backups (Debian's postgresql)",
     load: () => import("./postgres/mod.ts"),

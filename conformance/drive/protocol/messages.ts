@@ -147,7 +147,10 @@ export interface Reply {
   readonly nodes?: readonly NodeReport[];
   /** For `inspect`: whose rights the store has, such as `a user of its own on each node`. */
   readonly runsAs?: string;
-  /** For `events`: the lines of a trace, from its header on. */
+  /**
+   * For `events`: the lines of a trace from its header on, or of several logs, one after the
+   * other.
+   */
   readonly events?: readonly string[];
 }
 

@@ -204,11 +204,25 @@ export class Run {
   }
 }
 
+/** The text of a trace. If the lines are those of several logs, each with its header, they are merged. */
+async function traceOf(lines: readonly string[]): Promise<string> {
+  const starts = lines.flatMap((line, at) => line.startsWith("trace ") ? [at] : []);
+  if (starts.length <= 1) return `${lines.join("\n")}\n`;
+  const { mergedTrace } = await import("../../check/merge.ts");
+  const logs = starts.map((start, nth) => {
+    const text = new Blob([`${lines.slice(start, starts[nth + 1]).join("\n")}\n`]);
+    return { name: `log${nth + 1}`, size: text.size, open: () => Promise.resolve(text.stream()) };
+  });
+  return await new Response(await mergedTrace(logs, () => {}).open()).text();
+}
+
 async function monitored(connection: Connection): Promise<Run["protocol"]> {
   const { events } = await connection.call("events", {});
   if (events === undefined) return undefined;
   const { checkTrace } = await import("../../check/check_trace.ts");
-  const trace = `${events.join("\n")}\n`;
+  const trace = await traceOf(events).catch(({ message }: Error) => {
+    throw connection.error(`sent events that are no trace: ${message}`);
+  });
   const report = (await checkTrace(trace, { file: TRACE_FILE })).files[0]!;
   if (report.error) {
     throw connection.error(`sent events that are no trace: ${report.error.message}`);

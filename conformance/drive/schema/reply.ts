@@ -61,6 +61,6 @@ export const Reply = z.object({
     "For `inspect`: whose rights the store has, such as `a user of its own on each node`.",
   ),
   events: z.array(z.string()).optional().describe(
-    "For `events`: the lines of a trace, from its header on.",
+    "For `events`: the lines of a trace from its header on, or of several logs, one after the other.",
   ),
 }).meta({ id: "Reply", description: "The answer to a request." });

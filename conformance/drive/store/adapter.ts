@@ -68,6 +68,7 @@ export function testbedAdapter(
     transact: (request) => driver.transact(request),
     writer: () => driver.writer(),
     inspect: (request) => driver.inspect(request),
+    events: async () => ({ outcome: "ok", events: await store.events!(driver.cluster) }),
     restart: ({ node }) => driver.restore(node),
     heal: ({ node }) => driver.restore(node),
     "remove-member": ({ node }) => driver.removeMember(node),
@@ -104,7 +105,7 @@ function helloOf(store: ServerStore, options: TestbedOptions): Hello {
     canRepair: store.repair !== undefined,
     claimsWipes: declared.tolerates.wiped !== "none",
   }, options);
-  const actions = ["writer", "failover", "mark", "backtrack", "clone", "delete"] as const;
+  const actions = ["writer", "failover", "mark", "backtrack", "clone", "delete", "events"] as const;
   const maintenance = Object.keys(store.maintenance ?? {});
   return {
     ...declared,

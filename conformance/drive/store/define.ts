@@ -181,6 +181,11 @@ export interface ServerStore<State = unknown>
   removeMember?(node: Node, cluster: Cluster<NoInfer<State>>): unknown;
   /** Like `repair`, for a wiped node that was removed from the members, and must join them again. */
   addMember?(node: Node, cluster: Cluster<NoInfer<State>>): unknown;
+  /**
+   * Returns the lines of the trace that the servers have written in their `logs` during the run, or of
+   * one trace for each server, one after the other. They are checked against the invariants.
+   */
+  events?(cluster: Cluster<NoInfer<State>>): Eventually<readonly string[]>;
 }
 
 /** A store that is a library. It runs in processes of its own, one call at a time on a connection. */

@@ -39,7 +39,7 @@ const SERVER = {
   values: [...BASICS, ...OF_SERVERS],
   functions: [
     ...["state", "install", "setUp", "start", "create", ...ON_VOLUMES],
-    ...["writer", "failover", "rejoin", "repair", "removeMember", "addMember"],
+    ...["writer", "failover", "rejoin", "repair", "removeMember", "addMember", "events"],
   ],
 };
 

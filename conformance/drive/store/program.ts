@@ -144,6 +144,7 @@ function functionsByCapability(ask: Ask): Record<string, Partial<ServerStore<Run
     backtrack: onVolume("backtrack"),
     clone: onVolume("clone"),
     delete: onVolume("delete"),
+    events: { events: async (cluster) => (await ask("events", cluster)).events ?? [] },
   };
 }
 
