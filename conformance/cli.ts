@@ -54,6 +54,14 @@ export const commands: readonly Command[] = [
     load: () => import("./commands/import.ts"),
   },
   {
+    name: "cluster",
+    group: "Explore",
+    summary: "Runs the model as a real cluster, with SQL on top.",
+    usage: "VERB DIR [ARGUMENT] [options]",
+    example: "cluster start data",
+    load: () => import("./commands/cluster.ts"),
+  },
+  {
     name: "explore",
     group: "Explore",
     summary: "Steps through the model, a trace or a run of drive in a browser.",
@@ -128,7 +136,7 @@ export const commands: readonly Command[] = [
   {
     name: "demo",
     group: "Other commands",
-    summary: "Shows verify, check and drive on small examples.",
+    summary: "Starts a cluster, breaks it, and checks the traces of the run.",
     usage: "",
     example: "demo",
     load: () => import("./commands/demo.ts"),
@@ -152,7 +160,7 @@ export async function run(args: readonly string[], io: Io): Promise<number> {
     }
     // Match these errors by name, because importing their modules would slow down every command.
     if (error instanceof Error && error.name === "ModelError") return reportModelError(error, io);
-    if (error instanceof Error && ["AdapterError", "ProcessError"].includes(error.name)) {
+    if (error instanceof Error && error.name === "AdapterError") {
       io.err(`error: ${printableLines(error.message)}\n`);
       return EXIT.unreadable;
     }

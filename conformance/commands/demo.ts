@@ -1,69 +1,105 @@
 /**
- * `demo`: the main job in four steps: explore the model, check traces, explain a violation, and
- * drive a store.
+ * `demo`: runs the model as a real cluster, breaks it, and checks the traces that it has left.
  *
  * @module
  */
-import { verify } from "../../spec/verification.ts";
-import { checkTrace } from "../check/check_trace.ts";
-import { selectInvariants } from "../check/selection.ts";
+import { isDeepStrictEqual } from "node:util";
 import { EXIT, type Options, readArguments, UsageError } from "../cli/command.ts";
-import { redoubt, shipped } from "../cli/installation.ts";
-import { type Io, type Page, pageFor } from "../cli/terminal.ts";
-import { safetyText, safetyVerdict } from "../reports/safety.ts";
-import { mutantNamed } from "../searches/names.ts";
+import { redoubt } from "../cli/installation.ts";
+import { type Io, pageFor } from "../cli/terminal.ts";
+import { FIRST_VOLUME, LocalCluster } from "../cluster/local/local_cluster.ts";
+import { query } from "../cluster/local/query.ts";
+import { temporaryFolder } from "../runtime/file_system.ts";
+import { untilInterrupted } from "../runtime/interrupts.ts";
+import { Interrupted } from "../runtime/processes.ts";
 import { run as check } from "./check.ts";
-import { run as drive } from "./drive.ts";
 
 export const options: Options = {};
 
-const SCOPE = "tiny";
-const MUTANT = "own-record-only";
-const SCENARIOS = "az-down,all-nodes-crash,old-writer-returns,backtrack-to-a-mark,clone-diverges";
+const volume = FIRST_VOLUME;
+const FILL = `with recursive n(i) as (select 1 union all select i + 1 from n where i < 1000)
+  insert into accounts select i, 100 from n`;
+const TOTAL = "select count(*), sum(balance) from accounts";
 
-/**
- * Runs the demo. Exits with 0 only if all four steps succeed: the search finds no violation and
- * reaches every witness, the shipped traces pass, the mutant is caught, and `drive model` passes.
- */
+/** The cluster has answered otherwise than it must. */
+class WrongAnswer extends Error {}
+
+/** Runs the demo. Exits with 0 only if every query has the right answer, and the traces pass. */
 export async function run(args: string[], io: Io): Promise<number> {
   const { positionals } = readArguments(args, options);
   if (positionals.length > 0) throw new UsageError(`demo takes no ${positionals[0]}`);
-  const page = pageFor(io);
-  const title = (text: string) => io.out(`${page.style.strong(`--- ${text}`)}\n\n`);
-
-  title("1. Explore the model: every reachable state within bounds");
-  const run = verify(SCOPE);
-  io.out(`${safetyText({ ...run, counterexamples: [] }, page)}\n`);
-
-  title("2. Check recorded traces: examples, and a live PostgreSQL on a 4-of-6 quorum");
-  const checked = await check(["traces/conforming", "traces/postgresql"].map(shipped), io);
-  io.out("\n");
-
-  title("3. Break one rule of the model, and see it caught");
-  const caught = await showMutant(io, page);
-
-  title("4. Drive the model as any store is driven: faults from outside, checks by value");
-  const driven = await drive(["model", "--only", SCENARIOS], io);
-  io.out("\n");
-
-  const next = ["drive model", "verify small", "check FILE", `verify --mutant ${MUTANT}`];
-  io.out(`Next  ${next.map(redoubt).join("\n      ")}\n`);
-  const green = safetyVerdict(run) === "holds" && caught;
-  return green ? checked || driven : EXIT.violated;
+  await using folder = await temporaryFolder();
+  return await untilInterrupted(io, "the cluster is stopped and removed", async (signal) => {
+    const tour = new Tour(io, signal);
+    try {
+      await tour.take(folder.path);
+    } catch (error) {
+      if (!(error instanceof WrongAnswer)) throw error;
+      io.out(`${error.message}\n`);
+      return EXIT.violated;
+    }
+    tour.title("Check the traces of the nine processes against the invariants");
+    const verdict = await check([folder.path], io);
+    const next = ["cluster start data", "explore", "drive sqlite"];
+    io.out(`\nNext  ${next.map(redoubt).join("\n      ")}\n`);
+    return verdict;
+  });
 }
 
-/** Checks a mutant's counterexample as a trace. Returns true if the check finds the violation. */
-async function showMutant(io: Io, page: Page): Promise<boolean> {
-  const mutant = mutantNamed(MUTANT);
-  const only = [mutant.caughtBy];
-  const run = verify(mutant.scope, { mutant, invariants: selectInvariants({ only }) });
-  if (run.counterexample === undefined) return false;
-  const { files, verdict } = await checkTrace(run.counterexample, {
-    file: `${MUTANT}.trace`,
-    only,
-  });
-  if (verdict !== "violated") return false;
-  const counterexamples = [{ ...run.exploration.violation!, report: files[0]! }];
-  io.out(`${safetyText({ ...run, counterexamples }, page)}\n`);
-  return true;
+/** The steps on a running cluster. */
+class Tour {
+  readonly #io: Io;
+  readonly #signal: AbortSignal;
+  #steps = 0;
+
+  constructor(io: Io, signal: AbortSignal) {
+    this.#io = io;
+    this.#signal = signal;
+  }
+
+  title(text: string): void {
+    if (this.#signal.aborted) throw new Interrupted("interrupted");
+    this.#steps++;
+    this.#io.out(`${pageFor(this.#io).style.strong(`${this.#steps}. ${text}`)}\n`);
+  }
+
+  async take(dir: string): Promise<void> {
+    this.title("Start six storage nodes in three AZs, a writer, a replica and the control plane");
+    await using cluster = await LocalCluster.start(dir, {
+      say: (line) => this.#io.err(`${line}\n`),
+    });
+    const main = (await cluster.ready()).volumes[0]!.urls.writer;
+
+    this.title("Commit SQL, over PostgreSQL's protocol");
+    await query(main, `create table accounts (id integer primary key, balance integer); ${FILL}`);
+    await this.#expect("main", main, 1000, 100_000);
+
+    this.title("Destroy the disks of AZ B and one more, and fail over to read from what is left");
+    await cluster.destroy(["B", "c1"]);
+    await cluster.ask({ verb: "failOver", volume });
+    await this.#expect("main", main, 1000, 100_000);
+
+    this.title("Drop the table, and undo that by a backtrack");
+    await cluster.ask({ verb: "mark", volume, mark: "before" });
+    await query(main, "drop table accounts");
+    const answer = await query(main, TOTAL).then(() => undefined, ({ message }: Error) => message);
+    if (answer === undefined) throw new WrongAnswer("the table is still there");
+    this.#io.out(`   main: ${answer}\n`);
+    await cluster.ask({ verb: "backtrack", volume, to: { mark: "before" } });
+    await this.#expect("main", main, 1000, 100_000);
+
+    this.title("Clone the volume, and delete half of the clone's rows");
+    await cluster.ask({ verb: "clone", volume, as: "copy" });
+    const copy = (await cluster.status()).volumes[1]!.urls.writer;
+    await query(copy, "delete from accounts where id > 500");
+    await this.#expect("copy", copy, 500, 50_000);
+    await this.#expect("main", main, 1000, 100_000);
+  }
+
+  async #expect(name: string, url: string, rows: number, balance: number): Promise<void> {
+    const [[count, sum] = []] = await query(url, TOTAL);
+    this.#io.out(`   ${name}: ${count} accounts with a balance of ${sum}\n`);
+    if (isDeepStrictEqual([count, sum], [rows, balance])) return;
+    throw new WrongAnswer(`expected ${rows} accounts with a balance of ${balance}`);
+  }
 }

@@ -55,7 +55,7 @@ import {
   writeOutput,
 } from "../runtime/files.ts";
 import { untilInterrupted } from "../runtime/interrupts.ts";
-import { Interrupted, ProcessError } from "../runtime/processes.ts";
+import { Interrupted } from "../runtime/processes.ts";
 import { verdictOfJobs } from "../runtime/shards.ts";
 
 const GROUPS = [...new Set(ACTIONS.map(({ group }) => group))].join(", ");
@@ -109,7 +109,11 @@ export const options = {
     ...WORKLOAD_LIMITS.valueSize,
     summary: "Pads each value to this size, and checks the padding",
   },
-  mutant: { type: "string", value: "NAME", summary: "For the model: injects this bug" },
+  mutant: {
+    type: "string",
+    value: "NAME",
+    summary: "For the model or the cluster: injects this bug",
+  },
   misconfig: {
     type: "string",
     value: "NAME",
@@ -275,10 +279,13 @@ async function chosenAdapter(
     ...values.expect === undefined ? [] : ["--expect", values.expect],
   ];
   const isFile = name !== undefined && /[./\\]/.test(name);
-  const option = name === "model" ? "mutant" : "misconfig";
+  const hasMachines = name === "model" || name === "cluster";
+  const option = hasMachines ? "mutant" : "misconfig";
   const setting = mutant ?? misconfig;
-  if (mutant !== undefined && name !== "model") throw new UsageError("--mutant is for model");
-  if (misconfig !== undefined && (name === undefined || name === "model" || isFile)) {
+  if (mutant !== undefined && !hasMachines) {
+    throw new UsageError("--mutant is for model and cluster");
+  }
+  if (misconfig !== undefined && (name === undefined || hasMachines || isFile)) {
     throw new UsageError("--misconfig is for the real stores that ship");
   }
   if (name === undefined && program[0]) {
@@ -302,9 +309,11 @@ async function chosenAdapter(
   }
   const { MISCONFIGURATIONS } = await ADAPTERS[name]!.load();
   if (setting === undefined) return { open: () => openShipped(name), args: [...flags, name] };
-  if (!Object.hasOwn(MISCONFIGURATIONS, setting)) {
-    const what = name === "model" ? "simulated mutant" : "misconfiguration";
-    throw unknownName(what, setting, Object.keys(MISCONFIGURATIONS));
+  const settings = name === "cluster"
+    ? (await import("../cluster/mutants.ts")).CLUSTER_MUTANTS
+    : Object.keys(MISCONFIGURATIONS);
+  if (!settings.includes(setting)) {
+    throw unknownName(hasMachines ? "simulated mutant" : "misconfiguration", setting, settings);
   }
   const args = [...flags, name, `--${option}`, setting];
   return { open: () => openShipped(name, setting), args };
@@ -357,7 +366,7 @@ async function driveAll(
     });
   } catch (error) {
     if (error instanceof Interrupted) return { store, results, interruption: error };
-    if (!(error instanceof AdapterError || error instanceof ProcessError)) throw error;
+    if (!(error instanceof AdapterError)) throw error;
     return { store, results, error: error.message };
   } finally {
     progress.done();

@@ -11,6 +11,7 @@ import { pathToFileURL } from "node:url";
 import { EXIT, type ExitCode, type Options, readArguments, UsageError } from "../cli/command.ts";
 import { redoubt } from "../cli/installation.ts";
 import type { Io } from "../cli/terminal.ts";
+import { ClusterFolder } from "../cluster/local/folder.ts";
 import { addressOf, evidencePlace } from "../explorer/address.ts";
 import { isRun, type PageContent, recordings, writePage } from "../explorer/write.ts";
 import { tryOutput } from "../runtime/files.ts";
@@ -43,7 +44,9 @@ export async function run(args: string[], io: Io): Promise<ExitCode> {
 async function contentFor(name: string | undefined, io: Io): Promise<PageContent> {
   if (name === undefined) return {};
   // Names of scopes and claims contain no dot and no slash.
-  if (/[./\\]/.test(name) || isRun(name)) return await recordings([name], io);
+  if (/[./\\]/.test(name) || isRun(name) || new ClusterFolder(name).hasCluster) {
+    return await recordings([name], io);
+  }
   return { start: await addressNamed(name) };
 }
 

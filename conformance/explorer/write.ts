@@ -10,6 +10,7 @@ import { brotliDecompressSync } from "node:zlib";
 import { inflated } from "../../traces/mod.ts";
 import { UsageError } from "../cli/command.ts";
 import { reportWritten, tryOutput, writeOutput } from "../runtime/files.ts";
+import { areLogsOfOneRun } from "../check/merge.ts";
 import { findTraces, type InputTrace } from "../check/inputs.ts";
 import { redoubt, ROOT } from "../cli/installation.ts";
 import type { Level } from "../../spec/history/mod.ts";
@@ -122,6 +123,11 @@ function inputsAt(path: string): Input[] {
 export async function recordings(paths: readonly string[], io: Io): Promise<PageContent> {
   const inputs = paths.flatMap(inputsAt);
   const files = await inMemory(await findTraces(inputs.map(({ path }) => path), io));
+  // A folder that the merge rejects is still worth opening, one file at a time.
+  if (paths.length === 1 && !isRun(paths[0]!) && await areLogsOfOneRun(files).catch(() => false)) {
+    const logs = { name: paths[0]!, files: files.map(({ name, text }) => ({ name, text })) };
+    return { start: addressOf({ trace: logs.name }), traces: [logs] };
+  }
   const traces = files.map(({ name, text }) => {
     const input = inputs.find(({ path }) => path === name);
     return { name: input?.name ?? name, files: [{ name, text }], run: input?.run };
