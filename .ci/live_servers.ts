@@ -25,6 +25,16 @@ for (const [page, examples] of Object.entries(PAGES)) {
     follow(page, examples));
 }
 
+Deno.test("the steps of the tutorial docs/cluster.md work with psql", async () => {
+  const { text } = pages.find(({ path }) => path === "docs/cluster.md")!;
+  // The page's commands are typed in the clone, and this test must not write there.
+  const task = `deno() { command "${Deno.execPath()}" task -q --config "${
+    new URL("deno.json", ROOT).pathname
+  }" "\${@:2}"; }`;
+  const blocks = codeBlocks(text).filter(({ words }) => words[0] === "sh");
+  await inTempFolder((folder) => runShell([{ lines: [task] }, ...blocks], folder));
+});
+
 for (const { path, text } of pages) {
   const blocks = consoleBlocks(text).filter(({ live }) => live);
   if (blocks.length === 0) continue;
@@ -59,7 +69,7 @@ async function runShell(
   cwd: string,
 ): Promise<void> {
   const script = [
-    "trap 'kill -9 $(jobs -p); wait' EXIT",
+    "trap 'kill -9 $(jobs -p) || true; wait' EXIT",
     ...blocks.flatMap(({ lines }) => lines),
   ].join("\n");
   const args = ["180", "bash", "-e", "-c", script];
