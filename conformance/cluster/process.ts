@@ -1,5 +1,5 @@
 /**
- * One process of a cluster: a storage node, an instance or the control plane. Any error ends it with one
+ * One process of a cluster: a storage node, an instance or the control plane. An error ends it with one
  * line. A process keeps nothing but its disk, so to start it again is always safe.
  *
  * @module
@@ -8,7 +8,7 @@ import { readFileSync } from "node:fs";
 import process from "node:process";
 import type { Machine } from "../../checker/mod.ts";
 import { type ControlSettings, startControlPlane } from "./control/operator.ts";
-import { isDamage } from "./disk/database.ts";
+import { isDamage, isFull, type Remedies } from "./disk/database.ts";
 import type { HostOptions } from "./host/host.ts";
 import { startInstance } from "./instance/instance.ts";
 import type { Endpoint } from "./net/network.ts";
@@ -21,7 +21,7 @@ export type Role =
   | { readonly role: "control" } & ControlSettings;
 
 /** The one argument of a process, as JSON. */
-export type ProcessTask = Role & Omit<HostOptions, "secret" | "mutate" | "fail"> & {
+export type ProcessTask = Role & Omit<HostOptions, "secret" | "mutate" | keyof Remedies> & {
   /** The file with the cluster's secret. */
   readonly secretFile: string;
   /** The name of a mutant to run in place of the correct machines. */
@@ -30,7 +30,8 @@ export type ProcessTask = Role & Omit<HostOptions, "secret" | "mutate" | "fail">
   readonly followsParent?: boolean;
 };
 
-const SQLITE_FULL = 13;
+/** How often a process with a full disk tries again. Unit: milliseconds. */
+const RETRY_MS = 50;
 
 /** Runs the process that the program's argument describes. */
 export async function runProcess(
@@ -42,6 +43,12 @@ export async function runProcess(
     warn(reasonOf(error));
     return process.exit(1);
   };
+  const parent = process.ppid;
+  const waitForSpace = (attempts: number) => {
+    if (attempts === 1) warn("the disk is full; the process waits for space");
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, RETRY_MS);
+    if (task.followsParent && process.ppid !== parent) process.exit(0);
+  };
   process.on("uncaughtException", fail).on("unhandledRejection", fail);
   if (task.followsParent) process.stdin.on("end", () => process.exit(0)).resume();
   try {
@@ -50,6 +57,7 @@ export async function runProcess(
       secret: readFileSync(task.secretFile, "utf8").trim(),
       mutate: mutationOf(task),
       fail,
+      waitForSpace,
     };
     if (options.role === "storage") await startStorageNode(options, warn);
     if (options.role === "instance") await startInstance(options, options.sql);
@@ -61,7 +69,7 @@ export async function runProcess(
 
 function reasonOf(error: unknown): string {
   const { message, stack, code, errcode } = error as Error & { code?: string; errcode?: number };
-  if (code === "ENOSPC" || errcode === SQLITE_FULL) return "the disk is full";
+  if (isFull(error)) return "the disk is full";
   if (isDamage(error)) return `the disk is damaged: ${message}`;
   if (errcode !== undefined) return `the disk has failed: ${message}`;
   return code === undefined && error instanceof TypeError ? `${stack}` : message;

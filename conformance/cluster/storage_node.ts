@@ -57,7 +57,7 @@ export async function startStorageNode(
   options: HostOptions,
   warn: (line: string) => void,
 ): Promise<void> {
-  const open = () => new StorageNode(options, new Database(options.dir, options.fail));
+  const open = () => new StorageNode(options, new Database(options.dir, options));
   let node: StorageNode;
   try {
     node = open();

@@ -41,7 +41,7 @@ export async function startControlPlane(
   options: HostOptions,
   settings: ControlSettings,
 ): Promise<void> {
-  const control = new ControlPlane(options, new Database(options.dir, options.fail));
+  const control = new ControlPlane(options, new Database(options.dir, options));
   const operator = new Operator(control, settings);
   const requests = [
     "status",

@@ -2,7 +2,8 @@
  * The disk of a storage node or of the control plane: a SQLite database with the saved state of each
  * actor. A turn of the process is one transaction.
  *
- * After any error the process must end. SQLite's own log is then written again before it is read,
+ * A transaction that finds the disk full is repeated until there is space. After any other error the
+ * process must end. SQLite's own log is then written again before it is read,
  * because after a failed sync the kernel's cache holds bytes that the disk lacks (Rebello et al., ATC
  * 2020).
  *
@@ -40,6 +41,25 @@ export function isDamage(error: unknown): boolean {
   return error instanceof Damage || CODES_OF_DAMAGE.includes(errcode % 256);
 }
 
+const SQLITE_FULL = 13;
+
+/** Does an error mean that the disk has no space? */
+export function isFull(error: unknown): boolean {
+  const { code, errcode } = error as { code?: string; errcode?: number };
+  return code === "ENOSPC" || errcode === SQLITE_FULL;
+}
+
+/** What a process does when a write fails. No caller of the database may go on by a `catch`. */
+export interface Remedies {
+  /** Blocks the process for a moment. `attempts` counts the failed attempts of one transaction. */
+  readonly waitForSpace: (attempts: number) => void;
+  /** Ends the process, with an error. */
+  readonly fail: (error: unknown) => never;
+}
+
+/** A statement that writes, with its parameters. */
+type Update = readonly [sql: string, ...values: SQLInputValue[]];
+
 const SET_UP = [
   "pragma locking_mode = exclusive",
   "pragma journal_mode = wal",
@@ -62,18 +82,18 @@ export class Database {
    */
   readonly #counter: number;
   readonly #unlock: () => void;
-  readonly #fail: (error: unknown) => never;
+  readonly #remedies: Remedies;
   #commits = 0;
-  #isInTransaction = false;
+  /** The statements of the open transaction. */
+  #updates: Update[] = [];
 
   /**
    * Opens or creates the database in a folder, and checks its structure.
    *
-   * @param fail Ends the process after a failed write, which no caller may survive by a `catch`.
    * @throws An error for which {@link isDamage} is true, if the database is damaged.
    */
-  constructor(dir: string, fail: (error: unknown) => never) {
-    this.#fail = fail;
+  constructor(dir: string, remedies: Remedies) {
+    this.#remedies = remedies;
     mkdirSync(dir, { recursive: true });
     const unlock = tryLock(dir);
     if (unlock === undefined) throw new Error(`another process uses ${dir}`);
@@ -120,13 +140,24 @@ export class Database {
   }
 
   /** Runs a statement that writes, in the transaction of this turn. */
-  update(sql: string, ...values: SQLInputValue[]): void {
+  update(...update: Update): void {
+    let due: readonly Update[] = this.hasChanges ? [update] : [["begin"], update];
+    this.#updates.push(...due);
+    for (let attempts = 1; !this.#tryToRun(due); attempts++) {
+      this.#remedies.waitForSpace(attempts);
+      // SQLite may have undone the last statement only, or the whole transaction.
+      if (this.#sqlite.isTransaction) this.#tryToRun([["rollback"]]);
+      due = this.#updates;
+    }
+  }
+
+  /** Returns false if the disk is full. */
+  #tryToRun(updates: readonly Update[]): boolean {
     try {
-      if (!this.#isInTransaction) this.query("begin").run();
-      this.#isInTransaction = true;
-      this.query(sql).run(...values);
+      for (const [sql, ...values] of updates) this.query(sql).run(...values);
+      return true;
     } catch (error) {
-      this.#fail(error);
+      return isFull(error) ? false : this.#remedies.fail(error);
     }
   }
 
@@ -159,16 +190,16 @@ export class Database {
 
   /** True if this turn has written anything. */
   get hasChanges(): boolean {
-    return this.#isInTransaction;
+    return this.#updates.length > 0;
   }
 
   /** Commits and syncs the transaction of this turn. */
   commit(): void {
-    if (!this.#isInTransaction) return;
+    if (!this.hasChanges) return;
     this.#commits++;
     this.save(COMMITS, this.#commits);
     this.update("commit");
-    this.#isInTransaction = false;
+    this.#updates = [];
     // Deno ignores the position of a string.
     const line = Buffer.from(`${this.#commits} ${crc32(`${this.#commits}`)}`.padEnd(32));
     writeSync(this.#counter, line, 0, line.length, 0);

@@ -46,6 +46,25 @@ it("a database with a flipped bit in a value is damaged", async () => {
   assert(isDamage(assertThrows(() => openDatabase(dir), Error, "wrong checksum")));
 });
 
+it("a transaction that finds the disk full is committed whole once there is space", async () => {
+  await using folder = await temporaryFolder();
+  const limitTo = (pages: number) => database.query(`pragma max_page_count = ${pages}`).get();
+  let waits = 0;
+  const database = openDatabase(folder.path, () => {
+    waits++;
+    if (waits === 3) limitTo(1000);
+  });
+  limitTo(10);
+  database.save("small", "s");
+  database.save("large", "l".repeat(100_000));
+  database.commit();
+  database.close();
+  assertEquals(waits, 3);
+  const reopened = openDatabase(folder.path);
+  assertEquals([reopened.load("small"), reopened.load<string>("large")!.length], ["s", 100_000]);
+  reopened.close();
+});
+
 it("a database cannot be opened twice", async () => {
   await using folder = await temporaryFolder();
   const database = openDatabase(folder.path);

@@ -16,13 +16,14 @@ import {
 } from "../../../model/protocol/mod.ts";
 import { linesOf, type RecordedVolume } from "../../../spec/refinement/steps/mod.ts";
 import { CONTROL, type Directory, PLACEMENT } from "../directory.ts";
+import type { Remedies } from "../disk/database.ts";
 import { type Endpoint, Network, type Service } from "../net/network.ts";
 import type { Piece } from "../redo.ts";
 import { type ActorId, Actors } from "./actors.ts";
 import type { Lines, Trace } from "./trace.ts";
 
 /** How a process is started. */
-export interface HostOptions {
+export interface HostOptions extends Remedies {
   readonly name: string;
   /** Where to listen for the other processes. */
   readonly endpoint: Endpoint;
@@ -35,8 +36,6 @@ export interface HostOptions {
   readonly trace: string;
   /** Returns the machine to run in place of a correct machine. */
   readonly mutate: (machine: Machine) => Machine;
-  /** Ends the process, with an error. */
-  readonly fail: (error: unknown) => never;
 }
 
 /** A message of a machine, with the bytes that it names. */
