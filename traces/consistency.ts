@@ -50,8 +50,9 @@ interface Use {
  * already checked the layout: the `trace` line, the `declares` line and the kinds.
  *
  * A name that no `group` line declares is probably misspelt. It may be declared after its first
- * use, because a new segment is filled before it becomes a member. Names are not checked in a trace
- * without `group` lines, nor where a `node` may be an instance.
+ * use, because a new segment is filled before it becomes a member. A segment that never does is
+ * declared by its `membership-epoch`. Names are not checked in a trace without `group` lines, nor
+ * where a `node` may be an instance.
  */
 export class TraceValidator {
   readonly #file: string;
@@ -186,7 +187,9 @@ export class TraceValidator {
         return;
       case "pgcl":
       case "pgmrpl":
+        return this.#use(located, volume, "group", "pg", event.pg);
       case "membership-epoch":
+        if (event.seg !== undefined) volume.segment.add(event.seg);
         return this.#use(located, volume, "group", "pg", event.pg);
       case "gossip":
       case "baseline":

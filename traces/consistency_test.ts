@@ -27,6 +27,12 @@ function rejection(text: string): string {
   return `${error.line}:${error.column} ${error.message.split("\n").at(-1)}`;
 }
 
+Deno.test("the trace validator accepts a new segment that enters an epoch and never becomes a member", () => {
+  const filling = "gossip seg=a5 from=b1 lsn=1";
+  assertThrows(() => follow(lines(GROUP, filling)), TraceError, "Expected a segment");
+  follow(lines(GROUP, "membership-epoch pg=p0 mepoch=1 seg=a5", filling));
+});
+
 Deno.test("the trace validator accepts a disk-loss event that does not say which volume the disk belongs to", () => {
   const group = "group pg=p members=z write=1/all read=1/all volume=v";
   follow(lines(group, "disk-loss node=z"));
