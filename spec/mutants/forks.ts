@@ -49,6 +49,19 @@ export const forkMutants: readonly StorageMutant[] = [
     },
   },
   {
+    name: "fork-of-the-blocks-alone",
+    summary:
+      "A segment of a clone shares the blocks of its source, but not the log above the GC point.",
+    scope: "fork",
+    caughtBy: "K6",
+    rule: "segment.takeShared",
+    replacement: assign(({ event }) => {
+      if (event.type !== "inherit") return {};
+      const scl = event.contents.collected;
+      return { ...event.contents, updateQueue: [], hotLog: [], coldLog: [], applied: [], scl };
+    }),
+  },
+  {
     name: "fork-taken-twice",
     summary: "A fork that arrives again resets a running segment of the clone to the fork point.",
     scope: "fork",
