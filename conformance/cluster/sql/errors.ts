@@ -66,8 +66,12 @@ const BY_MESSAGE: readonly (readonly [RegExp, string])[] = [
   [/^integer overflow/, "22003"],
 ];
 
-const DIALECT_HINT = "The SQL dialect is SQLite's, and there is no pg_catalog. " +
+const DIALECT_HINT = "The SQL dialect is SQLite's, and not PostgreSQL's.";
+const CATALOG_HINT = "The SQL dialect is SQLite's, and there is no pg_catalog. " +
   "To list the tables, use: select * from sqlite_schema";
+
+/** A syntax error and an unknown function. */
+const CODES_OF_DIALECT = ["42601", "42883"];
 
 /** Translates the error that SQLite gave for the statement `sql`. */
 export function fromSqlite(resultCode: number, message: string, sql: string): SqlError {
@@ -77,6 +81,8 @@ export function fromSqlite(resultCode: number, message: string, sql: string): Sq
   if (code === "0A000") {
     return new SqlError(code, "ATTACH, VACUUM INTO and pragmas that change storage are refused");
   }
-  const asksCatalog = /\b(pg_catalog|information_schema)\b/i.test(sql);
-  return new SqlError(code, message, asksCatalog ? { hint: DIALECT_HINT } : {});
+  if (/\b(pg_catalog|information_schema)\b/i.test(sql)) {
+    return new SqlError(code, message, { hint: CATALOG_HINT });
+  }
+  return new SqlError(code, message, CODES_OF_DIALECT.includes(code) ? { hint: DIALECT_HINT } : {});
 }

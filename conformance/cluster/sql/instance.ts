@@ -19,7 +19,7 @@ const ACTION_ATTACH = 24;
 const DENY = 1;
 /** Pragmas that can be read but not set, since they would damage the volume or other sessions. */
 const FIXED_PRAGMAS =
-  /^(journal_mode|locking_mode|page_size|temp_store|writable_schema|schema_version|hard_heap_limit)$/i;
+  /^(encoding|journal_mode|locking_mode|page_size|temp_store|writable_schema|schema_version|hard_heap_limit)$/i;
 
 /** An instance is not re-entrant, so all calls into it are made inside `turn`. */
 export class Instance implements Host {

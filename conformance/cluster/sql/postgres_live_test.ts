@@ -122,6 +122,28 @@ describe("servePostgres", () => {
     assertEquals(rows.map(({ v }: { v: string }) => v), texts);
   });
 
+  itWithServer("runs the statements of one query as one transaction", async () => {
+    const client = await login();
+    const insert = (k: number) => `insert into t (k) values (${k})`;
+    const keys = async () => (await client.query("select group_concat(k) k from t")).rows[0].k;
+    assertEquals(await failure(client.query(`${insert(1)}; ${insert(1)}`)), "23505");
+    assertEquals(await keys(), null);
+    await failure(client.query(`${insert(2)}; commit; ${insert(3)}; ${insert(2)}`));
+    assertEquals(await keys(), "2");
+    await client.query(`${insert(4)}; begin; ${insert(5)}`);
+    await client.query("rollback");
+    await client.query(`${insert(6)}; ${insert(7)}`);
+    await client.query("rollback");
+    assertEquals(await keys(), "2,6,7");
+  });
+
+  itWithServer("refuses another encoding, and names the dialect at a syntax error", async () => {
+    const client = await login();
+    assertEquals(await failure(client.query("pragma encoding = 'UTF-16'")), "0A000");
+    const { hint } = await assertRejects(() => client.query("select 1::int")) as { hint: string };
+    assertStringIncludes(hint, "SQLite's");
+  });
+
   itWithServer("sends a result in parts if the client asks for that", async () => {
     const client = await login();
     await client.query("insert into t (k) values (1), (2), (3)");

@@ -16,6 +16,7 @@ import {
   message,
   violation,
 } from "./messages.ts";
+import { Script } from "./script.ts";
 import type { Answer, Session } from "./session.ts";
 import { splitStatements, type Statement } from "./statements.ts";
 import type { Output, Reader } from "./streams.ts";
@@ -146,8 +147,9 @@ export class Queries {
   async #query(sql: string): Promise<void> {
     const statements = splitStatements(sql);
     if (statements.length === 0) this.#output.add(EMPTY_QUERY);
+    const script = new Script(this.#session, statements);
     for (const statement of statements) {
-      const answer = await this.#session.run(statement);
+      const answer = await script.run(statement);
       const needsDescription = answer.columns.length > 0;
       const portal = { statement, parameters: [], formats: [], rowsSent: 0 };
       await this.#execute({ ...portal, needsDescription, answer }, 0);
