@@ -1,7 +1,7 @@
 /** Runs real clusters on loopback. Needs the network, so only `deno task test:live` runs it. */
 import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { Buffer } from "node:buffer";
-import { readFileSync, statSync, writeFileSync } from "node:fs";
+import { cpSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { connect } from "node:net";
 import process from "node:process";
 import { DatabaseSync } from "node:sqlite";
@@ -149,6 +149,59 @@ Deno.test(
   },
 );
 
+Deno.test("a cluster with a backtrack window of an hour", LIVE, async (t) => {
+  await using folder = await temporaryFolder();
+  await using cluster = await started(folder.path);
+  const count = async () => (await query(cluster.writer, "select count(*) from t"))[0]![0];
+  await query(cluster.writer, "create table t (v)");
+
+  await t.step("a mark that the control plane's crash has lost is set again", async () => {
+    const { processes, volumes } = await cluster.status();
+    const { pid } = processes.find(({ name }) => name === volumes[0]!.writer!.instance)!;
+    await query(cluster.writer, "insert into t values (1)");
+    process.kill(pid!, "SIGSTOP");
+    await sleep(900);
+    await cluster.kill(["control"]).finally(() => process.kill(pid!, "SIGCONT"));
+    await cluster.restart(["control"]);
+    await cluster.ready();
+    await sleep(2500);
+    await cluster.ask({ verb: "backtrack", volume, to: { time: Date.now() } });
+    assertEquals(await count(), 1);
+  });
+
+  await t.step("the name of a mark is not given twice", async () => {
+    const mark = () => runCli("cluster", "mark", folder.path, "once");
+    assertEquals((await mark()).code, 0);
+    assertMatch((await mark()).err, /once is already main at/);
+  });
+
+  await t.step("a transaction of many megabytes commits", async () => {
+    await query(cluster.writer, "insert into t values (randomblob(8e6))");
+    assertEquals(await count(), 2);
+  });
+
+  await t.step(
+    "the traces pass if the cluster stops during a repair, and show the faults",
+    async () => {
+      await cluster.kill(["c2"]);
+      await cluster.destroy(["A", "b1"]);
+      const hasNewcomer = () =>
+        /seg=a5/.test(readFileSync(`${folder.path}/control/control.trace`, "utf8"));
+      await until(cluster, "a newcomer", hasNewcomer);
+      await sleep(500);
+      await cluster.stop();
+      await assertTracesPass(folder.path);
+      assertMatch(readFileSync(`${folder.path}/operator.trace`, "utf8"), /^disk-loss node=b1 /m);
+    },
+  );
+
+  await t.step("a repair that has lacked a read quorum goes on after a restart", async () => {
+    await using again = await started(folder.path);
+    await until(again, "the repair", isRepaired);
+    assertEquals(await count(), 2);
+  });
+});
+
 Deno.test("a cluster on one machine", LIVE, async (t) => {
   await using folder = await temporaryFolder();
   const dir = folder.path;
@@ -184,6 +237,33 @@ Deno.test("a cluster on one machine", LIVE, async (t) => {
       assertEquals(await count(), 2);
     },
   );
+
+  await t.step("an endpoint refuses the name of another volume", async () => {
+    await assertRejects(() => count(cluster.writer.replace(/main$/, "copy")), Error, "not copy");
+  });
+
+  await t.step("a verb on a copy of the folder does not reach the cluster", async () => {
+    await using copy = await temporaryFolder();
+    for (const name of ["cluster.json", "secret"]) cpSync(`${dir}/${name}`, `${copy.path}/${name}`);
+    assertMatch((await runCli("cluster", "stop", copy.path)).err, /no cluster runs/);
+  });
+
+  await t.step("no disk is destroyed while the control plane is down", async () => {
+    await cluster.kill(["control"]);
+    await assertRejects(() => cluster.destroy(["A"]), Refusal, "control plane is down");
+    await cluster.restart(["control"]);
+    await cluster.ready();
+  });
+
+  await t.step("the reader endpoint leads to the writer while the replica is frozen", async () => {
+    const { processes, volumes } = await cluster.ready();
+    const { pid } = processes.find(({ name }) => name === volumes[0]!.replicas[0]!.instance)!;
+    process.kill(pid!, "SIGSTOP");
+    await until(cluster, "the replica's silence", ({ volumes }) => !volumes[0]!.replicas[0]);
+    const rows = await count(cluster.reader).finally(() => process.kill(pid!, "SIGCONT"));
+    assertEquals(rows, 2);
+    await cluster.ready();
+  });
 
   await t.step("the reader endpoint shows the commits, and takes no write", async () => {
     assertEquals(await count(cluster.reader), 2);

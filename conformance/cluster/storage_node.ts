@@ -98,6 +98,8 @@ class StorageNode extends Worker {
   async start(): Promise<void> {
     for (const name of this.#database.names.filter((name) => name.includes("/"))) {
       this.actors.start(idOf(name), segment, this.#database.load(name));
+      const { volume, actor: node } = idOf(name);
+      this.trace.add({ kind: "restart", node, volume });
       for (const type of ["crash", "restart"]) this.actors.give(idOf(name), { type });
     }
     await this.join({ life: this.#life });

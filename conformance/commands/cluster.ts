@@ -26,7 +26,13 @@ import {
   WINDOW,
 } from "../cluster/local/local_cluster.ts";
 import { Network, Refusal } from "../cluster/net/network.ts";
-import { endpointLines, markLines, momentText, statusLines } from "../reports/cluster.ts";
+import {
+  endpointLines,
+  markLines,
+  momentText,
+  mutantLines,
+  statusLines,
+} from "../reports/cluster.ts";
 import { untilInterrupted } from "../runtime/interrupts.ts";
 
 export const options = {
@@ -101,10 +107,15 @@ const START = {
 const VERBS: Readonly<Record<string, Verb>> = {
   status: {
     takes: "",
-    options: [],
+    options: ["volume"],
     summary: "Shows the endpoints, and each node with its log points and its lag",
-    async run({ tell, style }) {
-      const status = await tell<LocalStatus>("status");
+    async run({ tell, values: { volume }, style }) {
+      const all = await tell<LocalStatus>("status");
+      const volumes = all.volumes.filter(({ name }) => volume === undefined || name === volume);
+      if (volume !== undefined && volumes.length === 0) {
+        throw unknownName("volume", volume, all.volumes.map(({ name }) => name));
+      }
+      const status = { ...all, volumes };
       return [status, ...statusLines(status, style)];
     },
   },
@@ -122,6 +133,9 @@ const VERBS: Readonly<Record<string, Verb>> = {
     options: ["volume"],
     summary: "Names the present state, for as long as it is in the window",
     async run({ ask, volume, words: [name] }) {
+      const moments = await ask<Moment[]>({ verb: "marks", volume });
+      const older = moments.find((one) => one.name === name);
+      if (older) throw new UsageError(`${name} is already ${volume} at ${momentText(older)}`);
       const moment = await ask<Moment>({ verb: "mark", volume, mark: checkedName("mark", name!) });
       return [moment, `${name} is ${volume} at ${momentText(moment)}`];
     },
@@ -138,7 +152,7 @@ const VERBS: Readonly<Record<string, Verb>> = {
   backtrack: {
     takes: "MARK|TIME",
     options: ["volume"],
-    summary: "Goes back, or forward again. A time is 90s, 5m or 1h ago, 14:30:05, or in ISO 8601",
+    summary: "Goes back, or forward again. TIME is an age (90s, 5m, 1h), 14:30:05, or ISO 8601",
     async run({ ask, volume, words: [to] }) {
       const moment = await ask<Moment>({ verb: "backtrack", volume, to: targetOf(to!) });
       return [moment, `${volume} is as it was at ${momentText(moment)}`];
@@ -191,7 +205,7 @@ const VERBS: Readonly<Record<string, Verb>> = {
   destroy: onNodes(
     "destroy",
     "Erases the disks of nodes. They are replaced and repaired",
-    "destroyed, and being repaired from the other copies",
+    "destroyed, and started empty; segments are repaired from the other copies",
   ),
   stop: {
     takes: "",
@@ -318,9 +332,10 @@ async function untilReady(cluster: LocalCluster, io: Io): Promise<LocalStatus> {
   }
 }
 
-function greeting({ volumes }: LocalStatus, dir: string, style: Style): string[] {
+function greeting({ volumes, mutant }: LocalStatus, dir: string, style: Style): string[] {
   return [
     ...volumes.flatMap((volume) => [...endpointLines(volume, style), ""]),
+    ...mutantLines(mutant, style),
     "Connect with psql or any client of PostgreSQL. The dialect of SQL is SQLite's.",
     "This is a reference implementation, and not a database for production.",
     `Ctrl-C stops it. In another terminal: ${redoubt(`cluster status ${shellQuoted(dir)}`)}`,
@@ -335,7 +350,7 @@ async function operate(
   io: Io,
 ): Promise<number> {
   const folder = new ClusterFolder(dir);
-  const supervisor = folder.load()?.supervisor;
+  const supervisor = folder.supervisor;
   const notRunning = new Refusal(
     `no cluster runs in ${dir}; start one with ${redoubt(`cluster start ${shellQuoted(dir)}`)}`,
   );

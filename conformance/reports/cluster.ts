@@ -32,6 +32,8 @@ export function endpointLines({ name, urls }: Volume, style: Style): string[] {
 const lagOf = (point: Lsn | undefined, own: Lsn | undefined) =>
   point === undefined || own === undefined ? "" : `${point > own ? point - own : 0}`;
 
+const SEGMENT_HEADER = ["node", "group", "segment", "SCL", "lag", "GC point", "state"];
+
 function segmentRow(
   { pg, pgcl }: GroupState,
   { node, segment, state, scl, collected }: SegmentStatus,
@@ -42,12 +44,12 @@ function segmentRow(
 }
 
 function volumeLines(volume: Volume, style: Style): string[] {
-  const { writer, replicas, groups, epoch } = volume;
+  const { id, writer, replicas, groups, epoch } = volume;
   const instances = [
-    ...writer ? [[writer.instance, "writer", `${writer.vdl}`, ""]] : [],
+    ...writer ? [[writer.instance, "writer", writer.actor, `${writer.vdl}`, ""]] : [],
     ...replicas.map((
-      { instance, vdl },
-    ) => [instance, "replica", `${vdl}`, lagOf(writer?.vdl, vdl)]),
+      { instance, actor, vdl },
+    ) => [instance, "replica", actor, `${vdl}`, lagOf(writer?.vdl, vdl)]),
   ];
   const segments = groups.flatMap((group) =>
     group.segments.map((one) => segmentRow(group, one, style))
@@ -56,15 +58,14 @@ function volumeLines(volume: Volume, style: Style): string[] {
   const repairs = groups.filter(({ isStable }) => !isStable).map(({ pg }) => pg);
   return [
     ...endpointLines(volume, style),
-    `  volume epoch ${epoch}${writer ? "" : `, ${style.bad("no writer")}`}${
+    `  ${id} in traces, volume epoch ${epoch}${writer ? "" : `, ${style.bad("no writer")}`}${
       repairs.length > 0 ? `, ${style.unsure(`repairing ${repairs.join(" and ")}`)}` : ""
     }`,
     "",
     ...instances.length > 0
-      ? [...table([["instance", "role", "VDL", "lag"], ...instances], style), ""]
+      ? [...table([["instance", "role", "in traces", "VDL", "lag"], ...instances], style), ""]
       : [],
-    ...table([["node", "group", "segment", "SCL", "lag", "GC point", "state"], ...segments], style),
-    "",
+    ...segments.length > 0 ? [...table([SEGMENT_HEADER, ...segments], style), ""] : [],
   ];
 }
 
@@ -82,10 +83,22 @@ function processRow({ name, state, pid, why }: ProcessStatus, style: Style): str
   ];
 }
 
+/** The warning that a cluster runs a mutant, if it does. */
+export function mutantLines(mutant: string | undefined, style: Style): string[] {
+  return mutant === undefined ? [] : [style.bad(`This cluster runs with the bug ${mutant}.`), ""];
+}
+
+const LEGEND = [
+  "VDL: the volume is durable up to this LSN. Lags are in LSNs.",
+  "A group has half of the pages, in six segments. SCL: the segment is complete up to this LSN.",
+  "GC point: the segment has freed older versions.",
+];
+
 /** The whole status. */
-export function statusLines({ processes, volumes }: LocalStatus, style: Style): string[] {
+export function statusLines({ mutant, processes, volumes }: LocalStatus, style: Style): string[] {
   const isStale = processes[0]!.state !== "up";
   return [
+    ...mutantLines(mutant, style),
     style.strong("Processes"),
     ...table(
       [["node", "kind", "pid", "state"], ...processes.map((one) => processRow(one, style))],
@@ -96,10 +109,7 @@ export function statusLines({ processes, volumes }: LocalStatus, style: Style): 
       ? [style.unsure("The control plane is down, so what follows may be out of date."), ""]
       : [],
     ...volumes.flatMap((volume) => volumeLines(volume, style)),
-    style.faint(
-      "VDL: the volume is durable up to this LSN. SCL: the segment is complete up to this LSN.",
-    ),
-    style.faint("Lags are in LSNs."),
+    ...LEGEND.map((line) => style.faint(line)),
   ];
 }
 
@@ -125,6 +135,7 @@ export function markLines(
     ]);
   return [
     ...named.length > 0 ? table([["mark", "time", "LSN", ""], ...named], style) : [],
-    `A backtrack can go to any second since ${new Date(moments[0]!.time).toISOString()}.`,
+    `A backtrack can go to any time since ${new Date(moments[0]!.time).toISOString()}.`,
+    "It reaches the last state that was marked by then. A mark is set every second.",
   ];
 }

@@ -8,6 +8,7 @@ import { join, resolve } from "node:path";
 import process from "node:process";
 import { fileURLToPath } from "node:url";
 import { ROOT } from "../cli/installation.ts";
+import { runToEnd } from "./processes.ts";
 
 /** The source of each program. In the package for npm, a program is `dist/NAME.js`. */
 export const PROGRAMS = {
@@ -16,6 +17,8 @@ export const PROGRAMS = {
   node: "conformance/cluster/node.ts",
   mutated_node: "conformance/cluster/mutated_node.ts",
 } as const;
+
+const DOWNLOAD_MS = 300_000;
 
 /** The name of a program. */
 export type Program = keyof typeof PROGRAMS;
@@ -32,9 +35,22 @@ export function commandOf(program: Program): string[] {
   if (!process.versions.deno) {
     return [process.execPath, "--experimental-strip-types", "--no-warnings", fileURLToPath(url)];
   }
+  return [process.execPath, "run", "--allow-all", ...denoFlags(), url.href];
+}
+
+/**
+ * Fills Deno's cache with some programs and their packages, so that they can start without a network.
+ * A failure is left for the start of a program to report.
+ */
+export async function download(programs: readonly Program[]): Promise<void> {
+  if (!process.versions.deno) return;
+  const urls = programs.map((program) => urlOf(program).href);
+  await runToEnd(process.execPath, ["cache", ...denoFlags(), ...urls], { timeout: DOWNLOAD_MS });
+}
+
+function denoFlags(): string[] {
   const config = denoConfig();
-  const flags = ["--allow-all", "--quiet", "--no-lock", ...config ? ["--config", config] : []];
-  return [process.execPath, "run", ...flags, url.href];
+  return ["--quiet", "--no-lock", ...config ? ["--config", config] : []];
 }
 
 /** The configuration of the nearest project above the main module, as Deno itself finds it. */

@@ -241,6 +241,11 @@ export class ControlPlane extends Host {
       kept as SegmentSet,
     );
     if (newcomers.length > 0 && newcomers.every((one) => one === null)) return;
+    // A newcomer writes lines before it is a member, and may never become one.
+    for (const seg of newcomers.filter((one) => one !== null)) {
+      const line = { kind: "membership-epoch", pg: pg as PgId, mepoch: FIRST_EPOCH, seg } as const;
+      this.trace.add({ ...line, volume: from.volume });
+    }
     this.actors.give(from, { type: "spares", newcomers, request });
   }
 

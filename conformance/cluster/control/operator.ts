@@ -28,6 +28,9 @@ const TEND_MS = 100;
 /** How often a volume that changes gets a mark: the precision of a backtrack to a time. Unit: ms. */
 const MARK_MS = 1000;
 
+/** The name of a mark, and when it is not needed. */
+type MarkOptions = Pick<MarkRequest, "unlessAsAt"> & { readonly name?: string | undefined };
+
 /** The settings of the control plane. */
 export interface ControlSettings {
   /** The name of the volume that a new cluster has. */
@@ -95,7 +98,7 @@ export class Operator {
       const moments = this.#timeline.of(volume);
       const first = moments.findLastIndex(({ time }) => time < start);
       if (first >= 0) this.#narrowWindow(volume, moments.slice(first));
-      this.#setMark(volume, { isOptional: true }).catch(() => {});
+      this.#trySetMark(volume, { unlessAsAt: moments.at(-1)?.lsn });
     }
   }
 
@@ -131,21 +134,28 @@ export class Operator {
 
   /** Names the present state of a volume. */
   async mark({ volume: name, mark }: Requests["mark"]): Promise<Moment> {
-    const volume = this.#idOf(name);
-    const attempt = () =>
-      this.#setMark(volume, { isOptional: false, name: mark }).catch(() => undefined);
-    return await this.#until(attempt, () => new Refusal(`${name} has no writer`));
+    return await this.#markNow(name, mark);
   }
 
-  async #setMark(
-    volume: VolumeId,
-    { isOptional, name }: { isOptional: boolean; name?: string },
-  ): Promise<Moment | undefined> {
+  /** Sets a mark, as soon as the volume has a writer. */
+  #markNow(volumeName: string, name?: string): Promise<Moment> {
+    const volume = this.#idOf(volumeName);
+    return this.#until(
+      () => this.#trySetMark(volume, { name }),
+      () => new Refusal(`${volumeName} has no writer`),
+    );
+  }
+
+  #trySetMark(volume: VolumeId, options: MarkOptions): Promise<Moment | undefined> {
+    return this.#setMark(volume, options).catch(() => undefined);
+  }
+
+  async #setMark(volume: VolumeId, { unlessAsAt, name }: MarkOptions): Promise<Moment | undefined> {
     const { network, directory } = this.#control;
     const writer = this.#writerOf(volume);
     if (writer === undefined) return undefined;
     const time = Date.now();
-    const request: MarkRequest = { volume, actor: writer.actor, isOptional };
+    const request: MarkRequest = { volume, actor: writer.actor, unlessAsAt };
     const lsn = await network.call<Lsn | undefined>(
       directory.members[writer.process]!.endpoint,
       "mark",
@@ -170,7 +180,7 @@ export class Operator {
     const volume = this.#idOf(name);
     this.#momentAt(name, to);
     // This mark is where a later backtrack can go forward to.
-    await this.#setMark(volume, { isOptional: true }).catch(() => {});
+    await this.#markNow(name);
     const moment = this.#momentAt(name, to);
     const before = this.#control.registry.inventory.started[volume]!;
     const ask = () =>
@@ -184,7 +194,7 @@ export class Operator {
     );
     this.#timeline.add(volume, { lsn: moment.lsn, time: Date.now() });
     await this.#untilWriter(volume, before, "the backtrack");
-    await this.#setMark(volume, { isOptional: true }).catch(() => {});
+    await this.#trySetMark(volume, {});
     return moment;
   }
 
@@ -223,7 +233,11 @@ export class Operator {
   async delete({ volume: name }: Requests["delete"]): Promise<void> {
     const volume = this.#idOf(name);
     const { volumes } = this.#control.directory;
-    if (Object.keys(volumes).length === 1) throw new Refusal(`${name} is the only volume`);
+    // A clone that has not opened yet may still fail.
+    const { started } = this.#control.registry.inventory;
+    if (!Object.keys(volumes).some((other) => other !== volume && started[other])) {
+      throw new Refusal(`${name} is the only volume`);
+    }
     const ask = () =>
       !volumes[volume] || this.#control.actors.give({ volume, actor: VOLUME }, { type: "delete" });
     await this.#until(ask, () => new Refusal(`a clone of ${name} is still being made`));
@@ -234,10 +248,7 @@ export class Operator {
   /** Lets the window of a volume begin at its oldest named mark, or else now. Returns that LSN. */
   async collect({ volume: name }: Requests["collect"]): Promise<Lsn | undefined> {
     const volume = this.#idOf(name);
-    await this.#until(
-      () => this.#setMark(volume, { isOptional: false }),
-      () => new Refusal(`${name} has no writer`),
-    );
+    await this.#markNow(name);
     return this.#narrowWindow(
       volume,
       this.marks({ volume: name }).filter((one) => one.name !== undefined),

@@ -40,6 +40,8 @@ export interface GroupState {
 /** An instance that serves a volume. */
 export interface InstanceStatus {
   readonly instance: string;
+  /** The name of its writer or replica in traces. */
+  readonly actor: string;
   readonly sql: Endpoint;
   /** Volume Durable LSN, as the instance knows it. */
   readonly vdl: Lsn;
@@ -82,7 +84,7 @@ function volumeStatusOf(control: ControlPlane, volume: VolumeId, entry: VolumeEn
     const report = registry.reportOn({ volume, actor });
     if (!report?.isReady || entry.isBacktracking) return [];
     const instance = entry.instances[actor]!.process;
-    return [{ instance, sql: directory.members[instance]!.sql!, vdl: report.lsn }];
+    return [{ instance, actor, sql: directory.members[instance]!.sql!, vdl: report.lsn }];
   };
   const latest = registry.latestWriter(volume);
   const [writer] = latest ? serving(latest.actor) : [];

@@ -17,8 +17,8 @@ import {
 /** The period of each timer. Unit: milliseconds. */
 const PERIODS: Readonly<Record<Timer, number>> = {
   resend: 40,
-  poll: 100,
-  compact: 250,
+  poll: 400,
+  compact: 500,
   probe: 200,
   timeout: 1000,
 };
@@ -26,6 +26,7 @@ const PERIODS: Readonly<Record<Timer, number>> = {
 /** The machines with periods of their own. A replica lags by its `poll`. */
 const OWN_PERIODS: Readonly<Record<string, Partial<typeof PERIODS>>> = {
   replica: { poll: 40 },
+  controlPlane: { probe: 500, timeout: 2000 },
   clone: { timeout: 4000 },
 };
 

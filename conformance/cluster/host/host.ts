@@ -52,8 +52,21 @@ export interface Letter extends ActorId, Parcel {
 
 /** The letters of one turn to one process, and the sender's logical time. */
 interface Mail {
+  /** The port of the sender's control plane. A copy of a cluster's folder has the same secret, but another port. */
+  readonly cluster: number;
   readonly time: number;
   readonly letters: readonly Letter[];
+}
+
+/** Mail whose pieces are larger than this is confirmed by its receiver. Unit: bytes. */
+const BULK_BYTES = 2 ** 18;
+
+/** How long a confirmation may take. Unit: milliseconds. */
+const BULK_MS = 10_000;
+
+function isBulk(letters: readonly Letter[]): boolean {
+  const pieces = letters.flatMap((letter) => letter.pieces ?? []);
+  return pieces.reduce((sum, { bytes }) => sum + bytes.length, 0) > BULK_BYTES;
 }
 
 /** The writer on whose instance an actor runs, or else the actor itself. */
@@ -68,6 +81,11 @@ export abstract class Host {
   directory: Directory = { version: 0, members: {}, volumes: {} };
   protected readonly options: HostOptions;
   #outbox: Letter[] = [];
+  /**
+   * The processes that are still taking in bulk mail from this one. Letters to them are dropped, as a full
+   * link would drop them. Otherwise every `resend` and `poll` would queue the same megabytes again.
+   */
+  readonly #congested = new Set<string>();
   #isTurnEnding = false;
 
   constructor(options: HostOptions, trace: Trace) {
@@ -114,11 +132,16 @@ export abstract class Host {
 
   /** Listens for letters, and offers further functions. */
   protected listen(service: Service): Promise<Endpoint> {
-    const mail = ({ time, letters }: Mail) => {
+    const mail = ({ cluster, time, letters }: Mail) => {
+      if (cluster !== this.options.control.port) return;
       this.trace.hear(time);
       for (const letter of letters) this.deliver(letter);
     };
-    return this.network.serve(this.options.endpoint, { ...service, mail });
+    const bulkMail = (bulk: Mail) => {
+      mail(bulk);
+      this.flush();
+    };
+    return this.network.serve(this.options.endpoint, { ...service, mail, bulkMail });
   }
 
   #onStep(volume: VolumeId, step: ActorStep): void {
@@ -137,10 +160,11 @@ export abstract class Host {
         this.serve(from, message);
         continue;
       }
-      parcel ??= this.pack(from, message);
       const [volume, actor] = to.includes("/")
         ? to.split("/") as [string, string]
         : [from.volume, to];
+      if (this.#congested.has(this.#processOf({ volume, actor }))) continue;
+      parcel ??= this.pack(from, message);
       const sender = volume === from.volume ? from.actor : inVolume(from.volume, from.actor);
       const letter = { volume, actor, from: sender, ...parcel };
       if (this.actors.stateOf(letter) === undefined) this.post(letter);
@@ -171,12 +195,18 @@ export abstract class Host {
     }
     const mails = Map.groupBy(this.#outbox, (letter) => this.#processOf(letter));
     this.#outbox = [];
-    for (const [name, letters] of mails) {
-      const to = name === CONTROL ? this.options.control : this.directory.members[name]?.endpoint;
-      if (to && name !== this.name) {
-        this.network.post(to, "mail", { time: this.trace.time, letters } satisfies Mail);
-      }
-    }
+    for (const [name, letters] of mails) this.#mailTo(name, letters);
+  }
+
+  #mailTo(name: string, letters: readonly Letter[]): void {
+    const { control } = this.options;
+    const to = name === CONTROL ? control : this.directory.members[name]?.endpoint;
+    if (to === undefined || name === this.name) return;
+    const mail: Mail = { cluster: control.port, time: this.trace.time, letters };
+    if (!isBulk(letters)) return this.network.post(to, "mail", mail);
+    this.#congested.add(name);
+    const resume = () => this.#congested.delete(name);
+    this.network.call(to, "bulkMail", mail, BULK_MS).then(resume, resume);
   }
 
   /** The process of an actor. The control plane drops the letters to actors that run nowhere. */

@@ -5,16 +5,19 @@
  */
 import { Buffer } from "node:buffer";
 import { createHash } from "node:crypto";
-import { fstatSync, ftruncateSync, openSync, readSync, writeFileSync } from "node:fs";
+import { closeSync, fstatSync, ftruncateSync, openSync, readSync, writeFileSync } from "node:fs";
 import { type EventKind, print, type TraceEvent, VERSION } from "../../../traces/mod.ts";
 
 /** The kinds that are complete in the traces of a cluster. No process can record its own crash. */
 const KINDS =
-  `write store gossip baseline ack scl pgcl vcl vdl collect commit-requested commit-acked
+  `write store gossip baseline ack scl pgcl vcl vdl collect begin commit-requested commit-acked
   volume-epoch membership-epoch truncate start recovery open discard close backtrack clone inherit
   delete-volume read replica-vdl`.split(/\s+/) as EventKind[];
 
-const WRITTEN: ReadonlySet<string> = new Set([...KINDS, "group", "initial", "lal"]);
+/** The faults are recorded only where the operator or a restarted node knows of them. */
+const FAULTS: EventKind[] = ["crash", "restart", "disk-loss"];
+
+const WRITTEN: ReadonlySet<string> = new Set([...KINDS, "group", "initial", "lal", ...FAULTS]);
 
 /** The first lines of a trace. All processes of a cluster know its secret, so its hash names the run. */
 function headerOf(secret: string): string {
@@ -22,7 +25,7 @@ function headerOf(secret: string): string {
   const system = "the reference cluster";
   const lines: TraceEvent[] = [
     { kind: "trace", version: VERSION, clock: "logical", system, run, profile: "aurora" },
-    { kind: "declares", kinds: KINDS },
+    { kind: "declares", kinds: KINDS, polled: FAULTS },
   ];
   return lines.map((line) => `${print(line)}\n`).join("");
 }
@@ -95,5 +98,10 @@ export class Trace {
     writeFileSync(this.#file, bytes);
     this.#size += bytes.length;
     this.#text = "";
+  }
+
+  close(): void {
+    this.flush();
+    closeSync(this.#file);
   }
 }

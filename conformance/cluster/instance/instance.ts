@@ -33,8 +33,8 @@ import { WriterStorage } from "./writer_storage.ts";
 
 /** A request for a mark at the VDL of a writer. */
 export interface MarkRequest extends ActorId {
-  /** True to skip the mark if no page has changed since the last. */
-  readonly isOptional: boolean;
+  /** The control plane's latest mark. No mark is set if that still has the present pages. */
+  readonly unlessAsAt?: Lsn | undefined;
 }
 
 /** A writer with its recovery, or a replica. */
@@ -65,8 +65,6 @@ class Instance extends Worker {
   #startedUpTo = 0;
   /** The bytes of the letter that is being delivered. */
   #arriving: readonly Piece[] | undefined;
-  /** The point of the last mark that a writer has sent. */
-  #marked: Lsn | undefined;
 
   async start(at: Endpoint): Promise<void> {
     const { secret: password } = this.options;
@@ -163,7 +161,6 @@ class Instance extends Worker {
     } else if (event.type === "attach" || machine === "writer" && event.type === "open") {
       this.#open(tenant);
     } else {
-      if (event.type === "tellMark") this.#marked = step.sent[0]!["point"] as Lsn;
       tenant.service?.storage.follow(step);
     }
   }
@@ -216,15 +213,13 @@ class Instance extends Worker {
   }
 
   /** Has a writer send a mark, and returns the mark's point. */
-  #mark({ isOptional, ...id }: MarkRequest): Lsn | undefined {
+  #mark({ unlessAsAt, ...id }: MarkRequest): Lsn | undefined {
     const storage = this.#tenantOf(id)?.service?.storage;
     if (!(storage instanceof WriterStorage)) throw new Refusal("the writer is not open");
-    if (isOptional && !storage.hasChanged) return undefined;
-    storage.hasChanged = false;
-    this.#marked = undefined;
+    if (unlessAsAt !== undefined && unlessAsAt === storage.currentMark) return undefined;
     this.actors.give(id, { type: "tellMark" });
     this.flush();
-    return this.#marked;
+    return storage.currentMark;
   }
 
   /** The engine of a volume: that of the newest writer here, or else that of a replica. */

@@ -74,8 +74,8 @@ class Batch {
 export class WriterStorage implements Storage {
   readonly isReadOnly = false;
   readonly closed: AbortSignal;
-  /** True if pages have changed since the last mark. A new writer cannot know. */
-  hasChanged = true;
+  /** The point of this writer's last mark, unless pages have changed since. */
+  currentMark: Lsn | undefined;
   readonly #name: string;
   readonly #give: (event: Event) => boolean;
   readonly #cache = new PageCache();
@@ -159,8 +159,9 @@ export class WriterStorage implements Storage {
     });
   }
 
-  /** Notes the LSNs that a step of the writer has allocated, before its records are sent. */
-  follow({ sent }: ActorStep): void {
+  /** Notes the mark or the LSNs of a step of the writer, before its messages are sent. */
+  follow({ event, sent }: ActorStep): void {
+    if (event.type === "tellMark") this.currentMark = sent[0]!["point"] as Lsn;
     const allocated = sent.find(({ type }) => type === "allocated");
     if (allocated === undefined) return this.#submitSoon();
     this.#open!.allocate(allocated["records"] as RedoRecord[]);
@@ -180,7 +181,7 @@ export class WriterStorage implements Storage {
     const batch = this.#inFlight.find(({ txn }) => txn === message["txn"])!;
     this.#inFlight = this.#inFlight.filter((one) => one !== batch);
     this.#durable = message["scn"] as Lsn;
-    this.hasChanged ||= batch.pages.size > 0;
+    if (batch.pages.size > 0) this.currentMark = undefined;
     batch.end();
     this.#submitSoon();
   }

@@ -6,15 +6,20 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { createInterface } from "node:readline";
-import { commandOf } from "../../runtime/programs.ts";
+import { commandOf, type Program } from "../../runtime/programs.ts";
 import type { ProcessTask } from "../process.ts";
 
 /** The wait before a process that has ended is started again. Unit: milliseconds. */
 const RESTART_MS = 1000;
 
+/** The program of a cluster's processes. Only that of a mutant loads the mutants. */
+export function programFor(mutant: string | undefined): Program {
+  return mutant === undefined ? "node" : "mutated_node";
+}
+
 /** The command of a process. */
 export function commandFor(task: ProcessTask): string[] {
-  return [...commandOf(task.mutant === undefined ? "node" : "mutated_node"), JSON.stringify(task)];
+  return [...commandOf(programFor(task.mutant)), JSON.stringify(task)];
 }
 
 /** A supervised process. */

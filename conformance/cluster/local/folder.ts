@@ -5,31 +5,36 @@
  */
 import { randomBytes } from "node:crypto";
 import {
+  chmodSync,
   existsSync,
   mkdirSync,
   readdirSync,
   readFileSync,
+  realpathSync,
   renameSync,
   statSync,
   writeFileSync,
 } from "node:fs";
 import { join, resolve } from "node:path";
+import { z } from "zod";
 import { type Endpoint, Refusal } from "../net/network.ts";
 
 /** The two endpoints of a volume. */
 export type EndpointKind = "writer" | "reader";
 
-/** What outlasts a stop of the cluster, besides the disks. */
-export interface Settings {
-  /** Where `cluster start` listens for the other verbs, or has listened last. */
-  supervisor?: Endpoint;
+const SETTINGS = z.object({
+  /** Where `cluster start` listens for the other verbs, or has listened last, and in which folder. */
+  supervisor: z.object({ host: z.string(), port: z.int(), folder: z.string() }).optional(),
   /** The names of the instances. */
-  instances: string[];
+  instances: z.array(z.string().regex(/^i\d+$/)).min(1),
   /** The backtrack window. Unit: seconds. */
-  window: number;
+  window: z.number().nonnegative(),
   /** The port of each endpoint, by the name of its volume. */
-  readonly ports: Record<string, Partial<Record<EndpointKind, number>>>;
-}
+  ports: z.record(z.string(), z.object({ writer: z.int(), reader: z.int() }).partial()),
+});
+
+/** What outlasts a stop of the cluster, besides the disks. */
+export type Settings = z.infer<typeof SETTINGS>;
 
 /** One cluster's folder. */
 export class ClusterFolder {
@@ -48,15 +53,30 @@ export class ClusterFolder {
     return existsSync(this.#settingsFile);
   }
 
-  /** Makes the folder of a new cluster. Throws a {@link Refusal} if the folder has other files. */
+  /** The path without links, which tells a folder from its copy. */
+  get realPath(): string {
+    return realpathSync(this.path);
+  }
+
+  /** Where the cluster of this folder has listened last. A copy of a folder has its original's. */
+  get supervisor(): Endpoint | undefined {
+    const supervisor = this.load()?.supervisor;
+    return supervisor && supervisor.folder === this.realPath ? supervisor : undefined;
+  }
+
+  /** Makes the folder, for its owner alone. Throws a {@link Refusal} if the folder has other files. */
   prepare(): void {
-    mkdirSync(this.path, { recursive: true, mode: 0o700 });
+    if (statSync(this.path, { throwIfNoEntry: false })?.isDirectory() === false) {
+      throw new Refusal(`${this.path} is a file, and no folder`);
+    }
+    mkdirSync(this.path, { recursive: true });
     const others = readdirSync(this.path).filter((name) =>
       !/^(lock|secret|cluster\.json\.new)$/.test(name)
     );
     if (!this.hasCluster && others.length > 0) {
       throw new Refusal(`${this.path} is neither empty nor the folder of a cluster`);
     }
+    chmodSync(this.path, 0o700);
   }
 
   /** Writes a new secret, unless there is one. */
@@ -80,9 +100,10 @@ export class ClusterFolder {
     if (!this.hasCluster) return undefined;
     const text = readFileSync(this.#settingsFile, "utf8");
     try {
-      return JSON.parse(text);
+      return SETTINGS.parse(JSON.parse(text));
     } catch (error) {
-      throw new Refusal(`${this.#settingsFile} is no JSON: ${(error as Error).message}`);
+      const why = error instanceof z.ZodError ? z.prettifyError(error) : (error as Error).message;
+      throw new Refusal(`${this.#settingsFile} is damaged: ${why}`);
     }
   }
 

@@ -6,13 +6,15 @@
 import { rmSync } from "node:fs";
 import { createServer } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
+import { download } from "../../runtime/programs.ts";
 import { OPERATION_MS, type OperatorRequest } from "../control/requests.ts";
 import type { ClusterStatus, VolumeStatus } from "../control/status.ts";
 import { azOf, CONTROL, FIRST_NODES, LEASE_MS } from "../directory.ts";
 import { tryLock } from "../disk/lock.ts";
 import { type Endpoint, listen, Network, Refusal } from "../net/network.ts";
 import type { Role } from "../process.ts";
-import { Child } from "./child.ts";
+import { Child, programFor } from "./child.ts";
+import { recordFault } from "./faults.ts";
 import { ClusterFolder, type EndpointKind, type Settings } from "./folder.ts";
 import { SqlEndpoint } from "./sql_endpoint.ts";
 
@@ -54,6 +56,8 @@ export interface ProcessStatus {
 
 /** The status of a cluster, with its processes and the URLs of its endpoints. */
 export interface LocalStatus {
+  /** The bug that the machines run with. */
+  readonly mutant?: string;
   readonly processes: readonly ProcessStatus[];
   /** While the control plane is down, the volumes are as it has described them last. */
   readonly volumes:
@@ -109,6 +113,8 @@ export class LocalCluster {
   }
 
   async #start(): Promise<void> {
+    // Otherwise each of nine processes would download and compile the same modules.
+    await download([programFor(this.#options.mutant)]);
     const probe = createServer();
     this.#control = await listen(probe, ANY_PORT);
     probe.close();
@@ -122,10 +128,14 @@ export class LocalCluster {
       "removeReplica",
     ] as const;
     const service = Object.fromEntries(verbs.map((verb) => [verb, this[verb].bind(this)]));
-    this.#settings.supervisor = await this.#network.serve(ANY_PORT, {
+    const endpoint = await this.#network.serve(ANY_PORT, {
       ...service,
-      stop: () => this.#killAll().then(() => void setTimeout(() => this.stop())),
+      stop: async () => {
+        await this.#killAll();
+        setTimeout(() => this.stop());
+      },
     });
+    this.#settings.supervisor = { ...endpoint, folder: this.#folder.realPath };
     this.#folder.save(this.#settings);
     this.#add(CONTROL, {
       role: "control",
@@ -219,17 +229,19 @@ export class LocalCluster {
     for (const name of this.#endpoints.keys()) {
       if (!status.volumes.some((volume) => volume.name === name)) await this.#closeEndpoints(name);
     }
-    for (const { name, writer } of status.volumes) {
+    for (const { name, writer, replicas } of status.volumes) {
       if (!this.#endpoints.has(name)) this.#endpoints.set(name, this.#openEndpoints(name));
       const endpoints = await this.#endpoints.get(name);
-      if (writer) endpoints?.writer.keepOnly([writer.sql]);
+      if (writer === undefined) continue;
+      endpoints?.writer.keepOnly([writer.sql]);
+      endpoints?.reader.keepOnly([writer, ...replicas].map(({ sql }) => sql));
     }
   }
 
   async #openEndpoints(volume: string): Promise<Record<EndpointKind, SqlEndpoint>> {
     const { host = LOOPBACK, port: asked } = this.#options;
-    this.#settings.ports[volume] ??= {};
-    const ports = this.#settings.ports[volume];
+    const ports = { ...this.#settings.ports[volume] };
+    this.#settings.ports[volume] = ports;
     const open = async (kind: EndpointKind, port: number | undefined) => {
       const endpoint = new SqlEndpoint(volume, () => this.#targetsOf(volume, kind));
       // A port of the last start may be taken by now. Only a port that was asked for must be had.
@@ -263,22 +275,23 @@ export class LocalCluster {
     await this.#refresh();
     const { writer, replicas = [] } = this.#last.volumes.find((volume) => volume.name === name) ??
       {};
-    const expectsReplicas = this.#liveInstances.length > 1;
-    return (kind === "reader" && expectsReplicas ? replicas : writer ? [writer] : []).map((
-      { sql },
-    ) => sql);
+    const expectsReplicas =
+      this.#liveInstances.filter((one) => this.#last.processes[one]).length > 1;
+    if (kind === "reader" && expectsReplicas) return replicas.map(({ sql }) => sql);
+    return writer ? [writer.sql] : [];
   }
 
   // Verbs.
 
   async status(): Promise<LocalStatus> {
     await this.#refresh();
-    const { host = LOOPBACK } = this.#options;
+    const { host = LOOPBACK, mutant } = this.#options;
     const urlOf = (volume: string, kind: EndpointKind) =>
       `postgres://redoubt:${this.#secret}@${host.includes(":") ? `[${host}]` : host}:${
         this.#settings.ports[volume]![kind]
       }/${volume}`;
     return {
+      ...mutant !== undefined && { mutant },
       processes: Array.from(this.#children, ([name, child]) => this.#statusOf(name, child)),
       volumes: this.#last.volumes.map((volume) => ({
         ...volume,
@@ -330,7 +343,11 @@ export class LocalCluster {
   /** Kills processes, which stay down until they are restarted. Returns their names. */
   async kill(names: readonly string[]): Promise<string[]> {
     const killed = this.#named(names);
+    await this.#refresh();
+    const { volumes } = this.#last;
+    const running = killed.filter((name) => this.#children.get(name)!.pid !== undefined);
     await Promise.all(killed.map((name) => this.#children.get(name)!.kill()));
+    recordFault(this.#folder, "crash", running, volumes);
     await this.#refresh();
     // The next status must not show what the processes have reported last.
     if (this.#isControlUp) {
@@ -361,7 +378,11 @@ export class LocalCluster {
       throw new Refusal("the design assumes that the control plane's disk is never lost");
     }
     await this.#refresh();
-    for (const { name, groups } of this.#last.volumes) {
+    if (!this.#isControlUp) {
+      throw new Refusal("the control plane is down, so it is unknown which copies would be left");
+    }
+    const { volumes } = this.#last;
+    for (const { name, groups } of volumes) {
       const hasQuorum = groups.every(({ segments }) =>
         segments.filter(({ node, state }) =>
           !destroyed.includes(node) && (state === "up" || state === "down")
@@ -375,6 +396,7 @@ export class LocalCluster {
     for (const name of destroyed) {
       rmSync(this.#folder.placeOf(name).dir, { recursive: true, force: true });
     }
+    recordFault(this.#folder, "disk-loss", destroyed, volumes);
     return await this.restart(destroyed);
   }
 
@@ -405,7 +427,9 @@ export class LocalCluster {
       throw new Refusal(
         replicas.length === 0
           ? "every instance writes a volume"
-          : `${name} is no replica; the replicas are ${replicas.join(", ")}`,
+          : `${name} is ${writers.includes(name) ? "a writer" : "no instance"}; the replicas are ${
+            replicas.join(", ")
+          }`,
       );
     }
     await this.#children.get(name)!.kill();

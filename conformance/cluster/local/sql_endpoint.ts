@@ -8,6 +8,7 @@ import { once } from "node:events";
 import { connect, createServer, type Socket } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
 import { type Endpoint, listen } from "../net/network.ts";
+import { fatal } from "../sql/errors.ts";
 import { fatalMessage, readStartup, startupMessage } from "../sql/startup.ts";
 
 /** How long a new connection waits for an instance, as during a failover. Unit: milliseconds. */
@@ -20,7 +21,7 @@ type Targets = () => Promise<readonly Endpoint[]>;
 const isSame = (one: Endpoint, other: Endpoint) =>
   one.host === other.host && one.port === other.port;
 
-/** One endpoint. It reads only a connection's first message, in order to name the volume. */
+/** One endpoint. It reads only a connection's first message, which must name its volume. */
 export class SqlEndpoint {
   readonly #volume: string;
   readonly #targets: Targets;
@@ -56,8 +57,13 @@ export class SqlEndpoint {
     try {
       const startup = await readStartup(client);
       if ("cancel" in startup) return this.#cancel(client, startup.cancel);
+      const { user, database = user } = startup.parameters;
+      if (database !== this.#volume) {
+        const message = `this endpoint serves the database ${this.#volume}, and not ${database}`;
+        throw fatal("3D000", `${message}: each volume has ports of its own`);
+      }
       const instance = await this.#connect(client);
-      instance.write(startupMessage({ ...startup.parameters, database: this.#volume }));
+      instance.write(startupMessage(startup.parameters));
       instance.on("close", () => client.end()).pipe(client);
       client.on("close", () => instance.destroy()).pipe(instance);
       if (client.destroyed) instance.destroy();
