@@ -7,7 +7,7 @@ import process from "node:process";
 import { fileURLToPath } from "node:url";
 import { ROOT } from "../cli/installation.ts";
 import { runToEnd } from "../runtime/processes.ts";
-import { commandOf, denoConfig, urlOf } from "../runtime/programs.ts";
+import { commandOf, denoConfig, download } from "../runtime/programs.ts";
 import type { HostTask, StoreSource } from "./host_task.ts";
 import { AdapterError } from "./protocol/protocol.ts";
 import type { FileSystem } from "./testbed/disk.ts";
@@ -47,7 +47,8 @@ export async function testbedCommand(
   fileSystem: FileSystem = "ext4",
 ): Promise<Command> {
   const command = commandOf("host");
-  if (ROOT.protocol !== "file:") await download();
+  // The testbed has no route out.
+  if (ROOT.protocol !== "file:") await download(["host", "embed"]);
   await assertLoads(source, command);
   const isRoot = process.getuid?.() === 0;
   const isolation = await bestIsolation(isRoot);
@@ -57,13 +58,6 @@ export async function testbedCommand(
   const embed = [...commandOf("embed"), SETS_OWN_USER];
   const task: HostTask = { job: "serve", source, options, embed };
   return [...PREFIXES[isolation], ...command, JSON.stringify(task)];
-}
-
-/** Fills Deno's cache with the programs of a remote Redoubt, because the testbed has no route out. */
-async function download(): Promise<void> {
-  const programs = (["host", "embed", "node"] as const).map((program) => urlOf(program).href);
-  const args = ["cache", "--no-lock", ...programs];
-  await runToEnd(process.execPath, args, { timeout: LOAD_MS });
 }
 
 /** Loads a store once outside the testbed, where Deno can download the packages that it needs. */

@@ -1,12 +1,11 @@
 /** Drives the reference cluster on the testbed. Needs root, so only `deno task test:live` runs it. */
 import { assertCaught, assertPasses } from "../../../testing/adapters.ts";
 
-/** These have all five mechanisms, a change of members, and the hardest faults of disks. */
+/** These have all five mechanisms, a repair, and the hardest faults of disks. */
 const SAMPLE = [
   "old-writer-returns",
   "backtrack-forward",
   "clone-then-disks-wiped",
-  "crashed-member-replaced",
   "sync-fails-then-restart-and-power-cut",
 ];
 

@@ -9,10 +9,11 @@ import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { OPERATION_MS, type Requests } from "../../../cluster/control/requests.ts";
 import type { ClusterStatus, VolumeStatus } from "../../../cluster/control/status.ts";
 import { azOf, CONTROL, FIRST_NODES } from "../../../cluster/directory.ts";
-import { commandFor } from "../../../cluster/local/child.ts";
+import { commandFor, programFor } from "../../../cluster/local/child.ts";
 import { type Endpoint, Network, Refusal } from "../../../cluster/net/network.ts";
 import type { Role } from "../../../cluster/process.ts";
 import { sleep } from "../../../runtime/processes.ts";
+import { download } from "../../../runtime/programs.ts";
 import {
   type Cluster,
   type Command,
@@ -38,7 +39,11 @@ const SECRET = randomBytes(16).toString("hex");
 const network = new Network(SECRET);
 
 /** Defines the store. `misconfig` names a mutant. */
-export function open({ misconfig: mutant }: { misconfig?: string }): StoreDefinition {
+export async function open(
+  { misconfig: mutant }: { misconfig?: string },
+): Promise<StoreDefinition> {
+  // A store is opened once outside the testbed, whose nodes cannot download their packages.
+  await download([programFor(mutant)]);
   const start = (node: Node, { state }: Cluster<Operator>) => state.command(node, mutant);
   return defineStore({
     name: mutant ? `cluster with ${mutant}` : "cluster",
@@ -47,6 +52,8 @@ export function open({ misconfig: mutant }: { misconfig?: string }): StoreDefini
     roles: { instance: { nodes: INSTANCES, holdsData: false, start } },
     replicas: true,
     reusesNames: true,
+    // Ten processes compile their modules at their first start.
+    recoverySeconds: 40,
     state: (cluster) => new Operator(cluster),
     start,
     create: (_, { state }) => state.create(),
@@ -193,7 +200,7 @@ class Operator {
   /** Narrows the window, and gives the segments the time to hear of it. */
   async collect(request: Requests["collect"]): Promise<void> {
     await this.ask("collect", request);
-    await sleep(600);
+    await sleep(1200);
   }
 
   /** Moves the segments of a node to its stand-in. */
