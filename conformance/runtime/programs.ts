@@ -30,12 +30,14 @@ export function urlOf(program: Program): URL {
 }
 
 /** The command of a program, which resolves imports as this process does. */
-export function commandOf(program: Program): string[] {
+export function commandOf(program: Program, v8Flags: readonly string[] = []): string[] {
   const url = urlOf(program);
   if (!process.versions.deno) {
-    return [process.execPath, "--experimental-strip-types", "--no-warnings", fileURLToPath(url)];
+    const flags = ["--experimental-strip-types", "--no-warnings", ...v8Flags];
+    return [process.execPath, ...flags, fileURLToPath(url)];
   }
-  return [process.execPath, "run", "--allow-all", ...denoFlags(), url.href];
+  const flags = ["--allow-all", ...denoFlags(), ...v8Flags.map((flag) => `--v8-flags=${flag}`)];
+  return [process.execPath, "run", ...flags, url.href];
 }
 
 /**

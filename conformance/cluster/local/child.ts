@@ -12,6 +12,12 @@ import type { ProcessTask } from "../process.ts";
 /** The wait before a process that has ended is started again. Unit: milliseconds. */
 const RESTART_MS = 1000;
 
+/**
+ * By default V8 optimizes SQLite's largest functions after a few statements, which takes an instance
+ * more processor time than all the rest of its start. With this budget it waits for real work.
+ */
+const V8_FLAGS = ["--wasm-tiering-budget=1000000000"];
+
 /** The program of a cluster's processes. Only that of a mutant loads the mutants. */
 export function programFor(mutant: string | undefined): Program {
   return mutant === undefined ? "node" : "mutated_node";
@@ -19,7 +25,7 @@ export function programFor(mutant: string | undefined): Program {
 
 /** The command of a process. */
 export function commandFor(task: ProcessTask): string[] {
-  return [...commandOf(programFor(task.mutant)), JSON.stringify(task)];
+  return [...commandOf(programFor(task.mutant), V8_FLAGS), JSON.stringify(task)];
 }
 
 /** A supervised process. */
