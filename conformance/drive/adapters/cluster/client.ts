@@ -6,7 +6,7 @@
 import pg from "pg";
 import type { Endpoint } from "../../../cluster/net/network.ts";
 import type { ListOperation } from "../../protocol/protocol.ts";
-import { type Reads, Rejected } from "../../store/define.ts";
+import { type Reads, Rejected, type TransactionOptions } from "../../store/define.ts";
 
 /** The table of the workload. */
 export const SCHEMA = `create table if not exists list (id integer primary key, key integer, value);
@@ -15,7 +15,9 @@ export const SCHEMA = `create table if not exists list (id integer primary key, 
 /** A replica cannot write, and a transaction has not got the lock. Nothing has begun in either case. */
 const CODES_OF_REJECTION = ["25006", "55P03"];
 
-/** Keeps connections to the instances. */
+type SessionOptions = Pick<TransactionOptions, "volume" | "connection" | "signal">;
+
+/** Keeps connections to the instances, apart for each name that `drive` gives them. */
 export class SqlClient {
   readonly #password: string;
   readonly #idle = new Map<string, pg.Client[]>();
@@ -27,17 +29,15 @@ export class SqlClient {
   /** Runs a transaction. Only the writer takes `begin immediate`, so a replica cannot answer for it. */
   async transact(
     at: Endpoint,
-    volume: string,
     operations: readonly ListOperation[],
-    isOnReplica: boolean,
-    signal: AbortSignal,
+    options: SessionOptions & Pick<TransactionOptions, "replica">,
   ): Promise<Reads> {
     const statements = operations.map(statementOf);
     const isAutocommit = operations.length === 1 && operations[0]![0] === "append";
     const script = isAutocommit
       ? statements
-      : [isOnReplica ? "begin" : "begin immediate", ...statements, "commit"];
-    const results = await this.run(at, volume, script.join("; "), signal);
+      : [options.replica ? "begin" : "begin immediate", ...statements, "commit"];
+    const results = await this.run(at, script.join("; "), options);
     return results.filter(({ command }) => command === "SELECT").map(({ rows }) =>
       rows.map(({ value }: { value: string }) => /^\d+$/.test(value) ? Number(value) : value)
     );
@@ -46,11 +46,10 @@ export class SqlClient {
   /** Runs statements. Throws a {@link Rejected} if they have had no effect. */
   async run(
     at: Endpoint,
-    volume: string,
     sql: string,
-    signal: AbortSignal,
+    { volume, connection = "", signal }: SessionOptions,
   ): Promise<pg.QueryResult[]> {
-    const pool = `${at.host}:${at.port}/${volume}`;
+    const pool = `${at.host}:${at.port}/${volume}/${connection}`;
     const client = this.#idle.get(pool)?.pop() ?? await this.#connect(at, volume, pool);
     const hangUp = () => client.connection.stream.destroy();
     signal.addEventListener("abort", hangUp);

@@ -51,17 +51,18 @@ export async function open(
     tolerates: { down: "az", wiped: "az+1" },
     roles: { instance: { nodes: INSTANCES, holdsData: false, start } },
     replicas: true,
+    connections: true,
     reusesNames: true,
     // Ten processes compile their modules at their first start.
     recoverySeconds: 40,
     state: (cluster) => new Operator(cluster),
     start,
     create: (_, { state }) => state.create(),
-    transact: (node, operations, { volume, replica, signal, cluster: { state } }) =>
+    transact: (node, operations, { cluster: { state }, ...options }) =>
       state.onInstance(
         node,
-        replica ? undefined : volume,
-        (at) => state.client.transact(at, volume, operations, replica, signal),
+        options.replica ? undefined : options.volume,
+        (at) => state.client.transact(at, operations, options),
       ),
     writer: async (_, { state }) => (await state.volumes())[0]?.writer?.instance,
     failover: async ({ state }) =>
@@ -130,7 +131,8 @@ class Operator {
       "the volume has no writer",
       ([first]) => first?.writer,
     ) as [VolumeStatus];
-    await this.client.run(writer!.sql, FIRST_VOLUME, SCHEMA, AbortSignal.timeout(OPERATION_MS));
+    const signal = AbortSignal.timeout(OPERATION_MS);
+    await this.client.run(writer!.sql, SCHEMA, { volume: FIRST_VOLUME, signal });
   }
 
   async ask<Verb extends keyof Requests>(verb: Verb, request: Requests[Verb]): Promise<unknown> {
