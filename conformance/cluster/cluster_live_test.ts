@@ -1,5 +1,5 @@
 /** Runs real clusters on loopback. Needs the network, so only `deno task test:live` runs it. */
-import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
+import { assert, assertEquals, assertMatch, assertNotEquals, assertRejects } from "@std/assert";
 import { Buffer } from "node:buffer";
 import { cpSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { connect } from "node:net";
@@ -10,6 +10,7 @@ import { temporaryFolder } from "../runtime/file_system.ts";
 import { sleep } from "../runtime/processes.ts";
 import { seededRandom } from "../runtime/random.ts";
 import { runCli } from "../testing/commands.ts";
+import { LEASE_MS } from "./directory.ts";
 import { ClusterFolder } from "./local/folder.ts";
 import {
   FIRST_VOLUME as volume,
@@ -260,9 +261,12 @@ Deno.test("a cluster on one machine", LIVE, async (t) => {
     const { pid } = processes.find(({ name }) => name === volumes[0]!.replicas[0]!.instance)!;
     process.kill(pid!, "SIGSTOP");
     await until(cluster, "the replica's silence", ({ volumes }) => !volumes[0]!.replicas[0]);
+    await sleep(LEASE_MS);
     const rows = await count(cluster.reader).finally(() => process.kill(pid!, "SIGCONT"));
     assertEquals(rows, 2);
-    await cluster.ready();
+    // The replica's lease has ended, so only its successor may count as ready.
+    const [successor] = (await cluster.ready()).volumes[0]!.replicas;
+    assertNotEquals(successor!.actor, volumes[0]!.replicas[0]!.actor);
   });
 
   await t.step("the reader endpoint shows the commits, and takes no write", async () => {

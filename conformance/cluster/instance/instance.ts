@@ -128,8 +128,9 @@ class Instance extends Worker {
     return service !== undefined && !this.directory.volumes[volume]?.isBacktracking;
   }
 
+  /** A process that was frozen must not report a replica that its next message would stop. */
   protected reportActors(): ActorReport[] {
-    return Array.from(this.#tenants.values(), (tenant) => {
+    return [...this.#tenants.values()].filter((tenant) => this.#hasLease(tenant)).map((tenant) => {
       const { vdl: lsn, pgcl } = this.actors.stateOf(tenant)!.context;
       return {
         volume: tenant.volume,
