@@ -27,12 +27,14 @@ for (const [page, examples] of Object.entries(PAGES)) {
 
 Deno.test("the steps of the tutorial docs/cluster.md work with psql", async () => {
   const { text } = pages.find(({ path }) => path === "docs/cluster.md")!;
-  // The page's commands are typed in the clone, and this test must not write there.
-  const task = `deno() { command "${Deno.execPath()}" task -q --config "${
+  // The page's commands are typed in the clone, and this test must not write there. A task
+  // would otherwise inherit the folder from the task that runs this test.
+  const task = `deno() { INIT_CWD=$PWD command "${Deno.execPath()}" task -q --config "${
     new URL("deno.json", ROOT).pathname
   }" "\${@:2}"; }`;
   const blocks = codeBlocks(text).filter(({ words }) => words[0] === "sh");
-  await inTempFolder((folder) => runShell([{ lines: [task] }, ...blocks], folder));
+  const lastCheck = { lines: ["test -s data/secret"] };
+  await inTempFolder((folder) => runShell([{ lines: [task] }, ...blocks, lastCheck], folder));
 });
 
 for (const { path, text } of pages) {
