@@ -80,7 +80,7 @@ Deno.test("the SMT proof of durability is not vacuous, and needs each protocol r
       `without the proof's rule ${name}, Z3 finds a run that violates a theorem`,
       async () => {
         // Any run will do. A search for the shortest and simplest one takes five times as long.
-        const model = await solver.optimize(runScript(ALL_THEOREMS.formula, MAX_STEPS, name));
+        const model = await solver.find(runScript(ALL_THEOREMS.formula, MAX_STEPS, name));
         assert(model);
         const { invariant } = runIn(model, MAX_STEPS, name, ALL_THEOREMS);
         // Theorems use the quorum axiom directly, so they can fail while the invariant holds.

@@ -16,6 +16,10 @@ const ANSWERS: readonly Answer[] = ["unsat", "unknown", "sat"];
 type Loaded = Awaited<ReturnType<typeof init>>;
 type Context = ReturnType<Loaded["Z3"]["mk_context"]>;
 
+function truthsIn(model: string): Set<string> {
+  return new Set(model.match(/^\S+(?= -> true$)/gm));
+}
+
 /** A running Z3. Its threads keep the process alive until it is disposed of. */
 export class Solver implements Disposable {
   readonly #z3: Loaded["Z3"];
@@ -53,14 +57,26 @@ export class Solver implements Disposable {
 
   /** Is an SMT-LIB script satisfiable? */
   check(script: string): Promise<Answer> {
+    return this.#inContext(async (context) => (await this.#solve(context, script)).answer);
+  }
+
+  /** The true Booleans in any model of a script, if one is found. */
+  find(script: string): Promise<Set<string> | undefined> {
     const z3 = this.#z3;
     return this.#inContext(async (context) => {
-      const solver = z3.mk_simple_solver(context);
-      z3.solver_inc_ref(context, solver);
-      z3.solver_from_string(context, solver, script);
-      this.#assertParsed(context);
-      return ANSWERS[await z3.solver_check(context, solver) + 1]!;
+      const { answer, solver } = await this.#solve(context, script);
+      if (answer !== "sat") return undefined;
+      return truthsIn(z3.model_to_string(context, z3.solver_get_model(context, solver)));
     });
+  }
+
+  async #solve(context: Context, script: string) {
+    const z3 = this.#z3;
+    const solver = z3.mk_simple_solver(context);
+    z3.solver_inc_ref(context, solver);
+    z3.solver_from_string(context, solver, script);
+    this.#assertParsed(context);
+    return { solver, answer: ANSWERS[await z3.solver_check(context, solver) + 1]! };
   }
 
   /** The true Booleans in a model that meets the most soft constraints, if one is found. */
@@ -73,8 +89,7 @@ export class Solver implements Disposable {
       this.#assertParsed(context);
       const answer = ANSWERS[await z3.optimize_check(context, optimizer, []) + 1]!;
       if (answer !== "sat") return undefined;
-      const model = z3.model_to_string(context, z3.optimize_get_model(context, optimizer));
-      return new Set(model.match(/^\S+(?= -> true$)/gm));
+      return truthsIn(z3.model_to_string(context, z3.optimize_get_model(context, optimizer)));
     });
   }
 
