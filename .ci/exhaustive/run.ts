@@ -7,7 +7,7 @@ import { inTempFolder } from "../../conformance/testing/commands.ts";
 const STAND_IN = `#!/bin/sh
 case "$(basename "$0") $*" in
   *"$BROKEN") eval "$HOW" ;;
-  *"task test"* | *" test") echo "ok | 2 passed (3 steps) | 0 failed (1s)" ;;
+  *"task test"* | *" test --no-check") echo "ok | 2 passed (3 steps) | 0 failed (1s)" ;;
 esac`;
 
 async function assertEnds(broken: string, how: string, lastLine: string, shown = "") {
@@ -31,7 +31,7 @@ if (Deno.build.os === "linux") {
   Deno.test("the CI script reports the total number of passed tests over all its test commands", () =>
     assertEnds("nothing", "", "25 passed, 0 failed"));
 
-  for (const task of ["test", "task test", "task test:exhaustive"]) {
+  for (const task of ["test --no-check", "task test", "task test:exhaustive"]) {
     Deno.test(`the CI script fails if \`deno ${task}\` fails, is killed or runs no test`, async () => {
       const call = `deno@2.9.6 ${task}`;
       const summary = "FAILED | 1 passed | 1 failed (2 steps)";
