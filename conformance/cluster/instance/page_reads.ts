@@ -8,8 +8,17 @@ import type { Event } from "../../../checker/mod.ts";
 import type { Lsn, PgId, SegmentId } from "../../../model/protocol/mod.ts";
 import { groupOfPage } from "../directory.ts";
 
-/** The first wait for an answer. Each further wait is twice as long. Unit: milliseconds. */
-const FIRST_WAIT_MS = 20;
+/** The bounds on the first wait for an answer. Each further wait is twice as long. Unit: milliseconds. */
+const WAIT_MS = { least: 20, most: 640 };
+
+/**
+ * The first wait, as a multiple of the time that reads take of late. With a fixed wait, every read of
+ * slow nodes would go to all six, and slow them further.
+ */
+const WAIT_FACTOR = 3;
+
+/** The weight of the latest read in that time. */
+const SMOOTHING = 1 / 4;
 
 /** How long a client waits for storage. Unit: milliseconds. */
 export const PATIENCE_MS = 10_000;
@@ -25,6 +34,8 @@ export class PageReads {
   readonly #reads = new Set<Read>();
   readonly #fastest = new Map<PgId, SegmentId>();
   readonly #closed: AbortSignal;
+  /** The smoothed time from a request to its answer. Unit: milliseconds. */
+  #latency = 0;
 
   constructor(closed: AbortSignal) {
     this.#closed = closed;
@@ -43,22 +54,24 @@ export class PageReads {
     return new Promise((resolve, reject) => {
       this.#closed.throwIfAborted();
       let timer: ReturnType<typeof setTimeout>;
+      const began = performance.now();
       const end = (result: Uint8Array | Error) => {
         clearTimeout(timer);
         this.#reads.delete(read);
-        if (result instanceof Error) reject(result);
-        else resolve(result);
+        if (result instanceof Error) return reject(result);
+        this.#latency += SMOOTHING * (performance.now() - began - this.#latency);
+        resolve(result);
       };
       const repeatAfter = (ms: number, waited: number) => {
         timer = setTimeout(() => {
           if (waited >= PATIENCE_MS) return end(new Error(`no storage node serves page ${page}`));
-          repeatAfter(Math.min(2 * ms, 16 * FIRST_WAIT_MS), waited + ms);
+          repeatAfter(Math.min(2 * ms, WAIT_MS.most), waited + ms);
           ask({ ...request, isRepeated: true });
         }, ms);
       };
       const read = { page, isAnswer, end };
       this.#reads.add(read);
-      repeatAfter(FIRST_WAIT_MS, 0);
+      repeatAfter(Math.min(Math.max(WAIT_FACTOR * this.#latency, WAIT_MS.least), WAIT_MS.most), 0);
       const segment = this.#fastest.get(pg);
       ask({ ...request, ...segment && { segment } });
     });

@@ -130,9 +130,9 @@ export class WriterStorage implements Storage {
     await (this.#open ?? this.#inFlight.at(-1))?.durable;
   }
 
-  /** Storage has a page as of VDL, so the read waits until no change is above VDL. */
+  /** Storage has a page as of VDL, so the read waits until no change of the page is above VDL. */
   async #fetch(number: number): Promise<Uint8Array> {
-    await this.#allDurable();
+    await this.#inFlight.findLast(({ pages }) => pages.has(number))?.durable;
     const durable = this.#durable;
     const page = await this.#reads.read(number, this.#give, (at) => at >= durable);
     this.#cache.set(number, page);

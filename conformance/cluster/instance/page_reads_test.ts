@@ -1,0 +1,17 @@
+import { assertEquals } from "@std/assert";
+import { sleep } from "../../runtime/processes.ts";
+import { PageReads } from "./page_reads.ts";
+
+Deno.test("an instance stops asking all segments for each page once it has seen that reads are slow", async () => {
+  const reads = new PageReads(new AbortController().signal);
+  const requestsFor = async (page: number, ms: number) => {
+    let requests = 0;
+    const read = reads.read(page, () => requests++, () => true);
+    await sleep(ms);
+    reads.take({ type: "page", page: `${page}`, at: 1n, from: "a1" }, new Uint8Array());
+    await read;
+    return requests;
+  };
+  assertEquals(await requestsFor(1, 200) > 1, true);
+  assertEquals(await requestsFor(2, 60), 1);
+});
