@@ -152,6 +152,11 @@ export interface Reply {
    * other.
    */
   readonly events?: readonly string[];
+  /**
+   * For `events`: true if further lines follow, which `drive` then asks for. A reply may have
+   * 64 MB.
+   */
+  readonly hasMore?: boolean;
 }
 
 /** What has become of a node since `reset`. */
@@ -422,7 +427,10 @@ export interface Requests {
     readonly ms: number;
   };
   /** Asks for the trace of the run since `reset`. The reply has `events`. */
-  readonly events: Record<never, never>;
+  readonly events: {
+    /** Only after a reply with `hasMore`: the number of lines that have been passed so far. */
+    readonly from?: number;
+  };
 }
 
 /** The values of the fields that a {@link Hello} leaves out. */

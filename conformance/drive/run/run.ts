@@ -216,8 +216,20 @@ async function traceOf(lines: readonly string[]): Promise<string> {
   return await new Response(await mergedTrace(logs, () => {}).open()).text();
 }
 
+/** The lines of the run's trace, if the adapter has one. A long trace comes in parts. */
+async function eventsOf(connection: Connection): Promise<readonly string[] | undefined> {
+  let { events: lines, hasMore } = await connection.call("events", {});
+  while (lines !== undefined && hasMore) {
+    const { events = [], ...reply } = await connection.call("events", { from: lines.length });
+    if (events.length === 0) throw connection.error('sent no further events after "hasMore"');
+    lines = lines.concat(events);
+    hasMore = reply.hasMore;
+  }
+  return lines;
+}
+
 async function monitored(connection: Connection): Promise<Run["protocol"]> {
-  const { events } = await connection.call("events", {});
+  const events = await eventsOf(connection);
   if (events === undefined) return undefined;
   const { checkTrace } = await import("../../check/check_trace.ts");
   const trace = await traceOf(events).catch(({ message }: Error) => {

@@ -63,4 +63,7 @@ export const Reply = z.object({
   events: z.array(z.string()).optional().describe(
     "For `events`: the lines of a trace from its header on, or of several logs, one after the other.",
   ),
+  hasMore: z.boolean().optional().describe(
+    "For `events`: true if further lines follow, which `drive` then asks for. A reply may have 64 MB.",
+  ),
 }).meta({ id: "Reply", description: "The answer to a request." });

@@ -161,7 +161,11 @@ const ABOUT_THE_RUN: RequestKinds = {
   },
   events: {
     summary: "Asks for the trace of the run since `reset`. The reply has `events`.",
-    fields: {},
+    fields: {
+      from: z.int().optional().describe(
+        "Only after a reply with `hasMore`: the number of lines that have been passed so far.",
+      ),
+    },
     answer: "events",
   },
 };

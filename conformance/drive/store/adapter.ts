@@ -34,6 +34,9 @@ const RETRY_MS = 25;
 /** The least time between two searches for the writer that failed transactions cause. */
 const LOOKUP_MS = 100;
 
+/** The most lines of a trace in one reply. That of a soak would be too long for one. */
+const EVENTS_PER_REPLY = 50_000;
+
 const NO_MAINTENANCE = { maintain: "the store has no `maintenance`" };
 
 /** The subject of the operator's calls on volumes, which take turns. */
@@ -68,7 +71,7 @@ export function testbedAdapter(
     transact: (request) => driver.transact(request),
     writer: () => driver.writer(),
     inspect: (request) => driver.inspect(request),
-    events: async () => ({ outcome: "ok", events: await store.events!(driver.cluster) }),
+    events: (request) => driver.events(request),
     restart: ({ node }) => driver.restore(node),
     heal: ({ node }) => driver.restore(node),
     "remove-member": ({ node }) => driver.removeMember(node),
@@ -164,6 +167,8 @@ class Driver {
   #silence: Promise<void> | undefined;
   #hasLastTransactionFailed = false;
   #firstVolume = "";
+  /** The trace that is being passed on in parts. */
+  #events: readonly string[] = [];
   #turn = 0;
 
   constructor(store: ServerStore, options: TestbedOptions, loadAgain: LoadAgain | undefined) {
@@ -391,6 +396,15 @@ class Driver {
     const nodes = await this.cluster?.inspect(keep) ?? [];
     this.cluster?.assertDisksSuffice();
     return { outcome: "ok", nodes, runsAs: runsAs(this.#options) };
+  }
+
+  async events({ from = 0 }: Requests["events"]): Promise<Reply> {
+    if (from === 0) this.#events = await this.#store.events!(this.cluster);
+    const end = from + EVENTS_PER_REPLY;
+    const events = this.#events.slice(from, end);
+    const hasMore = end < this.#events.length;
+    if (!hasMore) this.#events = [];
+    return { outcome: "ok", events, hasMore };
   }
 
   /** Runs a call of the store's operator, after the earlier calls on the same subject. */

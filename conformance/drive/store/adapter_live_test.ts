@@ -175,3 +175,12 @@ Deno.test("a `writer` that names no node is a mistake of the store's file", asyn
   const advice = "`writer` returned 'node1', and not one of n1, n2";
   await assertRejects(async () => await bed.writer(READ), AdapterError, advice);
 });
+
+Deno.test("a long trace of a store is passed on in parts, none of which is too long for a reply", async () => {
+  const lines = Array.from({ length: 60_000 }, (_, i) => `line ${i}`);
+  await using bed = await openStore({ events: () => lines });
+  const first = await bed.events({});
+  const rest = await bed.events({ from: first.events!.length });
+  assertEquals([first.hasMore, rest.hasMore], [true, false]);
+  assertEquals([...first.events!, ...rest.events!], lines);
+});
