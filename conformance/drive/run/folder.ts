@@ -42,7 +42,7 @@ export async function keepRun(
     [PLAN_FILE]: `${JSON.stringify({ scenario, ...plan, steps, replay }, null, 2)}\n`,
     [HISTORY_FILE]: inBlocks(Iterator.from(history).map((event) => `${JSON.stringify(event)}\n`)),
     "jepsen.edn": inBlocks(toJepsen(history)),
-    [TRACE_FILE]: protocol?.trace,
+    [TRACE_FILE]: protocol?.trace instanceof Blob ? protocol.trace.stream() : protocol?.trace,
     "adapter.log": stderr || undefined,
   };
   await mkdir(folder, { recursive: true });

@@ -63,7 +63,7 @@ export class Run {
   /** The verdicts on what the clients saw. */
   values: FileReport | undefined;
   /** The trace that the adapter passed along, and the verdicts of the monitor on it. */
-  protocol: { readonly trace: string; readonly report: FileReport } | undefined;
+  protocol: { readonly trace: string | Blob; readonly report: FileReport } | undefined;
   #operator!: Operator;
   #options: RunOptions = {};
   #hasLostWriter = false;
@@ -204,8 +204,11 @@ export class Run {
   }
 }
 
-/** The text of a trace. If the lines are those of several logs, each with its header, they are merged. */
-async function traceOf(lines: readonly string[]): Promise<string> {
+/**
+ * The text of a trace. If the lines are those of several logs, each with its header, they are merged
+ * into a blob, because those of a soak can exceed the longest string.
+ */
+async function traceOf(lines: readonly string[]): Promise<string | Blob> {
   const starts = lines.flatMap((line, at) => line.startsWith("trace ") ? [at] : []);
   if (starts.length <= 1) return `${lines.join("\n")}\n`;
   const { mergedTrace } = await import("../../check/merge.ts");
@@ -213,7 +216,7 @@ async function traceOf(lines: readonly string[]): Promise<string> {
     const text = new Blob([`${lines.slice(start, starts[nth + 1]).join("\n")}\n`]);
     return { name: `log${nth + 1}`, size: text.size, open: () => Promise.resolve(text.stream()) };
   });
-  return await new Response(await mergedTrace(logs, () => {}).open()).text();
+  return await new Response(await mergedTrace(logs, () => {}).open()).blob();
 }
 
 /** The lines of the run's trace, if the adapter has one. A long trace comes in parts. */
@@ -235,7 +238,8 @@ async function monitored(connection: Connection): Promise<Run["protocol"]> {
   const trace = await traceOf(events).catch(({ message }: Error) => {
     throw connection.error(`sent events that are no trace: ${message}`);
   });
-  const report = (await checkTrace(trace, { file: TRACE_FILE })).files[0]!;
+  const source = typeof trace === "string" ? trace : trace.stream();
+  const report = (await checkTrace(source, { file: TRACE_FILE })).files[0]!;
   if (report.error) {
     throw connection.error(`sent events that are no trace: ${report.error.message}`);
   }
