@@ -8,16 +8,16 @@ import type { Event } from "../../../checker/mod.ts";
 import type { Lsn, PgId, SegmentId } from "../../../model/protocol/mod.ts";
 import { groupOfPage } from "../directory.ts";
 
-/** The bounds on the first wait for an answer. Each further wait is twice as long. Unit: milliseconds. */
+/** The bounds on the wait before a read is repeated, which doubles each time. Unit: milliseconds. */
 const WAIT_MS = { least: 20, most: 640 };
 
 /**
- * The first wait, as a multiple of the time that reads take of late. With a fixed wait, every read of
- * slow nodes would go to all six, and slow them further.
+ * The wait before a read is first repeated, as a multiple of the average read latency. With a fixed
+ * wait, every read from slow nodes would go to all six, and slow them further.
  */
 const WAIT_FACTOR = 3;
 
-/** The weight of the latest read in that time. */
+/** The weight of the latest read in the exponential moving average of read latency. */
 const SMOOTHING = 1 / 4;
 
 /** How long a client waits for storage. Unit: milliseconds. */
@@ -34,7 +34,7 @@ export class PageReads {
   readonly #reads = new Set<Read>();
   readonly #fastest = new Map<PgId, SegmentId>();
   readonly #closed: AbortSignal;
-  /** The smoothed time from a request to its answer. Unit: milliseconds. */
+  /** The moving average of the time from a request to its answer. Unit: milliseconds. */
   #latency = 0;
 
   constructor(closed: AbortSignal) {

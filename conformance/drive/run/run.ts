@@ -206,7 +206,7 @@ export class Run {
 
 /**
  * The text of a trace. If the lines are those of several logs, each with its header, they are merged
- * into a blob, because those of a soak can exceed the longest string.
+ * into a blob, because the trace of a soak can exceed V8's limit on the length of a string.
  */
 async function traceOf(lines: readonly string[]): Promise<string | Blob> {
   const starts = lines.flatMap((line, at) => line.startsWith("trace ") ? [at] : []);
@@ -219,7 +219,11 @@ async function traceOf(lines: readonly string[]): Promise<string | Blob> {
   return await new Response(await mergedTrace(logs, () => {}).open()).blob();
 }
 
-/** The lines of the run's trace, if the adapter has one. A long trace comes in parts. */
+/**
+ * The lines of the run's trace, if the adapter has one. A long trace comes in parts.
+ *
+ * @throws The connection's error, if the adapter announces more lines and sends none.
+ */
 async function eventsOf(connection: Connection): Promise<readonly string[] | undefined> {
   let { events: lines, hasMore } = await connection.call("events", {});
   while (lines !== undefined && hasMore) {

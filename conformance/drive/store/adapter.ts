@@ -34,7 +34,7 @@ const RETRY_MS = 25;
 /** The least time between two searches for the writer that failed transactions cause. */
 const LOOKUP_MS = 100;
 
-/** The most lines of a trace in one reply. That of a soak would be too long for one. */
+/** The most lines of a trace in one reply. The whole trace of a soak exceeds a reply's size limit. */
 const EVENTS_PER_REPLY = 50_000;
 
 const NO_MAINTENANCE = { maintain: "the store has no `maintenance`" };
