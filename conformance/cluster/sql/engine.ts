@@ -21,28 +21,31 @@ const LOCK_TIMEOUT = 10_000;
  */
 export class Engine {
   readonly #storage: Storage;
-  readonly #lock: WriteLock;
+  readonly #lock = new WriteLock();
   readonly #sessions = new Set<Session>();
   #instance: Promise<Instance> | undefined;
 
-  private constructor(storage: Storage, lockTimeout: number) {
+  private constructor(storage: Storage) {
     this.#storage = storage;
-    this.#lock = new WriteLock(lockTimeout);
     storage.closed.addEventListener("abort", () => this.#endSessions(this.#shutdownError()));
   }
 
   /** Opens an engine. No page is read until the first session connects. */
-  static async open(storage: Storage, { lockTimeout = LOCK_TIMEOUT } = {}): Promise<Engine> {
-    const engine = new Engine(storage, lockTimeout);
+  static async open(storage: Storage): Promise<Engine> {
+    const engine = new Engine(storage);
     await engine.#liveInstance();
     return engine;
   }
 
-  /** Begins a session, which the caller must close. */
-  async connect(): Promise<Session> {
+  /**
+   * Begins a session, which the caller must close.
+   *
+   * @param lockTimeout The session's longest wait for the write lock. Unit: milliseconds.
+   */
+  async connect(lockTimeout = LOCK_TIMEOUT): Promise<Session> {
     const instance = await this.#liveInstance();
     if (this.#storage.closed.aborted) throw this.#shutdownError();
-    const session = new Session(this.#storage, instance, this.#lock);
+    const session = new Session(this.#storage, instance, this.#lock, lockTimeout);
     this.#sessions.add(session);
     session.ended.addEventListener("abort", () => this.#sessions.delete(session));
     try {

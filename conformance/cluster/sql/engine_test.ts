@@ -31,9 +31,9 @@ async function isPending(promise: Promise<unknown>): Promise<boolean> {
 }
 
 /** An engine with the empty table `t`, and three sessions. */
-async function start(options: { lockTimeout?: number } = {}) {
+async function start() {
   const storage = new MemoryStorage();
-  const engine = await Engine.open(storage, options);
+  const engine = await Engine.open(storage);
   const [a, b, c] = await Promise.all([engine.connect(), engine.connect(), engine.connect()]);
   await run(a, "create table t (k integer primary key, v)");
   return { storage, engine, a, b, c };
@@ -183,7 +183,8 @@ describe("the write lock", () => {
   });
 
   it("times out, and is released with a rollback when its holder closes", async () => {
-    const { storage, a, b } = await start({ lockTimeout: 20 });
+    const { storage, engine, a } = await start();
+    const b = await engine.connect(20);
     await run(a, "begin; insert into t (k) values (1)");
     assertEquals(await failure(run(b, "delete from t")), "55P03");
     await a.close();

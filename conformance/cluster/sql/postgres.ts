@@ -63,12 +63,23 @@ async function converse(socket: Socket, output: Output, options: PostgresOptions
   try {
     await withLoginTimeout(reader, () => authenticate(socket, reader, options.password));
     output.add(message("R", [int32(0)]));
-    const { database, user } = startup.parameters;
+    const { database, user, lock_timeout } = startup.parameters;
+    const lockTimeout = lockTimeoutOf(lock_timeout);
     const engine = await openEngine(options, database || user || "");
-    await serveSession(await engine.connect(), reader, output);
+    await serveSession(await engine.connect(lockTimeout), reader, output);
   } finally {
     reader.release();
   }
+}
+
+/**
+ * Reads the startup parameter `lock_timeout`. A client with a deadline should set it lower. Otherwise,
+ * under overload, every transaction gets the lock just before its client gives up, and none commits.
+ */
+function lockTimeoutOf(text: string | undefined): number | undefined {
+  if (text === undefined) return undefined;
+  if (/^[1-9]\d{0,8}$/.test(text)) return Number(text);
+  throw fatal("22023", `lock_timeout must be a number of milliseconds above 0, not "${text}"`);
 }
 
 async function openEngine(options: PostgresOptions, database: string): Promise<Engine> {

@@ -100,6 +100,13 @@ describe("servePostgres", () => {
     },
   );
 
+  itWithServer("makes a client wait for the write lock as long as its lock_timeout", async () => {
+    const [holder, waiter] = [await login(), await login({ lock_timeout: 20 })];
+    await holder.query("begin immediate");
+    await assertRejects(() => waiter.query("delete from t"), Error, "write lock for 20 ms");
+    assertEquals(await failure(login({ lock_timeout: -1 })), "22023");
+  });
+
   itWithServer("answers garbage and oversized messages with an error", async () => {
     assertStringIncludes(await exchange(Buffer.from("GET / HTTP/1.1\r\n\r\n")), "08P01");
     const oversized = [startupMessage({ user: "u" }), Buffer.from("p"), int32(2 ** 30)];

@@ -39,6 +39,7 @@ export class Session {
   readonly #storage: Storage;
   readonly #instance: Instance;
   readonly #lock: WriteLock;
+  readonly #lockTimeout: number;
   readonly #connection: Connection;
   readonly #file: VolumeFile;
   readonly #caller: Caller;
@@ -50,10 +51,12 @@ export class Session {
   #hasWritten = false;
   #running: Promise<unknown> = Promise.resolve();
 
-  constructor(storage: Storage, instance: Instance, lock: WriteLock) {
+  /** @param lockTimeout The longest wait for the write lock. Unit: milliseconds. */
+  constructor(storage: Storage, instance: Instance, lock: WriteLock, lockTimeout: number) {
     this.#storage = storage;
     this.#instance = instance;
     this.#lock = lock;
+    this.#lockTimeout = lockTimeout;
     this.#connection = new Connection(instance.wasm);
     this.#file = new VolumeFile(storage);
     this.#caller = {
@@ -150,13 +153,13 @@ export class Session {
   async #withLock<T>(command: string, work: () => Promise<T>): Promise<T> {
     const turn = () => this.#instance.turn(this.#caller, () => this.#transact(command, work));
     const mustLock = this.#status === "open" && !this.#storage.isReadOnly;
-    if (mustLock && !endsTransaction(command)) await this.#lock.acquire(this);
+    if (mustLock && !endsTransaction(command)) await this.#lock.acquire(this, this.#lockTimeout);
     try {
       return await turn();
     } catch (error) {
       const wasBusy = error instanceof SqlError && error.code === "55P03";
       if (!wasBusy || this.#interruption) throw error;
-      await this.#lock.acquire(this);
+      await this.#lock.acquire(this, this.#lockTimeout);
       return await turn();
     }
   }

@@ -8,15 +8,9 @@ import { SqlError } from "./errors.ts";
 
 /** A lock that is granted in the order of the requests. An owner is any object. */
 export class WriteLock {
-  readonly #timeout: number;
   #holder: object | undefined;
   /** For each owner that waits, oldest first, the function that ends its wait. */
   readonly #waiting = new Map<object, (error?: Error) => void>();
-
-  /** `timeout` is the longest wait. Unit: milliseconds. */
-  constructor(timeout: number) {
-    this.#timeout = timeout;
-  }
 
   /** Takes the lock if it is free. Returns whether `owner` holds the lock. */
   tryAcquire(owner: object): boolean {
@@ -24,14 +18,14 @@ export class WriteLock {
     return this.#holder === owner;
   }
 
-  /** Resolves when `owner` holds the lock. */
-  acquire(owner: object): Promise<void> {
+  /** Resolves when `owner` holds the lock. `timeout` is the longest wait. Unit: milliseconds. */
+  acquire(owner: object, timeout: number): Promise<void> {
     if (this.tryAcquire(owner)) return Promise.resolve();
     return new Promise((resolve, reject) => {
       const timer = setTimeout(() => {
-        const message = `another transaction held the write lock for ${this.#timeout} ms`;
+        const message = `another transaction held the write lock for ${timeout} ms`;
         this.stopWaiting(owner, new SqlError("55P03", message));
-      }, this.#timeout);
+      }, timeout);
       this.#waiting.set(owner, (error) => {
         clearTimeout(timer);
         this.#waiting.delete(owner);

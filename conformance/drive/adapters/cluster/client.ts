@@ -76,6 +76,8 @@ export class SqlClient {
       password: this.#password,
       ssl: false,
       connectionTimeoutMillis: 2000,
+      // Half of the time that `drive` waits, so that a transaction that gets the lock can also finish.
+      lock_timeout: 1000,
     });
     client.on(
       "error",
