@@ -6,10 +6,13 @@
 import {
   type Anomaly,
   checkHistory,
+  type Entry,
   EventReader,
   History,
   HistoryError,
+  type HistoryEvent,
   type Level,
+  placingsOf,
   RULES,
   type RuleVerdict,
 } from "../../spec/history/mod.ts";
@@ -45,7 +48,7 @@ export async function checkHistoryBytes(
     await bytes.cancel();
     throw new UsageError(`${file} is a client history; invariants can be chosen only for a trace`);
   }
-  const history = new History();
+  const history = new HistoryCheck();
   const reader = new EventReader((event, line) => history.add(event, line));
   try {
     for await (const text of textOf(bytes, reader)) {
@@ -53,12 +56,50 @@ export async function checkHistoryBytes(
       onProgress?.(history.events);
     }
     reader.close();
-    return historyReport(history, file, consistency);
+    return history.report(file, consistency);
   } catch (error) {
     if (!(error instanceof HistoryError)) throw error;
     const { line } = error;
     const message = `${file}:${line}: ${error.message}`;
-    return { ...cutOffReport(history, file, consistency), error: { message, line } };
+    return { ...cutOffReport(history.streamed, file, consistency), error: { message, line } };
+  }
+}
+
+/** Takes the events of a history, and then checks it. */
+export class HistoryCheck {
+  /** The history so far, unless its store backtracks online. */
+  readonly streamed: History = new History();
+  /** The side of a backtrack on which a transaction belongs shows only later, so all events are kept. */
+  #kept: Entry[] | undefined;
+
+  get events(): number {
+    return this.#kept?.length ?? this.streamed.events;
+  }
+
+  /** @throws {HistoryError} If the event is malformed. */
+  add(event: HistoryEvent, line: number): void {
+    if (this.events === 0 && event?.claims?.backtracksOnline) this.#kept = [];
+    if (this.#kept === undefined) this.streamed.add(event, line);
+    else this.#kept.push([line, Object(event)]);
+  }
+
+  /**
+   * The report on the history, or on the placing that explains the longest part of it.
+   *
+   * @throws {HistoryError} If the history is malformed.
+   */
+  report(file: string, level?: Level): FileReport {
+    if (this.#kept === undefined) return historyReport(this.streamed, file, level);
+    const reports = placingsOf(this.#kept).map((entries) => {
+      const history = new History();
+      for (const [line, event] of entries) history.add(event, line);
+      return historyReport(history, file, level);
+    });
+    const firstFlawOf = ({ invariants }: FileReport) =>
+      Math.min(...invariants.map(({ violation }) => violation?.line ?? Infinity));
+    const last = Math.max(...reports.map(firstFlawOf));
+    const best = reports.filter((report) => firstFlawOf(report) === last);
+    return best.find(({ verdict }) => verdict === "holds") ?? best.at(-1)!;
   }
 }
 

@@ -86,11 +86,12 @@ export class ClaimCheck {
   /** Notes that the operator has waited in vain for the store's time to recover. */
   addTimeout(event: HistoryEvent): void {
     if (!this.#health.isStall(event)) return;
-    const { error, exits } = event;
+    const { error, exits, starts } = event;
+    const patience = starts === undefined ? `${this.claims.recoverySeconds} s` : `${starts} starts`;
     const ended = Object.entries(exits ?? {}).map(([node, how]) => `${node} has ended with ${how}`);
     this.#report("store-makes-progress", {
       name: "stall",
-      why: `after this, ${lackOf(event)} in ${this.claims.recoverySeconds} s`,
+      why: `after this, ${lackOf(event)} in ${patience}`,
       operations: this.#lastProgress(event),
       given: [
         ...this.#faultsText(),

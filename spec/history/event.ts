@@ -42,6 +42,8 @@ export interface HistoryEvent {
   readonly nodes?: readonly string[];
   /** For `timeout`: how the servers have ended that did so by themselves. It is not checked. */
   readonly exits?: Readonly<Record<string, string>>;
+  /** For `timeout`: how often the store was started in vain, if the operator gave up for that. */
+  readonly starts?: number;
   /** What a fault does to its node. With this field, `f` may be any name. */
   readonly effect?: Effect;
   /** The client or operator. A process runs one operation at a time. Default: 0. */

@@ -21,4 +21,5 @@ export {
 export { History } from "./history.ts";
 export { toJepsen } from "./jepsen.ts";
 export { DEFAULT_LEVEL, type Level, LEVELS } from "./levels.ts";
+export { type Entry, placingsOf } from "./placings.ts";
 export { type Rule, RULE_OF_LEVEL, type RuleName, RULES } from "./rules.ts";
