@@ -6,6 +6,7 @@
  */
 export type {
   Adapter,
+  BucketReport,
   ChangedFile,
   Handler,
   Hello,
@@ -26,6 +27,7 @@ export {
   scenarioSteps,
 } from "../conformance/drive/test_store.ts";
 export {
+  type Bucket,
   type Cluster,
   type Command,
   defineStore,
@@ -35,6 +37,7 @@ export {
   type Reads,
   Rejected,
   type Role,
+  type ServerPlace,
   type ServerStore,
   type StoreBasics,
   type StoreDefinition,

@@ -44,6 +44,7 @@ const npmManifest = {
     ...versionsOf(
       "@journeyapps/wa-sqlite",
       "@nats-io/transport-node",
+      "aws4fetch",
       "cbor-x",
       "elkjs",
       "esbuild",

@@ -81,6 +81,12 @@ export const options = {
     summary:
       `The time for shrinking a failure (default: ${SHRINK_SECONDS}; none for a replay or a soak)`,
   },
+  states: {
+    type: "number",
+    value: "N",
+    to: 1_000_000,
+    summary: "The folders that each scenario with crash states opens (default: 30 to 300)",
+  },
   "allow-unknown": {
     type: "boolean",
     summary: "Exits with 0 even if a scenario is unknown, or this machine cannot test a claim",
@@ -139,7 +145,9 @@ export const options = {
     value: "DIR",
     summary: "Replays the schedule of a saved run several times, and says how often it failed",
     besides: [
+      "open",
       "runs",
+      "states",
       "shrink",
       "jobs",
       "allow-unknown",
@@ -155,6 +163,11 @@ export const options = {
       "junit",
       "html",
     ],
+  },
+  open: {
+    type: "boolean",
+    summary:
+      "With --replay: only lets the store recover from the crash state that the run has kept",
   },
   out: { type: "string", value: "DIR", summary: "Where runs are saved (default: counterexamples)" },
   keep: { type: "boolean", summary: "Also saves runs that pass, each with its history for Jepsen" },
@@ -232,12 +245,13 @@ const SECONDS_PER_UNIT: Readonly<Record<string, number>> = { s: 1, m: 60, h: 360
 const MAX_SOAK_HOURS = 72;
 
 async function chosenScenarios(
-  { only, skip, replay, soak: duration }: Values,
+  { only, skip, replay, open, soak: duration }: Values,
 ): Promise<Scenario[]> {
   if (replay !== undefined) {
     const { scenario, ...plan } = await readPlan(replay);
-    return [replayScenario(plan, scenario)];
+    return [{ ...replayScenario(plan, scenario), ...open && { opens: replay } }];
   }
+  if (open) throw new UsageError("--open needs the folder of a crash state: --open --replay DIR");
   const selected = selectScenarios(only, skip);
   if (selected.length === 0) throw new UsageError("--only and --skip leave no scenario");
   if (duration === undefined) return selected;
@@ -348,6 +362,7 @@ async function driveAll(
       ...driving,
       ...progress,
       runs: values.runs,
+      states: values.states,
       skip: values.skip,
       jobs: values.jobs,
       failFast: values["fail-fast"],

@@ -26,7 +26,9 @@ describe("fault scenarios check a database at the consistency level that it decl
     const options = { seed: 1, runs: 1, damageFiles: true };
     const store = snapshotStore({ connections: true, inheritsMarks: true, reusesNames: true });
     const { results } = await runScenarios(store, once, options);
-    const others = results.filter(({ verdict }) => verdict !== "passed");
+    const others = results.filter(({ verdict, reason }) =>
+      verdict !== "passed" && reason !== "the store is not on the testbed"
+    );
     assertEquals(others.map(({ name, reason, failure }) => [name, reason ?? failure?.rules]), [
       ["replica-reads", "the store has no replicas"],
       ["older-disk-returns-at-once", NO_OLDER_DISKS],

@@ -140,13 +140,14 @@ const LONG_SCENARIO = 200;
 /**
  * Moves the long scenarios to the front, so that none runs alone at the end. The others keep their
  * order, in which their results are due. A known failure is long, because it is run again without
- * each link of its chain.
+ * each link of its chain, and so is a run with crash states.
  */
 function longFirst(tasks: readonly Task[], { knownFailures }: Store): Task[] {
-  const mayFail = (plan: Plan) => knownFailures.some((known) => hasChain(plan, known));
+  const isRepeated = (plan: Plan) =>
+    plan.isRecorded || knownFailures.some((known) => hasChain(plan, known));
   const isLong = ({ plans }: Task) =>
     typeof plans !== "string" &&
-    (plans.flatMap(({ steps }) => steps).length >= LONG_SCENARIO || plans.some(mayFail));
+    (plans.flatMap(({ steps }) => steps).length >= LONG_SCENARIO || plans.some(isRepeated));
   return tasks.toSorted((a, b) => Number(isLong(b)) - Number(isLong(a)));
 }
 

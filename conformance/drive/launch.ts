@@ -14,6 +14,7 @@ import type { FileSystem } from "./testbed/disk.ts";
 import type { Command } from "./store/define.ts";
 import { readableFor } from "./readable.ts";
 import { SETS_OWN_USER } from "./testbed/own_user.ts";
+import { whyNoStrace } from "./testbed/strace.ts";
 import { type Isolation, missingTools, NAMESPACE_TOOLS } from "./testbed/system.ts";
 
 /**
@@ -49,12 +50,12 @@ export async function testbedCommand(
   const command = commandOf("host");
   // The testbed has no route out.
   if (ROOT.protocol !== "file:") await download(["host", "embed"]);
-  await assertLoads(source, command);
+  const [lack] = await Promise.all([whyNoStrace(), assertLoads(source, command)]);
   const isRoot = process.getuid?.() === 0;
   const isolation = await bestIsolation(isRoot);
   const outerNamespace = (await runToEnd("readlink", ["/proc/self/ns/mnt"])).stdout.trim();
   const readable = readableFor(source, denoConfig());
-  const options = { isolation, outerNamespace, fileSystem, isRoot, readable };
+  const options = { isolation, outerNamespace, fileSystem, isRoot, readable, whyNoStrace: lack };
   const embed = [...commandOf("embed"), SETS_OWN_USER];
   const task: HostTask = { job: "serve", source, options, embed };
   return [...PREFIXES[isolation], ...command, JSON.stringify(task)];

@@ -4,7 +4,8 @@
  * @module
  */
 import type { FileReport } from "../check/report.ts";
-import type { KnownFailure, NodeReport } from "./protocol/protocol.ts";
+import type { CrashCause } from "./crash_states/cause.ts";
+import type { BucketReport, KnownFailure, NodeReport } from "./protocol/protocol.ts";
 import type { Plan } from "./schedule/plan.ts";
 import type { Mechanism } from "./schedule/scenario.ts";
 import type { Recurrence, Shrunk } from "./schedule/shrink.ts";
@@ -44,8 +45,33 @@ export interface Failure extends Omit<Plan, "steps"> {
   readonly protocol?: FileReport;
   /** What has become of each node, if the adapter can tell. */
   readonly nodes: readonly NodeReport[];
+  /** What has happened in the run's bucket, if the store has one. */
+  readonly bucket?: BucketReport;
   /** Present if the run was shrunk. */
   readonly shrunk?: Shrunk;
+  /** Present if the history is that of a crash state. */
+  readonly crash?: CrashCause;
+}
+
+/** The search through the crash states of a scenario. */
+export interface CrashStates {
+  /** The number of moments at which the store could crash, and of the states that it could leave. */
+  readonly points: number;
+  readonly states: number;
+  /** How many states were checked, and how many different folders were opened for them. */
+  readonly checked: number;
+  readonly folders: number;
+  /** True if states were left out that could have shown something new. */
+  readonly isSampled: boolean;
+  /** How many recoveries were recorded, and how many of the checked states are crashes in those. */
+  readonly recoveries: number;
+  readonly checkedInRecovery: number;
+  /** False if the store's file takes no padding, so that few writes were large enough to tear. */
+  readonly isPadded: boolean;
+  /** The violations that do not fail the scenario: in unlikely states, or before the first commit. */
+  readonly notes: readonly CrashCause[];
+  /** The failures with other causes than that of the scenario's `failure`. */
+  readonly otherFailures: readonly (CrashCause & { readonly folder?: string })[];
 }
 
 /** The rules that decide the verdict on a failure: the unexpected ones, or else all. */
@@ -78,8 +104,12 @@ export interface ScenarioResult {
   readonly expected?: readonly (KnownFailure & { readonly happened: boolean })[];
   /** The failing run, if the verdict is `failed` or `expected`. */
   readonly failure?: Failure;
+  /** Present if the scenario has tried crash states. */
+  readonly crashStates?: CrashStates;
   /** For a replay: how often it ran, and how often it violated a rule. */
   readonly replays?: Recurrence;
+  /** What the S3 server gets wrong, if the store has a bucket. */
+  readonly serverFlaws?: readonly string[];
   /** Whose rights the store had, if the adapter can tell. */
   readonly runsAs?: string;
   /** The folder in which the scenario's run is saved. */

@@ -9,9 +9,11 @@ import { temporaryFolder } from "../runtime/file_system.ts";
 import { Interrupted } from "../runtime/processes.ts";
 import { AdapterError } from "./protocol/protocol.ts";
 import { ALONE, type Crowd } from "./run/crowd.ts";
-import { DISKS, keepRun } from "./run/folder.ts";
+import { DISKS, keepRun, type KeptRun } from "./run/folder.ts";
 import { Journal } from "./run/journal.ts";
+import { takesPadding } from "./run/padding.ts";
 import { Run } from "./run/run.ts";
+import { inWaves } from "./run/waves.ts";
 import type { Plan } from "./schedule/plan.ts";
 import { faultsIn } from "./schedule/step.ts";
 import { Connection, type Target } from "./store/connection.ts";
@@ -35,6 +37,8 @@ export interface Group {
   readonly target: Target;
   /** The seed of the first run in which the store has committed and read. */
   workingSeed?: number;
+  /** Whether the store takes padded values, once a runner has begun to find out. */
+  takesPadding?: Promise<boolean>;
 }
 
 /** Receives the index of each step of a run, and the seconds that have passed. */
@@ -47,9 +51,11 @@ const BATCH = 256;
 const BATCH_MS = 15_000;
 
 /** A run in a batch has no fault, and no calls that must overlap on two connections. */
-export function fitsInBatch({ steps }: Plan): boolean {
-  const overlaps = steps.some((step) => step.do === "use" && step.connection === "any");
-  return faultsIn(steps).length === 0 && !overlaps;
+export function fitsInBatch({ steps, isRecorded }: Plan): boolean {
+  const overlaps = steps.some((step) =>
+    step.do === "intercept" || step.do === "use" && step.connection === "any"
+  );
+  return faultsIn(steps).length === 0 && !overlaps && !isRecorded;
 }
 
 /** One instance of an adapter. `scenario` names the runs in errors and in saved folders. */
@@ -99,11 +105,17 @@ export class Runner implements AsyncDisposable {
     await using _connection = this.connection;
   }
 
-  #newRun(plan: Plan): Run {
+  /** Makes a temporary folder, which the adapter can reach too. */
+  newFolder(): string {
     this.#count++;
     const folder = join(this.#scratch.path, `${this.#count}`);
-    const run = new Run(plan, join(folder, "logs"), new Journal(join(folder, "history")));
     mkdirSync(folder);
+    return folder;
+  }
+
+  #newRun(plan: Plan): Run {
+    const folder = this.newFolder();
+    const run = new Run(plan, join(folder, "logs"), new Journal(join(folder, "history")));
     mkdirSync(run.logs);
     this.#runs.push(run);
     return run;
@@ -130,6 +142,32 @@ export class Runner implements AsyncDisposable {
     }
     await this.#assertUsable(scenario, run);
     return run;
+  }
+
+  /** Works on the connection as a run does, with a share of the machine. */
+  async seated<Result>(work: () => Promise<Result>): Promise<Result> {
+    using seat = await this.#group.crowd.enter();
+    this.connection.claimMachine = () => seat.claim();
+    return await work();
+  }
+
+  /** A plan without its mixed sizes of values, if the store's file cannot take those. */
+  async fitted(plan: Plan): Promise<Plan> {
+    const { maxValueSize, ...workload } = plan.workload ?? {};
+    if (maxValueSize === undefined) return plan;
+    this.#group.takesPadding ??= this.#takesPadding(maxValueSize);
+    return await this.#group.takesPadding ? plan : { ...plan, workload };
+  }
+
+  async #takesPadding(size: number): Promise<boolean> {
+    try {
+      return await this.seated(() => takesPadding(this.connection, size, this.newFolder()));
+    } catch (error) {
+      if (!(error instanceof AdapterError)) throw error;
+      // Any error that is not about the padding recurs in the run.
+      await this.#restartAdapter();
+      return false;
+    }
   }
 
   /** Carries out plans of several scenarios in batches, before their scenarios ask for them. */
@@ -161,11 +199,12 @@ export class Runner implements AsyncDisposable {
     const deadline = performance.now() + BATCH_MS;
     try {
       const { timeoutSeconds } = this.connection.store;
-      await inWaves(batch, timeoutSeconds, deadline, (plan, slot) => {
+      const isOver = () => performance.now() > deadline;
+      await inWaves(batch, { timeoutSeconds, isOver }, (plan, slot) => {
         runs[slot] = this.#newRun(plan);
         return runs[slot].record(this.connection.inSlot(slot), { seat });
       });
-      await inWaves(runs, timeoutSeconds, Infinity, (run) => run.recover());
+      await inWaves(runs, { timeoutSeconds }, (run) => run.recover());
       for (const run of runs) run.check();
       for (const [i, run] of runs.entries()) this.#ahead.set(batch[i]!, run);
       return runs.length;
@@ -244,37 +283,12 @@ export class Runner implements AsyncDisposable {
   }
 
   /** Saves a run in a folder whose name ends with `label`. Returns the folder, if runs are saved. */
-  async keep(scenario: string, run: Run, label: string): Promise<string | undefined> {
+  async keep(scenario: string, run: KeptRun, label: string): Promise<string | undefined> {
     const { out, replayOf } = this.#options;
     if (out === undefined) return undefined;
     const { store, stderr } = this.connection;
     const folder = join(out, `${(store.name.match(/\w+/g) ?? []).join("-").slice(0, 40)}-${label}`);
     await keepRun(folder, run, { scenario, stderr, replay: replayOf?.(folder) });
     return folder;
-  }
-}
-
-/**
- * Works on items side by side, in waves, until a deadline. The first wave has one item. Each further
- * wave has as many as should take a quarter of a timeout together, so that no request waits long,
- * and at most twice as many as the last.
- */
-async function inWaves<T>(
-  items: readonly T[],
-  timeoutSeconds: number,
-  deadline: number,
-  work: (item: T, index: number) => Promise<void>,
-): Promise<void> {
-  let done = 0;
-  let size = 1;
-  while (done < items.length && performance.now() < deadline) {
-    const began = performance.now();
-    const wave = items.slice(done, done + size).map((item, i) => work(item, done + i));
-    // An error is thrown only when no other work is under way.
-    await Promise.allSettled(wave);
-    await Promise.all(wave);
-    done += size;
-    const eachMs = (performance.now() - began) / size;
-    size = Math.max(1, Math.min(2 * size, Math.floor(timeoutSeconds * 1000 / 4 / eachMs)));
   }
 }

@@ -5,6 +5,7 @@
  */
 import { countOf } from "../cli/terminal.ts";
 import { type Cause, causeOf, violatedOfKind } from "./cause.ts";
+import { openSaved, withCrashStates } from "./crash_result.ts";
 import type { StoreSource } from "./host_task.ts";
 import { testbedCommand } from "./launch.ts";
 import { AdapterError, type KnownFailure, type Store } from "./protocol/protocol.ts";
@@ -18,7 +19,7 @@ import type { Plan, WorkloadSettings } from "./schedule/plan.ts";
 import { type Budget, hasVirtualTime, type Scenario } from "./schedule/scenario.ts";
 import { shrunk } from "./schedule/shrink.ts";
 import { stepText } from "./schedule/step.ts";
-import { whyUntestable } from "./schedule/support.ts";
+import { untestableIn } from "./schedule/support.ts";
 import type { Target } from "./store/connection.ts";
 import { Tally } from "./tally.ts";
 import type { FileSystem } from "./testbed/disk.ts";
@@ -47,6 +48,8 @@ export interface SuiteOptions extends RunnerOptions, Budget {
   readonly damageFiles?: boolean | undefined;
   /** The file system of the testbed's disks. Default: ext4. */
   readonly fileSystem?: FileSystem | undefined;
+  /** The most folders that a scenario opens for its crash states. Default: by the size of the store. */
+  readonly states?: number | undefined;
   /** True to keep the last run of every scenario, and not only failures. */
   readonly keep?: boolean | undefined;
   /** Called before each run and each step. */
@@ -145,11 +148,19 @@ export class Suite implements AsyncDisposable {
         reason: plans,
       };
     }
-    const untestable = plans.filter(({ steps }) => whyUntestable(steps, this.store));
+    const untestable = plans.filter((plan) => untestableIn(plan, this.store).length > 0);
     for (const plan of untestable) tally.addUntested(plan);
     const runnable = plans.filter((plan) => !untestable.includes(plan));
+    const result = scenario.opens !== undefined && runnable.length > 0
+      ? await openSaved(tally.result, scenario.opens, runnable[0]!, this.#crashOptions(scenario))
+      : await this.#runAll(scenario, runnable, tally);
+    this.#runner.forgetAllBut();
+    return result;
+  }
+
+  async #runAll(scenario: Scenario, plans: readonly Plan[], tally: Tally): Promise<ScenarioResult> {
     let shown: Cause | undefined;
-    for await (const { run, verdict } of this.#trials(scenario, runnable)) {
+    for await (const { run, verdict } of this.#trials(scenario, plans)) {
       tally.add(run, verdict);
       if (verdict === undefined && !shown?.unexpected.length) {
         const cause = await causeOf(
@@ -164,14 +175,22 @@ export class Suite implements AsyncDisposable {
       this.#runner.forgetAllBut(shown?.run, tally.inconclusive, run);
     }
     const result = await this.#conclude(scenario, tally, shown);
-    this.#runner.forgetAllBut();
-    return result;
+    if (result.verdict !== "passed" || tally.last?.recording === undefined) return result;
+    return await withCrashStates(result, tally.last, this.#crashOptions(scenario));
+  }
+
+  #crashOptions(scenario: Scenario) {
+    const onProgress = (text: string) => this.#report(scenario, text);
+    return { runner: this.#runner, store: this.store, states: this.#options.states, onProgress };
   }
 
   /** Carries out plans, in batches where the store allows that. */
   async *#trials(scenario: Scenario, plans: readonly Plan[]): AsyncGenerator<Trial> {
+    const exhausted = new Set<string | undefined>();
     for (const [i, plan] of plans.entries()) {
-      const place = plans.length > 1 ? `run ${i + 1} of ${plans.length}` : "";
+      if (exhausted.has(plan.family)) continue;
+      const count = plans.length > 1 ? `run ${i + 1} of ${plans.length}` : "";
+      const place = plan.family === undefined ? count : stepText(plan.steps.at(-1)!);
       this.#report(scenario, place);
       const run = scenario.isReplay ? undefined : await this.#runner.takeFromBatch(plans.slice(i));
       const inBatch = run && this.#trialOf(scenario, run);
@@ -180,7 +199,9 @@ export class Suite implements AsyncDisposable {
         continue;
       }
       // Only a run of its own can accuse a store.
-      const alone = await this.#settle(scenario, plan, place);
+      const alone = await this.#settle(scenario, await this.#runner.fitted(plan), place);
+      const isIdle = !scenario.about.some((action) => alone.run.happened.has(action));
+      if (plan.family !== undefined && isIdle) exhausted.add(plan.family);
       const isOnlyInBatch = run !== undefined && run.violated.length > 0 && alone.verdict;
       if (isOnlyInBatch) this.#runner.endBatches();
       yield isOnlyInBatch && doubtAbout(run) || alone;
@@ -319,5 +340,6 @@ function failureOf(run: Run, unexpected: readonly string[]): Failure {
     values: run.values!,
     ...run.protocol && { protocol: run.protocol.report },
     nodes: run.nodes,
+    ...run.bucket && { bucket: run.bucket },
   };
 }

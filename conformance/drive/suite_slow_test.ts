@@ -29,6 +29,7 @@ describe("the fault injector `drive` passes a correct simulated cluster, and cat
       ),
       selectScenarios([
         ...["disk-faults", "damaged-files", "older-disks", "stale-connections"],
+        ...["crash-states", "requests"],
         ...["backtrack-to-an-inherited-mark", "name-of-a-deleted-volume"],
       ]).map(({ name }) => name),
     );

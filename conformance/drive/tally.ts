@@ -4,14 +4,12 @@
  * @module
  */
 import type { KnownFailure, Store } from "./protocol/protocol.ts";
-import { requestOf } from "./faults/mod.ts";
 import type { ScenarioResult } from "./result.ts";
 import type { Run } from "./run/run.ts";
 import { hasChain } from "./schedule/known_failures.ts";
 import type { Plan } from "./schedule/plan.ts";
 import type { Mechanism, Scenario } from "./schedule/scenario.ts";
-import { faultsIn } from "./schedule/step.ts";
-import { whyUntestable } from "./schedule/support.ts";
+import { hasCrashStates, lackFor, untestableIn } from "./schedule/support.ts";
 import { type RunVerdict, testable } from "./verdict.ts";
 
 /** Of the verdicts on the runs of a scenario, the one that comes first here stands. */
@@ -33,7 +31,8 @@ export class Tally {
   readonly #exercised = new Set<Mechanism>();
   /** The known failures whose chain a run has had. */
   readonly #tried = new Set<KnownFailure>();
-  readonly #untested: Plan[] = [];
+  /** The actions for which this machine could not run a plan. */
+  readonly #untested = new Set<string>();
   #commits = 0;
   #last: Run | undefined;
   #verdict: RunVerdict | undefined;
@@ -50,7 +49,7 @@ export class Tally {
 
   /** Notes a plan that this machine cannot run. */
   addUntested(plan: Plan): void {
-    this.#untested.push(plan);
+    for (const action of untestableIn(plan, this.#store)) this.#untested.add(action);
   }
 
   /** Adds a run with its verdict, or without one if it has violated a rule. */
@@ -76,9 +75,8 @@ export class Tally {
   get result(): ScenarioResult {
     const { verdict, reason } = this.#conclusion;
     const expected = [...this.#tried].map((one) => ({ ...one, happened: this.seen.has(one) }));
-    const lacking = faultsIn(this.#untested.flatMap(({ steps }) => steps))
-      .filter((fault) => requestOf(fault) in this.#store.untestable);
-    const { runsAs, plan } = this.#last ?? {};
+    const untested = hasCrashStates(this.#store) ? [] : [...this.#untested];
+    const { runsAs, plan, bucket } = this.#last ?? {};
     return {
       name: this.#scenario.name,
       store: this.#store.name,
@@ -91,8 +89,9 @@ export class Tally {
       commits: this.#commits,
       faults: this.#faults,
       ...plan?.position && { reached: plan.position },
-      ...lacking.length > 0 && { untested: lacking.map(({ name }) => name) },
+      ...untested.length > 0 && { untested },
       ...expected.length > 0 && { expected },
+      ...bucket && { serverFlaws: bucket.flaws },
       ...runsAs && { runsAs },
     };
   }
@@ -101,7 +100,9 @@ export class Tally {
     const { verdict = "passed", reason = "" } = this.#verdict ?? {};
     const [untested] = this.#untested;
     if (untested !== undefined && verdict !== "unknown") {
-      return { verdict: "untested", reason: whyUntestable(untested.steps, this.#store)! };
+      const lack = lackFor(untested, this.#store)!;
+      if (!hasCrashStates(this.#store)) return { verdict: "untested", reason: lack };
+      if (this.runs === 0) return { verdict: "skipped", reason: `${lack}; crash states stand in` };
     }
     return { verdict: verdict === "idle" ? "unknown" : verdict, reason };
   }

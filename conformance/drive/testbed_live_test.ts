@@ -178,15 +178,27 @@ const AS_USER = `cd "$0"; chmod 777 .; mkdir clone cache; touch deno
   exec setpriv --reuid=65534 --regid=65534 --clear-groups \\
     env HOME="$0" TMPDIR="$0" DENO_DIR="$0/cache" ./deno run -A clone/conformance/cli.ts "$@"`;
 
+async function driveAsUser(folder: string, ...args: string[]) {
+  const { denoDir } = JSON.parse((await runToEnd(Deno.execPath(), ["info", "--json"])).stdout);
+  const places = { CLONE: fileURLToPath(ROOT), DENO: Deno.execPath(), CACHE: denoDir };
+  const script = ["--mount", "sh", "-ec", AS_USER, folder, "drive", ...args];
+  return await runToEnd("unshare", script, { env: { ...Deno.env.toObject(), ...places } });
+}
+
+Deno.test("without root, crash states test the claim about power cuts, and a correct embedded store passes", () =>
+  inTempFolder(async (folder) => {
+    const store = "clone/conformance/drive/store/testing/planted.ts#correct";
+    const only = ["--only", "crash-states-of-commits,power-cut-under-load,disk-full"];
+    const { success, stdout, stderr } = await driveAsUser(folder, store, ...only, "--states", "20");
+    assert(success, stdout + stderr);
+    assertMatch(stdout, /2 scenarios +needs root; crash states stand in/);
+    assertMatch(stdout, /Method +crash states from recorded system calls/);
+  }));
+
 Deno.test("without root, etcd passes the crash and partition scenarios, and power cuts are untested", () =>
   inTempFolder(async (folder) => {
-    const { denoDir } = JSON.parse((await runToEnd(Deno.execPath(), ["info", "--json"])).stdout);
-    const places = { CLONE: fileURLToPath(ROOT), DENO: Deno.execPath(), CACHE: denoDir };
     const only = "writer-crashes,partial-partition,power-cut-under-load";
-    const script = ["--mount", "sh", "-ec", AS_USER, folder, "drive", "etcd", "--only", only];
-    const { stdout, stderr } = await runToEnd("unshare", [...script, "--allow-unknown"], {
-      env: { ...Deno.env.toObject(), ...places },
-    });
+    const { stdout, stderr } = await driveAsUser(folder, "etcd", "--only", only, "--allow-unknown");
     assertEquals(stdout.match(/^ {2}passed +\w+-/gm)?.length, 2, stdout + stderr);
     assertMatch(stdout, /needs root/);
     assertMatch(stdout, /the caller/);

@@ -31,6 +31,11 @@ export interface Hello {
    * sync. Default: `true`.
    */
   readonly survivesPowerCuts?: boolean;
+  /**
+   * The files in a node's folder that hold no data, such as `*-shm` or `logs/*`. Crash states
+   * leave them out. A pattern without a slash matches in every folder.
+   */
+  readonly scratch?: readonly string[];
   /** The failures that the store is known to have. They do not fail the suite. */
   readonly knownFailures?: readonly KnownFailure[];
   /** For requests that the adapter does not answer, the reason, which the report shows. */
@@ -47,6 +52,11 @@ export interface Hello {
    * Default: `false`.
    */
   readonly batches?: boolean;
+  /**
+   * Only with the capability `start`: true if the store keeps its data in an S3 bucket.
+   * Default: `false`.
+   */
+  readonly bucket?: boolean;
   /** True if `transact` accepts `replica`. Default: `false`. */
   readonly replicas?: boolean;
   /** True if `transact` accepts `replica` together with any of the `nodes`. Default: `false`. */
@@ -145,8 +155,12 @@ export interface Reply {
   readonly node?: string;
   /** For `inspect`: every node, with instances and spares. */
   readonly nodes?: readonly NodeReport[];
+  /** For `inspect`, if the store has a bucket. */
+  readonly bucket?: BucketReport;
   /** For `inspect`: whose rights the store has, such as `a user of its own on each node`. */
   readonly runsAs?: string;
+  /** For a request with `record`: the path of the node's data folder, as the store sees it. */
+  readonly dir?: string;
   /**
    * For `events`: the lines of a trace from its header on, or of several logs, one after the
    * other.
@@ -185,6 +199,16 @@ export interface ChangedFile {
   readonly after?: number;
 }
 
+/** What has happened in the bucket since `reset`. */
+export interface BucketReport {
+  /** True if the store has written to the bucket while it was serving. */
+  readonly hasWritten: boolean;
+  /** The writes around the first fault of a request, or the last. */
+  readonly writes: readonly string[];
+  /** What the S3 server gets wrong. */
+  readonly flaws: readonly string[];
+}
+
 /** A program and its arguments. No shell reads them. */
 export type Command = readonly string[];
 
@@ -214,6 +238,11 @@ export interface Requests {
     readonly seed: number;
     /** A folder for the store's logs. It is kept if the scenario fails. */
     readonly logs: string;
+    /**
+     * Only with the capability `load`: a folder into which the system calls of the node's
+     * programs are recorded, with a copy of its data from before the first. The reply has `dir`.
+     */
+    readonly record?: string;
     /** True if `events` will be requested. */
     readonly events: boolean;
     /** The requests for faults that the run may make. */
@@ -416,9 +445,50 @@ export interface Requests {
     /** The name of the node. */
     readonly node: string;
   };
+  /**
+   * Puts a fault at a later write to the store's bucket. It is `ok` once that write is in its
+   * gap, and `failed` if `release` comes first. The testbed answers this request.
+   */
+  readonly intercept: {
+    /**
+     * The client connection, if the hello has `connections`. Open it when it is first named, and
+     * keep it open, with all that it has cached, until the process that holds it dies.
+     */
+    readonly connection?: string;
+    /** The number of the write, among those that the fault can meet. */
+    readonly write: number;
+    /**
+     * `lose-answer`: The write is applied, and answered with 500. `hold`: The write arrives
+     * late. `conflict`: The conditional write is not applied, and answered with 409. `die`: The
+     * write is applied, and the client is killed before the answer.
+     */
+    readonly fault: string;
+  };
+  /** Ends the gap of an `intercept`, or withdraws its fault. */
+  readonly release: Record<never, never>;
+  /**
+   * Like `reset`, for a store of one node, which starts on a given state of its disk. The
+   * testbed answers this request, so that `drive` can try crash states.
+   */
+  readonly load: {
+    /** The folder of which the node's data is to be a copy. */
+    readonly image: string;
+    /** True if the store's tables may not have been created yet. */
+    readonly create: boolean;
+    /** A folder for the store's logs. It is kept if the scenario fails. */
+    readonly logs: string;
+    /**
+     * Only with the capability `load`: a folder into which the system calls of the node's
+     * programs are recorded, with a copy of its data from before the first. The reply has `dir`.
+     */
+    readonly record?: string;
+  };
   /** Asks what has become of each node since `reset`. The reply has `nodes`. */
   readonly inspect: {
-    /** A folder into which the contents of each disk are copied, under the name of its node. */
+    /**
+     * A folder into which the contents of each disk are copied, under the name of its node.
+     * Programs that start after that are not recorded.
+     */
     readonly keep?: string;
   };
   /** Advances virtual time. An adapter that answers `tick` has no other clock. */
@@ -439,11 +509,13 @@ export const HELLO_DEFAULTS: Required<Omit<Hello, "name" | "nodes" | "fixedLeade
   roles: {},
   consistency: "strict-serializable",
   survivesPowerCuts: true,
+  scratch: [],
   knownFailures: [],
   unavailable: {},
   untestable: {},
   jobs: 1,
   batches: false,
+  bucket: false,
   replicas: false,
   readsOnEveryNode: false,
   connections: false,

@@ -5,6 +5,7 @@
  * @module
  */
 import { faultNamed } from "../faults/mod.ts";
+import { requestFaultNamed } from "../faults/of_requests.ts";
 import type { Failure } from "../result.ts";
 
 /** What the file must do for a rule to hold when there is no fault. */
@@ -24,13 +25,14 @@ const OF_TRANSACTIONS =
 export function dutiesFor(failure: Failure): string[] {
   const { rules: [rule], values, unprovoked, chain, steps, endOfSchedule } = failure;
   const violation = values.invariants.find(({ id }) => id === rule)?.violation;
-  if (violation === undefined || rule === "store-makes-progress") return [];
+  if (violation === undefined || rule === "store-makes-progress" || failure.crash) return [];
   const duties: string[] = [];
-  const hasNoFault = !chain.some(faultNamed) && violation.line <= endOfSchedule;
+  const hasNoFault = !chain.some((link) => faultNamed(link) ?? requestFaultNamed(link)) &&
+    violation.line <= endOfSchedule;
   if (hasNoFault || unprovoked.includes(rule!)) {
     duties.push(`No fault came first. ${WITHOUT_FAULTS[rule!] ?? OF_TRANSACTIONS}.`);
   }
-  if (steps.some((step) => step.startsWith("during "))) {
+  if (steps.some((step) => /^during .*%/.test(step))) {
     duties.push(
       "An interrupted operation is called again, and must cope with what it has left behind.",
     );

@@ -26,6 +26,7 @@ import type { ChangedFile, NodeReport } from "../protocol/protocol.ts";
 import type { Failure, ScenarioResult } from "../result.ts";
 import { DISKS } from "../run/folder.ts";
 import type { Recurrence, Shrunk } from "../schedule/shrink.ts";
+import { causeRows } from "./crash_states.ts";
 import { dutiesFor } from "./duties.ts";
 
 /** The most steps that a failure shows. Its folder has all. */
@@ -58,7 +59,7 @@ function shrunkText({ steps }: Failure, { from, isMinimal, again }: Shrunk): str
 }
 
 function nodeLines({ name, exit, log = [] }: NodeReport): string[] {
-  const lines = log.slice(-(exit ? LOG_LINES.exited : LOG_LINES.running))
+  const lines = [...new Set(log)].slice(-(exit ? LOG_LINES.exited : LOG_LINES.running))
     .map((line) => `${name}: ${printable(line.slice(0, LOG_COLUMNS))}`);
   return exit ? [`${name} has ended with ${printable(exit)}`, ...lines] : lines;
 }
@@ -86,7 +87,7 @@ function cutLines(nodes: readonly NodeReport[]): string[] {
 }
 
 function evidenceRows(failure: Failure, isHarm: boolean): Row[] {
-  const { values, protocol, commits, nodes } = failure;
+  const { values, protocol, commits, nodes, bucket } = failure;
   const causes = isHarm && protocol ? violatedIn(protocol).slice(0, 1) : [];
   const broken = causes.map((one) =>
     `${titleOf(one)}: ${printable(one.violation!.why)} (${protocol!.file}:${one.violation!.line})`
@@ -98,20 +99,21 @@ function evidenceRows(failure: Failure, isHarm: boolean): Row[] {
     ["Protocol", broken],
     ["Clients", values.verdict === "violated" ? [] : "saw nothing wrong in this run"],
     ["Power cut", cutLines(nodes)],
+    ["Requests", bucket?.writes.map(printable) ?? []],
     ["Logs", nodes.flatMap(nodeLines)],
     // Only a store on the testbed has a file, and only that reports its nodes.
     ["Rule out", duties.length > 0 && nodes.length > 0 ? [MISTAKE_IN_FILE, ...duties] : []],
   ];
 }
 
-type Failed = Pick<ScenarioResult, "failure" | "folder" | "replays">;
+type Failed = Pick<ScenarioResult, "failure" | "folder" | "replays" | "crashStates">;
 
 /** Explains a failure by its first rule. */
 export function explanationOf(
-  { failure, folder, replays }: Failed,
+  { failure, folder, replays, crashStates }: Failed,
   replayOf?: (folder: string) => string,
 ): Violation {
-  const { rules: [rule], values, protocol, steps, seed, shrunk, nodes } = failure!;
+  const { rules: [rule], values, protocol, steps, seed, shrunk, nodes, crash } = failure!;
   const isHarm = violatedIn(values).some(({ id }) => id === rule);
   const { consistency, ...report } = isHarm ? values : protocol!;
   // A stall or a missing quorum is no matter of the consistency level.
@@ -129,7 +131,11 @@ export function explanationOf(
   const disks = nodes.length > 0 ? `, with the contents of the disks in ${DISKS}/` : "";
   return {
     ...violation,
-    argument: [...violation.argument, ...evidenceRows(failure!, isHarm)],
+    argument: [
+      ...violation.argument,
+      ...evidenceRows(failure!, isHarm),
+      ...crash ? causeRows(crash, crashStates) : [],
+    ],
     steps: [
       ["Schedule", `${scheduleText(steps)}${ending} (seed ${seed})`],
       ["Replayed", replays ? `it failed ${recurrenceText(replays)}` : []],
@@ -147,7 +153,11 @@ export function failureLines(
   replayOf?: (folder: string) => string,
 ): string[] {
   const lines = violationLines(explanationOf(result, replayOf), page);
-  return result.folder && replayOf ? [...lines, checkRow(result.folder, page)] : lines;
+  const { folder, failure, crashStates } = result;
+  if (folder === undefined || replayOf === undefined) return lines;
+  const open = replayOf(folder).replace("--replay", "--open --replay");
+  const hasState = failure!.crash !== undefined && crashStates !== undefined;
+  return [...lines, ...hasState ? [unwrappedRow("Open", open, page)] : [], checkRow(folder, page)];
 }
 
 /** The command that checks a saved run again. */

@@ -71,7 +71,10 @@ export function printedProgress(
       finished++;
       announce(result);
       if (isJson || result.verdict !== "failed") return;
-      const rule = result.failure!.rules[0]!;
+      const { rules, crash } = result.failure!;
+      // The scenarios with crash states mostly find the same cause.
+      const rule = crash?.fix ?? rules[0]!;
+      if (crash !== undefined && explained.has(rule)) return;
       failures++;
       if (failures > FAILURES_EXPLAINED && explained.has(rule) && !result.failure!.shrunk) return;
       explained.add(rule);

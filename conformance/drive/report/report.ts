@@ -4,12 +4,11 @@
  * @module
  */
 import type { Level } from "../../../spec/history/mod.ts";
-import { faultNamed, requestOf } from "../faults/mod.ts";
 import { type KnownFailure, NEEDS_ROOT, type Store } from "../protocol/protocol.ts";
 import { decisiveRules, type ScenarioResult, type Verdict } from "../result.ts";
-import { type Action, ACTIONS } from "../schedule/actions.ts";
+import { ACTIONS } from "../schedule/actions.ts";
 import { type Mechanism, MECHANISMS, type Scenario } from "../schedule/scenario.ts";
-import { whyUnavailable } from "../schedule/support.ts";
+import { lackFor, whyUnavailable } from "../schedule/support.ts";
 
 /** What `drive --json` prints. */
 export interface DriveReport {
@@ -18,6 +17,8 @@ export interface DriveReport {
   readonly store?: string;
   /** The level at which the histories were checked, unless the adapter did not start. */
   readonly consistency?: Level;
+  /** What the S3 server gets wrong, if the store has a bucket. */
+  readonly serverFlaws?: readonly string[];
   /** Whose rights the store had, if the adapter can tell. */
   readonly runsAs?: string;
   /**
@@ -99,9 +100,11 @@ export function driveReport(
   const worst = worstOf(scenarios);
   const isOpen = worst === "skipped" || worst !== "failed" && notRun.length > 0;
   const runsAs = scenarios.find((one) => one.runsAs)?.runsAs;
+  const serverFlaws = scenarios.find((one) => one.serverFlaws)?.serverFlaws;
   return {
     version: 1,
     ...store && { store: store.name, consistency: store.consistency },
+    ...serverFlaws && { serverFlaws },
     ...runsAs && { runsAs },
     verdict: error ? "error" : isOpen ? "unknown" : worst,
     ...error && { error },
@@ -126,17 +129,12 @@ function withoutBystanders(results: readonly ScenarioResult[]): ScenarioResult[]
   );
 }
 
-function lackOf({ name }: Action, { untestable }: Store): string | undefined {
-  const fault = faultNamed(name);
-  return fault && untestable[requestOf(fault)];
-}
-
 function faultsOf(scenarios: readonly ScenarioResult[], store: Store): ReportedFault[] {
   return [...Map.groupBy(ACTIONS, ({ title }) => title)].map(([name, actions]) => {
     const counts = scenarios.flatMap(({ faults }) => actions.map((one) => faults[one.name] ?? 0));
     const count = counts.reduce((sum, one) => sum + one, 0);
     if (count > 0) return { name, count };
-    const untested = whyUnavailable(actions[0]!.name, store) ?? lackOf(actions[0]!, store);
+    const untested = whyUnavailable(actions[0]!.name, store) ?? lackFor(actions[0]!.name, store);
     return { name, count, untested: untested ?? "in no scenario that ran" };
   });
 }
@@ -144,7 +142,7 @@ function faultsOf(scenarios: readonly ScenarioResult[], store: Store): ReportedF
 function untestedClaims(scenarios: readonly ScenarioResult[], store: Store, command: string) {
   const names = scenarios.flatMap(({ untested = [] }) => untested);
   const actions = ACTIONS.filter(({ name }) => names.includes(name));
-  return [...Map.groupBy(actions, (action) => lackOf(action, store)!)].map(([lack, all]) => ({
+  return [...Map.groupBy(actions, ({ name }) => lackFor(name, store)!)].map(([lack, all]) => ({
     faults: [...new Set(all.map(({ title }) => title))],
     reason: lack === NEEDS_ROOT ? `${lack}; run: sudo env "PATH=$PATH" ${command}` : lack,
     groups: [...new Set(all.map(({ group }) => group))],

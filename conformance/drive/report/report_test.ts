@@ -45,6 +45,7 @@ describe("the fault-injection report says which faults were injected, and why th
       "            power cut, failed sync: the store does not claim to survive power cuts",
       "            damaged file: off unless --damage-files is given",
       "            disk snapshot, older disk: the store does not claim to survive a disk with older contents",
+      "            crash state, fault of a request: the store is not on the testbed",
       "            stale connection: the adapter has no connections",
     ]);
   });

@@ -11,9 +11,18 @@ import type {
   VerdictRow,
 } from "../../reports/report_sheet.ts";
 import type { ScenarioResult } from "../result.ts";
+import { crashStateRows } from "./crash_states.ts";
 import { explanationOf } from "./failure.ts";
 import { BY_SEVERITY, type DriveReport } from "./report.ts";
-import { absentFaults, countsText, detailOf, isSummedUp, sizeText, summedUp } from "./text.ts";
+import {
+  absentFaults,
+  countsText,
+  detailOf,
+  isSummedUp,
+  serverText,
+  sizeText,
+  summedUp,
+} from "./text.ts";
 
 type ReplayOf = (folder: string) => string;
 
@@ -53,7 +62,9 @@ function notesOf(report: DriveReport): LabelledLines[] {
     ],
     ["Untested", untested.map(({ faults, reason }) => `${faults.join(", ")}: ${reason}`)],
     ["Faults", happened.map(({ name, count }) => `${name} ${count}`).join(", ") || "none"],
+    ...crashStateRows(report),
     ["Without", absentFaults(report)],
+    ["S3 server", serverText(report)],
     ["Ran as", runsAs ?? []],
   ]);
 }

@@ -7,6 +7,7 @@ import {
   countOf,
   indented,
   labelled,
+  labelledRows,
   type Page,
   printable,
   type Style,
@@ -18,6 +19,7 @@ import { kindOf, knownFailureText } from "../schedule/known_failures.ts";
 import type { Mechanism, Scenario } from "../schedule/scenario.ts";
 import { SCENARIOS } from "../schedule/select.ts";
 import { stepText } from "../schedule/step.ts";
+import { crashStateRows, extentText } from "./crash_states.ts";
 import { checkRow, recurrenceText } from "./failure.ts";
 import { BY_SEVERITY, type DriveReport, knownFailuresIn, testing } from "./report.ts";
 
@@ -37,7 +39,9 @@ function verdictWord(verdict: Verdict, style: Style): string {
 }
 
 /** What a scenario's line says after its verdict and its name. */
-export function detailOf({ failure, reason, runs, commits, reached, replays }: ScenarioResult) {
+export function detailOf(result: ScenarioResult): string {
+  const { failure, reason, runs, commits, reached, replays, crashStates } = result;
+  if (crashStates && !failure && !reason) return extentText(crashStates);
   const size = `${runs > 1 ? `${countOf(runs, "run")}, ` : ""}${countOf(commits, "commit")}`;
   const extent = reached === undefined ? size : `${size}: ${reached}`;
   const detail = printable(failure?.rules[0] ?? reason?.split("\n")[0] ?? extent);
@@ -174,6 +178,13 @@ export function absentFaults({ faults, untested }: DriveReport): string[] {
   );
 }
 
+/** What the probe of the S3 server has found, if the store has a bucket. */
+export function serverText({ serverFlaws }: DriveReport): string[] {
+  if (serverFlaws === undefined) return [];
+  if (serverFlaws.length === 0) return ["has passed the probe of its conditional writes"];
+  return [`unlike S3, it ${serverFlaws.join(" and ")}; a store that relies on that may be accused`];
+}
+
 /** A space at which a line is not wrapped. */
 const NO_BREAK = "\u00a0";
 
@@ -186,7 +197,9 @@ function faultLines(report: DriveReport, page: Page): string[] {
   const happened = labelled("Faults", tested.join(", ") || "none", page);
   return [
     ...happened.map((line) => line.replaceAll(NO_BREAK, " ")),
+    ...labelledRows(crashStateRows(report), page),
     ...labelled("Without", absentFaults(report), page),
+    ...labelled("S3 server", serverText(report), page),
     ...labelled("Ran as", runsAs === undefined ? [] : printable(runsAs), page),
   ];
 }

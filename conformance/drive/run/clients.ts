@@ -184,6 +184,13 @@ export class Clients {
     return { [Symbol.dispose]: () => this.active = active };
   }
 
+  /** Lets no client work, until the result is disposed of. */
+  resting(): Disposable {
+    const { active } = this;
+    this.active = 0;
+    return { [Symbol.dispose]: () => this.active = active };
+  }
+
   /** Lets the clients begin as many transactions as they may in one timeout period. */
   renewAllowance(): void {
     this.#begun.clear();

@@ -98,3 +98,7 @@ export function unusedDisksText(
   return `acknowledged commits, but wrote nothing to any node's disk${where}\n` +
     "  faults reach only `dir`, the folder that each node is given: keep the store's data there";
 }
+
+/** The advice for a store with a bucket that it does not use. It completes "the adapter ...". */
+export const UNUSED_BUCKET = "acknowledged commits, but wrote nothing to its bucket\n" +
+  "  faults reach only the bucket and the endpoint that each connection is given: use both";

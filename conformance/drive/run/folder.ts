@@ -6,7 +6,7 @@
 import { cp, mkdir, readFile, rm, writeFile } from "node:fs/promises";
 import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { toJepsen } from "../../../spec/history/mod.ts";
+import { type HistoryEvent, toJepsen } from "../../../spec/history/mod.ts";
 import { UsageError } from "../../cli/command.ts";
 import { readable } from "../../runtime/files.ts";
 import { type Plan, WORKLOAD_LIMITS, type WorkloadSettings } from "../schedule/plan.ts";
@@ -22,6 +22,12 @@ export const DISKS = "disks";
 /** Unit: characters. */
 const BLOCK_SIZE = 1 << 20;
 
+/** What is kept of a run. */
+export type KeptRun = Pick<Run, "plan" | "logs"> & {
+  readonly history: Iterable<HistoryEvent>;
+  readonly protocol?: Run["protocol"];
+};
+
 /** What is kept beside a run's own results. */
 interface Circumstances {
   readonly scenario: string;
@@ -34,7 +40,7 @@ interface Circumstances {
 /** Writes the files of a run into a folder, in place of those of an earlier run. */
 export async function keepRun(
   folder: string,
-  { plan, history, protocol, logs }: Run,
+  { plan, history, protocol, logs }: KeptRun,
   { scenario, stderr, replay }: Circumstances,
 ): Promise<void> {
   const steps = plan.steps.map(stepText);
@@ -76,7 +82,7 @@ function* inBlocks(lines: Iterable<string>): Iterable<string> {
 export async function readPlan(place: string): Promise<Plan & { readonly scenario?: string }> {
   const path = place.endsWith(".json") ? place : join(place, PLAN_FILE);
   const text = await readable(path, readFile(path, "utf8"));
-  const { scenario, seed, steps, workload, lacksRestart } =
+  const { scenario, seed, steps, workload, lacksRestart, isRecorded } =
     await Promise.resolve(text).then(JSON.parse).catch(() => ({})) ?? {};
   if (!Number.isSafeInteger(seed) || seed < 0 || !Array.isArray(steps)) {
     throw new UsageError(`${path} is no run: expected JSON with "seed" and "steps"`);
@@ -93,6 +99,7 @@ export async function readPlan(place: string): Promise<Plan & { readonly scenari
     steps: parsed,
     ...workload && { workload },
     ...lacksRestart === true && { lacksRestart },
+    ...isRecorded === true && { isRecorded },
   };
 }
 

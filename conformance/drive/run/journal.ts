@@ -14,6 +14,8 @@ const EVENTS_PER_FILE = 2000;
 export class Journal implements Iterable<HistoryEvent> {
   /** The events of the operator's requests, each with its line. */
   readonly actions: (HistoryEvent & { readonly line: number })[] = [];
+  /** Called whenever an event is added. */
+  onEvent: (() => void) | undefined;
   readonly #folder: string | undefined;
   #files = 0;
   #recent: HistoryEvent[] = [];
@@ -30,6 +32,7 @@ export class Journal implements Iterable<HistoryEvent> {
 
   /** Adds an event, and returns its line. */
   add(event: HistoryEvent): number {
+    this.onEvent?.();
     this.#recent.push(event);
     if ((event.f ?? "txn") !== "txn") this.actions.push({ ...event, line: this.length });
     if (this.#folder !== undefined && this.#recent.length === EVENTS_PER_FILE) {

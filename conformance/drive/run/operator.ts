@@ -14,6 +14,7 @@ import { awaitCommits, NO_INSTANCE, outlast } from "./commits.ts";
 import type { Seat } from "./crowd.ts";
 import { assertEmpty, type BrokenShape, findBrokenShape } from "./fitness.ts";
 import { discardedDuring, readAll } from "./final_reads.ts";
+import { intercept } from "./interceptions.ts";
 import { Interruptions } from "./interruptions.ts";
 import type { Journal } from "./journal.ts";
 import { Members } from "./members.ts";
@@ -133,6 +134,11 @@ export class Operator {
         return await this.nodes.harm(step.fault, await this.nodes.select(step.on));
       case "interrupt":
         return await this.#interrupt(step);
+      case "intercept": {
+        const { miss, unfinished } = await intercept(step, this.session, this.nodes, this.#volumes);
+        this.#interrupted.push(...unfinished);
+        return miss;
+      }
       default: {
         const miss = await this.#interruptions.measure(step, () => this.#perform(step));
         const isInterrupted = miss?.kind === "unknown" && this.nodes.hasHadFault &&

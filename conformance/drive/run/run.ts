@@ -4,19 +4,22 @@
  *
  * @module
  */
-import { FIRST_VOLUME, History } from "../../../spec/history/mod.ts";
-import { historyReport } from "../../check/check_history.ts";
+import { mkdirSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { FIRST_VOLUME } from "../../../spec/history/mod.ts";
+import { HistoryCheck } from "../../check/check_history.ts";
 import { type FileReport, type InvariantReport, violatedIn } from "../../check/report.ts";
 import { requestOf } from "../faults/mod.ts";
-import type { NodeReport } from "../protocol/protocol.ts";
+import type { BucketReport, NodeReport } from "../protocol/protocol.ts";
 import type { Plan } from "../schedule/plan.ts";
 import type { Mechanism } from "../schedule/scenario.ts";
 import { faultsIn, type Schedule, type Step } from "../schedule/step.ts";
 import { withNamedMaintenance } from "../schedule/support.ts";
 import type { Connection } from "../store/connection.ts";
+import { type Positions, positionsIn } from "../testbed/strace.ts";
 import { Answers } from "./answers.ts";
 import { ALONE, type Seat } from "./crowd.ts";
-import { brokenShapeText, unusedDisksText } from "./fitness.ts";
+import { brokenShapeText, UNUSED_BUCKET, unusedDisksText } from "./fitness.ts";
 import { Journal } from "./journal.ts";
 import { mechanismsOf } from "./mechanisms.ts";
 import { type MissedStep, Operator } from "./operator.ts";
@@ -58,12 +61,21 @@ export class Run {
   answers = new Answers();
   /** What has become of each node, if the adapter can tell. */
   nodes: readonly NodeReport[] = [];
+  /** What has happened in the run's bucket, if the store has one. */
+  bucket: BucketReport | undefined;
   /** Whose rights the store has, if the adapter can tell. */
   runsAs: string | undefined;
   /** The verdicts on what the clients saw. */
   values: FileReport | undefined;
   /** The trace that the adapter passed along, and the verdicts of the monitor on it. */
   protocol: { readonly trace: string | Blob; readonly report: FileReport } | undefined;
+  /**
+   * For a recorded plan: the folder with the system calls and the disk before and after them, the path
+   * of the store's data, and how far the calls had come at each event.
+   */
+  recording:
+    | { readonly folder: string; readonly dir: string; readonly positions: Positions[] }
+    | undefined;
   #operator!: Operator;
   #options: RunOptions = {};
   #hasLostWriter = false;
@@ -112,16 +124,7 @@ export class Run {
     this.plan = { ...this.plan, steps };
     this.#options = { ...options, wantsEvents: !!options.wantsEvents && connection.can("events") };
     connection.claimMachine = () => seat.claim();
-    const reset = await connection.call("reset", {
-      volume: FIRST_VOLUME,
-      seed: this.plan.seed,
-      logs: this.logs,
-      events: this.#options.wantsEvents!,
-      faults: [...new Set(faultsIn(steps).map(requestOf))],
-    });
-    if (reset.outcome !== "ok") {
-      throw connection.error(`cannot reset: ${reset.error ?? reset.outcome}`);
-    }
+    await this.#reset(connection);
     const operator = new Operator(connection, this.plan, this.history, seat);
     const { session, nodes } = operator;
     this.#operator = operator;
@@ -137,6 +140,29 @@ export class Run {
     this.happened = new Map(session.happened);
     this.exercised = mechanismsOf(operator, { type: "ok", until: Infinity, hasLostWriter: false });
     this.endOfSchedule = this.history.length;
+    if (this.recording === undefined) return;
+    // The history need not have this kill, because the closing restart begins with another.
+    await connection.call("crash", { node: connection.store.nodes[0]!.name });
+    await connection.call("inspect", { keep: this.recording.folder });
+  }
+
+  async #reset(connection: Connection): Promise<void> {
+    const { seed, steps, isRecorded } = this.plan;
+    const folder = join(dirname(this.logs), "recording");
+    if (isRecorded) mkdirSync(folder);
+    const { outcome, error, dir = "" } = await connection.call("reset", {
+      volume: FIRST_VOLUME,
+      seed,
+      logs: this.logs,
+      events: this.#options.wantsEvents!,
+      faults: [...new Set(faultsIn(steps).map(requestOf))],
+      ...isRecorded && { record: folder },
+    });
+    if (outcome !== "ok") throw connection.error(`cannot reset: ${error ?? outcome}`);
+    if (!isRecorded) return;
+    const positions: Positions[] = [];
+    this.recording = { folder, dir, positions };
+    this.history.onEvent = () => positions.push(positionsIn(folder));
   }
 
   /** Returns the steps that it has taken. */
@@ -163,9 +189,10 @@ export class Run {
     this.commits = clients.commits.values().reduce((sum, count) => sum + count, 0);
     if (this.#options.wantsEvents) this.protocol = await monitored(connection);
     if (!connection.can("inspect")) return;
-    const { nodes = [], runsAs } = await connection.call("inspect", {});
+    const { nodes = [], runsAs, bucket } = await connection.call("inspect", {});
     this.nodes = nodes;
     this.runsAs = runsAs;
+    this.bucket = bucket;
   }
 
   /**
@@ -174,9 +201,9 @@ export class Run {
    * @throws {AdapterError} If the run shows that the store is unfit to be tested.
    */
   check(): void {
-    const history = new History();
+    const history = new HistoryCheck();
     for (const [line, event] of this.history.entries()) history.add(event, line);
-    this.values = historyReport(history, HISTORY_FILE);
+    this.values = history.report(HISTORY_FILE);
     this.suspects = new Map(this.violated.map((rule) => [rule.id, this.#suspectsOf(rule)]));
     const unfitness = this.#unfitness();
     if (unfitness !== undefined) throw this.#operator.session.connection.error(unfitness);
@@ -187,9 +214,11 @@ export class Run {
     const { brokenShape } = this.#operator;
     const isBroken = brokenShape && !this.answers.hasShapeWorked(brokenShape.operations);
     if (isClean && isBroken) return brokenShapeText(brokenShape);
-    const hadDiskFault = faultsIn(this.plan.steps).some(({ name, isOnDisk }) =>
-      isOnDisk && this.happened.has(name)
-    );
+    if (this.bucket !== undefined) {
+      return this.commits > 0 && !this.bucket.hasWritten ? UNUSED_BUCKET : undefined;
+    }
+    const hadDiskFault = this.recording !== undefined ||
+      faultsIn(this.plan.steps).some(({ name, isOnDisk }) => isOnDisk && this.happened.has(name));
     return this.commits > 0 ? unusedDisksText(this.nodes, isClean && hadDiskFault) : undefined;
   }
 

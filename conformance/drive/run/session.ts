@@ -47,7 +47,11 @@ export class Session {
     const { consistency, nodes, instances, fixedLeader, tolerates, recoverySeconds } =
       connection.store;
     const claims = { consistency, nodes, instances, fixedLeader, tolerates, recoverySeconds };
-    clients.record({ type: "claims", claims });
+    const { bucket, connections } = connection.store;
+    clients.record({
+      type: "claims",
+      claims: { ...claims, ...bucket && connections && { backtracksOnline: true } },
+    });
     this.health = new Health(claims);
     this.#seat = seat;
   }
@@ -135,7 +139,10 @@ export class Session {
   }
 
   /** Sends a request without recording it. The clients work until it is answered. */
-  async ask<Name extends "writer" | "inspect">(op: Name, fields: Requests[Name]): Promise<Reply> {
+  async ask<Name extends "writer" | "inspect" | "release">(
+    op: Name,
+    fields: Requests[Name],
+  ): Promise<Reply> {
     let reply: Reply | undefined;
     this.connection.send(op, fields, (answer) => reply = answer);
     await this.work(Infinity, () => reply !== undefined);
@@ -173,6 +180,14 @@ export class Session {
       end(type, this.clients.record({ type, ...request, ...error && { error } }));
       onReply(reply);
     });
+  }
+
+  /** Records a fault that has begun without a request of its own. */
+  noteFault(f: string, node: string, effect: Effect): void {
+    const request = { process: this.#freeProcess(), f, node, effect };
+    this.clients.record({ type: "invoke", ...request });
+    const end = this.health.begin({ type: "invoke", ...request });
+    end("ok", this.clients.record({ type: "ok", ...request }));
   }
 
   #freeProcess(): string {

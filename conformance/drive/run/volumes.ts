@@ -4,7 +4,7 @@
  * @module
  */
 import { FIRST_VOLUME } from "../../../spec/history/mod.ts";
-import type { Reply } from "../protocol/protocol.ts";
+import type { OnConnection, Reply } from "../protocol/protocol.ts";
 import type { VolumeOperation } from "../schedule/step.ts";
 import type { Clients } from "./clients.ts";
 import { compareNodes, readAll } from "./final_reads.ts";
@@ -57,6 +57,16 @@ export class Volumes {
     const isUnchanged = reply.outcome === "failed" || reply.outcome === "unsupported";
     if (isUnchanged) this.#clients.resume(operation.volume);
     return await this.#conclude(operation, reply, reply.outcome === "failed");
+  }
+
+  /** Makes one attempt at an operation on a connection, even while transactions are open. */
+  async performOnce(operation: VolumeOperation, where: OnConnection): Promise<Miss | undefined> {
+    const reason = this.#whyImpossible(operation);
+    if (reason !== undefined) return impossible(reason);
+    const { do: f, ...fields } = operation;
+    const reply = await this.#session.act(f, { ...fields, ...where } as never);
+    if (f === "backtrack" && reply.outcome === "unknown") this.#clients.suspend(operation.volume);
+    return await this.#conclude(operation, reply, false);
   }
 
   /**

@@ -5,6 +5,7 @@
  * @module
  */
 import { FAULTS, requestOf } from "../faults/mod.ts";
+import { REQUEST_FAULTS } from "../faults/of_requests.ts";
 import type { Store } from "../protocol/protocol.ts";
 
 /** A fault, or an operation that must do no harm. */
@@ -21,16 +22,19 @@ export interface Action {
 export const ACTIONS: readonly Action[] = [
   { name: "maintain", title: "maintenance", group: "maintenance" },
   ...FAULTS,
+  { name: "load", title: "crash state", group: "crash-states" },
+  ...REQUEST_FAULTS.map(({ name }) => ({ name, title: "fault of a request", group: "requests" })),
   { name: "use", title: "stale connection", group: "stale-connections" },
   { name: "remove-member", title: "change of members", group: "members" },
   { name: "add-member", title: "change of members", group: "members" },
   { name: "interrupt", title: "interrupted operation", group: "interruptions" },
 ];
 
-/** The requests that only one mechanism makes, by the word that selects the mechanism. */
+/** The requests that only one mechanism or group makes, by the word that selects it. */
 const OF_MECHANISM: Readonly<Record<string, readonly string[]>> = {
   backtrack: ["backtrack"],
   clones: ["clone", "delete"],
+  requests: ["intercept"],
 };
 
 /** A store that does not declare the actions of some groups, so that no schedule has them. */

@@ -9,6 +9,7 @@ import { unknownName, UsageError } from "../../cli/command.ts";
 import { readable } from "../../runtime/files.ts";
 import { crash } from "../faults/crash.ts";
 import { FAULTS } from "../faults/mod.ts";
+import { REQUEST_FAULTS } from "../faults/of_requests.ts";
 import type { KnownFailure, Store } from "../protocol/protocol.ts";
 import type { Plan } from "./plan.ts";
 import { actionOf, partsOf, type Schedule, type Step } from "./step.ts";
@@ -26,12 +27,23 @@ const OPERATIONS = "mark backtrack clone delete maintain failover remove-member 
 /** The links that a chain can have. A link such as `maintain:compact` names one maintenance. */
 function linksFor({ maintenance }: Pick<Store, "maintenance">): string[] {
   const operations = maintenance.map((name) => `maintain:${name}`);
-  return [...FAULTS.map(({ name }) => name), ...OPERATIONS.split(" "), ...operations];
+  return [
+    ...[...FAULTS, ...REQUEST_FAULTS].map(({ name }) => name),
+    ...OPERATIONS.split(" "),
+    ...operations,
+  ];
+}
+
+/** The links that a step counts as. */
+function linksOf(step: Step): string[] {
+  const links = [actionOf(step)];
+  if (step.do === "inject" && step.fault.mayEndIn) links.push(step.fault.mayEndIn.name);
+  if (step.do === "maintain") links.push(`maintain:${step.operation}`);
+  return links;
 }
 
 function isLink(step: Step, link: string): boolean {
-  if (step.do === "inject" && step.fault.mayEndIn?.name === link) return true;
-  return link === actionOf(step) || step.do === "maintain" && link === `maintain:${step.operation}`;
+  return linksOf(step).includes(link);
 }
 
 /** The faults and operations of a schedule in order, as the links of a chain. */
@@ -45,11 +57,20 @@ const CLOSING_CRASH: Step = { do: "inject", fault: crash, on: { kind: "all" } };
 
 /** Does a plan have the links of a chain in order? Other steps may lie between them. */
 export function hasChain({ steps, lacksRestart }: Plan, { after }: KnownFailure): boolean {
+  return hasLinks(
+    [...steps.flatMap(partsOf), ...lacksRestart ? [] : [CLOSING_CRASH]].map(linksOf),
+    after,
+  );
+}
+
+/** Do some actions have the links of a chain in order? Each action is the links that it counts as. */
+export function hasLinks(
+  actions: readonly (readonly string[])[],
+  chain: readonly string[],
+): boolean {
   let found = 0;
-  for (const step of [...steps.flatMap(partsOf), ...lacksRestart ? [] : [CLOSING_CRASH]]) {
-    if (found < after.length && isLink(step, after[found]!)) found++;
-  }
-  return found === after.length;
+  for (const links of actions) if (links.includes(chain[found]!)) found++;
+  return found === chain.length;
 }
 
 /** A schedule without the steps of one link of a chain that come after all earlier links. */
@@ -63,7 +84,7 @@ function brokenAt(steps: Schedule, chain: readonly string[], index: number): Sch
   return steps.flatMap((step) => {
     const parts = partsOf(step);
     const kept = parts.filter(isKept);
-    return kept.length === parts.length ? [step] : kept;
+    return kept.length === parts.length ? [step] : kept.filter((part) => part.do !== "intercept");
   });
 }
 

@@ -12,8 +12,12 @@ export interface Plan {
   readonly workload?: WorkloadSettings;
   /** True to end the run without its restart of all nodes, to see whether a failure needs a crash. */
   readonly lacksRestart?: boolean;
+  /** True to record the store's system calls, and to try the states that a crash can leave. */
+  readonly isRecorded?: boolean;
   /** The time after which the remaining steps are left out, on the store's clock. */
   readonly seconds?: number;
+  /** Once a plan finds nothing to inject its fault at, the later plans of its family would not either. */
+  readonly family?: string;
   /** For a plan of an enumeration, what is covered once it has run: `7 of 12 of length 1`. */
   readonly position?: string;
 }
@@ -26,6 +30,8 @@ export interface WorkloadSettings {
   readonly clients?: number;
   /** The size to which each value is padded. Unit: bytes. Default: no padding. */
   readonly valueSize?: number;
+  /** Without `valueSize`: pads values to mixed sizes up to this. A store may return them unpadded. */
+  readonly maxValueSize?: number;
 }
 
 /** The range of each of the {@link WorkloadSettings}. */
@@ -33,4 +39,5 @@ export const WORKLOAD_LIMITS = {
   keys: { from: 1, to: 1_000_000 },
   clients: { from: 1, to: 1024 },
   valueSize: { from: 16, to: 1_000_000 },
+  maxValueSize: { from: 16, to: 1_000_000 },
 } as const;

@@ -7,7 +7,7 @@ import type { Plan } from "./plan.ts";
 import { hasVirtualTime, MECHANISMS, type Scenario } from "./scenario.ts";
 import { SCENARIOS } from "./select.ts";
 import { SOAK } from "./soak.ts";
-import { whyUnsupported } from "./support.ts";
+import { whyUnavailable, whyUnsupported } from "./support.ts";
 
 /** How often a schedule is replayed on real servers by default, where a failure may be flaky. */
 const REPLAYS = 5;
@@ -21,10 +21,13 @@ export function replayScenario(plan: Plan, name = "replay"): Scenario {
     summary: "A saved schedule.",
     mechanisms: origin?.mechanisms ?? MECHANISMS,
     about: [],
-    isReplay: true,
+    // The search through the crash states of one run finds a failure again, or shows that it is fixed.
+    isReplay: !plan.isRecorded,
     ...isScript && { script: plan.steps },
     plans(store, { runs = hasVirtualTime(store) || name === SOAK ? 1 : REPLAYS }) {
-      return whyUnsupported(plan.steps, store) ?? Array.from({ length: runs }, () => plan);
+      const reason = whyUnsupported(plan.steps, store);
+      if (plan.isRecorded) return reason ?? whyUnavailable("load", store) ?? [plan];
+      return reason ?? Array.from({ length: runs }, () => plan);
     },
   };
 }

@@ -48,6 +48,8 @@ export interface Scenario {
   readonly isRandom?: boolean;
   /** True if all runs have one plan, and a failure does not end them. */
   readonly isReplay?: boolean;
+  /** The folder of a saved run whose crash state is opened, in place of a run of the plan. */
+  readonly opens?: string;
   /** The schedule, if it is the same for every store. A run then counts only if all steps happen. */
   readonly script?: Schedule;
   /** What a run must trigger besides `commit-is-never-lost`: a rule, or that of the store's level. */

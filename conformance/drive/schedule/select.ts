@@ -5,8 +5,10 @@
  */
 import { unknownName } from "../../cli/command.ts";
 import { ACTIONS } from "./actions.ts";
+import { CRASH_STATES } from "./crash_states.ts";
 import { MATRIX } from "./matrix.ts";
 import { RANDOM } from "./random.ts";
+import { REQUESTS } from "./requests.ts";
 import { MECHANISMS, type Scenario } from "./scenario.ts";
 import { SHORT_SEQUENCES } from "./sequences.ts";
 import { ON_DISKS } from "./stories/disks.ts";
@@ -16,11 +18,13 @@ import { WITH_MEMBER_CHANGES } from "./stories/members.ts";
 
 /** Every scenario, in the order in which they run. */
 export const SCENARIOS: readonly Scenario[] = [
+  ...CRASH_STATES,
   ...OF_MECHANISMS,
   ...ON_DISKS,
   ...WITH_MAINTENANCE,
   ...WITH_MEMBER_CHANGES,
   ...MATRIX,
+  ...REQUESTS,
   ...RANDOM,
   SHORT_SEQUENCES,
 ];

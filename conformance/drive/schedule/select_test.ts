@@ -15,7 +15,7 @@ describe("the fault injector's `--only` selects scenarios by name, by tested fea
       namesOf("named", "random").filter((one) => pattern.test(one));
     assertEquals(
       namesOf("power-cuts"),
-      matching(/^(random-)?power-cut|under-cut-power/),
+      matching(/^(random-)?power-cut|under-cut-power|^crash-states/),
     );
     assertEquals(
       namesOf("disk-faults"),

@@ -4,7 +4,9 @@
  *
  * @module
  */
+import { crash } from "../faults/crash.ts";
 import type { Fault } from "../faults/mod.ts";
+import type { RequestFault } from "../faults/of_requests.ts";
 import { type NodeSet, nodeSetText } from "./node_sets.ts";
 
 /** A step that only the clients take, and that every store therefore supports. */
@@ -42,12 +44,27 @@ export interface Interruption {
   readonly by: Injection;
 }
 
+/** What one connection does in one request. */
+export type Act = { readonly do: "commit"; readonly count: 1 } | VolumeOperation;
+
+/** An operation with a fault at one of its writes to object storage. */
+export interface Interception {
+  readonly do: "intercept";
+  readonly operation: Act;
+  /** The number of the write, from 1, among those that the fault can meet. */
+  readonly write: number;
+  readonly fault: RequestFault;
+  /** What a second connection does while the write is in its gap. It then reads every key. */
+  readonly rival?: Act;
+}
+
 /** One step of a schedule. */
 export type Step =
   | LoadStep
   | Operation
   | Injection
   | Interruption
+  | Interception
   | { readonly do: "use"; readonly connection: string };
 
 /** The steps of one run. */
@@ -60,6 +77,12 @@ export function stepText(step: Step): string {
       return `${step.fault.name} ${nodeSetText(step.on)}`;
     case "interrupt":
       return `during ${stepText(step.operation)} at ${step.at}% ${stepText(step.by)}`;
+    case "intercept": {
+      const meanwhile = step.rival ? ` while ${stepText(step.rival)}` : "";
+      return `during ${
+        stepText(step.operation)
+      } at write ${step.write} ${step.fault.name}${meanwhile}`;
+    }
     case "commit":
     case "wait":
     case "clients":
@@ -85,15 +108,22 @@ export function stepText(step: Step): string {
   }
 }
 
-/** The steps without an interruption that have the same actions as a step. */
+/** The steps that a step consists of. Among those of an interception, itself stands for its fault. */
 export function partsOf(step: Step): Exclude<Step, Interruption>[] {
+  if (step.do === "intercept") {
+    const parts: Exclude<Step, Interruption>[] = [step.operation, step];
+    if (step.rival) parts.push(step.rival);
+    const on = { kind: "all" } as const;
+    if (step.fault.kills) parts.push({ do: "inject", fault: crash, on }, { do: "heal", on });
+    return parts;
+  }
   if (step.do !== "interrupt") return [step];
   return [step.operation, step.by, { do: "heal", on: step.by.on }];
 }
 
 /** The name by which reports count a step: that of its fault, or else its verb. */
 export function actionOf(step: Step): string {
-  return step.do === "inject" ? step.fault.name : step.do;
+  return "fault" in step ? step.fault.name : step.do;
 }
 
 /** The actions of a schedule, each once. */

@@ -5,6 +5,7 @@
  */
 import { grammar, type Node, type Semantics } from "ohm-js";
 import { faultNamed, FAULTS } from "../faults/mod.ts";
+import { REQUEST_FAULTS, requestFaultNamed } from "../faults/of_requests.ts";
 import type { Schedule, Step } from "./step.ts";
 
 /** A longer name comes first, because a parsing expression takes the first alternative that fits. */
@@ -12,6 +13,7 @@ const FAULT_NAMES = FAULTS.map(({ name }) => `"${name}"`).sort().reverse();
 
 const GRAMMAR = `Schedule {
   Step      = "during" Operation "at" number "%" Injection  -- interrupt
+            | "during" Act "at" "write" ordinal tampering Rival? -- intercept
             | ("commit" | "wait" | "clients") number        -- count
             | ("outlast" | "cross-reads" | "full-load")     -- word
             | "idle" volume                                 -- idle
@@ -19,10 +21,14 @@ const GRAMMAR = `Schedule {
             | Injection
             | Operation
   Injection = (${FAULT_NAMES.join(" | ")}) set
-  Operation = ("mark" | "backtrack") volume mark            -- mark
+  Rival     = "while" Act
+  Act       = "commit" "1"                                  -- commit
+            | OnVolume
+  OnVolume  = ("mark" | "backtrack") volume mark            -- mark
             | "clone" volume volume mark?                   -- clone
-            | "delete" volume                               -- delete
             | "maintain" volume name                        -- maintain
+  Operation = OnVolume
+            | "delete" volume                               -- delete
             | "failover"                                    -- failover
             | ("heal" | "remove-member" | "add-member") set -- nodes
 
@@ -33,6 +39,7 @@ const GRAMMAR = `Schedule {
   numbered  = "az" ordinal "+" ordinal                      -- plus
             | ("node" | "az" | "losable" | "revertible") ordinal -- plain
 
+  tampering = ${REQUEST_FAULTS.map(({ name }) => `"${name}"`).join(" | ")}
   volume (a volume, such as v1) = "v" digit+
   mark (a mark, such as m1)     = "m" digit+
   name (a name)                 = (lower | digit | "-")+
@@ -49,19 +56,28 @@ function createParser() {
     Step_interrupt: (_during, operation, _at, at, _percent, by) => (
       { do: "interrupt", operation: value(operation), at: value(at), by: value(by) }
     ),
+    Step_intercept: (_during, operation, _at, _write, write, fault, { children: [rival] }) => ({
+      do: "intercept",
+      operation: value(operation),
+      write: value(write),
+      fault: requestFaultNamed(text(fault)),
+      ...rival && { rival: value(rival) },
+    }),
+    Rival: (_, act) => value(act),
+    Act_commit: (_commit, _one) => ({ do: "commit", count: 1 }),
     Step_count: (verb, count) => ({ do: text(verb), count: value(count) }),
     Step_word: (verb) => ({ do: text(verb) }),
     Step_idle: (_, volume) => ({ do: "idle", volume: text(volume) }),
     Step_use: (_, connection) => ({ do: "use", connection: text(connection) }),
     Injection: (fault, on) => ({ do: "inject", fault: faultNamed(text(fault)), on: value(on) }),
-    Operation_mark: (verb, volume, mark) => (
+    OnVolume_mark: (verb, volume, mark) => (
       { do: text(verb), volume: text(volume), mark: text(mark) }
     ),
-    Operation_clone: (_, volume, as, { children: [mark] }) => (
+    OnVolume_clone: (_, volume, as, { children: [mark] }) => (
       { do: "clone", volume: text(volume), as: text(as), ...mark && { mark: text(mark) } }
     ),
     Operation_delete: (_, volume) => ({ do: "delete", volume: text(volume) }),
-    Operation_maintain: (_, volume, name) => (
+    OnVolume_maintain: (_, volume, name) => (
       { do: "maintain", volume: text(volume), operation: text(name) }
     ),
     Operation_failover: (_) => ({ do: "failover" }),

@@ -64,7 +64,7 @@ describe("the steps of a schedule have a text, from which they can be parsed aga
       ["commit", "at column 7: expected a number"],
       ["crash node0", "expected a set of nodes, such as all, writer, node2 or az1"],
       ["backtrack m1", "at column 11: expected a volume, such as v1"],
-      ["during commit 1 at 5% crash all", "at column 8: expected"],
+      ["during wait 1 at 5% crash all", "at column 8: expected"],
       ["during failover at 5% heal all", "at column 23: expected"],
       ["failover now", "at column 10: expected end of input"],
     ] as const

@@ -5,15 +5,19 @@
  */
 import { Health, losesData } from "../../../spec/history/mod.ts";
 import { type Fault, faultNamed, requestOf } from "../faults/mod.ts";
+import { requestFaultNamed } from "../faults/of_requests.ts";
 import type { Store } from "../protocol/protocol.ts";
 import { Layout, type NodeSet } from "./node_sets.ts";
+import type { Plan } from "./plan.ts";
 import { faultsIn, partsOf, type Schedule, type Step } from "./step.ts";
 
 const TOO_FEW_NODES = "the store has too few nodes";
 
 function whyNoRequest(request: string, store: Store): string | undefined {
   if (store.capabilities.includes(request)) return undefined;
-  return store.unavailable[request] ?? `the adapter has no ${request}`;
+  const isOfTestbed = request === "load" || request === "intercept";
+  return store.unavailable[request] ??
+    (isOfTestbed ? "the store is not on the testbed" : `the adapter has no ${request}`);
 }
 
 /** Why a store cannot have a fault or take an operation at all, if it cannot. */
@@ -23,6 +27,7 @@ export function whyUnavailable(action: string, store: Store): string | undefined
     return fault.whyUnclaimed?.(store) ?? whyNoRequest(requestOf(fault), store) ??
       (fault.spares && store.nodes.length <= fault.spares ? TOO_FEW_NODES : undefined);
   }
+  if (requestFaultNamed(action) !== undefined) return whyNoRequest("intercept", store);
   if (action === "interrupt") return undefined;
   if (action === "use") return store.connections ? undefined : "the adapter has no connections";
   // A removed node is wiped before it is added again.
@@ -48,6 +53,8 @@ function whyUnsupportedAlone(step: Step, store: Store): string | undefined {
   switch (step.do) {
     case "inject":
       return whyUnavailable(step.fault.name, store) ?? whyNoTarget(step.on, step.fault, store);
+    case "intercept":
+      return whyUnavailable(step.fault.name, store) ?? (step.rival && whyUnavailable("use", store));
     case "remove-member":
       return whyUnavailable(step.do, store) ?? whyNoTarget(step.on, faultNamed("wipe")!, store);
     case "maintain": {
@@ -79,9 +86,21 @@ export function supportedSteps(steps: Schedule, store: Store): Schedule {
   return steps.filter((step) => whyUnsupported([step], store) === undefined);
 }
 
-/** What this machine needs to carry out some steps, if it lacks anything. */
-export function whyUntestable(steps: Schedule, { untestable }: Store): string | undefined {
-  return faultsIn(steps).map((fault) => untestable[requestOf(fault)]).find(Boolean);
+/** What this machine needs for a fault or an operation, if it lacks anything. */
+export function lackFor(action: string, { untestable }: Store): string | undefined {
+  const fault = faultNamed(action);
+  return untestable[fault ? requestOf(fault) : action];
+}
+
+/** The actions of a plan that this machine cannot carry out. */
+export function untestableIn({ steps, isRecorded }: Plan, store: Store): string[] {
+  const actions = [...faultsIn(steps).map(({ name }) => name), ...isRecorded ? ["load"] : []];
+  return actions.filter((action) => lackFor(action, store) !== undefined);
+}
+
+/** Can this machine try the store's crash states, which test its claim about power cuts? */
+export function hasCrashStates(store: Store): boolean {
+  return whyUnavailable("load", store) === undefined && lackFor("load", store) === undefined;
 }
 
 /** Replaces the maintenance `all` by each of a store's operations, and `next` by one after another. */

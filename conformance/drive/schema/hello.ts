@@ -86,6 +86,10 @@ export const Hello = only({
   survivesPowerCuts: z.boolean().default(true).describe(
     "False if the store does not claim to keep its commits through a power cut or a failed sync.",
   ),
+  scratch: z.array(z.string().min(1)).default([]).describe(
+    "The files in a node's folder that hold no data, such as `*-shm` or `logs/*`. Crash states " +
+      "leave them out. A pattern without a slash matches in every folder.",
+  ),
   knownFailures: z.array(KnownFailure).default([]).describe(
     "The failures that the store is known to have. They do not fail the suite.",
   ),
@@ -100,6 +104,9 @@ export const Hello = only({
   ),
   batches: flag(
     "True if runs without faults may share the store's processes. See `slot` in `reset`.",
+  ),
+  bucket: flag(
+    "Only with the capability `start`: true if the store keeps its data in an S3 bucket.",
   ),
   replicas: flag("True if `transact` accepts `replica`."),
   readsOnEveryNode: flag("True if `transact` accepts `replica` together with any of the `nodes`."),

@@ -35,6 +35,16 @@ export const NodeReport = z.object({
   ),
 }).meta({ id: "NodeReport", description: "What has become of a node since `reset`." });
 
+export const BucketReport = z.object({
+  hasWritten: z.boolean().describe(
+    "True if the store has written to the bucket while it was serving.",
+  ),
+  writes: z.array(z.string()).describe(
+    "The writes around the first fault of a request, or the last.",
+  ),
+  flaws: z.array(z.string()).describe("What the S3 server gets wrong."),
+}).meta({ id: "BucketReport", description: "What has happened in the bucket since `reset`." });
+
 const AS_APPENDED = "must be a whole number: return numbers, as they were appended";
 
 /** A value that was read. Only a padded value is text, and it never consists of digits alone. */
@@ -57,8 +67,12 @@ export const Reply = z.object({
   nodes: z.array(NodeReport).optional().describe(
     "For `inspect`: every node, with instances and spares.",
   ),
+  bucket: BucketReport.optional().describe("For `inspect`, if the store has a bucket."),
   runsAs: z.string().optional().describe(
     "For `inspect`: whose rights the store has, such as `a user of its own on each node`.",
+  ),
+  dir: z.string().optional().describe(
+    "For a request with `record`: the path of the node's data folder, as the store sees it.",
   ),
   events: z.array(z.string()).optional().describe(
     "For `events`: the lines of a trace from its header on, or of several logs, one after the other.",

@@ -6,6 +6,7 @@
 import * as z from "zod";
 import { kills } from "../../../spec/history/effects.ts";
 import { type Fault, FAULTS, requestOf } from "../faults/mod.ts";
+import { REQUEST_FAULTS } from "../faults/of_requests.ts";
 import { Name } from "./parts.ts";
 
 /** One kind of request. */
@@ -51,6 +52,14 @@ const volume = Name.describe("The name of the volume.");
 const mark = Name.describe("The name of the mark.");
 const onVolume = { ...OnConnection.shape, volume };
 
+const logs = z.string().describe(
+  "A folder for the store's logs. It is kept if the scenario fails.",
+);
+const record = z.string().optional().describe(
+  "Only with the capability `load`: a folder into which the system calls of the node's programs " +
+    "are recorded, with a copy of its data from before the first. The reply has `dir`.",
+);
+
 /** The requests that every adapter answers. */
 export const REQUIRED_REQUESTS: RequestKinds = {
   reset: {
@@ -58,7 +67,8 @@ export const REQUIRED_REQUESTS: RequestKinds = {
     fields: {
       volume,
       seed: z.int().describe("The source of all randomness in a store with virtual time."),
-      logs: z.string().describe("A folder for the store's logs. It is kept if the scenario fails."),
+      logs,
+      record,
       events: z.boolean().describe("True if `events` will be requested."),
       faults: z.array(z.string()).describe("The requests for faults that the run may make."),
       slot: z.int().optional().describe(
@@ -146,12 +156,43 @@ const ENDS_OF_FAULTS: RequestKinds = {
   },
 };
 
+const ON_OBJECT_STORAGE: RequestKinds = {
+  intercept: {
+    summary:
+      "Puts a fault at a later write to the store's bucket. It is `ok` once that write is in " +
+      "its gap, and `failed` if `release` comes first. The testbed answers this request.",
+    fields: {
+      ...OnConnection.shape,
+      write: z.int().min(1).describe(
+        "The number of the write, among those that the fault can meet.",
+      ),
+      fault: Name.describe(
+        REQUEST_FAULTS.map(({ name, summary }) => `\`${name}\`: ${summary}`).join(" "),
+      ),
+    },
+    needs: ["release"],
+  },
+  release: { summary: "Ends the gap of an `intercept`, or withdraws its fault.", fields: {} },
+};
+
 const ABOUT_THE_RUN: RequestKinds = {
+  load: {
+    summary: "Like `reset`, for a store of one node, which starts on a given state of its disk. " +
+      "The testbed answers this request, so that `drive` can try crash states.",
+    fields: {
+      image: z.string().describe("The folder of which the node's data is to be a copy."),
+      create: z.boolean().describe("True if the store's tables may not have been created yet."),
+      logs,
+      record,
+    },
+    needs: ["crash", "inspect"],
+  },
   inspect: {
     summary: "Asks what has become of each node since `reset`. The reply has `nodes`.",
     fields: {
       keep: z.string().optional().describe(
-        "A folder into which the contents of each disk are copied, under the name of its node.",
+        "A folder into which the contents of each disk are copied, under the name of its node. " +
+          "Programs that start after that are not recorded.",
       ),
     },
   },
@@ -195,6 +236,7 @@ export const OPTIONAL_REQUESTS: RequestKinds = {
   ...OPERATIONS,
   ...FAULT_REQUESTS,
   ...ENDS_OF_FAULTS,
+  ...ON_OBJECT_STORAGE,
   ...ABOUT_THE_RUN,
 };
 

@@ -6,6 +6,8 @@
  */
 import { inspect } from "node:util";
 import { sleep } from "../../runtime/processes.ts";
+import { requestFaultNamed } from "../faults/of_requests.ts";
+import type { ObjectStorage } from "../objects/storage.ts";
 import {
   type Adapter,
   AdapterError,
@@ -15,11 +17,12 @@ import {
   type Requests,
 } from "../protocol/protocol.ts";
 import { presentSlot } from "./batch.ts";
-import { TestbedCluster } from "./cluster.ts";
+import { type Beginning, TestbedCluster } from "./cluster.ts";
 import { crash } from "../faults/crash.ts";
 import { assertReconnects, assertSilent, type ProbeSite } from "./probes.ts";
 import { within } from "./within.ts";
 import { type Fault, FAULTS, requestOf } from "../faults/mod.ts";
+import { FIRST_CONNECTION } from "./embedded/calls.ts";
 import { declareFaults } from "./declare_faults.ts";
 import { jobsFor, memoryFor } from "./resources.ts";
 import { messageOf, withAdviceOnFiles } from "./errors.ts";
@@ -27,6 +30,7 @@ import type { TestbedNode } from "./node.ts";
 import { OpenTransactions } from "./open_transactions.ts";
 import { IS_EMBEDDED, Rejected, type ServerStore, Unsupported } from "./define.ts";
 import { frontendsAmong, nodesOf, tolerancesOf } from "./roles.ts";
+import { copyTree } from "../testbed/files.ts";
 import { runsAs, Testbed, type TestbedOptions } from "../testbed/testbed.ts";
 
 const RETRY_MS = 25;
@@ -68,7 +72,10 @@ export function testbedAdapter(
   const handlers: Omit<Adapter, "hello"> = {
     ...Object.fromEntries(faults),
     reset: (request) => driver.reset(request),
+    load: (request) => driver.load(request),
     transact: (request) => driver.transact(request),
+    intercept: (request) => driver.intercept(request),
+    release: () => driver.release(),
     writer: () => driver.writer(),
     inspect: (request) => driver.inspect(request),
     events: (request) => driver.events(request),
@@ -107,6 +114,7 @@ function helloOf(store: ServerStore, options: TestbedOptions): Hello {
   const faults = declareFaults(nodes.length, {
     canRepair: store.repair !== undefined,
     claimsWipes: declared.tolerates.wiped !== "none",
+    hasBucket: Boolean(store.bucket),
   }, options);
   const actions = ["writer", "failover", "mark", "backtrack", "clone", "delete", "events"] as const;
   const maintenance = Object.keys(store.maintenance ?? {});
@@ -140,6 +148,7 @@ function declarationsOf(store: ServerStore): Hello {
     readsOnEveryNode: replicas && frontendsAmong(all).length === all.length,
     ...Object.fromEntries(claims),
     name,
+    bucket: Boolean(store.bucket),
     nodes: placesWith(true),
     instances: instances.length > 0 ? instances : HELLO_DEFAULTS.instances,
     roles: Object.fromEntries(roleClaims),
@@ -158,6 +167,8 @@ class Driver {
   readonly #limits: { readonly transaction: number; readonly action: number };
   readonly #open = new OpenTransactions<TestbedNode>();
   #testbed: Promise<Testbed> | undefined;
+  /** Present from the first run of a store with a bucket. */
+  #objects: ObjectStorage | undefined;
   /** The node that was last seen as the writer. */
   #writer: TestbedNode | undefined;
   #isLooking = false;
@@ -166,9 +177,9 @@ class Driver {
   /** The one check that a store whose nodes are all dead answers no read. */
   #silence: Promise<void> | undefined;
   #hasLastTransactionFailed = false;
-  #firstVolume = "";
   /** The trace that is being passed on in parts. */
   #events: readonly string[] = [];
+  #firstVolume = "v1";
   #turn = 0;
 
   constructor(store: ServerStore, options: TestbedOptions, loadAgain: LoadAgain | undefined) {
@@ -180,26 +191,50 @@ class Driver {
   }
 
   async close(): Promise<void> {
-    await this.cluster?.retire();
+    await Promise.all([this.cluster?.retire(), this.#objects?.proxy.close()]);
     await (await this.#testbed)?.close();
   }
 
   async reset(request: Requests["reset"]): Promise<Reply> {
-    const { outcome, error } = await replyTo(async () => {
-      const { slot = 0, logs } = request;
-      this.#firstVolume = request.volume;
-      if (slot === 0) await this.#replaceCluster(request);
-      else this.cluster.nodes[0]!.batch.begin(slot, logs);
-      await Promise.all(this.cluster.nodes.map((node) => node.start()));
-      await this.#waitUntilReady(request.volume);
+    const { volume } = request;
+    this.#firstVolume = volume;
+    return await this.#begin(request, async ({ frontends }) => {
+      await this.#create();
+      if (!frontends.some((node) => node.shouldRun)) {
+        throw new Error("no server was started, because `start` has returned no command");
+      }
+      await this.#retry("a read", () => this.transact({ volume, operations: [["read", 0]] }));
       await this.cluster.prepareFaults();
     });
-    if (outcome === "ok") return { outcome };
-    (await this.#testbed)?.assertMemorySuffices();
-    return { outcome: "failed", error: withAdviceOnFiles(error!) };
   }
 
-  async #replaceCluster(request: Requests["reset"]): Promise<void> {
+  load({ create, ...request }: Requests["load"]): Promise<Reply> {
+    return this.#begin(
+      { ...request, faults: [] },
+      (cluster) => create ? this.#create() : this.#store.rejoin?.(cluster.nodes[0]!, cluster),
+    );
+  }
+
+  /** Begins a run, starts its servers, and then makes the store ready. */
+  async #begin(request: Beginning, prepare: (cluster: TestbedCluster) => unknown): Promise<Reply> {
+    const { slot = 0, logs, image, record } = request;
+    const { outcome, error } = await replyTo(async () => {
+      if (slot === 0) await this.#replaceCluster(request);
+      const { nodes } = this.cluster;
+      if (slot > 0) nodes[0]!.batch.begin(slot, logs);
+      await this.#addBucket(slot);
+      if (image !== undefined) copyTree(image, nodes[0]!.dir, nodes[0]!.machine.user);
+      await Promise.all(nodes.map((node) => node.start()));
+      await prepare(this.cluster);
+    });
+    const dir = this.cluster?.nodes[0]?.dir;
+    const place = record !== undefined && dir !== undefined && { dir };
+    if (outcome === "ok") return { outcome, ...place };
+    (await this.#testbed)?.assertMemorySuffices();
+    return { outcome: "failed", error: image ? error! : withAdviceOnFiles(error!), ...place };
+  }
+
+  async #replaceCluster(request: Beginning): Promise<void> {
     await this.cluster?.retire();
     const isFirst = this.#testbed === undefined;
     this.#testbed ??= Testbed.create(this.#options, memoryFor(nodesOf(this.#store).length));
@@ -210,30 +245,61 @@ class Driver {
     this.#writer = nodes.find(({ name }) => name === this.#store.fixedLeader);
   }
 
-  /** Creates the store's tables, and waits until it answers a read. */
-  async #waitUntilReady(volume: string): Promise<void> {
+  /** Gives the nodes of a run its bucket, if the store has one. */
+  async #addBucket(slot: number): Promise<void> {
+    const { bucket: server } = this.#store;
+    if (!server) return;
+    // Only a store with a bucket needs the modules for HTTP, which are slow to load.
+    const { ObjectStorage } = await import("../objects/storage.ts");
+    this.#objects ??= await ObjectStorage.start(
+      (await this.#testbed)!,
+      server === true ? undefined : server,
+    );
+    const bucket = await this.#objects.newBucket(slot === 0);
+    for (const node of this.cluster.nodes) {
+      node.record.bucket = bucket;
+      node.machine.variables = (await node.bucket()).variables;
+    }
+  }
+
+  /** Only the connections of an embedded store have endpoints of their own. */
+  async intercept({ connection, write, fault }: Requests["intercept"]): Promise<Reply> {
+    const endpoint = IS_EMBEDDED in this.#store && connection || FIRST_CONNECTION;
+    const isInGap = await this.#objects!.proxy.intercept(
+      endpoint,
+      write,
+      requestFaultNamed(fault)!,
+    );
+    return { outcome: isInGap ? "ok" : "failed" };
+  }
+
+  release(): Reply {
+    this.#objects!.proxy.release();
+    return { outcome: "ok" };
+  }
+
+  /** Creates the store's tables. */
+  async #create(): Promise<void> {
+    const create = () => this.#store.create!(this.#anyNode(), this.cluster);
+    if (this.#store.create) await this.#retry("`create`", () => this.act(VOLUMES, create));
+  }
+
+  /** Repeats a request until it succeeds. Throws once a server has exited, or the store's time is up. */
+  async #retry(what: string, attempt: () => Promise<Reply>): Promise<void> {
     const { cluster } = this;
     const deadline = performance.now() + this.#limits.action;
-    const retry = async (what: string, attempt: () => Promise<Reply>) => {
-      for (;;) {
-        const { outcome, error } = await attempt();
-        if (outcome === "ok") return;
-        const exit = cluster.nodes.find((node) => node.exit)?.exit;
-        if (exit !== undefined) throw exit;
-        if (performance.now() > deadline) {
-          throw new Error(
-            `${what} still fails: ${error}\n  ${await cluster.frontends[0]!.describe()}`,
-          );
-        }
-        await sleep(RETRY_MS);
+    for (;;) {
+      const { outcome, error } = await attempt();
+      if (outcome === "ok") return;
+      const exit = cluster.nodes.find((node) => node.exit)?.exit;
+      if (exit !== undefined) throw exit;
+      if (performance.now() > deadline) {
+        throw new Error(
+          `${what} still fails: ${error}\n  ${await cluster.frontends[0]!.describe()}`,
+        );
       }
-    };
-    const create = () => this.#store.create!(this.#anyNode(), cluster);
-    if (this.#store.create) await retry("`create`", () => this.act(VOLUMES, create));
-    if (!cluster.frontends.some((node) => node.shouldRun)) {
-      throw new Error("no server was started, because `start` has returned no command");
+      await sleep(RETRY_MS);
     }
-    await retry("a read", () => this.transact({ volume, operations: [["read", 0]] }));
   }
 
   async transact(request: Requests["transact"]): Promise<Reply> {
@@ -260,6 +326,7 @@ class Driver {
       this.#store.transact(node, operations, { ...options, signal });
     const run = () => this.#open.run(node, () => within(this.#limits.transaction, send));
     const isWriting = operations.some(([kind]) => kind === "append");
+    if (isWriting) node.record.bucket?.noteCommit();
     const reply = await replyTo(async () => {
       reads = await (isWriting ? cluster.watching(run) : run());
     });
@@ -395,7 +462,8 @@ class Driver {
     }
     const nodes = await this.cluster?.inspect(keep) ?? [];
     this.cluster?.assertDisksSuffice();
-    return { outcome: "ok", nodes, runsAs: runsAs(this.#options) };
+    const bucket = this.cluster?.nodes[0]?.record.bucket?.report();
+    return { outcome: "ok", nodes, runsAs: runsAs(this.#options), ...bucket && { bucket } };
   }
 
   async events({ from = 0 }: Requests["events"]): Promise<Reply> {

@@ -23,6 +23,15 @@ import { missingFeatures, type Testbed } from "../testbed/testbed.ts";
 /** The saved copy of a disk as the store's `setUp` has left it. */
 const SET_UP = "set-up";
 
+/** No copy has this name, so a disk that is loaded from it is empty. */
+const EMPTY = "empty";
+
+/** How a run begins. */
+export type Beginning = Pick<Requests["reset"], "logs" | "faults" | "slot" | "record"> & {
+  /** Present if the node's data is to come from this folder, and not from a template. */
+  readonly image?: string;
+};
+
 /** The faults that a `reset` announces. */
 function faultsOf(requests: readonly string[]): Fault[] {
   return FAULTS.filter((fault) => requests.includes(requestOf(fault)));
@@ -30,11 +39,11 @@ function faultsOf(requests: readonly string[]): Fault[] {
 
 /**
  * The kind of disk for a run. A real file system has direct I/O, and syncs that take time, so that
- * calls overlap. The short runs of a batch do without one, which would cost more than they do.
+ * calls overlap. Short runs do without one, which would cost more than they do.
  */
-function diskKindFor(testbed: Testbed, faults: readonly Fault[], isInBatch: boolean): DiskKind {
+function diskKindFor(testbed: Testbed, faults: readonly Fault[], isShort: boolean): DiskKind {
   const missing = missingFeatures(testbed.options);
-  if (isInBatch || missing.loop) return "folder";
+  if (isShort || missing.loop) return "folder";
   return faults.some(({ needs }) => needs === "strict") && !missing.strict ? "strict" : "loop";
 }
 
@@ -50,6 +59,8 @@ export class TestbedCluster implements Cluster {
   readonly #faults: readonly Fault[];
   readonly #turns = new Turns();
   #isRetired = false;
+  /** False for a run that begins on an image, whose own run has given the evidence. */
+  #needsEvidence = true;
 
   private constructor(
     store: ServerStore,
@@ -87,12 +98,14 @@ export class TestbedCluster implements Cluster {
   static async create(
     store: ServerStore,
     testbed: Testbed,
-    { logs, faults, slot }: Requests["reset"],
+    { logs, faults, slot, record, image }: Beginning,
   ): Promise<TestbedCluster> {
     await testbed.clear();
     const cluster = new TestbedCluster(store, testbed, logs, faultsOf(faults));
-    const kind = diskKindFor(testbed, cluster.#faults, slot !== undefined);
-    await cluster.#addNodes(store.setUp ? SET_UP : TEMPLATE, kind);
+    const kind = diskKindFor(testbed, cluster.#faults, (slot ?? record ?? image) !== undefined);
+    await cluster.#addNodes(image ? EMPTY : store.setUp ? SET_UP : TEMPLATE, kind);
+    cluster.nodes[0]!.machine.recording = record;
+    cluster.#needsEvidence = image === undefined;
     return cluster;
   }
 
@@ -215,6 +228,7 @@ export class TestbedCluster implements Cluster {
    * may still be starting, and what that writes is no evidence.
    */
   async watching<T>(transaction: () => Promise<T>): Promise<T> {
+    if (!this.#needsEvidence) return await transaction();
     const begun = this.nodes.filter((node) => node.isRunning && node.record.beginWatch());
     try {
       return await transaction();
@@ -227,7 +241,10 @@ export class TestbedCluster implements Cluster {
   /** Says what has become of each node, and copies its disk and its logs if `keep` names a folder. */
   async inspect(keep: string | undefined): Promise<NodeReport[]> {
     const nodes = [...this.nodes, ...await Promise.all(this.#spares.values())];
-    if (keep !== undefined) { for (const node of nodes) node.record.keep(keep); }
+    for (const node of keep === undefined ? [] : nodes) {
+      node.record.keep(keep!);
+      node.machine.recording = undefined;
+    }
     return nodes.map(({ record, exit }) => ({
       ...record.report(),
       ...exit && { exit: exit.how, log: exit.log },

@@ -59,7 +59,7 @@ export class Daemon {
     const ownLog = this.role === roles[0] ? undefined : this.role;
     record.note(`start ${command.join(" ")}`);
     const log = record.openLog(ownLog);
-    const child = machine.spawn(command.map(String), ["ignore", log, log]);
+    const child = machine.spawn(command.map(String), log);
     closeSync(log);
     this.#process = child;
     child.on("exit", (code, signal) => {

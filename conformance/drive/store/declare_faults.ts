@@ -16,12 +16,15 @@ export interface DeclaredFaults {
   readonly untestable: Readonly<Record<string, string>>;
 }
 
+const IN_BUCKET = "the store keeps its data in a bucket";
 const CLAIM_WITHOUT_REPAIR = "the store claims `tolerates.wiped`, and needs `repair` to test that";
 
 /** Sorts the faults for a store with a number of nodes. */
 export function declareFaults(
   nodes: number,
-  { canRepair, claimsWipes }: { readonly canRepair: boolean; readonly claimsWipes: boolean },
+  { canRepair, claimsWipes, hasBucket }: Readonly<
+    Record<"canRepair" | "claimsWipes" | "hasBucket", boolean>
+  >,
   options: TestbedOptions,
 ): DeclaredFaults {
   const missing = missingFeatures(options);
@@ -30,13 +33,21 @@ export function declareFaults(
   const untestable: Record<string, string> = {};
   for (const fault of FAULTS) {
     const request = requestOf(fault);
-    const ofStore = whyUnavailable(fault, nodes, canRepair || claimsWipes);
+    const ofStore = hasBucket && fault.isOnDisk
+      ? IN_BUCKET
+      : whyUnavailable(fault, nodes, canRepair || claimsWipes);
     const lacksRepair = needsRepair(fault) && !canRepair;
     const lack = lacksRepair ? CLAIM_WITHOUT_REPAIR : fault.needs && missing[fault.needs];
     if (ofStore !== undefined) unavailable[request] = ofStore;
     else capabilities.add(request);
     if (ofStore === undefined && lack !== undefined) untestable[request] = lack;
   }
+  if (hasBucket) capabilities.add("intercept").add("release");
+  else unavailable["intercept"] = "the store has no `bucket`";
+  if (nodes > 1 || hasBucket) {
+    unavailable["load"] = hasBucket ? IN_BUCKET : "the store has several nodes";
+  } else capabilities.add("load");
+  if (capabilities.has("load") && options.whyNoStrace) untestable["load"] = options.whyNoStrace;
   return { capabilities: [...capabilities], unavailable, untestable };
 }
 

@@ -13,9 +13,10 @@ import type {
   RoleDeclaration,
   StorageNode,
 } from "../protocol/protocol.ts";
+import type { Bucket, ServerPlace } from "../objects/places.ts";
 import { mistakeInDefinition } from "./mistakes.ts";
 
-export type { Command };
+export type { Bucket, Command, ServerPlace };
 
 /** The list that each read of a transaction returned, in order. An absent key reads as `[]`. */
 export type Reads = readonly (readonly (number | string)[])[];
@@ -50,6 +51,13 @@ export interface Node extends StorageNode {
   start(command?: Command): Promise<void>;
   /** Kills all processes of the node. Its disk keeps everything, synced or not. */
   stop(): Promise<void>;
+  /**
+   * For a store with a `bucket`: the bucket of this run. Its variables are in the environment of the
+   * node's programs.
+   *
+   * @param connection For an embedded store, the connection whose endpoint is wanted.
+   */
+  bucket(connection?: string): Promise<Bucket>;
   /** Runs a program on the node and returns its output. Throws unless it exits with 0. */
   run(command: Command): Promise<string>;
 }
@@ -93,6 +101,7 @@ export interface StoreBasics<Target> extends
     | "name"
     | "consistency"
     | "survivesPowerCuts"
+    | "scratch"
     | "knownFailures"
     | "connections"
     | "inheritsMarks"
@@ -102,6 +111,11 @@ export interface StoreBasics<Target> extends
     | "timeoutSeconds"
     | "recoverySeconds"
   > {
+  /**
+   * Gives the store an empty S3 bucket for each run, and puts faults at its writes. `true` starts
+   * MinIO behind it. A function returns the command of another server.
+   */
+  readonly bucket?: boolean | ((place: ServerPlace) => Command);
   /** Names the current state of a volume. Transactions go on meanwhile. */
   mark?(target: Target, request: Requests["mark"]): unknown;
   /** Takes a volume back to one of its marks. */
@@ -198,8 +212,10 @@ export interface EmbeddedStore<Database> extends Omit<StoreBasics<Database>, "co
   /**
    * Opens the store in a folder, and creates it if the folder is empty. With `connections`, it is
    * called once for each connection, and the results stay open side by side.
+   *
+   * @param bucket Only for a store with a `bucket`: the connection's way to it.
    */
-  open(dir: string): Eventually<Database>;
+  open(dir: string, bucket: Bucket): Eventually<Database>;
   /** Runs the operations as one transaction. An exception means that the outcome is unknown. */
   transact(
     database: Database,

@@ -10,7 +10,8 @@ import type { Machine } from "../testbed/machine.ts";
 import { backOff } from "../testbed/system.ts";
 import { Batch } from "./batch.ts";
 import { Daemon, type ServerExited } from "./daemon.ts";
-import type { Command, Eventually, Node } from "./define.ts";
+import type { Bucket, Command, Eventually, Node } from "./define.ts";
+import { FIRST_CONNECTION } from "./embedded/calls.ts";
 import { NodeFaults } from "./node_faults.ts";
 import type { NodeRecord } from "./node_record.ts";
 import { isInCallFromBefore } from "./operator.ts";
@@ -164,11 +165,17 @@ export class TestbedNode implements Node, Placement {
     this.batch.noteKill();
   }
 
+  async bucket(connection = FIRST_CONNECTION): Promise<Bucket> {
+    const { bucket } = this.record;
+    if (bucket === undefined) throw new Error("the store has no `bucket`, or no run has begun");
+    return await bucket.for(connection);
+  }
+
   async run(command: Command): Promise<string> {
     assertIsCommand(command);
     this.#assertUsable();
     this.note(`run ${command.join(" ")}`);
-    const child = this.machine.spawn(command.map(String), ["ignore", "pipe", "pipe"]);
+    const child = this.machine.spawn(command.map(String), "pipe");
     const [output, errors, [code]] = await Promise.all([
       text(child.stdout!),
       text(child.stderr!),

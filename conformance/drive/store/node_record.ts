@@ -4,8 +4,18 @@
  * @module
  */
 import { Buffer } from "node:buffer";
-import { appendFileSync, closeSync, fchownSync, fstatSync, openSync, readSync } from "node:fs";
+import {
+  appendFileSync,
+  closeSync,
+  fchownSync,
+  fstatSync,
+  openSync,
+  readSync,
+  writeFileSync,
+} from "node:fs";
+import { dirname } from "node:path";
 import { stripVTControlCharacters } from "node:util";
+import type { RunBucket } from "../objects/storage.ts";
 import type { NodeReport } from "../protocol/protocol.ts";
 import { filesOf } from "../testbed/files.ts";
 import type { Machine } from "../testbed/machine.ts";
@@ -24,6 +34,8 @@ const NOTE = "== testbed: ";
 export class NodeRecord {
   /** The folder of the run's data. */
   readonly dir: string;
+  /** The bucket of the run, if the store has one. */
+  bucket: RunBucket | undefined;
   readonly #name: string;
   readonly #machine: Machine;
   /** The path of the log, without its extension. */
@@ -103,6 +115,9 @@ export class NodeRecord {
   keep(folder: string): void {
     this.#machine.keepData(this.dir, `${folder}/${encodeURIComponent(this.#name)}`);
     this.#machine.keepLogs(this.#stem);
+    if (this.bucket !== undefined) {
+      writeFileSync(`${dirname(this.#stem)}/bucket.log`, this.bucket.log);
+    }
   }
 }
 

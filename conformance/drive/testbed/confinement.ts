@@ -50,8 +50,11 @@ export interface Confinement {
   readonly user?: number;
   /** The programs' view of the files, if they have their own. */
   readonly view?: FileView;
-  /** Returns the command that starts a program, with its options. */
-  confine(command: Command): Omit<SpawnOptions, "stdio"> & { readonly command: Command };
+  /** Returns the command that starts a program, with its options. A tracer's words go before the program's. */
+  confine(
+    command: Command,
+    tracer: Command,
+  ): Omit<SpawnOptions, "stdio"> & { readonly command: Command };
   /** Removes the System V objects that killed programs have left. */
   clearSharedMemory?(): Promise<unknown>;
 }
@@ -75,7 +78,9 @@ export function asCaller({ data, temporary }: MachineFolders, hasNamespaces: boo
   const env = { ...process.env, PATH, TMPDIR: `${temporary}/tmp` };
   const asNobody = ["unshare", `--map-user=${NOBODY}`, `--map-group=${NOBODY}`, "--"];
   const prefix = hasNamespaces ? asNobody : [];
-  return { confine: (command) => ({ command: [...prefix, ...command], cwd: data, env }) };
+  return {
+    confine: (command, tracer) => ({ command: [...prefix, ...tracer, ...command], cwd: data, env }),
+  };
 }
 
 /** With root but no namespaces, only the permissions of files limit the programs of a user. */
@@ -83,9 +88,10 @@ export function asUser(folders: MachineFolders, user: number, { denoDir }: Reada
   const env = cleanEnvironment(`${folders.temporary}/tmp`);
   return {
     user,
-    confine(command) {
+    confine(program, tracer) {
       giveTo(user, folders.data);
       const cwd = folders.data;
+      const command = [...tracer, ...program];
       if (!command.includes(SETS_OWN_USER)) return { command, cwd, env, uid: user, gid: user };
       const words = command.map((word) => word === SETS_OWN_USER ? `${word}=${user}` : word);
       // Setting the ids, even to those of root, drops the supplementary groups.
@@ -114,13 +120,13 @@ export async function inSandbox(
   return {
     user,
     view,
-    confine(command) {
+    confine(command, tracer) {
       giveTo(user, folders.data);
       if (!programs.has(command[0]!)) showProgram(command[0]!, view, folders.home);
       programs.add(command[0]!);
       for (const word of command) showPathIn(word, view, folders.home);
       view.apply();
-      return { command: [...prefix, ...command], cwd: "/", env };
+      return { command: [...prefix, ...tracer, ...command], cwd: "/", env };
     },
     clearSharedMemory: () => run("nsenter", ipc, "ipcrm", "--all"),
   };

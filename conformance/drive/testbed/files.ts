@@ -8,15 +8,19 @@ import { Buffer } from "node:buffer";
 import {
   closeSync,
   constants,
+  copyFileSync,
   ftruncateSync,
   lchownSync,
+  linkSync,
   lstatSync,
   mkdirSync,
   openSync,
   readdirSync,
+  readlinkSync,
   readSync,
   rmSync,
   type Stats,
+  symlinkSync,
   writeSync,
 } from "node:fs";
 import { dirname } from "node:path";
@@ -46,6 +50,22 @@ export function filesOf(folder: string, isSkipped?: IsSkipped): Map<string, Stat
 export function giveTo(user: number, folder: string): void {
   for (const [path, { uid }] of [[".", lstatSync(folder)] as const, ...entriesOf(folder)]) {
     if (uid !== user) attempt(() => lchownSync(`${folder}/${path}`, user, user));
+  }
+}
+
+/** Copies all that is below a folder, with its links. The copies belong to `user`, if one is given. */
+export function copyTree(from: string, to: string, user?: number): void {
+  const copies = new Map<number, string>();
+  mkdirSync(to, { recursive: true });
+  for (const [path, stats] of entriesOf(from)) {
+    const copy = `${to}/${path}`;
+    if (stats.isDirectory()) mkdirSync(copy, { mode: 0o700 });
+    else if (stats.isSymbolicLink()) symlinkSync(readlinkSync(`${from}/${path}`), copy);
+    else if (!stats.isFile()) continue;
+    else if (copies.has(stats.ino)) linkSync(copies.get(stats.ino)!, copy);
+    else copyFileSync(`${from}/${path}`, copy);
+    copies.set(stats.ino, copy);
+    if (user !== undefined) lchownSync(copy, user, user);
   }
 }
 

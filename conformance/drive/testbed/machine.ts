@@ -3,8 +3,17 @@
  *
  * @module
  */
-import type { ChildProcess, StdioOptions } from "node:child_process";
-import { chmodSync, chownSync, mkdirSync, rmSync, type Stats, writeFileSync } from "node:fs";
+import type { ChildProcess } from "node:child_process";
+import {
+  chmodSync,
+  chownSync,
+  closeSync,
+  existsSync,
+  mkdirSync,
+  rmSync,
+  type Stats,
+  writeFileSync,
+} from "node:fs";
 import type { ChangedFile, Command } from "../protocol/protocol.ts";
 import {
   CODE_CACHE,
@@ -13,9 +22,10 @@ import {
   TEMPORARY_FOLDERS,
 } from "./confinement.ts";
 import type { Disk, DiskKind } from "./disk.ts";
-import { copyFiles, filesOf, type IsSkipped, removeEntries } from "./files.ts";
+import { copyFiles, copyTree, filesOf, type IsSkipped, removeEntries } from "./files.ts";
 import type { Network } from "./network.ts";
 import type { Processes } from "./processes.ts";
+import { BEFORE, openOutput, STRACE } from "./strace.ts";
 
 /** The saved copy of a disk as the store's `install` has left it. */
 export const TEMPLATE = "template";
@@ -72,6 +82,10 @@ export class Machine {
   cuts: ChangedFile[][] = [];
   /** When this run began. Unit: milliseconds since 1970. */
   began = 0;
+  /** The folder into which the system calls of this run's programs are recorded, if they are. */
+  recording: string | undefined;
+  /** Further variables for the environment of this run's programs. */
+  variables: Readonly<Record<string, string>> = {};
   readonly #confinement: Confinement;
   readonly #afterCut: string;
 
@@ -98,14 +112,25 @@ export class Machine {
   }
 
   /** Starts a program in the data folder, whose files then all belong to the machine's user. */
-  spawn(program: Command, stdio: StdioOptions): ChildProcess {
-    const { command, ...options } = this.#confinement.confine(program);
-    return this.processes.spawn(command, { ...options, stdio });
+  spawn(program: Command, output: number | "pipe"): ChildProcess {
+    const { recording } = this;
+    const { command, ...confined } = this.#confinement.confine(program, recording ? STRACE : []);
+    const options = { ...confined, env: { ...confined.env, ...this.variables } };
+    if (recording === undefined) {
+      return this.processes.spawn(command, { ...options, stdio: ["ignore", output, output] });
+    }
+    const before = `${recording}/${BEFORE}`;
+    if (!existsSync(before)) copyTree(this.disk.dir, before);
+    const calls = openOutput(recording, this.user);
+    const child = this.processes.spawn(command, { ...options, stdio: [calls, output, output] });
+    closeSync(calls);
+    return child;
   }
 
   /** Prepares a machine without processes for a new run, with a saved copy of its disk. */
   async reset(kind: DiskKind, copy = TEMPLATE): Promise<void> {
     this.cuts = [];
+    this.recording = undefined;
     this.disk.kind = kind;
     rmSync(this.#afterCut, { recursive: true, force: true });
     removeEntries(this.folders.logs, isCodeCache);

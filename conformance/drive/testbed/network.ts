@@ -8,6 +8,9 @@ import { run, shell } from "./system.ts";
 
 const SUBNET = "10.0.0";
 
+/** The address of the testbed's own process, and so of the clients. */
+export const OWN_ADDRESS = `${SUBNET}.254`;
+
 const FILTER = `add table bridge testbed
   add set bridge testbed cut { type ipv4_addr . ipv4_addr; }
   add chain bridge testbed peers { type filter hook forward priority 0; }
@@ -36,7 +39,7 @@ export class Network {
 
   static async create(home: string): Promise<Network> {
     await shell(`ip link set lo up; ip link add switch up type bridge
-      ip address add ${SUBNET}.254/24 dev switch`);
+      ip address add ${OWN_ADDRESS}/24 dev switch`);
     return new Network(home);
   }
 

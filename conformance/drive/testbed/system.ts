@@ -32,6 +32,7 @@ const PACKAGES = {
   "mkfs.ext4": "e2fsprogs",
   "mkfs.xfs": "xfsprogs",
   xfs_io: "xfsprogs",
+  strace: "strace",
   nbdkit: "nbdkit",
   nbdfuse: "libnbd-bin",
 } as const;

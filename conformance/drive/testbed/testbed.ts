@@ -28,7 +28,7 @@ import {
 } from "./confinement.ts";
 import { Disk, type FileSystem, isFull } from "./disk.ts";
 import { type Feature, Machine, makeFolders } from "./machine.ts";
-import { Network } from "./network.ts";
+import { Network, OWN_ADDRESS } from "./network.ts";
 import { NamespaceProcesses, PlainProcesses } from "./processes.ts";
 import { type Isolation, missingTools, NAMESPACE_TOOLS, run, shell } from "./system.ts";
 
@@ -41,10 +41,15 @@ export interface TestbedOptions {
   /** True if `drive` runs as root. Inside a user namespace, every user seems to be root. */
   readonly isRoot: boolean;
   readonly readable: Readable;
+  /** What this machine needs to record system calls, if it lacks anything. */
+  readonly whyNoStrace?: string | undefined;
 }
 
 /** The number of ports that belong to each machine. */
 const PORTS = 10;
+
+/** The number of the machine that outlasts the runs. Those of nodes and spares are lower. */
+const SERVICE = 200;
 
 /** For each feature, what this system needs for it; undefined if the testbed has the feature. */
 export function missingFeatures(options: TestbedOptions): Record<Feature, string | undefined> {
@@ -90,6 +95,7 @@ export class Testbed {
   /** Undefined without namespaces. */
   #network: Network | undefined;
   readonly #machines: Promise<Machine>[] = [];
+  #service: Machine | undefined;
   /** Testbeds without namespaces share their ports, and those without root share `/tmp`. */
   readonly #firstPort = 10_000 + PORTS * randomInt(2000);
 
@@ -130,6 +136,18 @@ export class Testbed {
   machine(index: number): Promise<Machine> {
     this.#machines[index] ??= this.#build(index + 1);
     return this.#machines[index];
+  }
+
+  /** Builds a machine for a server that is not under test. It keeps its processes until {@link close}. */
+  async serviceMachine(): Promise<Machine> {
+    this.#service = await this.#build(SERVICE);
+    await this.#service.reset("folder");
+    return this.#service;
+  }
+
+  /** The address at which the machines reach this process. */
+  get ownAddress(): string {
+    return this.#network === undefined ? "127.0.0.1" : OWN_ADDRESS;
   }
 
   async #build(number: number): Promise<Machine> {
@@ -179,7 +197,7 @@ export class Testbed {
 
   /** Removes the testbed. If this is never called, the kernel removes all but an empty folder. */
   async close(): Promise<void> {
-    await this.clear();
+    await Promise.all([this.clear(), this.#service?.processes.kill()]);
     if (this.#network !== undefined) await run("umount", "-n", "--lazy", this.#home);
     rmSync(this.#home, { recursive: true });
   }

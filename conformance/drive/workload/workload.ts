@@ -4,7 +4,7 @@
  * @module
  */
 import { Random } from "../../../checker/mod.ts";
-import type { Scalar } from "../../../spec/history/mod.ts";
+import type { Scalar, Step } from "../../../spec/history/mod.ts";
 import type { ListOperation } from "../protocol/protocol.ts";
 import type { WorkloadSettings } from "../schedule/plan.ts";
 
@@ -13,6 +13,12 @@ const APPENDS_PER_KEY = 24;
 
 /** The number of different paddings. It is prime, so that a misplaced padding seldom fits. */
 const PADDINGS = 65_521;
+
+/** The mixed sizes of values in turn, as fractions of the largest. Few writes then fit their pages. */
+const SIZES = [0, 1 / 13, 5 / 9, 0, 1, 1 / 30];
+
+/** The least size of a padded value. Unit: bytes. */
+const MIN_SIZE = 16;
 
 /** A key in use, and the number of its appends. */
 interface Slot {
@@ -26,14 +32,18 @@ export class Workload {
   keys: number;
   readonly #random: Random;
   readonly #transactionSize: number;
+  /** The size of the largest value, if values are padded. */
   readonly #valueSize: number | undefined;
+  readonly #hasMixedSizes: boolean;
   /** Random text, of which each padding is a part. */
   readonly #noise: string;
   readonly #slots: readonly Slot[];
   #values = 0;
   #hasReadNumber = false;
 
-  constructor(random: Random, transactionSize: number, { keys = 4, valueSize }: WorkloadSettings) {
+  constructor(random: Random, transactionSize: number, settings: WorkloadSettings) {
+    const { keys = 4, maxValueSize, valueSize = maxValueSize } = settings;
+    this.#hasMixedSizes = settings.valueSize === undefined;
     this.keys = keys;
     this.#random = random;
     this.#transactionSize = transactionSize;
@@ -69,7 +79,7 @@ export class Workload {
   unpadded(read: number | string): Scalar | undefined {
     if (typeof read === "number") {
       this.#hasReadNumber = true;
-      return this.#valueSize === undefined ? read : undefined;
+      return this.#hasMixedSizes ? read : undefined;
     }
     if (this.#valueSize === undefined && !this.#hasReadNumber) return undefined;
     const value = Number.parseInt(read);
@@ -80,7 +90,9 @@ export class Workload {
   #padded(value: number): string {
     const prefix = `${value}:`;
     const start = value * this.#valueSize! % PADDINGS;
-    return prefix + this.#noise.slice(start, start + this.#valueSize! - prefix.length);
+    const share = this.#hasMixedSizes ? SIZES[value % SIZES.length]! : 1;
+    const size = Math.max(MIN_SIZE, Math.round(share * this.#valueSize!));
+    return prefix + this.#noise.slice(start, start + size - prefix.length);
   }
 
   /** Returns an append of a new value to the key in `slot`. A full key is replaced by a new key. */
@@ -107,6 +119,20 @@ export class Workload {
     this.#values++;
     const value = this.#values;
     return this.#valueSize ? ["append", key, value, this.#padded(value)] : ["append", key, value];
+  }
+
+  /** Like {@link appendTo}, with a value of the least size. */
+  smallAppendTo(key: number): ListOperation {
+    this.#values += SIZES.length - 1 - this.#values % SIZES.length;
+    return this.appendTo(key);
+  }
+
+  /** Takes over the keys of another run's steps, and leaves room for ten times its values. */
+  continueAfter(steps: readonly Step[]): void {
+    for (const [kind, key, value] of steps) {
+      this.keys = Math.max(this.keys, Number(key) + 1);
+      if (kind === "append") this.#values = Math.max(this.#values, 10 * Number(value) + 1000);
+    }
   }
 
   #below(limit: number): number {

@@ -42,6 +42,7 @@ export function open({ misconfig }: { misconfig?: string }): StoreDefinition {
     clone: (volumes, { volume, as, mark }) => volumes.clone(volume, as, mark),
     delete: (volumes, { volume }) => volumes.delete(volume),
     connections: true,
+    scratch: ["*-shm"],
     maintenance: {
       "checkpoint-passive": executing("PRAGMA wal_checkpoint(PASSIVE)"),
       vacuum: executing("VACUUM"),

@@ -14,7 +14,7 @@ import {
   type Reads,
   type ServerStore,
 } from "../define.ts";
-import { ACTIONS, type Call, FIRST_CONNECTION, type Place } from "./calls.ts";
+import { ACTIONS, type Call, FIRST_CONNECTION, type Place, type Site } from "./calls.ts";
 import { Link, LinkKeeper } from "./link.ts";
 import { SharingCheck, startSecond } from "./second_process.ts";
 
@@ -35,7 +35,12 @@ export function asServer(embedded: EmbeddedStore<unknown>, commandOf: CommandOf)
     [IS_EMBEDDED]: true,
     connections: connections === "one-process" ? true : connections,
     maintenance: Object.fromEntries(operations.map((name) => [name, forward("maintain")])),
-    start: ({ host, port, dir }) => commandOf({ host, port, dir }),
+    start: async (node) =>
+      commandOf({
+        host: node.host,
+        port: node.port,
+        site: await processes.siteOf(node, FIRST_CONNECTION),
+      }),
     transact: (node, operations, { volume, connection }) =>
       processes.call(node, ["transact", { volume, operations, ...connection && { connection } }]),
   };
@@ -47,6 +52,7 @@ type Links = Readonly<Record<"first" | "second", LinkKeeper>>;
 /** Takes each call to the process of its connection. */
 class StoreProcesses {
   readonly #hasSecond: boolean;
+  readonly #hasBucket: boolean;
   readonly #commandOf: CommandOf;
   readonly #sharing: SharingCheck;
   readonly #links = new WeakMap<Node, Links>();
@@ -54,21 +60,30 @@ class StoreProcesses {
   constructor(store: EmbeddedStore<unknown>, commandOf: CommandOf) {
     const { connections, recoverySeconds = HELLO_DEFAULTS.recoverySeconds } = store;
     this.#hasSecond = connections === true;
+    this.#hasBucket = Boolean(store.bucket);
     this.#commandOf = commandOf;
     // The check must end well before `drive` takes the failed calls for a stall.
     this.#sharing = new SharingCheck(1000 * recoverySeconds / 4);
   }
 
+  async siteOf(node: Node, connection: string): Promise<Site> {
+    return { dir: node.dir, ...this.#hasBucket && { bucket: await node.bucket(connection) } };
+  }
+
   async call(node: Node, call: Call): Promise<Reads> {
     if (this.#sharing.mistake !== undefined) throw this.#sharing.mistake;
-    const { dir } = node;
     const { first, second } = this.#linksOf(node);
     const { volume, connection = FIRST_CONNECTION } = call[1];
-    if (!this.#hasSecond || !isInSecond(connection, second)) return await first.ask(dir, call);
-    const readOn = (link: LinkKeeper, name: string) => () =>
-      link.ask(dir, ["transact", { volume, connection: name, operations: READ }]);
+    const site = await this.siteOf(node, connection);
+    if (!this.#hasSecond || !isInSecond(connection, second)) return await first.ask(site, call);
+    const readOn = (link: LinkKeeper, name: string) => async () =>
+      await link.ask(await this.siteOf(node, name), ["transact", {
+        volume,
+        connection: name,
+        operations: READ,
+      }]);
     await this.#sharing.pass(node, readOn(first, FIRST_CONNECTION), readOn(second, connection));
-    return await second.ask(dir, call);
+    return await second.ask(site, call);
   }
 
   #linksOf(node: Node): Links {

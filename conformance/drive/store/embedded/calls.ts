@@ -5,7 +5,7 @@
  * @module
  */
 import type { Requests } from "../../protocol/protocol.ts";
-import type { Node, Reads } from "../define.ts";
+import type { Bucket, Node, Reads } from "../define.ts";
 
 /** The optional functions of a store that take a request of the same name. */
 export const ACTIONS = ["mark", "backtrack", "clone", "delete"] as const;
@@ -15,10 +15,16 @@ type Name = "transact" | "maintain" | typeof ACTIONS[number];
 /** A request to the store, with its name. */
 export type Call = { [One in Name]: readonly [One, Requests[One]] }[Name];
 
-/** A call on the store in a folder. One process serves the folders of all runs of a batch. */
+/** Where a connection finds the data of its run. */
+export interface Site {
+  readonly dir: string;
+  readonly bucket?: Bucket;
+}
+
+/** A call on the store at a site. One process serves the sites of all runs of a batch. */
 export interface Question {
   readonly id: number;
-  readonly dir: string;
+  readonly site: Site;
   readonly call: Call;
 }
 
@@ -32,5 +38,5 @@ export interface Answer {
 /** The connection of a request that names none. */
 export const FIRST_CONNECTION = "c1";
 
-/** Where a process listens. With `dir`, it first opens {@link FIRST_CONNECTION} in that folder. */
-export type Place = Pick<Node, "host" | "port"> & { readonly dir?: string };
+/** Where a process listens. With a site, it first opens {@link FIRST_CONNECTION} there. */
+export type Place = Pick<Node, "host" | "port"> & { readonly site?: Site };

@@ -7,7 +7,7 @@ import { once } from "node:events";
 import { connect, type Socket } from "node:net";
 import { type Reads, Rejected } from "../define.ts";
 import { gathering } from "../gathering.ts";
-import type { Answer, Call, Place, Question } from "./calls.ts";
+import type { Answer, Call, Place, Question, Site } from "./calls.ts";
 import { splitLines } from "./lines.ts";
 
 /** A connection that ends with its process, so that no call reaches a later process. */
@@ -41,11 +41,11 @@ export class Link {
     return new Link(socket);
   }
 
-  /** Makes a call on the store in a folder. Throws the store's exception. */
-  ask(dir: string, call: Call): Promise<Reads> {
+  /** Makes a call on the store at a site. Throws the store's exception. */
+  ask(site: Site, call: Call): Promise<Reads> {
     if (!this.#socket.writable) return Promise.reject(new Rejected(ENDED));
     this.#ids++;
-    const question: Question = { id: this.#ids, dir, call };
+    const question: Question = { id: this.#ids, site, call };
     const answer = Promise.withResolvers<Reads>();
     this.#open.set(question.id, answer);
     this.#write(`${JSON.stringify(question)}\n`);
@@ -77,7 +77,7 @@ export class LinkKeeper {
   }
 
   /** Makes a call on the present link, or on a new one if there is none. */
-  async ask(dir: string, call: Call): Promise<Reads> {
+  async ask(site: Site, call: Call): Promise<Reads> {
     if (this.#present === undefined) {
       const forget = () => {
         this.#present = undefined;
@@ -85,6 +85,6 @@ export class LinkKeeper {
       this.#present = this.#make();
       this.#present.then((link) => link.closed).then(forget, forget);
     }
-    return await (await this.#present).ask(dir, call);
+    return await (await this.#present).ask(site, call);
   }
 }

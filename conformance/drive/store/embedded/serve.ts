@@ -7,13 +7,20 @@ import type { EmbeddedStore } from "../define.ts";
 import { messageOf } from "../errors.ts";
 import { asNumbers } from "../json.ts";
 import { Turns } from "../turns.ts";
-import { type Answer, type Call, FIRST_CONNECTION, type Place, type Question } from "./calls.ts";
+import {
+  type Answer,
+  type Call,
+  FIRST_CONNECTION,
+  type Place,
+  type Question,
+  type Site,
+} from "./calls.ts";
 import { listen } from "./listen.ts";
 
 /** Opens the store, and then answers calls until the process is killed. */
 export async function serveEmbedded(store: EmbeddedStore<unknown>, place: Place): Promise<void> {
   const connections = new Connections(store);
-  if (place.dir !== undefined) await connections.open(place.dir, FIRST_CONNECTION);
+  if (place.site !== undefined) await connections.open(place.site, FIRST_CONNECTION);
   await listen(place, (line) => connections.answer(JSON.parse(line)));
 }
 
@@ -28,18 +35,20 @@ class Connections {
   }
 
   /** Returns the database of a connection, which is opened on its first use. */
-  async open(dir: string, connection: string): Promise<unknown> {
+  async open({ dir, bucket }: Site, connection: string): Promise<unknown> {
     const key = `${connection} ${dir}`;
-    if (!this.#databases.has(key)) this.#databases.set(key, await this.#store.open(dir));
+    if (this.#databases.has(key)) return this.#databases.get(key);
+    if (bucket !== undefined) Object.assign((await import("node:process")).env, bucket.variables);
+    this.#databases.set(key, await this.#store.open(dir, bucket!));
     return this.#databases.get(key);
   }
 
   /** Returns an {@link Answer} as JSON. */
-  async answer({ id, dir, call }: Question): Promise<string> {
+  async answer({ id, site, call }: Question): Promise<string> {
     const { connection = FIRST_CONNECTION } = call[1];
     try {
       const reads = await this.#queueOf(connection).take(async () =>
-        await perform(this.#store, await this.open(dir, connection), call)
+        await perform(this.#store, await this.open(site, connection), call)
       );
       return JSON.stringify({ id, reads }, asNumbers);
     } catch (error) {

@@ -1,0 +1,90 @@
+/**
+ * Says in the store's own terms what has gone wrong in a crash state, and what would fix it.
+ *
+ * @module
+ */
+import { dirname } from "node:path";
+import { type Act, actText } from "./interpreter.ts";
+import type { Trial } from "./laboratory.ts";
+import type { Tier } from "./persistence.ts";
+import { type CrashState, operationText, type Recording } from "./recording.ts";
+import { situationAfter } from "./situation.ts";
+
+/** Why a crash state violates a rule. */
+export interface CrashCause {
+  readonly tier: Tier;
+  /** The first rule that the state violates. */
+  readonly rule: string;
+  /** Such as `write(draft, 0-11506) was not synced before rename(draft, snapshot)`. */
+  readonly cause: string;
+  /** What the store was doing: `creation`, `a transaction`, `recovery`, or a step such as `mark v1 m1`. */
+  readonly during: string;
+  /** For a crash in recovery: the crash before it. */
+  readonly after?: string;
+  /** What a store does against such a cause. */
+  readonly fix: string;
+}
+
+/** Explains a trial that violates a rule. */
+export function crashCauseOf({ state, rules: [rule] }: Trial): CrashCause {
+  const { after } = state.point.recording;
+  return {
+    tier: state.damage.tier,
+    rule: rule!,
+    cause: causeText(state),
+    during: activityAt(state),
+    ...after && { after: `${causeText(after, false)}, during ${activityAt(after)}` },
+    fix: fixFor(state),
+  };
+}
+
+/** @param isHarmful True if the state is the first of its kind to violate a rule. */
+function causeText({ point, damage: { tier, act, text } }: CrashState, isHarmful = true): string {
+  if (act === undefined) return `the process was killed after ${point.text}`;
+  if (tier === "torn" || tier === "zeros" || !isHarmful) return text;
+  const since = point.recording.acts.slice(point.recording.acts.indexOf(act) + 1, point.acts);
+  // The harm may show only later, but a file must be synced before it gets its final name.
+  const naming = since.find(({ inode, verb }) =>
+    act.kind === "write" && inode === act.inode && (verb === "rename" || verb === "link")
+  );
+  const before = naming ? actText(naming) : point.text;
+  return before === actText(act) ? `${text}, and is lost` : `${text} before ${before}`;
+}
+
+function activityAt({ point: { recording, events } }: CrashState): string {
+  const past = recording.events.slice(0, events);
+  const sinceStart = past.slice(past.findLastIndex(({ node }) => node !== undefined) + 1);
+  // A store may put its recovery off until its first request.
+  const hasAnswered = sinceStart.some(({ type }) => type === "ok");
+  if (!hasAnswered) return recording.after === undefined ? "creation" : "recovery";
+  const last = situationAfter(past).interrupted ?? past.findLast(({ type }) => type === "invoke")!;
+  return last.value === undefined ? operationText(last) : "a transaction";
+}
+
+function folderOf({ paths }: Act): string {
+  const folder = dirname(paths.at(-1)!);
+  return folder === "." ? "the store's folder" : `the folder ${folder}`;
+}
+
+function fixFor({ damage: { tier, act } }: CrashState): string {
+  if (act === undefined) {
+    return "no sync can help: the files must be valid after every single call. Write a new file " +
+      "beside the old one, sync it, and rename it over the old one";
+  }
+  const [path] = act.paths;
+  if (tier === "torn" || tier === "zeros") {
+    return `recovery must detect an incomplete write to ${path}, as by a checksum, and must undo ` +
+      "it or cut it off before it writes again";
+  }
+  const subject = act.kind === "names" ? `${folderOf(act)}, opened like a file,` : path;
+  return `call fsync on ${subject} after that ${act.verb}, and wait for it before going on`;
+}
+
+/** The calls and acknowledgements of a recording, one in each line, up to a crash. */
+export function callsText({ point }: CrashState): string {
+  const linesOf = ({ points }: Recording, crash: CrashState["point"]) =>
+    points.slice(0, points.indexOf(crash) + 1).map(({ text }) => text);
+  const { after } = point.recording;
+  const first = after ? [...linesOf(after.point.recording, after.point), "-- crash"] : [];
+  return `${[...first, ...linesOf(point.recording, point), "-- crash"].join("\n")}\n`;
+}

@@ -1,0 +1,252 @@
+/**
+ * Opens crash states on an adapter, and checks the history of each. A folder is opened once, and its
+ * recovery is checked against the history of every point at which that folder can arise.
+ *
+ * @module
+ */
+import { mkdtempSync, rmSync } from "node:fs";
+import { join } from "node:path";
+import type { HistoryEvent } from "../../../spec/history/mod.ts";
+import { HistoryCheck } from "../../check/check_history.ts";
+import { type FileReport, violatedIn } from "../../check/report.ts";
+import type { NodeReport, Requests } from "../protocol/protocol.ts";
+import { HISTORY_FILE } from "../run/run.ts";
+import { inWaves } from "../run/waves.ts";
+import type { Connection } from "../store/connection.ts";
+import { Turns } from "../store/turns.ts";
+import { type Positions, positionsIn } from "../testbed/strace.ts";
+import type { Workload } from "../workload/workload.ts";
+import { hashOfTree, type Tree } from "./disk.ts";
+import { readDisk, Stage } from "./real_folders.ts";
+import { type CrashState, readCalls, Recording } from "./recording.ts";
+import { type Loader, Recovery } from "./recovery.ts";
+import { endingInCrash, type Situation, situationAfter } from "./situation.ts";
+
+/** A batch ends after this time, because a slow store is often large, and all its folders stay open. */
+const BATCH_MS = 10_000;
+
+/** The most recoveries that overlap. If one ends the store's process, the others must be repeated. */
+const WAVE = 16;
+
+/** Where the logs and the system calls of a recovery go. */
+type Place = Pick<Requests["load"], "logs" | "record">;
+
+/** What the recovery from a folder has done. */
+interface Opening {
+  readonly events: readonly HistoryEvent[];
+  /** Present if the folder was opened alone. Only that can accuse a store. */
+  readonly alone?: { readonly logs: string; readonly node: NodeReport };
+}
+
+/** The history of a crash state and its recovery, and the verdicts on it. */
+export interface Trial extends Opening {
+  readonly state: CrashState;
+  /** The last line of the history before the recovery. */
+  readonly line: number;
+  readonly report: FileReport;
+  /** The rules that the history violates. */
+  readonly rules: readonly string[];
+}
+
+/** Checks a history. */
+export function reportOn(events: readonly HistoryEvent[]): FileReport {
+  const history = new HistoryCheck();
+  for (const [i, event] of events.entries()) history.add(event, i + 1);
+  return history.report(HISTORY_FILE);
+}
+
+/** Tries crash states of one store. */
+export class Laboratory {
+  /** True while several folders may share the store's processes. */
+  mayBatch: boolean;
+  /** The hashes of the folders that were opened. */
+  readonly folders = new Set<string>();
+  readonly #connection: Connection;
+  readonly #workload: Workload;
+  readonly #scratch: string;
+  readonly #stage: Stage;
+  readonly #turns = new Turns();
+  readonly #openings = new Map<string, Opening>();
+  readonly #hashes = new Map<CrashState, string>();
+  readonly #situations = new Map<CrashState["point"], Situation>();
+
+  /** @param scratch A temporary folder, which the adapter can reach too. */
+  constructor(connection: Connection, workload: Workload, scratch: string, mayBatch: boolean) {
+    this.#connection = connection;
+    this.#workload = workload;
+    this.#scratch = scratch;
+    this.#stage = new Stage(join(scratch, "stage"));
+    this.mayBatch = mayBatch;
+  }
+
+  situationOf({ point }: CrashState): Situation {
+    if (!this.#situations.has(point)) {
+      this.#situations.set(point, situationAfter(point.recording.events.slice(0, point.events)));
+    }
+    return this.#situations.get(point)!;
+  }
+
+  /** The same for all states that need only one recovery between them. */
+  keyOf(state: CrashState): string {
+    const { isCreated, volumes, interrupted } = this.situationOf(state);
+    return `${this.#hashOf(state)} ${JSON.stringify([isCreated, volumes, interrupted])}`;
+  }
+
+  #hashOf(state: CrashState): string {
+    if (!this.#hashes.has(state)) this.#hashes.set(state, hashOfTree(treeOf(state)));
+    return this.#hashes.get(state)!;
+  }
+
+  isOpened(state: CrashState): boolean {
+    return this.#openings.has(this.keyOf(state));
+  }
+
+  /** The history up to a crash, and the crash. */
+  #historyOf({ point: { recording, events }, damage }: CrashState): HistoryEvent[] {
+    // The first event has the store's claims, which also hold while it is being created.
+    const before = recording.events.slice(0, Math.max(1, events));
+    const fault = damage.tier === "kill" ? "crash" : "cut-power";
+    return endingInCrash(before, this.#connection.store.nodes[0]!.name, fault);
+  }
+
+  /** Checks a state, and opens its folder alone if it has not been opened. */
+  async check(state: CrashState): Promise<Trial> {
+    if (!this.isOpened(state)) return await this.checkAlone(state);
+    const opening = this.#openings.get(this.keyOf(state))!;
+    const before = this.#historyOf(state);
+    const events = [...before, ...opening.events];
+    const report = reportOn(events);
+    const rules = violatedIn(report).map(({ id }) => id);
+    return { ...opening, state, events, line: before.length, report, rules };
+  }
+
+  /** Checks a state by a recovery that has had the store to itself, and its whole time to recover. */
+  async checkAlone(state: CrashState): Promise<Trial> {
+    if (this.#openings.get(this.keyOf(state))?.alone === undefined) {
+      const opening = await this.open(treeOf(state), this.situationOf(state));
+      this.#note(state, opening);
+    }
+    return await this.check(state);
+  }
+
+  /** Recovers from a folder alone. Without a folder, recovers from the disk that the node has. */
+  async open(tree: Tree | undefined, situation: Situation): Promise<Required<Opening>> {
+    const options = { workload: this.#workload, isPatient: true };
+    const recovery = new Recovery(this.#connection, situation, options);
+    const logs = this.#newFolder();
+    await recovery.resume(tree && this.#loader(this.#connection, () => tree, { logs }));
+    await recovery.restart();
+    return { events: recovery.events, alone: { logs, node: await recovery.inspect() } };
+  }
+
+  #note(state: CrashState, opening: Opening): void {
+    this.#openings.set(this.keyOf(state), opening);
+    this.folders.add(this.#hashOf(state));
+  }
+
+  #newFolder(): string {
+    return mkdtempSync(join(this.#scratch, "recovery-"));
+  }
+
+  /** Puts a folder on the node. The adapter copies it from the stage, which holds one at a time. */
+  #loader(connection: Connection, tree: () => Tree, place: Place): Loader {
+    return (create) =>
+      this.#turns.take(() => {
+        this.#stage.show(tree());
+        return connection.call("load", { ...place, image: this.#stage.path, create });
+      });
+  }
+
+  /** Forgets what batches have shown, and makes no more of them. */
+  endBatches(): void {
+    this.mayBatch = false;
+    for (const [key, { alone }] of this.#openings) if (!alone) this.#openings.delete(key);
+  }
+
+  /** Opens the folders of the first of some states in one batch, as many as fit. */
+  async openTogether(states: readonly CrashState[]): Promise<void> {
+    const logs = this.#newFolder();
+    const recoveries = await this.#resumeAll(states, { logs });
+    await this.#inWaves(recoveries, Infinity, async (recovery, slot) => {
+      await recovery.restart();
+      this.#note(states[slot]!, { events: recovery.events });
+      return recovery;
+    });
+    rmSync(logs, { recursive: true });
+  }
+
+  /** Works on the items of a batch until a deadline, or until a recovery may have blocked the process. */
+  async #inWaves<Item>(
+    items: readonly Item[],
+    deadline: number,
+    work: (item: Item, slot: number) => Promise<Recovery>,
+  ): Promise<void> {
+    const { timeoutSeconds } = this.#connection.store;
+    let hasHung = false;
+    const isOver = () => hasHung || !this.mayBatch || performance.now() > deadline;
+    await inWaves(items, { timeoutSeconds, most: WAVE, isOver }, async (item, slot) => {
+      const began = performance.now();
+      const { hasStalled } = await work(item, slot);
+      hasHung ||= hasStalled && performance.now() - began > timeoutSeconds * 1000;
+    });
+  }
+
+  /** Begins the recoveries of the first of some states, as many as fit in a batch. */
+  async #resumeAll(
+    states: readonly CrashState[],
+    place: Place,
+    onEvent?: (slot: number) => void,
+  ): Promise<Recovery[]> {
+    const recoveries: Recovery[] = [];
+    await this.#inWaves(states, performance.now() + BATCH_MS, async (state, slot) => {
+      const connection = this.mayBatch ? this.#connection.inSlot(slot) : this.#connection;
+      const recovery = new Recovery(connection, this.situationOf(state), {
+        workload: this.#workload,
+        isPatient: !this.mayBatch,
+        onEvent: () => onEvent?.(slot),
+      });
+      recoveries.push(recovery);
+      await recovery.resume(this.#loader(connection, () => treeOf(state), place), !place.record);
+      return recovery;
+    });
+    return recoveries;
+  }
+
+  /** Records the recovery from each of some states, up to the first commits. */
+  async record(states: readonly CrashState[]): Promise<Recording[]> {
+    if (states.length === 0) return [];
+    const record = this.#newFolder();
+    const positions = states.map((): Positions[] => []);
+    const note = (slot: number) => positions[slot]!.push(positionsIn(record));
+    const recoveries = await this.#resumeAll(states, { logs: record, record }, note);
+    const { scratch, nodes } = this.#connection.store;
+    const node = nodes[0]!.name;
+    await this.#connection.call("crash", { node });
+    const calls = readCalls(record);
+    const recordings = [];
+    for (const [slot, { dir, events, hasStalled }] of recoveries.entries()) {
+      if (hasStalled) continue;
+      const keep = this.#newFolder();
+      await this.#connection.inSlot(slot).call("inspect", { keep });
+      const before = this.#historyOf(states[slot]!);
+      recordings.push(
+        new Recording(states[slot]!, {
+          dir,
+          calls,
+          events: [...before, ...events],
+          positions: positions[slot]!,
+          end: readDisk(join(keep, encodeURIComponent(node))),
+          scratch,
+        }),
+      );
+      rmSync(keep, { recursive: true });
+    }
+    rmSync(record, { recursive: true });
+    return [...recordings, ...await this.record(states.slice(recoveries.length))];
+  }
+}
+
+/** The folder of a crash state. */
+export function treeOf(state: CrashState): Tree {
+  return state.point.recording.treeOf(state);
+}

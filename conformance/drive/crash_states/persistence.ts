@@ -1,0 +1,268 @@
+/**
+ * The persistence model: what a crash can do to the acts that a store has not synced.
+ *
+ * It follows ext4 and XFS. Both keep names and sizes in one ordered journal, so a sync of any new
+ * file makes all earlier names durable. Data has no such order. The model is that of Pillai et al.,
+ * "All File Systems Are Not Created Equal", OSDI 2014, section 3, with each outcome sorted by whether
+ * those file systems produce it. `block_level_live_test.ts` compares it with them.
+ *
+ * @module
+ */
+import { PAGE, pagesOf } from "./contents.ts";
+import type { Change, Write } from "./disk.ts";
+import { type Act, actText } from "./interpreter.ts";
+
+/**
+ * - `kill`: the process dies, and all its calls are kept.
+ * - `lost`: a file's last unsynced writes, or the last changes of names, are gone.
+ * - `torn`: a write is cut at a page, leaves stale sectors, or leaves zeros in the file's last block.
+ * - `zeros`: any other part of an append is zeros. Real file systems hardly do that.
+ * - `posix`: one unsynced name is lost, and later names stay. Only POSIX allows that.
+ */
+export const TIERS = ["kill", "lost", "torn", "zeros", "posix"] as const;
+
+/** One of the {@link TIERS}. */
+export type Tier = typeof TIERS[number];
+
+/** Must a store survive the states of a tier? A violation in any other tier is only a note. */
+export function isBinding(tier: Tier): boolean {
+  return tier !== "zeros" && tier !== "posix";
+}
+
+/** The unit that a disk writes atomically. Unit: bytes. */
+const SECTOR = 512;
+
+/** How many of the oldest and of the newest unsynced acts of a kind get a state of their own. */
+const AT_EACH_END = 3;
+
+/** One way in which a crash departs from keeping all acts. */
+export interface Damage {
+  readonly tier: Tier;
+  /** The kind of damage, in a word or two. */
+  readonly manner: string;
+  /** The act that suffers. A kill has none. */
+  readonly act?: Act;
+  /** What becomes of the act, as a sentence. */
+  readonly text: string;
+  /** What takes the place of each act that is not kept as it is. */
+  replacements(): ReadonlyMap<Act, readonly Change[]>;
+  /** A change that follows all others. */
+  readonly last?: Change;
+}
+
+type WriteAct = Act & Write;
+
+const isWrite = (act: Act): act is WriteAct => act.kind === "write";
+const endOf = ({ offset, bytes }: Write) => offset + bytes.length;
+const isInJournal = (act: Act) => !isWrite(act) || endOf(act) > act.sizeBefore;
+const dropping = (acts: readonly Act[]) => new Map(acts.map((act) => [act, []]));
+
+function ends<Item>(items: readonly Item[], count: number): readonly Item[] {
+  return items.length <= 2 * count ? items : [...items.slice(0, count), ...items.slice(-count)];
+}
+
+/** The acts that POSIX does not promise to keep, at one moment. */
+export class Unsynced {
+  static readonly NONE: Unsynced = new Unsynced([], 0);
+  /** Oldest first. */
+  readonly #acts: readonly Act[];
+  /** How many of those acts come before the last commit of the journal. */
+  readonly #committed: number;
+
+  private constructor(acts: readonly Act[], committed: number) {
+    this.#acts = acts;
+    this.#committed = committed;
+  }
+
+  after(act: Act): Unsynced {
+    if (act.kind === "sync") {
+      // A sync covers only what had ended when it began.
+      return this.#synced(act.inode, ({ call }) => call.ended <= act.call.began);
+    }
+    const added = new Unsynced([...this.#acts, act], this.#committed);
+    if (!isWrite(act) || !act.isSynced) return added;
+    const pages = pagesOf(act.offset, act.bytes.length);
+    const sharesPage = (other: WriteAct) =>
+      other.offset < pages.at(-1)! + PAGE && endOf(other) > pages[0]!;
+    return added.#synced(act.inode, (other) => !isWrite(other) || sharesPage(other));
+  }
+
+  /** POSIX makes a name durable only by a sync of its folder. The journal needs no more than its file. */
+  #synced(inode: number | "all", isCovered: (act: Act) => boolean): Unsynced {
+    const isDurable = (act: Act) =>
+      isCovered(act) && (inode === "all" ||
+        (act.kind === "names"
+          ? act.links.some(({ folder }) => folder === inode)
+          : act.inode === inode));
+    const commits = (act: Act) =>
+      isInJournal(act) && (isDurable(act) || isCovered(act) && act.inode === inode);
+    const committed = Math.max(this.#committed, this.#acts.findLastIndex(commits) + 1);
+    const isLeft = (act: Act) => !isDurable(act);
+    return new Unsynced(
+      this.#acts.filter(isLeft),
+      this.#acts.slice(0, committed).filter(isLeft).length,
+    );
+  }
+
+  /**
+   * The damages that a power cut can do now, the mildest first.
+   *
+   * @param mayTear Says which writes to tear. Tearing each at every moment would only repeat states.
+   */
+  damages(mayTear: (act: Act) => boolean): Damage[] {
+    const files = [...Map.groupBy(this.#acts.filter(isWrite), ({ inode }) => inode).values()];
+    const tears = files.flatMap((writes) =>
+      ends(writes, AT_EACH_END).filter(mayTear).flatMap((write) => tearsOf(write, writes))
+    );
+    return [
+      ...files.flatMap(lostWrites),
+      ...this.#lostNames(),
+      ...this.#totalLosses(),
+      ...tears.filter(({ tier }) => tier === "torn"),
+      ...tears.filter(({ tier }) => tier === "zeros"),
+      ...this.#reorderedNames(),
+    ];
+  }
+
+  /** The names and sizes that the journal has not committed. */
+  get #uncommitted(): Act[] {
+    return this.#acts.slice(this.#committed).filter((act) => !isWrite(act));
+  }
+
+  /** The journal ends before an act. A file that loses a change of its size loses its later writes too. */
+  #lostNames(): Damage[] {
+    return ends(this.#uncommitted, AT_EACH_END).toReversed().map((act) => ({
+      tier: "lost",
+      manner: "journal",
+      act,
+      text: `${actText(act)} was not synced`,
+      replacements: () => {
+        const lost = [];
+        const shortened = new Set<Act["inode"]>();
+        for (const later of this.#acts.slice(this.#acts.indexOf(act))) {
+          if (isInJournal(later)) shortened.add(later.inode);
+          if (shortened.has(later.inode)) lost.push(later);
+        }
+        return dropping(lost);
+      },
+    }));
+  }
+
+  #totalLosses(): Damage[] {
+    const writes = this.#acts.filter(isWrite);
+    const [act] = writes;
+    if (act === undefined) return [];
+    const text = `${actText(act)} and all later writes were not synced`;
+    const all = [...writes, ...this.#uncommitted];
+    return [
+      { tier: "lost", manner: "all data", act, text, replacements: () => dropping(writes) },
+      { tier: "lost", manner: "everything", act, text, replacements: () => dropping(all) },
+    ];
+  }
+
+  #reorderedNames(): Damage[] {
+    const acts = this.#acts.filter((act) => !isWrite(act));
+    return ends(acts, AT_EACH_END).toReversed().map((act) => ({
+      tier: "posix",
+      manner: "one name",
+      act,
+      text: `${actText(act)} was not synced`,
+      replacements: () =>
+        dropping(
+          acts.slice(acts.indexOf(act))
+            .filter(({ inode, kind }) => inode === act.inode && kind === act.kind),
+        ),
+    }));
+  }
+}
+
+/** The unsynced writes of a file are lost from one of them on. */
+function lostWrites(writes: readonly WriteAct[]): Damage[] {
+  return ends(writes, AT_EACH_END).toReversed().map((act) => ({
+    tier: "lost",
+    manner: "data",
+    act,
+    text: `${actText(act)} was not synced`,
+    replacements: () => dropping(writes.slice(writes.indexOf(act))),
+  }));
+}
+
+/** The first and the last multiple of a unit inside a write. */
+function edgesIn(write: Write, unit: number): number[] {
+  const first = (Math.floor(write.offset / unit) + 1) * unit;
+  const last = Math.floor((endOf(write) - 1) / unit) * unit;
+  return first > last ? [] : [...new Set([first, last])];
+}
+
+/** @param writes All unsynced writes of the file. */
+function tearsOf(act: WriteAct, writes: readonly WriteAct[]): Damage[] {
+  const { inode, offset, sizeBefore } = act;
+  const fromHere = () => writes.slice(writes.indexOf(act));
+  const tears: Damage[] = edgesIn(act, PAGE).filter((size) => size > sizeBefore).map((size) => ({
+    tier: "torn",
+    manner: "cut",
+    act,
+    text: `${actText(act)} was cut short at byte ${size}`,
+    replacements: () => new Map(),
+    last: { kind: "resize", inode, size },
+  }));
+  // A commit of ext4's journal records a new size inside the last block, without the block's data.
+  const size = Math.min(endOf(writes.at(-1)!), Math.ceil(offset / PAGE) * PAGE);
+  if (offset === sizeBefore && size > offset) {
+    tears.push({
+      tier: "torn",
+      manner: "zeros",
+      act,
+      text: `${actText(act)} left only zeros, up to byte ${size}`,
+      replacements: () => dropping(fromHere()),
+      last: { kind: "resize", inode, size },
+    });
+  }
+  const durableSize = Math.min(...writes.map((write) => write.sizeBefore));
+  return [...tears, ...staleRanges(act).map((range) => staleOf(act, range, durableSize, fromHere))];
+}
+
+/** Sectors that have not reached the disk, with a word for their place in a write. */
+type Range = readonly [place: string, from: number, to: number];
+
+function staleRanges(write: Write): Range[] {
+  const from = write.offset - write.offset % SECTOR;
+  const to = Math.ceil(endOf(write) / SECTOR) * SECTOR;
+  const edges = new Set([...edgesIn(write, PAGE), ...edgesIn(write, SECTOR)]);
+  return [
+    ["all", from, to],
+    ...[...edges].flatMap((edge): Range[] => [
+      ["head", from, edge],
+      ["tail", edge, to],
+      ["sector", edge, edge + SECTOR],
+    ]),
+  ];
+}
+
+/** A sector goes back in time as a whole, so it also loses the later writes to it. */
+function staleOf(
+  act: WriteAct,
+  [place, from, to]: Range,
+  durableSize: number,
+  fromHere: () => readonly WriteAct[],
+): Damage {
+  const end = Math.min(to, endOf(act));
+  const isNew = end > durableSize;
+  const around = (write: WriteAct): Change[] => {
+    const { inode, offset, bytes, sizeBefore } = write;
+    const skipped = Math.max(0, to - offset);
+    return [
+      { kind: "resize", inode, size: Math.max(sizeBefore, endOf(write)) },
+      { kind: "write", inode, offset, bytes: bytes.subarray(0, Math.max(0, from - offset)) },
+      { kind: "write", inode, offset: offset + skipped, bytes: bytes.subarray(skipped) },
+    ];
+  };
+  return {
+    tier: isNew ? "zeros" : "torn",
+    manner: `stale ${place}`,
+    act,
+    text: `bytes ${Math.max(from, act.offset)}-${end - 1} of ${actText(act)} ` +
+      (isNew ? "are zeros" : "did not reach the disk"),
+    replacements: () => new Map(fromHere().map((write) => [write, around(write)])),
+  };
+}

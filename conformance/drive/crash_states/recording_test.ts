@@ -1,0 +1,172 @@
+import { assertEquals, assertMatch } from "@std/assert";
+import { describe, it } from "@std/testing/bdd";
+import { Buffer } from "node:buffer";
+import fc from "fast-check";
+import type { HistoryEvent } from "../../../spec/history/mod.ts";
+import { Contents } from "./contents.ts";
+import { Disk, type Tree } from "./disk.ts";
+import { Interpreter } from "./interpreter.ts";
+import { treeOf } from "./laboratory.ts";
+import type { Tier } from "./persistence.ts";
+import { Recording } from "./recording.ts";
+import { parseCalls } from "./system_calls.ts";
+
+/** The output of `strace` for calls in plain text. A line may begin with the id of its thread. */
+function outputOf(lines: readonly string[]): Buffer {
+  const hex = (text: string) => Buffer.from(text).toString("hex").replace(/../g, "\\x$&");
+  const printed = lines.map((line, i) => {
+    const [, thread = "1 ", call] = /^(\d+ )?(.*)/.exec(line)!;
+    const encoded = call!.replace(/(?<=")[^",]*(?=")|(?<=<)\/[^>]*/g, hex);
+    return `${thread}1.${`${10 * i}`.padStart(6, "0")} ${encoded}${
+      / = /.test(line) ? " <0.000001>" : ""
+    }\n`;
+  });
+  return Buffer.from(printed.join(""));
+}
+
+/** Records calls on the folder `/d`. `ACK` stands for the acknowledgement of a commit. */
+function recordingOf(script: readonly string[], scratch: string[] = [], end?: Disk): Recording {
+  const isCall = (line: string) => line !== "ACK";
+  const calls = parseCalls(outputOf(script.filter(isCall)), 0);
+  const positions = script.flatMap((line, i) =>
+    isCall(line) ? [] : [[outputOf(script.slice(0, i).filter(isCall)).length]]
+  );
+  const events = positions.map((_, i): HistoryEvent => ({
+    type: "ok",
+    f: "txn",
+    value: [["append", 0, i]],
+  }));
+  end ??= new Interpreter("/d", Disk.EMPTY, calls).disk;
+  return new Recording(Disk.EMPTY, { dir: "/d", calls, events, positions, end, scratch });
+}
+
+function textOf(tree: Tree): string {
+  const files = [...tree].map(([path, { kind, contents }]) =>
+    kind === "file" ? `${path}=${Buffer.from(contents.read(0, contents.size))}` : `${path}/`
+  );
+  return files.sort().join(" ").replaceAll("\0", "0");
+}
+
+/** The different folders of one tier at the last point. */
+function foldersAfter(script: readonly string[], tier: Tier): string[] {
+  const { states } = recordingOf(script).points.at(-1)!;
+  const own = states.filter(({ damage }) => damage.tier === tier);
+  return [...new Set(own.map((state) => textOf(treeOf(state))))].sort();
+}
+
+const open = (name: string, fd: number, flags = "O_RDWR|O_CREAT") =>
+  `openat(AT_FDCWD</d>, "${name}", ${flags}, 0644) = ${fd}</d/${name}>`;
+const write = (name: string, fd: number, text: string) =>
+  `write(${fd}</d/${name}>, "${text}", ${text.length}) = ${text.length}`;
+const sync = (name: string, fd: number) => `fsync(${fd}</d/${name}>) = 0 (DELAYED)`;
+const SYNCED_LOG = [open("log", 3), write("log", 3, "ab"), sync("log", 3)];
+
+Deno.test("the contents of a file equal a plain buffer after any writes and truncations", () => {
+  const place = fc.nat(10_000);
+  const change = fc.oneof(
+    fc.tuple(place, fc.uint8Array({ minLength: 1, maxLength: 9000, size: "max" })),
+    place,
+  );
+  fc.assert(
+    fc.property(fc.array(change, { maxLength: 6 }), (changes) => {
+      let contents = Contents.EMPTY;
+      let plain = Buffer.alloc(0);
+      for (const one of changes) {
+        const size = typeof one === "number" ? one : Math.max(plain.length, one[0] + one[1].length);
+        plain = Buffer.concat([plain], size);
+        if (typeof one !== "number") plain.set(one[1], one[0]);
+        contents = typeof one === "number" ? contents.resized(one) : contents.written(...one);
+      }
+      assertEquals(Buffer.compare(contents.read(0, contents.size), plain), 0);
+      assertEquals(contents.hash, Contents.EMPTY.written(0, plain).hash);
+    }),
+    { numRuns: 30 },
+  );
+});
+
+describe("a recording follows a store's system calls to the files that they make", () => {
+  it("descriptors share an offset after dup and fork, and a read moves that offset", () => {
+    const script = [
+      ...[open("a", 3), write("a", 3, "one"), "dup2(3</d/a>, 7) = 7</d/a>", write("a", 7, "two")],
+      ...["vfork() = 2", `2 ${write("a", 3, "x")}`, "lseek(3</d/a>, 0, SEEK_SET) = 0"],
+      ...["read(0x3, 0x7ffd, 0x2) = 0x2", write("a", 3, "E")],
+    ];
+    assertEquals(foldersAfter(script, "kill"), ["a=onEtwox"]);
+  });
+
+  it("a file keeps its contents under a new name, and a failed call changes nothing", () => {
+    const script = [
+      ...['mkdir("sub", 0777) = 0', open("a", 3), 'rename("a", "sub/b") = 0'],
+      ...[write("sub/b", 3, "x"), 'unlink("sub/b") = -1 EPERM (Operation not permitted)'],
+    ];
+    assertEquals(foldersAfter(script, "kill"), ["sub/ sub/b=x"]);
+  });
+
+  it("a recording that does not explain a file names that file", () => {
+    const other = recordingOf([open("log", 3), write("log", 3, "xy")]);
+    const end = other.acts.reduce((disk, act) => disk.after(act), Disk.EMPTY);
+    assertMatch(recordingOf(SYNCED_LOG, [], end).doubt!, /do not explain the file log/);
+    assertEquals(recordingOf(SYNCED_LOG, ["l*"], end).doubt, undefined);
+  });
+
+  it("a file that is mapped for writing makes a recording doubtful, unless it is a scratch file", () => {
+    const script = [
+      open("db-shm", 3),
+      "mmap(NULL, 8, PROT_READ|PROT_WRITE, MAP_SHARED, 3</d/db-shm>, 0) = 0x7f",
+    ];
+    assertMatch(recordingOf(script).doubt!, /writes db-shm through mmap/);
+    assertEquals(recordingOf(script, ["*-shm"]).doubt, undefined);
+  });
+
+  it("an acknowledgement is a point of its own, after the calls that had ended before it", () => {
+    const { points } = recordingOf([open("log", 3), write("log", 3, "ab"), "ACK", sync("log", 3)]);
+    assertEquals(
+      points.map(({ text, events }) => `${text} ${events}`),
+      ["create(log) 0", "write(log, 0-1) 0", "T1 was acknowledged 1", "fsync(log) 1"],
+    );
+  });
+});
+
+describe("the persistence model loses only what a store has not synced", () => {
+  it("a synced file keeps its name on ext4 and XFS, although POSIX asks for a sync of the folder", () => {
+    assertEquals(foldersAfter(SYNCED_LOG, "lost"), []);
+    assertEquals(foldersAfter(SYNCED_LOG, "posix"), [""]);
+  });
+
+  it("an unsynced append is lost, or leaves zeros in the file's last block", () => {
+    const script = [...SYNCED_LOG, write("log", 3, "cd")];
+    assertEquals(foldersAfter(script, "lost"), ["log=ab"]);
+    assertEquals(foldersAfter(script, "torn"), ["log=ab00"]);
+  });
+
+  it("a rename can be durable before the data of its file", () => {
+    const script = [open("draft", 3), write("draft", 3, "x"), 'rename("draft", "db") = 0'];
+    assertEquals(foldersAfter(script, "lost"), ["", "db=", "draft=x"]);
+  });
+
+  it("a sync does not cover a write that ends after the sync has begun", () => {
+    const script = [
+      ...[...SYNCED_LOG, "clone(flags=CLONE_FILES) = 2", "2 fsync(3</d/log> <unfinished ...>"],
+      ...[write("log", 3, "c"), "2 <... fsync resumed>) = 0"],
+    ];
+    assertEquals(foldersAfter(script, "lost"), ["log=ab"]);
+  });
+
+  it("a write with O_DSYNC needs no sync", () => {
+    const script = [open("log", 3, "O_WRONLY|O_CREAT|O_DSYNC"), write("log", 3, "ab")];
+    assertEquals([foldersAfter(script, "lost"), foldersAfter(script, "torn")], [[], []]);
+  });
+
+  it("an overwrite is torn at a sector", () => {
+    const [old, fresh] = ["o", "n"].map((letter) => letter.repeat(512));
+    const script = [
+      ...[open("db", 3), write("db", 3, old! + old), sync("db", 3)],
+      `pwrite64(3</d/db>, "${fresh}${fresh}", 1024, 0) = 1024`,
+    ];
+    assertEquals(foldersAfter(script, "torn"), [
+      `db=${fresh}${old}`,
+      `db=${old}${fresh}`,
+      `db=${old}${old}`,
+    ]);
+  });
+});

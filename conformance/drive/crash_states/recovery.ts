@@ -1,0 +1,252 @@
+/**
+ * What an operator does with one crash state: starts the store on it, reads, commits, restarts the
+ * store and reads again. A silent loss looks healthy at the first start.
+ *
+ * @module
+ */
+import type { HistoryEvent, Step } from "../../../spec/history/mod.ts";
+import { sleep } from "../../runtime/processes.ts";
+import type { ListOperation, NodeReport, Reply, Requests } from "../protocol/protocol.ts";
+import type { Connection } from "../store/connection.ts";
+import type { Workload } from "../workload/workload.ts";
+import type { Situation } from "./situation.ts";
+
+/** How often a store that gives up is started. */
+const STARTS = 3;
+const RETRY_MS = 50;
+
+/** How a recovery is carried out. */
+export interface RecoveryOptions {
+  /** Supplies the keys to read, and values that no other recovery has. */
+  readonly workload: Workload;
+  /** False to give up at the first error. The result then cannot accuse the store of a stall. */
+  readonly isPatient: boolean;
+  /** Called before each event is added. */
+  readonly onEvent?: () => void;
+}
+
+/** Makes the request `load` for a crash state. */
+export type Loader = (create: boolean) => Promise<Reply>;
+
+/** Each transaction has a process of its own, because an unknown outcome retires its process. */
+let lastClient = 1_000_000;
+
+/** Ends a recovery whose store has stalled. */
+class Stall extends Error {}
+
+type Awaited = Pick<HistoryEvent, "awaited" | "volume" | "mark" | "nodes">;
+
+/** One recovery. Its parts do nothing once the store has stalled. */
+export class Recovery {
+  /** What has happened since the crash. */
+  readonly events: HistoryEvent[] = [];
+  /** The path of the store's folder, as the store sees it. */
+  dir = "";
+  readonly #connection: Connection;
+  readonly #situation: Situation;
+  readonly #options: RecoveryOptions;
+  readonly #node: string;
+  readonly #volumes: string[];
+  #starts = 0;
+
+  constructor(connection: Connection, situation: Situation, options: RecoveryOptions) {
+    this.#connection = connection;
+    this.#situation = situation;
+    this.#options = options;
+    this.#node = connection.store.nodes[0]!.name;
+    this.#volumes = Object.keys(situation.volumes);
+  }
+
+  get hasStalled(): boolean {
+    return this.events.at(-1)?.type === "timeout";
+  }
+
+  /**
+   * Starts the store, finishes an interrupted backtrack, and commits on every volume.
+   *
+   * @param load Puts the crash state on the node. Without it, the store starts on the disk that it has.
+   * @param reads False to leave out the reads, which may show commits that were never synced.
+   */
+  async resume(load: Loader | undefined, reads = true): Promise<void> {
+    const { interrupted } = this.#situation;
+    await this.#untilStall(async () => {
+      await this.#start(load);
+      if (interrupted?.f === "backtrack") {
+        await this.#restore(interrupted.volume!, interrupted.mark!);
+      }
+      if (reads) await this.#readAll();
+      for (const volume of this.#volumes) await this.#commit(volume);
+      if (interrupted !== undefined) await this.#repeat(interrupted);
+    });
+  }
+
+  /** Kills the store, starts it again, and reads every volume and every mark. */
+  async restart(): Promise<void> {
+    await this.#untilStall(async () => {
+      await this.#kill();
+      await this.#start();
+      await this.#readAll();
+      if (!this.#connection.can("backtrack")) return;
+      for (const [volume, marks] of Object.entries(this.#situation.volumes)) {
+        for (const mark of marks.toReversed()) {
+          if (await this.#restore(volume, mark)) await this.#read(volume);
+        }
+      }
+    });
+  }
+
+  async #untilStall(work: () => Promise<void>): Promise<void> {
+    try {
+      if (!this.hasStalled) await work();
+    } catch (error) {
+      if (!(error instanceof Stall)) throw error;
+    }
+  }
+
+  #record(event: HistoryEvent): void {
+    this.#options.onEvent?.();
+    this.events.push(event);
+  }
+
+  /** Makes a request, and records it. */
+  async #send(f: keyof Requests, fields: object, details: object = {}): Promise<Reply> {
+    const request = { process: "recovery", f, ...fields, ...details };
+    this.#record({ type: "invoke", ...request });
+    const reply = await this.#connection.call(f as never, fields as never);
+    this.#record({ ...request, ...endOf(reply) });
+    return reply;
+  }
+
+  async #start(load?: Loader): Promise<void> {
+    const node = this.#node;
+    this.#starts = 0;
+    await this.#insist({ awaited: "return", nodes: [node] }, async () => {
+      this.#starts++;
+      if (load === undefined || this.#starts > 1) return await this.#send("restart", { node });
+      const request = { process: "recovery", f: "restart", node };
+      this.#record({ type: "invoke", ...request });
+      const reply = await load(!this.#situation.isCreated);
+      this.dir = reply.dir ?? "";
+      this.#record({ ...request, ...endOf(reply) });
+      return reply;
+    });
+  }
+
+  /**
+   * Repeats a request until it succeeds or is unsupported. A store that has given up is started again.
+   *
+   * @throws {Stall} Once the store has had its time to recover, or all its starts.
+   */
+  async #insist(what: Awaited, attempt: () => Promise<Reply>): Promise<Reply> {
+    const connection = this.#connection;
+    const { recoverySeconds, timeoutSeconds, batches: isEmbedded } = connection.store;
+    const hasPassed = (seconds: number, since: number) =>
+      performance.now() - since > 1000 * seconds;
+    const began = performance.now();
+    let started = began;
+    for (;;) {
+      const sent = performance.now();
+      const reply = await attempt();
+      if (reply.outcome === "ok" || reply.outcome === "unsupported") return reply;
+      if (!this.#options.isPatient) this.#giveUp({ ...what, error: reply.error! });
+      const { exit, log } = await this.inspect();
+      const error = exit && log?.at(-1) || reply.error!;
+      // A server may reject requests while it recovers. A library that has opened has no such excuse.
+      const keepsThrowing = isEmbedded && reply.outcome === "unknown" &&
+        !hasPassed(timeoutSeconds, sent) && hasPassed(timeoutSeconds, started);
+      if (exit === undefined && !keepsThrowing) {
+        const isOverdue = hasPassed(recoverySeconds, began) &&
+          hasPassed(recoverySeconds, connection.claimMachine());
+        if (isOverdue) this.#giveUp({ ...what, error });
+        await sleep(RETRY_MS);
+      } else if (this.#starts >= STARTS) {
+        this.#giveUp({
+          ...what,
+          error,
+          starts: this.#starts,
+          ...exit && { exits: { [this.#node]: exit } },
+        });
+      } else if (what.awaited !== "return") {
+        this.#starts++;
+        await this.#kill();
+        await this.#send("restart", { node: this.#node });
+        started = performance.now();
+      }
+    }
+  }
+
+  #giveUp(timeout: Omit<HistoryEvent, "type">): never {
+    this.#record({ type: "timeout", ...timeout });
+    throw new Stall();
+  }
+
+  async #kill(): Promise<void> {
+    await this.#send("crash", { node: this.#node }, { effect: "death" });
+  }
+
+  /** What has become of the node. */
+  async inspect(): Promise<NodeReport> {
+    return (await this.#connection.call("inspect", {})).nodes![0]!;
+  }
+
+  async #transact(volume: string, operations: readonly ListOperation[]): Promise<Reply> {
+    const { workload } = this.#options;
+    const invoked = operations.map((one) => one.slice(0, 3) as unknown as Step);
+    lastClient++;
+    const request = { process: lastClient, f: "txn", volume };
+    this.#record({ type: "invoke", ...request, value: invoked });
+    const reply = await this.#connection.call("transact", { volume, operations });
+    const lists = (reply.reads ?? []).values();
+    const value = reply.outcome !== "ok"
+      ? invoked
+      : invoked.map((step): Step =>
+        step[0] === "append"
+          ? step
+          : ["read", step[1], lists.next().value!.map((one) => workload.unpadded(one) ?? `${one}`)]
+      );
+    this.#record({ ...request, ...endOf(reply), value });
+    return reply;
+  }
+
+  async #read(volume: string): Promise<void> {
+    const { workload: { keys } } = this.#options;
+    const reads = Array.from({ length: keys }, (_, key) => ["read", key] as const);
+    while (reads.length > 0) {
+      const operations = reads.splice(0, this.#connection.store.transactionSize);
+      await this.#insist({ awaited: "read", volume }, () => this.#transact(volume, operations));
+    }
+  }
+
+  async #readAll(): Promise<void> {
+    for (const volume of this.#volumes) await this.#read(volume);
+  }
+
+  /**
+   * Appends to each key whose write may be torn, because a store may keep keys in different files. Each
+   * append is alone: the end of a larger transaction could pass for that of the torn one.
+   */
+  async #commit(volume: string): Promise<void> {
+    const { openKeys } = this.#situation;
+    for (const key of openKeys.length > 0 ? openKeys : [0]) {
+      const append = () => this.#transact(volume, [this.#options.workload.smallAppendTo(key)]);
+      await this.#insist({ awaited: "commit", volume }, append);
+    }
+  }
+
+  /** Returns false if the store does not support that backtrack. */
+  async #restore(volume: string, mark: string): Promise<boolean> {
+    const backtrack = () => this.#send("backtrack", { volume, mark });
+    return (await this.#insist({ awaited: "restore", mark }, backtrack)).outcome === "ok";
+  }
+
+  /** Makes an interrupted request again. The store may reject it, for the name that it has taken. */
+  async #repeat({ type: _type, process: _process, f, ...fields }: HistoryEvent): Promise<void> {
+    if (f !== "mark" && f !== "clone" && f !== "maintain") return;
+    const { outcome } = await this.#send(f, fields);
+    if (f === "clone" && outcome === "ok") this.#volumes.push(fields.as!);
+  }
+}
+
+function endOf({ outcome, error }: Reply): Pick<HistoryEvent, "type" | "error"> {
+  return { type: outcome === "unsupported" ? "failed" : outcome, ...error && { error } };
+}

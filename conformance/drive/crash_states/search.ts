@@ -1,0 +1,247 @@
+/**
+ * Chooses which crash states to try, and finds the cause of those that fail.
+ *
+ * States that are alike form a group, and one state of each group is tried before a second of any, as
+ * in Gu et al., "Scalable and Accurate Application-Level Crash-Consistency Testing via Representative
+ * Testing" (Pathfinder), OOPSLA 2025.
+ *
+ * @module
+ */
+import { kindOf } from "../schedule/known_failures.ts";
+import { shapeOf } from "./interpreter.ts";
+import { type Laboratory, type Trial } from "./laboratory.ts";
+import { isBinding } from "./persistence.ts";
+import type { CrashState, Recording } from "./recording.ts";
+
+/** The sizes of the first batch and of the others. A small first batch settles the failing groups early. */
+const BATCHES = { first: 44, later: 256 };
+
+/** The search ends at this number of failures with different causes. */
+const MOST_FAILURES = 5;
+
+/** How much a search does. */
+export interface Limits {
+  /** The most folders to open for the states of the run. Crashes in recovery get a third as many. */
+  readonly folders: number;
+  /** The most recoveries to record. */
+  readonly recoveries: number;
+}
+
+/** What a search needs to know of a store. */
+export interface SearchOptions extends Limits {
+  /** False to try only kills. */
+  readonly survivesPowerCuts: boolean;
+  /** Does a known failure excuse a trial? */
+  readonly isExpected: (trial: Trial) => boolean;
+  readonly onProgress: (text: string) => void;
+}
+
+/** The search through the crash states of one recording, and of recoveries from them. */
+export class Search {
+  /** One trial for each cause. */
+  readonly failures: Trial[] = [];
+  readonly expected: Trial[] = [];
+  readonly notes: Trial[] = [];
+  /** Why a recovery could not be recorded, if one could not. */
+  doubt: string | undefined;
+  points = 0;
+  /** How many states there are, and how many were checked. */
+  states = 0;
+  checked = 0;
+  /** True if the search has ended with states left that could have shown something new. */
+  isSampled = false;
+  /** The recoveries that were recorded, and the states of a crash in them that were checked. */
+  recoveries = 0;
+  checkedInRecovery = 0;
+  readonly #laboratory: Laboratory;
+  readonly #options: SearchOptions;
+  /** For each group, the first state that has passed. */
+  readonly #passed = new Map<string, CrashState>();
+  /** The groups in which a state has violated a rule. Their other states would show nothing new. */
+  readonly #settled = new Set<string>();
+  readonly #causes = new Set<string>();
+
+  constructor(laboratory: Laboratory, options: SearchOptions) {
+    this.#laboratory = laboratory;
+    this.#options = options;
+  }
+
+  /** Tries the states of a recording. Unless one fails, it then crashes recoveries from them too. */
+  async run(recording: Recording): Promise<void> {
+    const { folders } = this.#options;
+    await this.#tryAll([recording], folders);
+    if (this.failures.length > 0) return;
+    this.#options.onProgress("recording recoveries");
+    const all = await this.#laboratory.record(this.#seeds(recording));
+    this.recoveries = all.length;
+    this.doubt = all.find(({ doubt }) => doubt)?.doubt;
+    const before = this.checked;
+    await this.#tryAll(all.filter(({ doubt }) => !doubt), Math.ceil(folders / 3));
+    this.checkedInRecovery = this.checked - before;
+  }
+
+  /** The states whose recovery is recorded: the last kill, and then those of each tier in turn. */
+  #seeds({ points }: Recording): CrashState[] {
+    const laboratory = this.#laboratory;
+    const passed = [...this.#passed.values()].filter((state) =>
+      isBinding(state.damage.tier) && laboratory.situationOf(state).hasCommitted
+    );
+    const kinds = Map.groupBy(
+      passed,
+      (state) => `${state.damage.manner} ${laboratory.situationOf(state).interrupted?.f}`,
+    );
+    const seeds = [points.at(-1)!.states[0]!, ...inTurns([...kinds.values()].reverse())];
+    const distinct = new Map(seeds.map((state) => [laboratory.keyOf(state), state]));
+    return distinct.values().take(this.#options.recoveries).toArray();
+  }
+
+  #groupOf(state: CrashState): string {
+    const { point: { shape, recording }, damage: { tier, manner, act } } = state;
+    const { hasCommitted, interrupted } = this.#laboratory.situationOf(state);
+    const activity = [interrupted?.f, interrupted?.operation, recording.after !== undefined];
+    return JSON.stringify([tier, manner, act && shapeOf(act), shape, hasCommitted, activity]);
+  }
+
+  /**
+   * The groups in the order in which they are tried. The kinds of damage take turns, so that a small
+   * sample has some of each. Each begins at the acknowledgements, where a store has promised most.
+   */
+  #groupsOf(states: readonly CrashState[]): CrashState[][] {
+    const groups = [...Map.groupBy(states, (state) => this.#groupOf(state)).values()]
+      .sort(([a], [b]) => Number(b!.point.isAcknowledgement) - Number(a!.point.isAcknowledgement));
+    const kindOfGroup = ([state]: readonly CrashState[]) => {
+      const { tier, manner } = state!.damage;
+      return isBinding(tier) ? manner.split(" ")[0] : tier;
+    };
+    const mixed = (some: CrashState[][]) => inTurns([...Map.groupBy(some, kindOfGroup).values()]);
+    const { early = [], late = [] } = Object.groupBy(
+      groups,
+      ([state]) => this.#laboratory.situationOf(state!).hasCommitted ? "late" : "early",
+    );
+    return [...mixed(late), ...mixed(early)];
+  }
+
+  async #tryAll(recordings: readonly Recording[], folders: number): Promise<void> {
+    const laboratory = this.#laboratory;
+    const points = recordings.flatMap(({ points }) => points);
+    const states = points.flatMap(({ states }) => states)
+      .filter(({ damage }) => this.#options.survivesPowerCuts || damage.tier === "kill");
+    this.points += points.length;
+    this.states += states.length;
+    const queue = inTurns(this.#groupsOf(states));
+    const limit = laboratory.folders.size + folders;
+    for (const [i, state] of queue.entries()) {
+      if (this.#isSettled(state)) continue;
+      const room = limit - laboratory.folders.size;
+      if (this.failures.length >= MOST_FAILURES || room <= 0 && !laboratory.isOpened(state)) {
+        this.isSampled = true;
+        return;
+      }
+      if (!laboratory.isOpened(state)) {
+        this.#options.onProgress(`state ${this.checked + 1} of ${this.states}`);
+        if (laboratory.mayBatch) {
+          const batchSize = this.checked === 0 ? BATCHES.first : BATCHES.later;
+          await laboratory.openTogether(this.#unopened(queue.slice(i), Math.min(room, batchSize)));
+        }
+      }
+      await this.#try(state);
+    }
+  }
+
+  /** Would a state only repeat what is known? */
+  #isSettled(state: CrashState): boolean {
+    const isInCreation = !this.#laboratory.situationOf(state).hasCommitted;
+    return isInCreation && this.#causes.has("creation") || this.#settled.has(this.#groupOf(state));
+  }
+
+  /** The first of some states that need a recovery of their own. */
+  #unopened(states: readonly CrashState[], count: number): CrashState[] {
+    const chosen = new Map<string, CrashState>();
+    for (const state of states) {
+      if (chosen.size === count) break;
+      if (this.#isSettled(state) || this.#laboratory.isOpened(state)) continue;
+      chosen.set(this.#laboratory.keyOf(state), state);
+    }
+    return [...chosen.values()];
+  }
+
+  async #try(state: CrashState): Promise<void> {
+    const group = this.#groupOf(state);
+    this.checked++;
+    let trial = await this.#laboratory.check(state);
+    if (trial.rules.length === 0) {
+      if (!this.#passed.has(group)) this.#passed.set(group, state);
+      return;
+    }
+    const root = await this.#rootOf(trial);
+    if (!this.#causes.has(this.#causeOf(root))) {
+      trial = await this.#confirm(root) ?? await this.#confirm(trial) ?? trial;
+      if (trial.alone === undefined) return;
+      this.#add(trial);
+    }
+    this.#settled.add(group);
+  }
+
+  /** Returns the trial of a state alone, if that violates a rule too. */
+  async #confirm({ state, rules }: Trial): Promise<Trial | undefined> {
+    const alone = await this.#laboratory.checkAlone(state);
+    if (alone.rules.length > 0) return alone;
+    // The other folders of a batch explain a stall. Wrong values show that they share data.
+    if (rules.some((rule) => kindOf(rule) === "loss")) this.#laboratory.endBatches();
+    return undefined;
+  }
+
+  #add(trial: Trial): void {
+    if (this.#causes.has(this.#causeOf(trial))) return;
+    this.#causes.add(this.#causeOf(trial));
+    if (this.#isNote(trial)) this.notes.push(trial);
+    else if (this.#options.isExpected(trial)) this.expected.push(trial);
+    else this.failures.push(trial);
+  }
+
+  /** A store that has acknowledged nothing may refuse a half-made folder. */
+  #isNote({ state, rules }: Trial): boolean {
+    const isEarlyStall = !this.#laboratory.situationOf(state).hasCommitted &&
+      rules.every((rule) => kindOf(rule) === "stall");
+    return isEarlyStall || !isBinding(state.damage.tier);
+  }
+
+  /** The same for trials with one cause. All errors after a crash inside creation count as one. */
+  #causeOf(trial: Trial): string {
+    const { point, damage: { tier, act } } = trial.state;
+    const isNote = this.#isNote(trial);
+    if (isNote && !this.#laboratory.situationOf(trial.state).hasCommitted) return "creation";
+    // A store may refuse one kind of tear and misread another, for two different reasons.
+    const harm = tier === "torn" ? kindOf(trial.rules[0]!) : "";
+    return `${isNote} ${tier} ${act === undefined ? point.shape : shapeOf(act)} ${harm}`;
+  }
+
+  /**
+   * Finds the mildest state that fails at a trial's point, and the first point at which that state
+   * fails. What has just happened at that point is what the store did too early.
+   */
+  async #rootOf(trial: Trial): Promise<Trial> {
+    const { point, damage } = trial.state;
+    const milder = point.states.slice(0, point.states.indexOf(trial.state)).filter(isCandidate);
+    const earlier = point.previous?.states.filter(({ damage: { act, manner } }) =>
+      act === undefined || act === damage.act && manner === damage.manner
+    );
+    for (const state of [...milder, ...earlier ?? []]) {
+      const other = await this.#laboratory.check(state);
+      const isWeaker = this.#isNote(other) && !this.#isNote(trial);
+      if (other.rules.length > 0 && !isWeaker) return await this.#rootOf(other);
+    }
+    return trial;
+  }
+}
+
+/** A tear is a cause of its own, unless a kill or a plain loss does the same harm. */
+function isCandidate({ damage: { tier } }: CrashState): boolean {
+  return tier === "kill" || tier === "lost";
+}
+
+/** The first item of each list, then the second of each, and so on. */
+function inTurns<Item>(lists: readonly (readonly Item[])[]): Item[] {
+  const numbered = lists.flatMap((list) => list.map((item, turn) => ({ item, turn })));
+  return numbered.sort((a, b) => a.turn - b.turn).map(({ item }) => item);
+}

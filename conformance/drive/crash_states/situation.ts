@@ -1,0 +1,74 @@
+/**
+ * What a history has left for the recovery from a crash.
+ *
+ * @module
+ */
+import { FIRST_VOLUME, type HistoryEvent } from "../../../spec/history/mod.ts";
+
+/** What a store should have after a crash. */
+export interface Situation {
+  /** False if the crash came before the end of the store's `create`. */
+  readonly isCreated: boolean;
+  /** False if the store had acknowledged no commit, so that it had nothing to lose. */
+  readonly hasCommitted: boolean;
+  /** Each volume, with the marks on the way to its state. */
+  readonly volumes: Readonly<Record<string, readonly string[]>>;
+  /** The invocation of the operation on a volume that the crash has interrupted. */
+  readonly interrupted?: HistoryEvent;
+  /** The keys to which the interrupted transactions were appending. */
+  readonly openKeys: readonly number[];
+}
+
+/** The invocations that have no completion. */
+function openIn(events: readonly HistoryEvent[]): HistoryEvent[] {
+  const open = new Map<unknown, HistoryEvent>();
+  for (const event of events) {
+    if (event.type === "invoke") open.set(event.process, event);
+    else open.delete(event.process);
+  }
+  return [...open.values()];
+}
+
+/** The situation after some events. */
+export function situationAfter(events: readonly HistoryEvent[]): Situation {
+  const volumes: Record<string, readonly string[]> = { [FIRST_VOLUME]: [] };
+  let hasCommitted = false;
+  let interrupted: HistoryEvent | undefined;
+  for (const { time: _time, connection: _connection, ...event } of events) {
+    const { type, f, value, volume, mark = "", as = "" } = event;
+    hasCommitted ||= type === "ok" && (value ?? []).some(([kind]) => kind === "append");
+    if (value !== undefined || volume === undefined) continue;
+    if (type !== "unknown") interrupted = type === "invoke" ? event : undefined;
+    // Nothing is promised of a volume once its deletion has begun.
+    if (f === "delete") delete volumes[volume];
+    if (f === "backtrack") volumes[volume] = upTo(volumes[volume]!, mark);
+    if (f === "mark" && type === "ok") volumes[volume] = [...volumes[volume]!, mark];
+    if (f === "clone" && type === "ok") volumes[as] = [];
+  }
+  // A run sends its first request once the store is created.
+  const isCreated = events.some(({ volume }) => volume !== undefined);
+  const appends = openIn(events).flatMap(({ value = [] }) => value).filter(([kind]) =>
+    kind === "append"
+  );
+  const openKeys = [...new Set(appends.map(([, key]) => Number(key)))];
+  return { isCreated, hasCommitted, openKeys, volumes, ...interrupted && { interrupted } };
+}
+
+function upTo(marks: readonly string[], mark: string): readonly string[] {
+  return marks.slice(0, marks.indexOf(mark) + 1);
+}
+
+/** Some events, followed by a fault that kills the node and leaves all open operations unknown. */
+export function endingInCrash(
+  events: readonly HistoryEvent[],
+  node: string,
+  fault: "crash" | "cut-power",
+): HistoryEvent[] {
+  const request = { process: "fault", f: fault, node, effect: "death" } as const;
+  return [
+    ...events,
+    { type: "invoke", ...request },
+    ...openIn(events).map(({ time: _, ...event }) => ({ ...event, type: "unknown" } as const)),
+    { type: "ok", ...request },
+  ];
+}

@@ -1,0 +1,55 @@
+/**
+ * The faults of one request to object storage. Each is something that S3 or a network may do, and
+ * each opens a gap in which another client can act.
+ *
+ * @module
+ */
+
+/** A kind of fault that meets one write of a client. */
+export interface RequestFault {
+  /** The word for the fault in a step. */
+  readonly name: string;
+  /** What happens, in one sentence. */
+  readonly summary: string;
+  /** When the server gets the request: before the gap, after it, or never. */
+  readonly applies: "before" | "after" | "never";
+  /** The error that the client gets after the gap, in place of the server's answer. */
+  readonly answer?: { readonly status: number; readonly code: string };
+  /** True if the fault meets only writes with `If-Match` or `If-None-Match`. */
+  readonly needsCondition?: boolean;
+  /** True if the node is killed at the end of the gap. */
+  readonly kills?: boolean;
+}
+
+/** An SDK may retry a 503 for minutes. */
+const INTERNAL_ERROR = { status: 500, code: "InternalError" };
+
+/** All faults of requests. */
+export const REQUEST_FAULTS: readonly RequestFault[] = [
+  {
+    name: "lose-answer",
+    summary: "The write is applied, and answered with 500.",
+    applies: "before",
+    answer: INTERNAL_ERROR,
+  },
+  { name: "hold", summary: "The write arrives late.", applies: "after" },
+  {
+    name: "conflict",
+    summary: "The conditional write is not applied, and answered with 409.",
+    applies: "never",
+    answer: { status: 409, code: "ConditionalRequestConflict" },
+    needsCondition: true,
+  },
+  {
+    name: "die",
+    summary: "The write is applied, and the client is killed before the answer.",
+    applies: "before",
+    answer: INTERNAL_ERROR,
+    kills: true,
+  },
+];
+
+/** The fault of requests with this name, if there is one. */
+export function requestFaultNamed(name: string): RequestFault | undefined {
+  return REQUEST_FAULTS.find((fault) => fault.name === name);
+}

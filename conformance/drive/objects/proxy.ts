@@ -1,0 +1,162 @@
+/**
+ * The proxy between a store's connections and the S3 server. It changes no request, and puts a fault
+ * at one write when it is told to.
+ *
+ * @module
+ */
+import type { Buffer } from "node:buffer";
+import { once } from "node:events";
+import {
+  Agent,
+  createServer,
+  type IncomingHttpHeaders,
+  type IncomingMessage,
+  request as send,
+  type Server,
+  type ServerResponse,
+} from "node:http";
+import type { AddressInfo } from "node:net";
+import { buffer } from "node:stream/consumers";
+import type { RequestFault } from "../faults/of_requests.ts";
+
+/** A write to a bucket. `status` is the server's answer, once it has one. */
+export interface LoggedWrite {
+  readonly connection: string;
+  /** The method, the key and the condition, such as `PUT log/3 if-none-match`. */
+  readonly text: string;
+  status?: number;
+  /** The fault that has met the write. */
+  fault?: RequestFault;
+}
+
+interface Answer {
+  readonly status: number;
+  readonly headers: IncomingHttpHeaders;
+  readonly body: Buffer | string;
+}
+
+/** A fault that waits for its write. */
+class Trap {
+  readonly sprung = Promise.withResolvers<boolean>();
+  readonly released = Promise.withResolvers<void>();
+  readonly connection: string;
+  readonly fault: RequestFault;
+  /** How many more writes must come. */
+  #left: number;
+
+  constructor(connection: string, write: number, fault: RequestFault) {
+    this.connection = connection;
+    this.#left = write;
+    this.fault = fault;
+  }
+
+  /** Counts a write, and says whether it is the one. */
+  catches(connection: string, hasCondition: boolean): boolean {
+    if (connection !== this.connection || this.fault.needsCondition && !hasCondition) return false;
+    this.#left--;
+    return this.#left === 0;
+  }
+}
+
+/** The endpoints of all connections. */
+export class Proxy {
+  /** The writes to each bucket that is watched, in the order of their arrival. */
+  readonly writes = new Map<string, LoggedWrite[]>();
+  readonly #host: string;
+  readonly #server: { readonly host: string; readonly port: number };
+  readonly #agent = new Agent({ keepAlive: true });
+  readonly #listeners = new Map<string, Promise<Server>>();
+  #trap: Trap | undefined;
+
+  /** @param host The address at which the nodes reach this process. */
+  constructor(host: string, server: { readonly host: string; readonly port: number }) {
+    this.#host = host;
+    this.#server = server;
+  }
+
+  /** The URL of a connection's own endpoint. */
+  async endpointOf(connection: string): Promise<string> {
+    if (!this.#listeners.has(connection)) {
+      const listener = createServer((request, response) =>
+        this.#serve(connection, request, response).catch(() => response.destroy())
+      );
+      const listening = once(listener.listen(0, this.#host), "listening");
+      this.#listeners.set(connection, listening.then(() => listener));
+    }
+    const { port } = (await this.#listeners.get(connection)!).address() as AddressInfo;
+    return `http://${this.#host}:${port}`;
+  }
+
+  /**
+   * Puts a fault at a later write of a connection, counted from 1. Resolves with true when that write
+   * is in its gap, and with false if {@link release} comes first.
+   */
+  intercept(connection: string, write: number, fault: RequestFault): Promise<boolean> {
+    this.release();
+    this.#trap = new Trap(connection, write, fault);
+    return this.#trap.sprung.promise;
+  }
+
+  /** Ends the gap, or withdraws a fault whose write has not come. */
+  release(): void {
+    this.#trap?.sprung.resolve(false);
+    this.#trap?.released.resolve();
+    this.#trap = undefined;
+  }
+
+  /** Forgets the runs so far. */
+  reset(): void {
+    this.release();
+    this.writes.clear();
+  }
+
+  async close(): Promise<void> {
+    this.release();
+    this.#agent.destroy();
+    for (const listener of await Promise.all(this.#listeners.values())) {
+      listener.close().closeAllConnections();
+    }
+  }
+
+  async #serve(connection: string, request: IncomingMessage, response: ServerResponse) {
+    const body = await buffer(request);
+    const isWrite = request.method !== "GET" && request.method !== "HEAD";
+    const forward = () => this.#forward(request, body);
+    const answer = await (isWrite ? this.#write(connection, request, forward) : forward());
+    response.writeHead(answer.status, answer.headers).end(answer.body);
+  }
+
+  async #write(
+    connection: string,
+    { method, url, headers }: IncomingMessage,
+    forward: () => Promise<Answer>,
+  ): Promise<Answer> {
+    const { bucket = "", key = "" } = /^\/(?<bucket>[^/?]*)\/?(?<key>.*)/.exec(url!)?.groups ?? {};
+    const conditions = ["if-match", "if-none-match"].filter((name) => name in headers);
+    const logged: LoggedWrite = { connection, text: [method, key, ...conditions].join(" ") };
+    this.writes.get(bucket)?.push(logged);
+    const apply = async () => {
+      const answer = await forward();
+      logged.status = answer.status;
+      return answer;
+    };
+    const trap = this.#trap;
+    if (!trap?.catches(connection, conditions.length > 0)) return await apply();
+    const { applies, answer } = trap.fault;
+    logged.fault = trap.fault;
+    if (applies === "before") await apply();
+    trap.sprung.resolve(true);
+    await trap.released.promise;
+    if (answer === undefined) return await apply();
+    const body = `<Error><Code>${answer.code}</Code><Message>${answer.code}</Message></Error>`;
+    return { status: answer.status, headers: { "content-type": "application/xml" }, body };
+  }
+
+  /** The `Host` header stays that of the endpoint, because the client has signed it. */
+  async #forward({ method, url: path, headers }: IncomingMessage, body: Buffer): Promise<Answer> {
+    const { host, port } = this.#server;
+    const request = send({ host, port, method, path, headers, agent: this.#agent }).end(body);
+    const [answer]: IncomingMessage[] = await once(request, "response");
+    return { status: answer!.statusCode!, headers: answer!.headers, body: await buffer(answer!) };
+  }
+}

@@ -1,0 +1,89 @@
+/**
+ * Puts a fault at one write of an operation to object storage, and lets a second connection act while
+ * that write is in its gap.
+ *
+ * @module
+ */
+import { FIRST_VOLUME } from "../../../spec/history/mod.ts";
+import { crash } from "../faults/crash.ts";
+import type { OnConnection, Requests } from "../protocol/protocol.ts";
+import type { Act, Interception, VolumeOperation } from "../schedule/step.ts";
+import { isRefusal, type Miss, unsupported } from "./miss.ts";
+import type { Nodes } from "./nodes.ts";
+import type { Session } from "./session.ts";
+import type { Volumes } from "./volumes.ts";
+
+/** The connection whose write meets the fault, and the one that acts in the gap. */
+const VICTIM = "c2";
+const RIVAL = "c1";
+
+/** How an interception has ended. */
+export interface Outcome {
+  /** Why the fault did not happen, if it did not. */
+  readonly miss: Miss | undefined;
+  /** The operations that the store did not carry out, which an operator would repeat. */
+  readonly unfinished: readonly VolumeOperation[];
+}
+
+/** Takes a step with a fault of a request. The clients rest meanwhile. */
+export async function intercept(
+  { operation, write, fault, rival }: Interception,
+  session: Session,
+  nodes: Nodes,
+  volumes: Volumes,
+): Promise<Outcome> {
+  const { clients, connection } = session;
+  const on = (name: string) => connection.store.connections ? { connection: name } : {};
+  const unfinished: VolumeOperation[] = [];
+  const perform = async (act: Act, where: OnConnection) => {
+    if (act.do === "commit") return await transact(session, commitOf(session, where));
+    if (isRefusal(await volumes.performOnce(act, where))) unfinished.push(act);
+  };
+  using _ = clients.resting();
+  await session.drain();
+  let isInGap = false;
+  let hasEnded = false;
+  const trap = { ...on(VICTIM), write, fault: fault.name };
+  connection.send("intercept", trap, ({ outcome }) => isInGap = outcome === "ok");
+  const victim = perform(operation, on(VICTIM)).finally(() => hasEnded = true);
+  const meanwhile = async () => {
+    await session.work(Infinity, () => isInGap || hasEnded);
+    const isHit = isInGap;
+    // As after an error of its disk, a store may give up until the operator restarts it.
+    for (const node of isHit ? nodes.layout.all : []) session.noteFault(fault.name, node, "disk");
+    if (isHit && rival !== undefined) {
+      // Only a read can show that a backtrack has already taken effect when the rival acts.
+      if (operation.do === "backtrack") await readAll(session, on(RIVAL));
+      await perform(rival, on(RIVAL));
+      await readAll(session, on(RIVAL));
+    }
+    if (isHit && fault.kills) await nodes.harm(crash, await nodes.select({ kind: "all" }));
+    await session.ask("release", {});
+    return isHit;
+  };
+  const [isHit] = await Promise.all([meanwhile(), victim]);
+  if (!isHit) {
+    return { miss: unsupported(`the store made no write ${write} of that kind`), unfinished };
+  }
+  session.count(fault.name);
+  return { miss: await nodes.heal(nodes.layout.all), unfinished };
+}
+
+/** Both connections append to one key, so that their commits conflict. */
+function commitOf({ clients }: Session, where: OnConnection): Requests["transact"] {
+  return { volume: FIRST_VOLUME, operations: [clients.workload.appendTo(0)], ...where };
+}
+
+async function transact(session: Session, request: Requests["transact"]): Promise<void> {
+  if (!session.clients.volumes.includes(request.volume)) return;
+  let hasEnded = false;
+  session.clients.run(request, () => hasEnded = true);
+  await session.work(Infinity, () => hasEnded);
+}
+
+/** What the rival sees shows on which side of the gap each action has taken effect. */
+async function readAll(session: Session, where: OnConnection): Promise<void> {
+  for (const { volume, operations } of session.clients.readsOfAll(FIRST_VOLUME)) {
+    await transact(session, { volume, operations, ...where });
+  }
+}

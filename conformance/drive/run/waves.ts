@@ -1,0 +1,39 @@
+/**
+ * Overlaps the runs of a batch, as far as the store's speed allows.
+ *
+ * @module
+ */
+
+/** The limits on some waves. */
+export interface WaveLimits {
+  /** The timeout of a client. Unit: seconds. */
+  readonly timeoutSeconds: number;
+  /** The most items in one wave. Default: no limit. */
+  readonly most?: number;
+  /** Asked before each wave but the first. Default: all items are worked on. */
+  readonly isOver?: () => boolean;
+}
+
+/**
+ * Works on items side by side, in waves. The first wave has one item. Each further wave has as many
+ * as should take a quarter of a timeout together, so that no request waits long, and at most twice as
+ * many as the last.
+ */
+export async function inWaves<T>(
+  items: readonly T[],
+  { timeoutSeconds, most = Infinity, isOver }: WaveLimits,
+  work: (item: T, index: number) => Promise<void>,
+): Promise<void> {
+  let done = 0;
+  let size = 1;
+  while (done < items.length && !(done > 0 && isOver?.())) {
+    const began = performance.now();
+    const wave = items.slice(done, done + size).map((item, i) => work(item, done + i));
+    // An error is thrown only when no other work is under way.
+    await Promise.allSettled(wave);
+    await Promise.all(wave);
+    done += size;
+    const eachMs = (performance.now() - began) / size;
+    size = Math.max(1, Math.min(most, 2 * size, Math.floor(timeoutSeconds * 1000 / 4 / eachMs)));
+  }
+}

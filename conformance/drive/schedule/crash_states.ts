@@ -1,0 +1,69 @@
+/**
+ * The scenarios that record a small run of a store with one node, and then try the states that a
+ * crash can leave at each of its writes.
+ *
+ * @module
+ */
+import type { Store } from "../protocol/protocol.ts";
+import type { Mechanism, Scenario } from "./scenario.ts";
+import type { Step } from "./step.ts";
+import { parseSchedule } from "./step_grammar.ts";
+import { supportedSteps, whyUnavailable, whyUnsupported } from "./support.ts";
+
+/** The largest values span three pages, so that writes can tear. Unit: bytes. */
+const MAX_VALUE_SIZE = 9000;
+
+/**
+ * @param needs The steps without which the scenario does not apply.
+ * @param stepsFor The schedule, of which a store takes the steps that it supports.
+ */
+function crashStatesOf(
+  subject: string,
+  mechanism: Mechanism,
+  needs: string,
+  stepsFor: (store: Store) => string,
+): Scenario {
+  const needed: readonly Step[] = parseSchedule(needs);
+  return {
+    name: `crash-states-of-${subject}`,
+    summary: `The store recovers from a crash at any write of its ${subject}, or of a recovery.`,
+    mechanisms: [mechanism],
+    about: [],
+    involves: ["load", "cut-power"],
+    plans(store, { seed }) {
+      const reason = whyUnavailable("load", store) ?? whyUnsupported(needed, store);
+      if (reason !== undefined) return reason;
+      const steps = supportedSteps(parseSchedule(stepsFor(store)), store);
+      return [{ seed, steps, isRecorded: true, workload: { maxValueSize: MAX_VALUE_SIZE } }];
+    },
+  };
+}
+
+/** Each operation runs twice, because only the second time replaces what the first has made. */
+function maintaining({ maintenance }: Store): string {
+  const round = maintenance.map((name) => `maintain v1 ${name}; commit 1`).join("; ");
+  return `clients 0; commit 3; ${round}; commit 1; ${round}`;
+}
+
+export const CRASH_STATES: readonly Scenario[] = [
+  crashStatesOf("commits", "ordered commit", "", () => "clients 0; commit 9"),
+  crashStatesOf(
+    "clients",
+    "ordered commit",
+    "",
+    () => "use any; commit 6; maintain v1 next; commit 4",
+  ),
+  crashStatesOf("maintenance", "ordered commit", "maintain v1 all", maintaining),
+  crashStatesOf(
+    "backtracks",
+    "backtrack",
+    "backtrack v1 m1",
+    () => "clients 0; commit 2; mark v1 m1; commit 2; mark v1 m2; commit 1; backtrack v1 m2",
+  ),
+  crashStatesOf(
+    "clones",
+    "clones",
+    "clone v1 v2",
+    () => "clients 0; commit 3; clone v1 v2; commit 2; delete v1",
+  ),
+];

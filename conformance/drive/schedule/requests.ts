@@ -1,0 +1,97 @@
+/**
+ * The scenarios that put each fault of a request at each write of each operation to object storage.
+ *
+ * @module
+ */
+import { REQUEST_FAULTS } from "../faults/of_requests.ts";
+import type { Store } from "../protocol/protocol.ts";
+import type { Plan } from "./plan.ts";
+import type { Mechanism, Scenario } from "./scenario.ts";
+import type { Interception } from "./step.ts";
+import { parseSchedule } from "./step_grammar.ts";
+import { supportedSteps, whyUnavailable, whyUnsupported } from "./support.ts";
+
+/** An operation with more writes than this is tested at its first writes only. */
+const MOST_WRITES = 40;
+
+/** Opens both connections, and leaves a mark that is one commit old. */
+const START = "clients 0; use c2; commit 1; use c1; commit 1; mark v1 m1; commit 1";
+
+/** An operation whose writes meet the faults, and what a second connection does in the gap. */
+type Pair = readonly [operation: string, rival: string];
+
+function requestsOf(
+  subject: string,
+  mechanism: Mechanism,
+  pairsFor: (store: Store) => readonly Pair[],
+  start = START,
+): Scenario {
+  return {
+    name: `requests-of-${subject}`,
+    summary: `Each fault of a request to object storage, at each write of the store's ${subject}.`,
+    mechanisms: [mechanism],
+    about: REQUEST_FAULTS.map(({ name }) => name),
+    plans(store, { seed }) {
+      const reasons = pairsFor(store).map((pair) =>
+        whyUnsupported(parseSchedule(pair.join(";")), store)
+      );
+      const pairs = pairsFor(store).filter((_, i) => reasons[i] === undefined);
+      const reason = whyUnavailable(REQUEST_FAULTS[0]!.name, store) ??
+        (pairs.length === 0 ? reasons[0] ?? "the store has no `maintenance`" : undefined);
+      if (reason !== undefined) return reason;
+      const first = supportedSteps(parseSchedule(start), store);
+      return REQUEST_FAULTS.flatMap(({ name }) =>
+        pairs.flatMap((pair) =>
+          familyOf(name, pair, store).map((plan) => (
+            { ...plan, seed, steps: [...first, ...plan.steps] }
+          ))
+        )
+      );
+    },
+  };
+}
+
+/** The plans for one fault at the first write, at the second, and so on. */
+function familyOf(
+  fault: string,
+  [operation, rival]: Pair,
+  { connections }: Store,
+): Omit<Plan, "seed">[] {
+  const meanwhile = connections ? ` while ${rival}` : "";
+  const family = `${fault} ${operation} ${meanwhile}`;
+  const [step] = parseSchedule(`during ${operation} at write 1 ${fault}${meanwhile}`);
+  return Array.from(
+    { length: MOST_WRITES },
+    (_, i) => ({ family, steps: [{ ...step as Interception, write: i + 1 }] }),
+  );
+}
+
+const COMMIT = "commit 1";
+const BACKTRACK = "backtrack v1 m1";
+const maintenanceOf = ({ maintenance }: Store) => maintenance.map((name) => `maintain v1 ${name}`);
+
+/** A store with one connection has no rival, so the pairs that differ only by their rival are left out. */
+const ifShared = ({ connections }: Store, pairs: readonly Pair[]) => connections ? pairs : [];
+
+export const REQUESTS: readonly Scenario[] = [
+  requestsOf("commits", "ordered commit", () => [[COMMIT, COMMIT]]),
+  requestsOf(
+    "opening",
+    "ordered commit",
+    () => [[COMMIT, COMMIT]],
+    "clients 0; commit 2; crash all; heal all",
+  ),
+  requestsOf("marks", "backtrack", () => [["mark v1 m2", COMMIT]]),
+  requestsOf(
+    "backtracks",
+    "backtrack",
+    (store) => [[BACKTRACK, COMMIT], ...ifShared(store, [[COMMIT, BACKTRACK]])],
+  ),
+  requestsOf("clones", "clones", () => [["clone v1 v2", COMMIT]]),
+  requestsOf(
+    "maintenance",
+    "ordered commit",
+    (store) =>
+      maintenanceOf(store).flatMap((one) => [[one, COMMIT], ...ifShared(store, [[COMMIT, one]])]),
+  ),
+];
