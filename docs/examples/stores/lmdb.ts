@@ -17,6 +17,7 @@ function openVolumes(dir: string) {
 
 export default defineStore({
   name: "lmdb 3.5.9",
+  scratch: ["*-lock", "lock.mdb"],
   open: openVolumes,
   async transact({ get }, operations, { volume }) {
     const db = await get(volume);

@@ -1,12 +1,13 @@
 /**
  * Puts a Python library on the testbed. A Python file defines the class `Connection`, whose
- * constructor takes the data folder. Its methods have the names and the fields of the requests,
+ * constructor takes the data folder, and the `bucket` if the store has one.
+ * Its methods have the names and the fields of the requests,
  * and `append(volume, key, value)` and `read(volume, key)` stand for transactions.
  */
 import { spawn } from "node:child_process";
 import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
-import { type ListOperation, Rejected } from "@redoubt/redoubt/drive";
+import { type Bucket, type ListOperation, Rejected } from "@redoubt/redoubt/drive";
 
 /** Calls a method of one connection with keyword arguments, and returns its result. */
 type Call = (method: string, fields: object) => Promise<unknown>;
@@ -61,11 +62,11 @@ export function python(file: URL) {
     clients: 2,
     timeoutSeconds: 10,
     recoverySeconds: 30,
-    async open(folder: string): Promise<Call> {
+    async open(folder: string, bucket?: Bucket): Promise<Call> {
       send ??= start(file);
       opened++;
       const call = send.bind(undefined, opened);
-      await call("open", { folder });
+      await call("open", { folder, bucket });
       return call;
     },
     async transact(

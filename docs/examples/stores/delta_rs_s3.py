@@ -1,0 +1,48 @@
+"""The volume is a Delta table on S3, and a mark is a version, whose number is kept on the node."""
+
+from pathlib import Path
+
+from arro3.core import Array, DataType, Table
+from deltalake import DeltaTable, Field, QueryBuilder, Schema, write_deltalake
+
+# After a lost answer, even a CommitFailedError leaves the outcome unknown.
+REJECTIONS = ()
+COLUMNS = ("key", "value", "place")
+
+
+class Connection:
+    """One handle of the table."""
+
+    def __init__(self, folder, bucket):
+        self.marks = Path(folder)
+        schema = Schema([Field(name, "long") for name in COLUMNS])
+        options = bucket["variables"]
+        self.table = DeltaTable.create(f"{bucket['url']}/lists", schema, "ignore", storage_options=options)
+
+    def read(self, volume, key):
+        self.table.update_incremental()
+        query = QueryBuilder().register("lists", self.table)
+        rows = query.execute(f"SELECT value FROM lists WHERE key = {key} ORDER BY place")
+        return rows.read_all()["value"].to_pylist()
+
+    def append(self, volume, key, value):
+        """Replaces the rows of the key, so that two appends to one key conflict."""
+        values = [*self.read(volume, key), value]
+        cells = ([key] * len(values), values, list(range(len(values))))
+        columns = {name: Array(column, DataType.int64()) for name, column in zip(COLUMNS, cells)}
+        write_deltalake(self.table, Table.from_pydict(columns), mode="overwrite", predicate=f"key = {key}")
+
+    def mark(self, volume, mark):
+        self.table.update_incremental()
+        (self.marks / mark).unlink(missing_ok=True)
+        (self.marks / mark).symlink_to(str(self.table.version()))
+
+    def backtrack(self, volume, mark):
+        self.table.update_incremental()
+        self.table.restore(int((self.marks / mark).readlink().name))
+
+    def compact(self, volume):
+        self.table.optimize.compact()
+
+    def checkpoint(self, volume):
+        self.table.create_checkpoint()
