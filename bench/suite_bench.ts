@@ -1,9 +1,10 @@
 /**
  * Measures `drive sqlite` beside the revision that is checked out in FOLDER: the time of the named
- * scenarios that both have, and the runs of `short-sequences` in a second of processor time. That
+ * scenarios that both have, and the runs of `short-sequences` and the different crash states in a
+ * second of processor time. PART is `named`, `sequences` or `crashes`. That
  * revision must take its budget as `--seconds`, as version 0.4.0 does. Needs Linux and root.
  *
- *     deno run -A bench/suite_bench.ts FOLDER
+ *     deno run -A bench/suite_bench.ts FOLDER [PART...]
  *
  * @module
  */
@@ -56,25 +57,54 @@ async function measure(label: string, folder: string, only: string, budget: stri
     `  ${label}: ${runs} runs in ${ran.length} scenarios, ${seconds.toFixed(1)} s, ` +
       `${cpu.toFixed(1)} s of processor time`,
   );
-  return { seconds, cpu, rate: runs / cpu };
+  return { json, seconds, cpu, rate: runs / cpu };
 }
 
-const [other] = Deno.args;
+async function named(other: string): Promise<void> {
+  console.log("The named scenarios of both revisions");
+  const shared = [...(await namedIn(HERE)).intersection(await namedIn(other))].join();
+  const ours = await measure("here", HERE, shared);
+  const theirs = await measure("other", other, shared);
+  console.log(
+    `  ${(ours.seconds / theirs.seconds).toFixed(2)} x its time, ` +
+      `${(ours.cpu / theirs.cpu).toFixed(2)} x its processor time`,
+  );
+}
+
+async function sequences(other: string): Promise<void> {
+  console.log("short-sequences");
+  const batched = await measure("here", HERE, "short-sequences", BUDGETS.here);
+  const single = await measure("other", other, "short-sequences", BUDGETS.other);
+  console.log(
+    `  ${(batched.rate / single.rate).toFixed(1)} x its runs per second of processor time`,
+  );
+}
+
+/** Each power cut of the other revision counts as a state of its own, although some are alike. */
+async function crashes(other: string): Promise<void> {
+  console.log("Different crash states, beside power cuts");
+  const ours = await measure("here", HERE, "crash-states");
+  const theirs = await measure("other", other, "power-cuts");
+  const searches: { crashStates: { folders: number } }[] = ours.json.scenarios;
+  const folders = searches.reduce((sum, { crashStates }) => sum + crashStates.folders, 0);
+  const { count: cuts } = theirs.json.faults.find(({ name }: { name: string }) =>
+    name === "power cut"
+  );
+  const here = folders / ours.cpu;
+  const there = cuts / theirs.cpu;
+  console.log(
+    `  ${folders} folders, ${here.toFixed(1)} per second of processor time; ${cuts} cuts, ` +
+      `${there.toFixed(2)} per second: ${(here / there).toFixed(1)} x`,
+  );
+}
+
+const PARTS = { named, sequences, crashes };
+
+const [other, ...chosen] = Deno.args;
 if (other === undefined) throw new Error("Name the folder of the revision to compare with.");
 
 // A first run fills Deno's caches.
 for (const folder of [HERE, other]) await drive(folder, "sqlite", "--only", "all-nodes-crash");
-
-console.log("The named scenarios of both revisions");
-const shared = [...(await namedIn(HERE)).intersection(await namedIn(other))].join();
-const ours = await measure("here", HERE, shared);
-const theirs = await measure("other", other, shared);
-console.log(
-  `  ${(ours.seconds / theirs.seconds).toFixed(2)} x its time, ` +
-    `${(ours.cpu / theirs.cpu).toFixed(2)} x its processor time`,
-);
-
-console.log("short-sequences");
-const batched = await measure("here", HERE, "short-sequences", BUDGETS.here);
-const single = await measure("other", other, "short-sequences", BUDGETS.other);
-console.log(`  ${(batched.rate / single.rate).toFixed(1)} x its runs per second of processor time`);
+for (const [name, part] of Object.entries(PARTS)) {
+  if (chosen.length === 0 || chosen.includes(name)) await part(other);
+}
