@@ -41,6 +41,10 @@ os.fsync(log)
 os.pwrite(log, os.urandom(8192), 0)
 os.fdatasync(log)
 
+os.write(log, os.urandom(2000))
+os.pwrite(log, os.urandom(100), 0)
+os.fdatasync(log)
+
 draft = create("draft", 3000)
 os.rename("draft", "snapshot")
 neighbour()
@@ -157,7 +161,7 @@ Deno.test("ext4 or XFS produces each kind of crash state that fails a store, and
     seen.push(...damages as Damage[]);
   }
   const manners = new Set(seen.map(({ manner }) => manner.split(" ")[0]));
-  for (const manner of ["kill", "data", "journal", "cut", "zeros", "stale"]) {
+  for (const manner of ["kill", "data", "size", "journal", "cut", "zeros", "stale"]) {
     assertEquals([manner, manners.has(manner)], [manner, true]);
   }
 });

@@ -5,7 +5,7 @@
  * @module
  */
 import { basename, dirname, relative, resolve } from "node:path";
-import type { Change, Disk, Entry, Link } from "./disk.ts";
+import type { Change, Disk, Entry, Link, Write } from "./disk.ts";
 import { bytesIn, numberIn, pathOfDescriptor, type SystemCall } from "./system_calls.ts";
 
 /** A change, as one call of the store has made it. */
@@ -15,8 +15,8 @@ export type Act = Change & {
   readonly paths: readonly string[];
   /** The size of the file before the call. Unit: bytes. */
   readonly sizeBefore: number;
-  /** True for a write that is durable when it returns, as with `O_DSYNC`. */
-  readonly isSynced?: boolean;
+  /** For the sync at the end of a write with `O_DSYNC`: that write, which is all that it covers. */
+  readonly only?: Write;
   readonly call: Pick<SystemCall, "program" | "position" | "began" | "ended">;
 };
 
@@ -133,10 +133,10 @@ export class Interpreter {
     }
   }
 
-  #add(call: Context, verb: string, paths: readonly string[], change: Change, isSynced = false) {
+  #add(call: Context, verb: string, paths: readonly string[], change: Change, only?: Write) {
     const { program, position, began, ended } = call;
     const sizeBefore = change.kind === "sync" ? 0 : this.disk.contentsOf(change.inode).size;
-    const act = { ...change, verb, paths, sizeBefore, isSynced };
+    const act = { ...change, verb, paths, sizeBefore, ...only && { only } };
     this.acts.push({ ...act, call: { program, position, began, ended } });
     this.disk = this.disk.after(change);
   }
@@ -220,8 +220,11 @@ export class Interpreter {
     const offset = appends ? this.disk.contentsOf(inode).size : at < 0 ? file.offset : at;
     if (at < 0) file.offset = offset + bytes.length;
     if (bytes.length === 0) return;
+    const write = { kind: "write", inode, offset, bytes } as const;
+    this.#add(call, "write", [path], write);
+    // A synchronous write is durable when it returns, and can be torn until then.
     const isSynced = file.syncs || /RWF_D?SYNC/.test(flags);
-    this.#add(call, "write", [path], { kind: "write", inode, offset, bytes }, isSynced);
+    if (isSynced) this.#add(call, "sync", [path], { kind: "sync", inode }, write);
   }
 
   /** Each end is a descriptor, and an offset or `NULL`. */

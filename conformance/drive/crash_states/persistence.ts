@@ -14,7 +14,7 @@ import { type Act, actText } from "./interpreter.ts";
 
 /**
  * - `kill`: the process dies, and all its calls are kept.
- * - `lost`: a file's last unsynced writes, or the last changes of names, are gone.
+ * - `lost`: a file's last unsynced writes or appends, or the last changes of names, are gone.
  * - `torn`: a write is cut at a page, leaves stale sectors, or leaves zeros in the file's last block.
  * - `zeros`: any other part of an append is zeros. Real file systems hardly do that.
  * - `posix`: one unsynced name is lost, and later names stay. Only POSIX allows that.
@@ -75,16 +75,15 @@ export class Unsynced {
   }
 
   after(act: Act): Unsynced {
-    if (act.kind === "sync") {
+    if (act.kind !== "sync") return new Unsynced([...this.#acts, act], this.#committed);
+    if (act.only === undefined) {
       // A sync covers only what had ended when it began.
       return this.#synced(act.inode, ({ call }) => call.ended <= act.call.began);
     }
-    const added = new Unsynced([...this.#acts, act], this.#committed);
-    if (!isWrite(act) || !act.isSynced) return added;
-    const pages = pagesOf(act.offset, act.bytes.length);
+    const pages = pagesOf(act.only.offset, act.only.bytes.length);
     const sharesPage = (other: WriteAct) =>
       other.offset < pages.at(-1)! + PAGE && endOf(other) > pages[0]!;
-    return added.#synced(act.inode, (other) => !isWrite(other) || sharesPage(other));
+    return this.#synced(act.inode, (other) => !isWrite(other) || sharesPage(other));
   }
 
   /** POSIX makes a name durable only by a sync of its folder. The journal needs no more than its file. */
@@ -116,6 +115,7 @@ export class Unsynced {
     );
     return [
       ...files.flatMap(lostWrites),
+      ...files.flatMap((writes) => this.#lostAppends(writes)),
       ...this.#lostNames(),
       ...this.#totalLosses(),
       ...tears.filter(({ tier }) => tier === "torn"),
@@ -127,6 +127,24 @@ export class Unsynced {
   /** The names and sizes that the journal has not committed. */
   get #uncommitted(): Act[] {
     return this.#acts.slice(this.#committed).filter((act) => !isWrite(act));
+  }
+
+  /** A file's new size is lost, but a later write inside its old size is not, as to a header. */
+  #lostAppends(writes: readonly WriteAct[]): Damage[] {
+    const isOvertaken = (act: WriteAct) => {
+      const later = this.#acts.slice(this.#acts.indexOf(act) + 1)
+        .filter(({ inode }) => inode === act.inode);
+      return later.some((one) => isWrite(one) && one.offset < act.sizeBefore) &&
+        !later.some(({ kind }) => kind === "resize");
+    };
+    return ends(writes.filter(isInJournal), AT_EACH_END).filter(isOvertaken).map((act) => ({
+      tier: "lost",
+      manner: "size",
+      act,
+      text: `${actText(act)} was not synced`,
+      replacements: () => new Map(),
+      last: { kind: "resize", inode: act.inode, size: act.sizeBefore },
+    }));
   }
 
   /** The journal ends before an act. A file that loses a change of its size loses its later writes too. */

@@ -243,5 +243,5 @@ function doubtAbout(
     !unsettled.has(path) && ours!.get(path)?.contents.hash !== real!.get(path)?.contents.hash
   );
   return wrong && `the recorded system calls do not explain the file ${wrong}: something has ` +
-      `changed it through mmap or io_uring, or from outside the node. ${advice}`;
+      `changed it through mmap or io_uring, or has brought it in from outside \`dir\`. ${advice}`;
 }

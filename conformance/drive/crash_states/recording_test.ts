@@ -1,4 +1,4 @@
-import { assertEquals, assertMatch } from "@std/assert";
+import { assert, assertEquals, assertMatch } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { Buffer } from "node:buffer";
 import fc from "fast-check";
@@ -150,6 +150,17 @@ describe("the persistence model loses only what a store has not synced", () => {
       ...[write("log", 3, "c"), "2 <... fsync resumed>) = 0"],
     ];
     assertEquals(foldersAfter(script, "lost"), ["log=ab"]);
+  });
+
+  it("a write to a header can be durable before the append that precedes it", () => {
+    const script = [...SYNCED_LOG, write("log", 3, "cd"), 'pwrite64(3</d/log>, "X", 1, 0) = 1'];
+    assertEquals(foldersAfter(script, "lost"), ["log=Xb", "log=ab", "log=abcd"]);
+  });
+
+  it("a write with O_DSYNC can be torn before it returns", () => {
+    const script = [open("log", 3, "O_WRONLY|O_CREAT|O_DSYNC"), write("log", 3, "x".repeat(5000))];
+    const texts = recordingOf(script).points.at(-2)!.states.map(({ damage }) => damage.text);
+    assert(texts.includes("write(log, 0-4999) was cut short at byte 4096"));
   });
 
   it("a write with O_DSYNC needs no sync", () => {
