@@ -2,6 +2,7 @@
 import { assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { resultOfSchedule, resultsOf } from "../testing/adapters.ts";
 import { inTempFolder, runCli } from "../testing/commands.ts";
+import { REQUEST_FAULTS } from "./faults/of_requests.ts";
 import { sourceOf } from "./host_task.ts";
 import { AdapterError } from "./protocol/protocol.ts";
 
@@ -14,8 +15,8 @@ Deno.test("a correct log in a bucket survives each fault at each write of its ba
   const [result] = await resultsOf(storeNamed("correct"), ["requests-of-backtracks"]);
   const { verdict, faults, serverFlaws } = result!;
   assertEquals(
-    [verdict, faults["lose-answer"], faults["hold"], faults["conflict"], faults["die"]],
-    ["passed", 2, 2, 2, 2],
+    [verdict, ...REQUEST_FAULTS.map(({ name }) => faults[name])],
+    ["passed", 2, 2, 2, 2, 2],
   );
   assertEquals(serverFlaws, ["accepts If-Match on a missing key", "ignores If-Match on DELETE"]);
 });
@@ -28,6 +29,7 @@ const BUGS = {
     "commit-is-never-lost",
     /ANSWERED 500/,
   ],
+  unchecked: ["commit 1 at write 1 drop", "commit-is-never-lost", /not applied, but ANSWERED 500/],
   unconditional: [
     "commit 1 at write 1 hold",
     "commit-is-never-lost",

@@ -11,6 +11,8 @@ export interface RequestFault {
   readonly name: string;
   /** What happens, in one sentence. */
   readonly summary: string;
+  /** What a store does against the fault. */
+  readonly fix: string;
   /** When the server gets the request: before the gap, after it, or never. */
   readonly applies: "before" | "after" | "never";
   /** The error that the client gets after the gap, in place of the server's answer. */
@@ -29,13 +31,29 @@ export const REQUEST_FAULTS: readonly RequestFault[] = [
   {
     name: "lose-answer",
     summary: "The write is applied, and answered with 500.",
+    fix:
+      "after an error, read back whether the write was applied, before repeating it or giving up",
     applies: "before",
     answer: INTERNAL_ERROR,
   },
-  { name: "hold", summary: "The write arrives late.", applies: "after" },
+  {
+    name: "drop",
+    summary: "The write is not applied, and answered with 500.",
+    fix: "wait for the answer to each write, and check its status, before going on",
+    applies: "never",
+    answer: INTERNAL_ERROR,
+  },
+  {
+    name: "hold",
+    summary: "The write arrives late.",
+    fix:
+      "wait for the write's answer, and give it a condition, so that it cannot undo a later write",
+    applies: "after",
+  },
   {
     name: "conflict",
     summary: "The conditional write is not applied, and answered with 409.",
+    fix: "after a 409 nothing is written, and no other client need have won: read again, and retry",
     applies: "never",
     answer: { status: 409, code: "ConditionalRequestConflict" },
     needsCondition: true,
@@ -43,6 +61,7 @@ export const REQUEST_FAULTS: readonly RequestFault[] = [
   {
     name: "die",
     summary: "The write is applied, and the client is killed before the answer.",
+    fix: "the bucket must be valid after every single write, so let one last write make the change",
     applies: "before",
     answer: INTERNAL_ERROR,
     kills: true,

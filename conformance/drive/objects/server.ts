@@ -5,11 +5,12 @@
  * @module
  */
 import { once } from "node:events";
+import { existsSync } from "node:fs";
 import { text } from "node:stream/consumers";
 import { AwsClient } from "aws4fetch";
 import { AdapterError, type Command } from "../protocol/protocol.ts";
 import type { Machine } from "../testbed/machine.ts";
-import { backOff } from "../testbed/system.ts";
+import { backOff, PATH } from "../testbed/system.ts";
 import type { ServerPlace } from "./places.ts";
 
 /** The region that every S3 server takes by default. */
@@ -22,8 +23,18 @@ const POLL_MS = 50;
 /** How many clients race for one new key in the probe. */
 const RACERS = 8;
 
-/** The command of MinIO, which is the default server. */
+/**
+ * The command of MinIO, which is the default server.
+ *
+ * @throws {AdapterError} If MinIO is not installed.
+ */
 export function minio({ host, port, dir }: ServerPlace): Command {
+  if (!PATH.split(":").some((folder) => existsSync(`${folder}/minio`))) {
+    throw new AdapterError(
+      "a bucket needs minio: run `micromamba create -p DIR -c conda-forge minio-server`, and put " +
+        "DIR/bin on the PATH",
+    );
+  }
   return ["minio", "server", "--quiet", "--address", `${host}:${port}`, dir];
 }
 
@@ -63,9 +74,7 @@ export class S3Server {
     while (!await server.#isReady()) {
       if (lastWords !== undefined || performance.now() > began + START_MS) {
         throw new AdapterError(
-          `the S3 server did not start: ${lastWords ?? `no answer in ${START_MS / 1000} s`}\n` +
-            "  the default is MinIO: micromamba create -p DIR -c conda-forge minio-server, and put " +
-            "DIR/bin on the PATH",
+          `the S3 server did not start: ${lastWords ?? `no answer in ${START_MS / 1000} s`}`,
         );
       }
       await backOff(began, POLL_MS);

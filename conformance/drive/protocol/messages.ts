@@ -458,9 +458,10 @@ export interface Requests {
     /** The number of the write, among those that the fault can meet. */
     readonly write: number;
     /**
-     * `lose-answer`: The write is applied, and answered with 500. `hold`: The write arrives
-     * late. `conflict`: The conditional write is not applied, and answered with 409. `die`: The
-     * write is applied, and the client is killed before the answer.
+     * `lose-answer`: The write is applied, and answered with 500. `drop`: The write is not
+     * applied, and answered with 500. `hold`: The write arrives late. `conflict`: The
+     * conditional write is not applied, and answered with 409. `die`: The write is applied, and
+     * the client is killed before the answer.
      */
     readonly fault: string;
   };

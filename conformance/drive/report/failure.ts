@@ -22,6 +22,7 @@ import {
   violationInTrace,
   violationLines,
 } from "../../reports/violation.ts";
+import { REQUEST_FAULTS } from "../faults/of_requests.ts";
 import type { ChangedFile, NodeReport } from "../protocol/protocol.ts";
 import type { Failure, ScenarioResult } from "../result.ts";
 import { DISKS } from "../run/folder.ts";
@@ -100,6 +101,7 @@ function evidenceRows(failure: Failure, isHarm: boolean): Row[] {
     ["Clients", values.verdict === "violated" ? [] : "saw nothing wrong in this run"],
     ["Power cut", cutLines(nodes)],
     ["Requests", bucket?.writes.map(printable) ?? []],
+    ["Usual fix", REQUEST_FAULTS.find(({ name }) => failure.chain.includes(name))?.fix ?? []],
     ["Logs", nodes.flatMap(nodeLines)],
     // Only a store on the testbed has a file, and only that reports its nodes.
     ["Rule out", duties.length > 0 && nodes.length > 0 ? [MISTAKE_IN_FILE, ...duties] : []],
@@ -128,7 +130,9 @@ export function explanationOf(
   const violation = violationInTrace(file, first, all.filter((one) => one !== first));
   const isAfterRestart = isHarm && first.violation!.line > failure!.endOfSchedule;
   const ending = isAfterRestart ? ", then the restart that ends every run" : "";
-  const disks = nodes.length > 0 ? `, with the contents of the disks in ${DISKS}/` : "";
+  const disks = nodes.length > 0 && failure!.bucket === undefined
+    ? `, with the contents of the disks in ${DISKS}/`
+    : "";
   return {
     ...violation,
     argument: [

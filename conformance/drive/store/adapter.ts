@@ -294,9 +294,8 @@ class Driver {
       const exit = cluster.nodes.find((node) => node.exit)?.exit;
       if (exit !== undefined) throw exit;
       if (performance.now() > deadline) {
-        throw new Error(
-          `${what} still fails: ${error}\n  ${await cluster.frontends[0]!.describe()}`,
-        );
+        const server = IS_EMBEDDED in this.#store ? [] : [await cluster.frontends[0]!.describe()];
+        throw new Error([`${what} still fails: ${error}`, ...server].join("\n  "));
       }
       await sleep(RETRY_MS);
     }

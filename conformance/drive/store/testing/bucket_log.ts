@@ -11,6 +11,7 @@ import { correct as onDisk } from "./planted.ts";
 type Bug =
   | "repeats a commit whose answer was lost"
   | "repeats a backtrack whose answer was lost"
+  | "ignores the status of a write"
   | "writes without a condition";
 
 /** The whole state after one entry. `id` tells a writer's own entry from that of another. */
@@ -47,7 +48,7 @@ class Log {
       body,
     });
     await response.text();
-    return response.ok;
+    return response.ok || this.bug === "ignores the status of a write";
   }
 
   async #latest(): Promise<Entry> {
@@ -107,6 +108,7 @@ export const doubledCommit: StoreDefinition = storeWith("repeats a commit whose 
 export const doubledBacktrack: StoreDefinition = storeWith(
   "repeats a backtrack whose answer was lost",
 );
+export const unchecked: StoreDefinition = storeWith("ignores the status of a write");
 export const unconditional: StoreDefinition = storeWith("writes without a condition");
 
 /** Asks for a bucket, and keeps its log on its disk. */
