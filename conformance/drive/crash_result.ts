@@ -107,7 +107,8 @@ export async function withCrashStates(
     onProgress,
   });
   await runner.seated(() => search.run(recording));
-  return await resultOf(passed, search, laboratory.folders.size, run.plan, options);
+  const extent = { folders: laboratory.folders.size, isPadded: workload.isPadded };
+  return await resultOf(passed, search, extent, run.plan, options);
 }
 
 /**
@@ -145,7 +146,7 @@ function knownFailureOf({ events, rules, line }: Trial, store: Store): KnownFail
 async function resultOf(
   passed: ScenarioResult,
   search: Search,
-  folders: number,
+  extent: Pick<CrashStates, "folders" | "isPadded">,
   plan: Plan,
   { runner, store }: CrashOptions,
 ): Promise<ScenarioResult> {
@@ -164,10 +165,9 @@ async function resultOf(
     states,
     checked,
     isSampled: search.isSampled,
-    folders,
+    ...extent,
     recoveries,
     checkedInRecovery,
-    isPadded: (plan.workload?.maxValueSize ?? plan.workload?.valueSize) !== undefined,
     notes: search.notes.map(crashCauseOf).filter(({ fix }) =>
       !saved.some((one) => one.fix === fix)
     ),

@@ -14,6 +14,7 @@ async function resultOf(store: StoreSource, subject: string, states = 60) {
 /** For each planted bug: its scenario, the tier of its state, and its cause. */
 const FAILURES = {
   earlyDeletion: ["maintenance", "kill", /^the process was killed after unlink\(snapshot\)$/],
+  staleDraft: ["maintenance", "kill", /^the process was killed after create\(draft\)$/],
   lateSync: ["commits", "lost", /^write\(log, .*\) was not synced before T\d+ was acknowledged$/],
   unsyncedDraft: [
     "maintenance",
@@ -42,7 +43,7 @@ for (const [bug, [subject, tier, cause]] of Object.entries(FAILURES)) {
     );
     assertEquals([failure?.crash?.tier, crashStates!.otherFailures], [tier, []]);
     assertMatch(failure!.crash!.cause, cause);
-    assertEquals(failure!.crash!.during === "recovery", bug === "rewriteInPlace");
+    assertEquals(failure!.crash!.when === "during recovery", bug === "rewriteInPlace");
   });
 }
 

@@ -11,10 +11,11 @@ import { Health } from "./health.ts";
 import type { ClaimedRule } from "./rules.ts";
 
 /** What a stall lacks. The text completes "after this, ... in 20 s". */
-function lackOf({ awaited, volume, mark, nodes = [] }: HistoryEvent): string {
+function lackOf({ awaited, volume, mark, operation, nodes = [] }: HistoryEvent): string {
   if (awaited === "commit") return `${volume} acknowledged no commit`;
   if (awaited === "read") return `${volume} answered no read`;
   if (awaited === "restore") return `the mark ${mark} could not be restored`;
+  if (awaited === "repeat") return `the interrupted "${operation}" could not be repeated`;
   return `${nodes.join(", ")} did not return`;
 }
 

@@ -23,9 +23,18 @@ export type Outcome = "ok" | "failed" | "unknown";
 /**
  * What the operator of a run can wait for: a `commit` or a `read` on a volume, the `restore` of a
  * mark, the `return` of nodes after a fault, all acknowledged `values` in the writer's reads of a
- * volume, or the `catch-up` of the reads on some nodes.
+ * volume, the `catch-up` of the reads on some nodes, or the `repeat` of an `operation` that a crash
+ * has interrupted.
  */
-export const AWAITED = ["commit", "read", "restore", "return", "values", "catch-up"] as const;
+export const AWAITED = [
+  "commit",
+  "read",
+  "restore",
+  "return",
+  "values",
+  "catch-up",
+  "repeat",
+] as const;
 
 /** The invocation or completion of an operation, or a note of the operator. Events are listed in real-time order. */
 export interface HistoryEvent {

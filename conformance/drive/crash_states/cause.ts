@@ -17,8 +17,8 @@ export interface CrashCause {
   readonly rule: string;
   /** Such as `write(draft, 0-11506) was not synced before rename(draft, snapshot)`. */
   readonly cause: string;
-  /** What the store was doing: `creation`, `a transaction`, `recovery`, or a step such as `mark v1 m1`. */
-  readonly during: string;
+  /** When the crash came, such as `during recovery`, `during mark v1 m1` or `after a transaction`. */
+  readonly when: string;
   /** For a crash in recovery: the crash before it. */
   readonly after?: string;
   /** What a store does against such a cause. */
@@ -32,8 +32,8 @@ export function crashCauseOf({ state, rules: [rule] }: Trial): CrashCause {
     tier: state.damage.tier,
     rule: rule!,
     cause: causeText(state),
-    during: activityAt(state),
-    ...after && { after: `${causeText(after, false)}, during ${activityAt(after)}` },
+    when: momentOf(state),
+    ...after && { after: `${causeText(after, false)}, ${momentOf(after)}` },
     fix: fixFor(state),
   };
 }
@@ -51,14 +51,16 @@ function causeText({ point, damage: { tier, act, text } }: CrashState, isHarmful
   return before === actText(act) ? `${text}, and is lost` : `${text} before ${before}`;
 }
 
-function activityAt({ point: { recording, events } }: CrashState): string {
+function momentOf({ point: { recording, events, isAcknowledgement } }: CrashState): string {
   const past = recording.events.slice(0, events);
   const sinceStart = past.slice(past.findLastIndex(({ node }) => node !== undefined) + 1);
   // A store may put its recovery off until its first request.
   const hasAnswered = sinceStart.some(({ type }) => type === "ok");
-  if (!hasAnswered) return recording.after === undefined ? "creation" : "recovery";
-  const last = situationAfter(past).interrupted ?? past.findLast(({ type }) => type === "invoke")!;
-  return last.value === undefined ? operationText(last) : "a transaction";
+  if (!hasAnswered) return recording.after === undefined ? "during creation" : "during recovery";
+  const { interrupted } = situationAfter(past);
+  const last = interrupted ?? past.findLast(({ type }) => type === "invoke")!;
+  const isOver = isAcknowledgement && interrupted === undefined;
+  return `${isOver ? "after" : "during"} ${last.value ? "a transaction" : operationText(last)}`;
 }
 
 function folderOf({ paths }: Act): string {
@@ -68,8 +70,9 @@ function folderOf({ paths }: Act): string {
 
 function fixFor({ damage: { tier, act } }: CrashState): string {
   if (act === undefined) {
-    return "no sync can help: the files must be valid after every single call. Write a new file " +
-      "beside the old one, sync it, and rename it over the old one";
+    return "no sync can help: a kill can come between any two calls. Make the whole change one " +
+      "step, such as one record or a rename over the old file, or let recovery finish or undo it, " +
+      "however often it runs";
   }
   const [path] = act.paths;
   if (tier === "torn" || tier === "zeros") {

@@ -9,6 +9,7 @@ import { sleep } from "../../runtime/processes.ts";
 import type { ListOperation, NodeReport, Reply, Requests } from "../protocol/protocol.ts";
 import type { Connection } from "../store/connection.ts";
 import type { Workload } from "../workload/workload.ts";
+import { operationText } from "./recording.ts";
 import type { Situation } from "./situation.ts";
 
 /** How often a store that gives up is started. */
@@ -34,7 +35,7 @@ let lastClient = 1_000_000;
 /** Ends a recovery whose store has stalled. */
 class Stall extends Error {}
 
-type Awaited = Pick<HistoryEvent, "awaited" | "volume" | "mark" | "nodes">;
+type Awaited = Pick<HistoryEvent, "awaited" | "volume" | "mark" | "nodes" | "operation">;
 
 /** One recovery. Its parts do nothing once the store has stalled. */
 export class Recovery {
@@ -239,11 +240,24 @@ export class Recovery {
     return (await this.#insist({ awaited: "restore", mark }, backtrack)).outcome === "ok";
   }
 
-  /** Makes an interrupted request again. The store may reject it, for the name that it has taken. */
+  /**
+   * Makes an interrupted request again, which must succeed: a half-made file must not block it for good.
+   * A mark or a clone may have taken its name, and so gets another if the store rejects that one.
+   */
   async #repeat({ type: _type, process: _process, f, ...fields }: HistoryEvent): Promise<void> {
     if (f !== "mark" && f !== "clone" && f !== "maintain") return;
-    const { outcome } = await this.#send(f, fields);
-    if (f === "clone" && outcome === "ok") this.#volumes.push(fields.as!);
+    const request = { ...fields };
+    let { outcome } = await this.#send(f, request);
+    if (outcome !== "ok") {
+      if (f === "mark") request.mark += "0";
+      if (f === "clone") request.as += "0";
+      const operation = operationText({ type: "invoke", f, ...fields });
+      ({ outcome } = await this.#insist(
+        { awaited: "repeat", operation },
+        () => this.#send(f, request),
+      ));
+    }
+    if (f === "clone" && outcome === "ok") this.#volumes.push(request.as!);
   }
 }
 

@@ -22,33 +22,34 @@ const CRASHES: Readonly<Record<Tier, string>> = {
 export function extentText({ points, states, checked, isSampled }: CrashStates): string {
   const all = `${countOf(states, "state")} at ${countOf(points, "point")}`;
   if (checked === states) return `all ${all}`;
-  return `${isSampled ? "a sample of " : ""}${formatCount(checked)} of ${all}`;
+  const part = `${formatCount(checked)} of ${all}`;
+  return isSampled ? `a sample of ${part}` : `${part}; the rest are like one that is reported`;
 }
 
 /** The cause of a failure, how to fix it, and the other causes that the search has found. */
 export function causeRows(crash: CrashCause, search: CrashStates | undefined): Row[] {
-  const { tier, cause, during, after, fix } = crash;
+  const { tier, cause, when, after, fix } = crash;
   const others = (search?.otherFailures ?? []).map((other) =>
     `${summaryOf(other)}${other.folder ? `; see ${other.folder}` : ""}`
   );
   return [
     ["First", after === undefined ? [] : printable(after)],
-    ["Crash", `${CRASHES[tier]}, during ${during}`],
+    ["Crash", `${CRASHES[tier]}, ${when}`],
     ["Cause", printable(cause)],
     ["Fix", printable(fix)],
     ["Others", others],
   ];
 }
 
-function summaryOf({ rule, cause, during }: CrashCause): string {
-  return printable(`${rule} during ${during}: ${cause}`);
+function summaryOf({ rule, cause, when }: CrashCause): string {
+  return printable(`${rule} ${when}: ${cause}`);
 }
 
 function noteText(note: CrashCause): string {
   const why = isBinding(note.tier)
     ? "nothing was committed yet"
     : `this needs ${CRASHES[note.tier]}`;
-  return `${summaryOf(note)}. It is no failure, because ${why}.`;
+  return `${summaryOf(note)}. It is no failure, because ${why}. Fix: ${printable(note.fix)}.`;
 }
 
 /** By which methods power cuts were tested, and the notes of all scenarios, one for each fix. */
@@ -69,7 +70,8 @@ export function crashStateRows({ scenarios, faults }: DriveReport): Row[] {
   }
   if (searches.some(({ isPadded }) => !isPadded)) {
     methods.push(
-      "few writes could tear, because `transact` does not take the padding of an append",
+      "few writes could tear: to test that, let `transact` store and return `padded ?? value` of " +
+        'each ["append", key, value, padded]',
     );
   }
   if (cuts > 0) methods.push(`${countOf(cuts, "power cut")} of a real file system`);

@@ -26,7 +26,8 @@ function crashStatesOf(
   const needed: readonly Step[] = parseSchedule(needs);
   return {
     name: `crash-states-of-${subject}`,
-    summary: `The store recovers from a crash at any write of its ${subject}, or of a recovery.`,
+    summary:
+      `The store recovers from a crash at any write, also in a recovery. The run has ${subject}.`,
     mechanisms: [mechanism],
     about: [],
     involves: ["load", "cut-power"],

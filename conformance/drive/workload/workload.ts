@@ -52,6 +52,11 @@ export class Workload {
     this.#slots = Array.from({ length: keys }, (_, key) => ({ key, appends: 0 }));
   }
 
+  /** False if values have no padding, or if the store has returned one without it. */
+  get isPadded(): boolean {
+    return this.#valueSize !== undefined && !this.#hasReadNumber;
+  }
+
   /** A transaction of random size, in which `readShare` of the operations are reads. */
   mixed(readShare: number): ListOperation[] {
     const operations: ListOperation[] = [];

@@ -22,6 +22,7 @@ import { defineStore, type StoreDefinition } from "../define.ts";
 
 type Bug =
   | "deletes its snapshot before the rename"
+  | "cannot replace a stale draft"
   | "does not sync its log"
   | "does not wait for its sync"
   | "does not sync its draft"
@@ -104,7 +105,8 @@ class Log {
 
   compact(): void {
     const draft = `${this.dir}/draft`;
-    writeFileSync(draft, JSON.stringify(this.#appends));
+    const flag = this.bug === "cannot replace a stale draft" ? "wx" : "w";
+    writeFileSync(draft, JSON.stringify(this.#appends), { flag });
     if (this.bug !== "does not sync its draft") sync(draft);
     if (this.bug === "deletes its snapshot before the rename") {
       rmSync(this.#snapshot, { force: true });
@@ -129,6 +131,7 @@ function storeWith(bug?: Bug, scratch: string[] = []): StoreDefinition {
 
 export const correct: StoreDefinition = storeWith();
 export const earlyDeletion: StoreDefinition = storeWith("deletes its snapshot before the rename");
+export const staleDraft: StoreDefinition = storeWith("cannot replace a stale draft");
 export const unsyncedLog: StoreDefinition = storeWith("does not sync its log");
 export const lateSync: StoreDefinition = storeWith("does not wait for its sync");
 export const unsyncedDraft: StoreDefinition = storeWith("does not sync its draft");
