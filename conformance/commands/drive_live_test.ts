@@ -33,12 +33,14 @@ Deno.test("a store that returns text exits with 3, and is told to return numbers
 Deno.test("a store that never syncs exits with 1, and is shown what the power cut did to its file", () =>
   assertEnds("unsynced", "power-cut-under-load", 1, /Lost +\d+ of[^]*log: [\d,]+ bytes before/));
 
-Deno.test("a store that never syncs exits with 2 where the machine cannot cut the power", async () => {
-  const drive = [pathOf("../cli.ts"), "drive", `${LOG_FILE}#unsynced`, "--only", "power-cuts"];
+Deno.test("a store that never syncs fails by its crash states where the machine cannot cut the power", async () => {
+  await using folder = await temporaryFolder();
+  const options = ["--only", "power-cuts", "--fail-fast", "--out", folder.path];
+  const drive = [pathOf("../cli.ts"), "drive", `${LOG_FILE}#unsynced`, ...options];
   const args = ["--bounding-set", "-sys_admin", Deno.execPath(), "run", "-A", ...drive];
   const { code, stdout } = await new Deno.Command("setpriv", { args }).output();
-  assertMatch(new TextDecoder().decode(stdout), /Untested +power cut: /);
-  assertEquals(code, 2);
+  assertMatch(new TextDecoder().decode(stdout), /Cause +write\(log, .*\) was not synced before/);
+  assertEquals(code, 1);
 });
 
 Deno.test("a store whose compaction deletes its file for 200 ms fails when a crash interrupts that", () =>
