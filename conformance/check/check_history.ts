@@ -69,7 +69,7 @@ export async function checkHistoryBytes(
 export class HistoryCheck {
   /** The history so far, unless its store backtracks online. */
   readonly streamed: History = new History();
-  /** The side of a backtrack on which a transaction belongs shows only later, so all events are kept. */
+  /** All events, since only later reads show whether a transaction precedes a backtrack that it overlaps. */
   #kept: Entry[] | undefined;
 
   get events(): number {

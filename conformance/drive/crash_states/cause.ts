@@ -38,7 +38,11 @@ export function crashCauseOf({ state, rules: [rule] }: Trial): CrashCause {
   };
 }
 
-/** @param isHarmful True if the state is the first of its kind to violate a rule. */
+/**
+ * Describes a crash state, as in `write(log, 0-511) was not synced before T5 was acknowledged`.
+ *
+ * @param isHarmful False for the crash before a crash in recovery, which has broken no rule itself.
+ */
 function causeText({ point, damage: { tier, act, text } }: CrashState, isHarmful = true): string {
   if (act === undefined) return `the process was killed after ${point.text}`;
   if (tier === "torn" || tier === "zeros" || !isHarmful) return text;

@@ -104,7 +104,7 @@ export class Proxy {
     this.#trap = undefined;
   }
 
-  /** Forgets the runs so far. */
+  /** Withdraws any pending fault, and forgets the logged writes of all buckets. */
   reset(): void {
     this.release();
     this.writes.clear();

@@ -48,7 +48,7 @@ export interface TestbedOptions {
 /** The number of ports that belong to each machine. */
 const PORTS = 10;
 
-/** The number of the machine that outlasts the runs. Those of nodes and spares are lower. */
+/** The number of the machine for the S3 server, which outlasts the runs. Nodes have lower numbers. */
 const SERVICE = 200;
 
 /** For each feature, what this system needs for it; undefined if the testbed has the feature. */

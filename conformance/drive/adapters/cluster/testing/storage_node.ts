@@ -28,7 +28,7 @@ const LOOPBACK = { host: "127.0.0.1", port: 0 };
 const SEGMENT = { volume: "v1", actor: "a1" };
 const PG = "p1";
 
-/** The node's surroundings. */
+/** Stands in for the control plane and the writer, towards one storage node. */
 class Peers {
   readonly #network = new Network(SECRET);
   readonly #heard = new EventEmitter();
