@@ -13,10 +13,18 @@ import {
   readText,
   ruleAmong,
   type Sighting,
+  valueText,
 } from "./citation.ts";
 import type { Scalar } from "./event.ts";
 import type { List, Read } from "./list.ts";
-import { type Branch, commonLength, type Operation, type Operations } from "./operations.ts";
+import {
+  afterLastDelete,
+  type Branch,
+  commonLength,
+  isTombstone,
+  type Operation,
+  type Operations,
+} from "./operations.ts";
 
 /** The explanation of an anomaly that concerns one value in one read. */
 interface Argument {
@@ -37,7 +45,8 @@ function ofValue([list, read, value]: Sighting, rule: Finding["rule"], argue: ()
     const operations = cited([...writers, readerOf(read)], focusOn(list, values));
     return { name, why, operations, given: [...given, readText(list, read, values)], so: [so] };
   };
-  return { rule, cost: readerOf(read).line, explain } satisfies Finding;
+  const reader = readerOf(read);
+  return { rule, cost: reader.line, readers: [reader], explain } satisfies Finding;
 }
 
 function focusOn({ key }: List, values: readonly Scalar[]): Focus[] {
@@ -45,13 +54,15 @@ function focusOn({ key }: List, values: readonly Scalar[]): Focus[] {
 }
 
 function appendText({ key, writers }: List, value: Scalar): string {
-  return `${nameOf(writers.get(value)!.by)} appended ${value} to key ${key}`;
+  const deed = isTombstone(value) ? "deleted" : `appended ${value} to`;
+  return `${nameOf(writers.get(value)!.by)} ${deed} key ${key}`;
 }
 
 /** Anomaly: a read contains a value that no transaction appended to its key. */
 export function garbageIn(operations: Operations): (sighting: Sighting) => Finding {
   return (sighting) => ({
     isVoidedBy: "later append",
+    isOfOneRead: true,
     ...ofValue(sighting, "values-appear-once", () => {
       const [{ key }, , value] = sighting;
       const elsewhere = onlyAppendOf(operations, value);
@@ -80,24 +91,27 @@ function onlyAppendOf(operations: Operations, value: Scalar): string | undefined
 
 /** Anomaly: a read contains a value twice. */
 export function duplicate(sighting: Sighting): Finding {
-  const [list, , value] = sighting;
-  return ofValue(sighting, "values-appear-once", () => ({
+  const [list, read, value] = sighting;
+  const finding = ofValue(sighting, "values-appear-once", () => ({
     name: "duplicate write",
     why: `key ${list.key} has ${value} twice`,
     given: [`${appendText(list, value)} once`],
     so: "the append was applied more than once",
   }));
+  const returned = afterLastDelete(list.valuesOf(read));
+  return { ...finding, isOfOneRead: returned.indexOf(value) !== returned.lastIndexOf(value) };
 }
 
 /** Anomaly: a read contains a value of a failed transaction. */
 export function abortedRead(sighting: Sighting): Finding {
   const [list, , value] = sighting;
-  return ofValue(sighting, "failed-never-appears", () => ({
+  const finding = ofValue(sighting, "failed-never-appears", () => ({
     name: "G1a (aborted read)",
     why: `${value} is visible, though its transaction failed`,
     given: [`${appendText(list, value)}, and failed`],
     so: "the transaction took effect; an outcome that is not certain must be reported as unknown",
   }));
+  return { ...finding, isOfOneRead: true };
 }
 
 /** Anomaly: a read has a value, but not before it the value that its transaction appended before. */
@@ -108,7 +122,9 @@ export function reordered(sighting: Sighting): Finding {
     const isThere = list.valuesOf(read).includes(previous!.value);
     return {
       name: isThere ? "reordered appends" : "missing append",
-      why: `${value} does not follow ${previous!.value}, which its transaction appended first`,
+      why: `${valueText(value)} does not follow ${
+        valueText(previous!.value)
+      }, which its transaction wrote first`,
       so: `the appends of ${nameOf(by)} were applied ${isThere ? "out of order" : "in part"}`,
       others: [previous!.value],
     };
@@ -124,7 +140,9 @@ export function intermediateRead(sighting: Sighting): Finding {
     const next = list.writers.values().find(({ previous }) => previous?.value === value)!;
     return {
       name: "G1b (intermediate read)",
-      why: `${value} is visible without ${next.value}, which its transaction appended next`,
+      why: `${valueText(value)} is visible without ${
+        valueText(next.value)
+      }, which its transaction wrote next`,
       so: `a state in the middle of ${nameOf(by)} is visible`,
       others: [next.value],
     };
@@ -154,9 +172,9 @@ export function foreign(sighting: Sighting): Finding {
     : `was undone by the ${origin.kind} at line ${origin.line}`;
   return ofValue(sighting, origin ? "backtrack-restores-mark" : "clones-are-isolated", () => ({
     name: origin ? "undone commit" : "leak between volumes",
-    why: `${volume} shows ${value}, which ${source}`,
+    why: `${volume} shows ${valueText(value)}, which ${source}`,
     given: [`${appendText(list, value)} on ${by.branch.volume}`],
-    so: `${value} is neither inherited by this branch of ${volume} nor appended on it`,
+    so: `${valueText(value)} is neither inherited by this branch of ${volume} nor written on it`,
   }));
 }
 
@@ -192,12 +210,14 @@ export function lost(
       : "the last read of the key lacks it";
     const evidence = successor === undefined
       ? lack
-      : `the list went on without it, up to ${successor}`;
+      : `the list went on without it, up to ${valueText(successor)}`;
     const deadline = nameOf(fork ?? read.by);
     return ofValue([list, read, value], rule, () => ({
-      name: "lost commit",
+      name: isTombstone(value) ? "lost delete" : "lost commit",
       why: origin
-        ? `the ${origin.kind} at line ${origin.line} has lost ${value} from key ${key}`
+        ? `the ${origin.kind} at line ${origin.line} has lost ${valueText(value)} from key ${key}`
+        : isTombstone(value)
+        ? `key ${key} has values that were deleted`
         : `${value} is missing from key ${key}`,
       given: [`${appendText(list, value)}, and was acknowledged before ${deadline} began`],
       so: `the commit of ${nameOf(writer)} is lost${
@@ -206,7 +226,8 @@ export function lost(
     })).explain();
   };
   const cost = origin ? last.by.line : writer.line;
-  return { rule, cost, explain, ...successor === undefined && { isVoidedBy: "later read" } };
+  const finding = { rule, cost, readers: [last.by], explain };
+  return successor === undefined ? { ...finding, isVoidedBy: "later read" } : finding;
 }
 
 /** Anomaly: a read disagrees with the appends of its own transaction. */
@@ -223,7 +244,7 @@ export function inconsistent(list: List, read: Read): Finding {
       so: ["the list must end with those values, and have none that the transaction appends later"],
     };
   };
-  return { rule: "transactions-are-atomic", cost: read.by.line, explain };
+  return { rule: "transactions-are-atomic", cost: read.by.line, readers: [read.by], explain };
 }
 
 /** Anomaly: of two reads of a list, neither is a prefix of the other. */
@@ -233,6 +254,7 @@ export function incompatible(list: List, read: Read): Finding {
   const values = [list.longest[at]!, read.diverging![at]!];
   const readers = [other, read].flatMap((one) => [one.by, readerOf(one)]);
   const writers = values.map((value) => list.writers.get(value)!.by);
+  const place = `position ${afterLastDelete(list.longest.slice(0, at)).length + 1}`;
   const explain = () => ({
     name: "incompatible order",
     why: `key ${list.key} has two different orders`,
@@ -242,8 +264,12 @@ export function incompatible(list: List, read: Read): Finding {
       readText(list, other, values),
       readText(list, read, values),
     ],
-    so: [`position ${at + 1} holds both ${values.join(" and ")}, but a list only grows at its end`],
+    so: [
+      `${place} holds both ${
+        values.map(valueText).join(" and ")
+      }, but a list only grows at its end`,
+    ],
   });
   const rule = ruleAmong([...readers, ...writers]) ?? "level";
-  return { rule, cost: readerOf(read).line, explain };
+  return { rule, cost: readerOf(read).line, readers, explain };
 }

@@ -6,15 +6,23 @@
  */
 import type { Anomaly, Finding } from "./citation.ts";
 import { cyclic } from "./cycles.ts";
-import { Dependencies } from "./dependencies.ts";
+import { Dependencies, type Edge } from "./dependencies.ts";
 import { type Doubt, Durability, type Fate } from "./durability.ts";
+import type { Scalar } from "./event.ts";
 import { Graph } from "./graph.ts";
 import type { History } from "./history.ts";
 import { allowsStaleReads, DEFAULT_LEVEL, type Level, LEVELS } from "./levels.ts";
-import { type List, listsOf } from "./list.ts";
+import type { List } from "./list.ts";
 import type { Operation } from "./operations.ts";
 import { CLAIMED_RULES, RULE_OF_LEVEL, type RuleName, rulesAt } from "./rules.ts";
 import { orderedLists } from "./values.ts";
+import {
+  type Attempt,
+  type Conjecture,
+  type SearchOutcome,
+  searchVersions,
+} from "./version_search.ts";
+import type { Versions } from "./versions.ts";
 
 /** The verdict on one rule. */
 export interface RuleVerdict {
@@ -62,13 +70,18 @@ export function checkHistory(
   history: History,
   level: Level = history.claimCheck?.claims.consistency ?? DEFAULT_LEVEL,
 ): HistoryResult {
-  const check = new Check(history, level);
-  const hasValidValues = check.values();
+  const search = (ordered: Level) =>
+    searchVersions(history, (versions) => new Check(versions, level, ordered));
+  const { attempt: check, outcome } = search(level);
   const levels = LEVELS.slice(LEVELS.indexOf(level));
-  const strongest = levels.findIndex((one) => check.order(one));
-  const passesAt = hasValidValues && strongest >= 0 ? levels.slice(strongest) : [];
-  const verdicts = [...check.verdicts(), ...verdictsOnClaims(history)];
-  return { verdicts, level, passesAt, unread: check.unread(), lost: check.lost };
+  const passes = (one: Level) =>
+    check.order(one) && check.hasValidValues ||
+    one !== level && check.conjectures.length > 0 && search(one).outcome === "explained";
+  const strongest = levels.findIndex(passes);
+  const verdicts = [...check.verdicts(outcome), ...verdictsOnClaims(history)];
+  const passesAt = strongest >= 0 ? levels.slice(strongest) : [];
+  const lost = outcome === "refuted" ? check.lost : 0;
+  return { verdicts, level, passesAt, unread: check.unread(), lost };
 }
 
 function verdictsOnClaims({ claimCheck }: History): RuleVerdict[] {
@@ -90,8 +103,26 @@ function doubtOfLag({ lag, claimCheck }: History): Doubt | undefined {
   return { line, reason: error ? `${reason}; the last error: ${error}` : reason };
 }
 
-/** The checks of one history, and their tally. */
-class Check {
+/** The keys from which the edges of a cycle may follow. A fork point reads every key. */
+function keysBehind(cycle: readonly Edge[]): Scalar[] {
+  const keysOf = ({ steps }: Operation) => steps.map(([, key]) => key);
+  return cycle.flatMap(({ from, to, kind }) => {
+    // Any key may be what shows that a transaction of unknown outcome has committed.
+    if (from.outcome === "unknown") return keysOf(from);
+    if (kind === "realtime" || kind === "node") return [];
+    if (from.isFork || to.isFork) return [...keysOf(from), ...keysOf(to)];
+    return [...new Set(keysOf(from)).intersection(new Set(keysOf(to)))];
+  });
+}
+
+/** The checks of one history, with one order of the versions of its keys, and their tally. */
+class Check implements Attempt {
+  /** True if no list alone shows an anomaly. */
+  readonly hasValidValues: boolean;
+  /** The anomalies that another order of versions might not have. */
+  readonly conjectures: (Conjecture & { readonly finding: Finding; readonly weight: number })[] =
+    [];
+  readonly #versions: Versions;
   readonly #history: History;
   readonly #level: Level;
   readonly #findings = new Map<RuleName, { best: Finding; count: number }>();
@@ -102,11 +133,21 @@ class Check {
   /** Whether the graph of a level is acyclic, once it has been searched. */
   readonly #isAcyclic = new Map<Level, boolean>();
 
-  constructor(history: History, level: Level) {
+  /** Checks each list alone, and then the order of the operations at the level `ordered`. */
+  constructor(versions: Versions, level: Level, ordered: Level) {
+    const { history } = versions;
+    this.#versions = versions;
     this.#history = history;
     this.#level = level;
     this.#durability = new Durability(history, level);
     this.#doubt = doubtOfLag(history);
+    this.#checkValues();
+    this.hasValidValues = !this.isRefuted && this.conjectures.length === 0;
+    this.order(ordered);
+  }
+
+  get isRefuted(): boolean {
+    return this.#findings.size > 0;
   }
 
   get lost(): number {
@@ -121,9 +162,22 @@ class Check {
     return isVoidedBy === "later read" || uninvoked > 0 || allowsStaleReads(this.#level);
   }
 
-  /** @param weight How much the finding adds to the number of violations. */
-  #report(finding: Finding, weight = 1): void {
+  /**
+   * @param keys The keys whose lists the finding rests on.
+   * @param weight How much the finding adds to the number of violations.
+   */
+  #report(finding: Finding, keys: readonly Scalar[], weight = 1): void {
     if (this.#mayBeVoid(finding)) return;
+    const choices = this.#versions.choicesBehind(keys, finding.readers);
+    const { deleted, overwritten } = this.#history.operations.steps;
+    // At read committed, an overwrite or a delete may replace values that it has not read.
+    const isOpen = this.#level === "read-committed" &&
+      keys.some((key) => deleted.has(key) || overwritten.has(key));
+    if (finding.isOfOneRead || choices.length === 0 && !isOpen) this.#accept(finding, weight);
+    else this.conjectures.push({ finding, weight, keys, choices, isOpen });
+  }
+
+  #accept(finding: Finding, weight: number): void {
     const rule = finding.rule === "level" ? RULE_OF_LEVEL[this.#level] : finding.rule;
     const { best = finding, count = 0 } = this.#findings.get(rule) ?? {};
     this.#findings.set(rule, {
@@ -136,32 +190,31 @@ class Check {
     this.#checks.set(rule, (this.#checks.get(rule) ?? 0) + checks);
   }
 
-  /** Checks each list alone. Returns true if no rule is violated. */
-  values(): boolean {
+  /** Checks each list alone. */
+  #checkValues(): void {
     const { operations, sessions } = this.#history;
     for (const key of operations.steps.keys.keys()) {
-      const lists = listsOf(operations, key);
+      const lists = this.#versions.listsOf(key);
       // Stale reads matter only to the order, so any level finds the same invalid values.
-      orderedLists(operations, lists, DEFAULT_LEVEL, (finding) => this.#report(finding));
+      orderedLists(operations, lists, DEFAULT_LEVEL, (finding) => this.#report(finding, [key]));
       for (const list of lists.values()) {
         this.#tally(list);
         this.#durability.note(list);
       }
     }
     for (const key of operations.steps.keys.keys()) {
-      this.#durability.check(listsOf(operations, key), (fate) => this.#takeFate(fate));
+      this.#durability.check(this.#versions.listsOf(key), (fate) => this.#takeFate(fate, key));
     }
     for (const { reads } of sessions.values()) {
       this.#count("replica-never-goes-back", reads.length - 1);
     }
-    return this.#findings.size === 0;
   }
 
-  #takeFate(fate: Fate): void {
+  #takeFate(fate: Fate, key: Scalar): void {
     const rule = "commit-is-never-lost";
     if (fate === "kept" || "lost" in fate && fate.lost.rule === rule) this.#count(rule, 1);
     if (fate === "kept") return;
-    if ("lost" in fate) this.#report(fate.lost);
+    if ("lost" in fate) this.#report(fate.lost, [key]);
     else if (fate.doubt.line < (this.#doubt?.line ?? Infinity)) this.#doubt = fate.doubt;
   }
 
@@ -184,7 +237,7 @@ class Check {
     this.#count(isClone ? "clone-keeps-fork-state" : "backtrack-restores-mark", reads.length);
   }
 
-  /** Checks the order of the operations at a level, after `values`. Returns true if one exists. */
+  /** Checks the order of the operations at a level. Returns true if one exists. */
   order(level: Level): boolean {
     if (!this.#isAcyclic.has(level)) this.#isAcyclic.set(level, this.#search(level));
     const needsCommitOrder = level === "serializable" && this.#history.hasSnapshots;
@@ -198,13 +251,15 @@ class Check {
       one.outcome === "ok" || one.outcome === "unknown" && this.#durability.isShown(one);
     const dependencies = new Dependencies(history, level, this.#graph, isCommitted);
     for (const key of operations.steps.keys.keys()) {
-      const lists = listsOf(operations, key);
+      const lists = this.#versions.listsOf(key);
       for (const list of orderedLists(operations, lists, level)) dependencies.add(list);
     }
     const cycles = dependencies.cycles();
     // A weaker level mostly finds the same anomalies again.
     const weight = level === this.#level ? 1 : 0;
-    for (const cycle of cycles) this.#report(cyclic(history, cycle, level), weight);
+    for (const cycle of cycles) {
+      this.#report(cyclic(this.#versions, cycle, level), keysBehind(cycle), weight);
+    }
     return cycles.length === 0;
   }
 
@@ -219,14 +274,31 @@ class Check {
     return count;
   }
 
-  verdicts(): RuleVerdict[] {
+  /** The doubt that remains if no order of versions was found, and none was ruled out. */
+  #doubtOfVersions(): Doubt {
+    const { finding, keys } = this.conjectures[0]!;
+    const found = `the order of the versions of key ${
+      [...new Set(keys)].join(" or ")
+    } cannot be recovered`;
+    const advice =
+      "let one client at a time overwrite or delete a key, and none after an unknown outcome";
+    return { line: finding.readers.at(-1)!.line, reason: `${found}; ${advice}` };
+  }
+
+  /** @param outcome What the search through the orders of versions has found. */
+  verdicts(outcome: SearchOutcome): RuleVerdict[] {
+    const isConjectured = outcome === "refuted" && !this.isRefuted;
+    for (const { finding, weight } of isConjectured ? this.conjectures : []) {
+      this.#accept(finding, weight);
+    }
     const rules = rulesAt(this.#level);
     const anomalies = rules.map((rule) => {
       const found = this.#findings.get(rule);
       return found && { rule, ...found.best.explain() };
     });
     const first = anomalies.find(Boolean);
-    const noOrder = first && {
+    const ofVersions = !isConjectured && this.conjectures.length > 0 && this.#doubtOfVersions();
+    const noOrder = first === undefined ? ofVersions : {
       line: first.operations.at(-1)!.line,
       reason: "after this anomaly there is no commit order to check against",
     };
@@ -236,7 +308,9 @@ class Check {
       const anomaly = anomalies[i];
       if (anomaly !== undefined) return { rule, verdict: "violated", checks, violations, anomaly };
       const needsOrder = checks > 0 && !LOCAL_RULES.includes(rule);
-      const doubt = rule === "commit-is-never-lost" ? this.#doubt : needsOrder && noOrder;
+      const doubt = rule === "commit-is-never-lost"
+        ? ofVersions || this.#doubt
+        : needsOrder && noOrder;
       if (doubt) return { rule, verdict: "unknown", checks, violations, doubt };
       return { rule, verdict: checks === 0 ? "not-applicable" : "holds", checks, violations };
     });

@@ -378,7 +378,7 @@ describe("the transaction history checker rejects a malformed client history, an
       "has not succeeded", "unknown clone v1 v2; v2 x=", 3],
     ["two backtrack targets share a name", "a new name", "mark v1 m1; mark v1 m1", 3],
     ["a volume is cloned onto itself", "a new or deleted volume", "clone v1 v1", 1],
-    ["a replica writes", "cannot append", "replica x+1", 1],
+    ["a replica writes", "cannot write", "replica x+1", 1],
     ["a transaction ends as another operation",
       "has begun the txn of line 1", [txn("invoke", []), { type: "ok", process: 0, f: "mark" }], 2],
     ["an event has an unknown type", "not done", [txn("invoke", []), txn("done", [])], 2],

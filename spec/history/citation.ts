@@ -3,9 +3,9 @@
  *
  * @module
  */
-import type { Scalar, Step } from "./event.ts";
+import { listOf, type Scalar, type Step, valueOf } from "./event.ts";
 import type { List, Read } from "./list.ts";
-import type { Operation } from "./operations.ts";
+import { afterLastDelete, isTombstone, type Operation } from "./operations.ts";
 import type { RuleName } from "./rules.ts";
 
 /** An operation that an explanation cites. A transaction is named `T` plus its line number. */
@@ -38,6 +38,10 @@ export interface Finding {
   readonly rule: RuleName | "level";
   /** How hard the anomaly is to follow. For each rule, the cheapest finding is reported. */
   readonly cost: number;
+  /** The operations whose reads show the anomaly. */
+  readonly readers: readonly Operation[];
+  /** True if the values that one read has returned are wrong in any order of the writes. */
+  readonly isOfOneRead?: boolean;
   readonly explain: () => Omit<Anomaly, "rule">;
   /** What would explain the anomaly away, if the history went on. */
   readonly isVoidedBy?: "later read" | "later append";
@@ -68,8 +72,14 @@ function abridged<T>(
   return texts;
 }
 
-/** A list. Of a long list, only the ends and the values that matter are printed. */
-export function listText(values: readonly Scalar[], matter: readonly Scalar[] = []): string {
+/** A value of a list, or the delete that a tombstone stands for. */
+export function valueText(value: Scalar): string {
+  return isTombstone(value) ? "the delete" : `${value}`;
+}
+
+/** A list as a read returns it. Of a long list, only the ends and the values that matter are printed. */
+export function listText(all: readonly Scalar[], matter: readonly Scalar[] = []): string {
+  const values = afterLastDelete(all);
   const places = matter.flatMap((value) => [values.indexOf(value), values.lastIndexOf(value)]);
   const isKept = (_: Scalar, i: number) =>
     values.length <= MAX_VALUES || i === 0 || i >= values.length - 2 || places.includes(i);
@@ -82,14 +92,22 @@ export function nameOf({ kind, label, line, isFork, placeOnLine }: Operation): s
   return placeOnLine === undefined ? `T${line}` : `T${line}.${placeOnLine}`;
 }
 
+/** A step, such as `append(3, 17)` or `read(3) = [17]`. `matter` is passed on to {@link listText}. */
+export function stepText(step: Step, matter: readonly Scalar[] = []): string {
+  const value = valueOf(step);
+  const list = listOf(step);
+  const call = `${step[0] === "r" ? "read" : step[0]}(${step[1]}${
+    value === undefined ? "" : `, ${value}`
+  })`;
+  if (!Array.isArray(list)) return call;
+  return `${call} ${step[0] === "overwrite" ? "over" : "="} ${listText(list, matter)}`;
+}
+
 function operationText(operation: Operation, focus: readonly Focus[]): string {
   const { kind, branch, steps, outcome } = operation;
   if (operation.isFork) return `${nameOf(operation)} of ${branch.volume}`;
   const valuesOf = (key: Scalar) => focus.filter((one) => one[0] === key).map((one) => one[1]);
-  const textOf = (step: Step) =>
-    step[0] === "append"
-      ? `append(${step[1]}, ${step[2]})`
-      : `read(${step[1]})${step[2] ? ` = ${listText(step[2], valuesOf(step[1]))}` : ""}`;
+  const textOf = (step: Step) => stepText(step, valuesOf(step[1]));
   const matters = (step: Step) =>
     step[0] === "append" ? valuesOf(step[1]).includes(step[2]) : valuesOf(step[1]).length > 0;
   const whole = steps.map(textOf).join(" ");
@@ -123,7 +141,11 @@ export function cited(operations: readonly Operation[], focus: readonly Focus[])
 
 /** Says what a read returned. */
 export function readText(list: List, read: Read, matter: readonly Scalar[]): string {
-  const values = listText(list.valuesOf(read), matter);
+  const all = list.valuesOf(read);
+  if (isTombstone(read.own?.value) && all.at(-1) === read.own!.value) {
+    return `${nameOf(read.by)} removed ${listText(all.slice(0, -1), matter)} from key ${list.key}`;
+  }
+  const values = listText(all, matter);
   if (!read.shownBy) return `${nameOf(read.by)} read key ${list.key} as ${values}`;
   const reader = nameOf(readerOf(read));
   return `${reader} shows that ${nameOf(read.by)} has key ${list.key} as ${values}`;

@@ -6,7 +6,7 @@
  */
 import type { Anomaly, CitedOperation } from "./citation.ts";
 import { type Claims, covers } from "./claims.ts";
-import { FIRST_VOLUME, type HistoryEvent, type Outcome, type Step } from "./event.ts";
+import { FIRST_VOLUME, type HistoryEvent, isWrite, type Outcome, type Step } from "./event.ts";
 import { Health } from "./health.ts";
 import type { ClaimedRule } from "./rules.ts";
 
@@ -49,8 +49,8 @@ export class ClaimCheck {
 
   /** Notes a transaction on the writer that has ended with `ok`. */
   acknowledge(volume: string, steps: readonly Step[], began: number, line: number): void {
-    if (steps.some(([kind]) => kind !== "append")) this.#lastAnswers.read.set(volume, line);
-    if (!steps.some(([kind]) => kind === "append")) return;
+    if (!steps.every(isWrite)) this.#lastAnswers.read.set(volume, line);
+    if (!steps.some(isWrite)) return;
     this.#lastAnswers.commit.set(volume, line);
     this.checks["store-makes-progress"]++;
     // A clone may have nodes of its own.
@@ -77,7 +77,7 @@ export class ClaimCheck {
         { line, text: `T${line} ok` },
       ],
       given: [
-        `T${line} appended, and ${down.join(", ")} were down from before it began until it ended`,
+        `T${line} wrote, and ${down.join(", ")} were down from before it began until it ended`,
         `the store claims to survive the loss of "${wiped}"`,
       ],
       so: ["such a loss can destroy every copy of this commit, unless `crash` did not stop a node"],

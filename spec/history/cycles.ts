@@ -11,14 +11,15 @@ import {
   readerOf,
   readText,
   ruleAmong,
+  valueText,
 } from "./citation.ts";
 import type { Dependency, Edge } from "./dependencies.ts";
-import type { Scalar } from "./event.ts";
-import type { History } from "./history.ts";
+import { isWrite, type Scalar } from "./event.ts";
 import { type Level, LEVELS } from "./levels.ts";
-import { type List, listsOf } from "./list.ts";
-import type { Operation } from "./operations.ts";
+import type { List } from "./list.ts";
+import { isTombstone, type Operation } from "./operations.ts";
 import { orderedLists } from "./values.ts";
+import type { Versions } from "./versions.ts";
 
 /** The longest cycle that is told in full, and how many edges at each end of a longer one are. */
 const MAX_EDGES = 8;
@@ -37,51 +38,55 @@ const appendsOf = ({ appends }: List, { id }: Operation) =>
 
 /** The lists of the keys that a transaction appends to, each with the values that it appends. */
 function* listsOfWriter(
-  { operations }: History,
+  versions: Versions,
   writer: Operation,
   level: Level,
 ): Iterable<[List, Scalar[]]> {
-  const keys = new Set(writer.steps.filter(([kind]) => kind === "append").map(([, key]) => key));
+  const keys = new Set(writer.steps.filter(isWrite).map(([, key]) => key));
   for (const key of keys) {
-    const lists = listsOf(operations, key);
+    const lists = versions.listsOf(key);
     const values = appendsOf(lists.get(writer.branch)!, writer);
-    for (const list of orderedLists(operations, lists, level)) yield [list, values];
+    for (const list of orderedLists(versions.history.operations, lists, level)) {
+      yield [list, values];
+    }
   }
 }
 
 function evidenceOfWrites(
-  history: History,
+  versions: Versions,
   { from, to }: Edge,
   level: Level,
 ): Evidence | undefined {
-  for (const [{ key, longest, writers, branch }, values] of listsOfWriter(history, to, level)) {
+  for (const [{ key, longest, writers, branch }, values] of listsOfWriter(versions, to, level)) {
     const at = longest.findIndex((value) => writers.get(value)!.by.id === from.id);
     const isLater = (value: Scalar) =>
       longest.indexOf(value) > at || branch === to.branch && !longest.includes(value);
     const later = values.find(isLater);
     if (at < 0 || later === undefined) continue;
-    const text = `key ${key} has ${longest[at]} of ${nameOf(from)} before ${later} of ${
-      nameOf(to)
-    }`;
+    const text = `key ${key} has ${valueText(longest[at]!)} of ${nameOf(from)} before ` +
+      `${valueText(later)} of ${nameOf(to)}`;
     return { text, focus: [[key, longest[at]!], [key, later]] };
   }
 }
 
 function evidenceOfRead(
-  history: History,
+  versions: Versions,
   { from, to, kind }: Edge,
   level: Level,
 ): Evidence | undefined {
   const [reader, writer] = kind === "wr" ? [to, from] : [from, to];
-  for (const [list, written] of listsOfWriter(history, writer, level)) {
+  for (const [list, written] of listsOfWriter(versions, writer, level)) {
     for (const read of list.reads) {
       if (read.by.id !== reader.id || kind === "rw" && read.isPartial) continue;
       const values = list.valuesOf(read);
       const value = written.find((value) => values.includes(value) === (kind === "wr"));
       if (value === undefined) continue;
       const own = kind === "rw" ? appendsOf(list, reader) : [];
-      const holding = `${kind === "wr" ? "with" : "without"} ${value} of ${nameOf(writer)}`;
-      const conflict = own.length > 0 ? `, and appended ${own[0]} to it` : "";
+      const holding = `${kind === "wr" ? "with" : "without"} ${valueText(value)} of ${
+        nameOf(writer)
+      }`;
+      const deed = isTombstone(own[0]) ? "deleted" : `appended ${own[0]} to`;
+      const conflict = own.length > 0 ? `, and ${deed} it` : "";
       return {
         text: `${readText(list, read, [value])}, ${holding}${conflict}`,
         focus: [value, ...own].map((one) => [list.key, one]),
@@ -91,12 +96,14 @@ function evidenceOfRead(
   }
 }
 
-function evidenceOf(history: History, edge: Edge, level: Level): Evidence {
-  if (edge.kind === "ww") return evidenceOfWrites(history, edge, level)!;
-  if (edge.kind === "wr" || edge.kind === "rw") return evidenceOfRead(history, edge, level)!;
+function evidenceOf(versions: Versions, edge: Edge, level: Level): Evidence {
+  if (edge.kind === "ww") return evidenceOfWrites(versions, edge, level)!;
+  if (edge.kind === "wr" || edge.kind === "rw") return evidenceOfRead(versions, edge, level)!;
   const text = `${nameOf(edge.from)} ended before ${nameOf(edge.to)} began`;
   if (edge.kind === "realtime") return { text, focus: [] };
-  const { node } = history.sessions.values().find(({ reads }) => reads.includes(edge.to.id))!;
+  const { node } = versions.history.sessions.values().find(({ reads }) =>
+    reads.includes(edge.to.id)
+  )!;
   return { text: `${text}, on ${node}, which had no fault meanwhile`, focus: [] };
 }
 
@@ -144,13 +151,13 @@ function pathText(path: readonly Edge[]): string {
   return `${order} by a chain of ${path.length} dependencies (${counts.join(", ")})`;
 }
 
-function explained(history: History, whole: readonly Edge[], level: Level) {
+function explained(versions: Versions, whole: readonly Edge[], level: Level) {
   const isLong = whole.length > MAX_EDGES;
   const cycle = isLong ? turned(whole) : whole;
   const told = isLong
     ? cycle.toSpliced(EDGES_AT_EACH_END, cycle.length - 2 * EDGES_AT_EACH_END)
     : cycle;
-  const evidence = told.map((edge) => evidenceOf(history, edge, level));
+  const evidence = told.map((edge) => evidenceOf(versions, edge, level));
   const given = told.map(({ from, to, kind }, i) =>
     `${nameOf(from)} is before ${nameOf(to)} (${kind}): ${evidence[i]!.text}`
   );
@@ -178,7 +185,7 @@ function explained(history: History, whole: readonly Edge[], level: Level) {
  * Anomaly: the dependency graph of `level` has a cycle. A cycle that breaks a weaker level is the
  * worse anomaly, and is preferred to a shorter one.
  */
-export function cyclic(history: History, cycle: readonly Edge[], level: Level): Finding {
+export function cyclic(versions: Versions, cycle: readonly Edge[], level: Level): Finding {
   const shape = shapeOf(cycle);
   const rule = shape.includes("node")
     ? "replica-never-goes-back"
@@ -187,5 +194,6 @@ export function cyclic(history: History, cycle: readonly Edge[], level: Level): 
   const mildness = LEVELS.length - LEVELS.indexOf(level);
   const cost = (mildness * 2 ** 16 + Math.min(cycle.length, 2 ** 16 - 1)) * 2 ** 32 +
     cycle[0]!.from.line;
-  return { rule, cost, explain: () => explained(history, cycle, level) };
+  const readers = cycle.map(({ from }) => from);
+  return { rule, cost, readers, explain: () => explained(versions, cycle, level) };
 }

@@ -10,10 +10,35 @@ import type { Effect } from "./effects.ts";
 /** The key of a list, or one of its elements. */
 export type Scalar = number | string;
 
-/** One operation of a transaction. A read includes its result once the transaction is `ok`. */
+/** The list that a step has read, once its transaction is `ok`. */
+type Found = readonly Scalar[] | null | undefined;
+
+/**
+ * One operation of a transaction. An overwrite stores the list that it has read plus one new value,
+ * and a delete removes the list that it has read.
+ */
 export type Step =
   | readonly [kind: "append", key: Scalar, value: Scalar]
-  | readonly [kind: "read" | "r", key: Scalar, list?: readonly Scalar[] | null];
+  | readonly [kind: "overwrite", key: Scalar, value: Scalar, list?: Found]
+  | readonly [kind: "read" | "r" | "delete", key: Scalar, list?: Found];
+
+const STEP_KINDS: readonly unknown[] = ["append", "read", "r", "overwrite", "delete"];
+
+/** Does a step change its key? */
+export function isWrite([kind]: readonly [kind: string, ...rest: unknown[]]): boolean {
+  return kind !== "read" && kind !== "r";
+}
+
+/** The new value of an append or an overwrite. */
+export function valueOf(step: Step): Scalar | undefined {
+  return step[0] === "append" || step[0] === "overwrite" ? step[2] : undefined;
+}
+
+/** The list that a step has read. An append reads none. */
+export function listOf(step: Step): Found {
+  if (step[0] === "append") return undefined;
+  return step[0] === "overwrite" ? step[3] : step[2];
+}
 
 /**
  * The outcome of an operation: it took effect, never will, or may take effect at any later time.
@@ -132,7 +157,7 @@ export function verbOf({ f, value }: HistoryEvent): string {
   if (!Array.isArray(value)) return f ?? "txn";
   if (value.length === 0 && !OPERATOR_VERBS.includes(f!)) return "txn";
   const kind = Array.isArray(value[0]) && value[0][0];
-  return kind === "append" || kind === "read" || kind === "r" ? "txn" : f ?? "txn";
+  return STEP_KINDS.includes(kind) ? "txn" : f ?? "txn";
 }
 
 /** The error for a malformed or ambiguous history. */
@@ -158,25 +183,25 @@ export function isScalar(value: unknown): value is Scalar {
 /**
  * The operations of a transaction.
  *
- * @throws {HistoryError} If `value` is not a list of appends and reads.
+ * @throws {HistoryError} If `value` is not a list of steps.
  */
 export function stepsOf({ value, type }: HistoryEvent, line: number): readonly Step[] {
   if (!Array.isArray(value)) {
     throw new HistoryError(line, `"value" is not a list of appends and reads: ${OTHER_WORKLOADS}`);
   }
   for (const step of value) {
-    const [kind, key, operand] = Array.isArray(step) ? step : [];
-    const isRead = kind === "read" || kind === "r";
-    if (kind === "append" ? !isScalar(key) || !isScalar(operand) : isRead && !isScalar(key)) {
-      const expected = "keys and values are strings, or whole numbers below 2^53";
-      throw new HistoryError(line, `in ${JSON.stringify(step)}: ${expected}`);
-    }
-    if (kind === "append") continue;
-    if (!isRead || operand !== undefined && operand !== null && !Array.isArray(operand)) {
+    const kind = Array.isArray(step) ? step[0] : undefined;
+    const list = kind === undefined ? undefined : listOf(step);
+    if (!STEP_KINDS.includes(kind) || list !== undefined && list !== null && !Array.isArray(list)) {
       const found = `${JSON.stringify(step)} is no append and no read of a list`;
       throw new HistoryError(line, `${found}: ${OTHER_WORKLOADS}`);
     }
-    if (type === "ok" && operand === undefined) {
+    const hasValue = kind === "append" || kind === "overwrite";
+    if (!isScalar(step[1]) || hasValue && !isScalar(step[2])) {
+      const expected = "keys and values are strings, or whole numbers below 2^53";
+      throw new HistoryError(line, `in ${JSON.stringify(step)}: ${expected}`);
+    }
+    if (type === "ok" && kind !== "append" && list === undefined) {
       throw new HistoryError(line, `${JSON.stringify(step)} lacks the list that was read`);
     }
   }

@@ -14,12 +14,14 @@ import {
   type HistoryEvent,
   isFault,
   isScalar,
+  isWrite,
   OPERATOR_VERBS,
   OTHER_WORKLOADS,
   type Outcome,
   type Scalar,
   type Step,
   stepsOf,
+  valueOf,
   verbOf,
 } from "./event.ts";
 import { Faults } from "./faults.ts";
@@ -201,7 +203,7 @@ export class History {
     const kind = invocation.replica ? "replica read" : "transaction";
     const transaction = this.#operation(kind, invocation, began, invoked);
     if (invocation.replica && !transaction.isReadOnly) {
-      throw new HistoryError(began, "a transaction on a replica cannot append");
+      throw new HistoryError(began, "a transaction on a replica cannot write");
     }
     this.hasSnapshots ||= kind === "replica read";
     this.transactions.unknown++;
@@ -222,13 +224,12 @@ export class History {
 
   #acknowledge(transaction: Operation, steps: readonly Step[], node: string | undefined): void {
     const { id, kind, branch, firstStep } = transaction;
-    steps.forEach((step, i) => {
-      if (step[0] === "append") branch.lastCommit = this.#now;
-      else {
-        this.operations.steps.answer(firstStep + i, step[2] ?? []);
-        if (kind === "transaction" && id > branch.lastRead) branch.lastRead = id;
-      }
-    });
+    let next = firstStep;
+    for (const step of steps) {
+      next = this.operations.steps.answer(next, step);
+      if (isWrite(step)) branch.lastCommit = this.#now;
+      else if (kind === "transaction" && id > branch.lastRead) branch.lastRead = id;
+    }
     if (kind !== "replica read" || node === undefined) return;
     const since = this.faults.healthySince(node);
     if (since > id) return;
@@ -358,9 +359,7 @@ function beginIdle(
 function areSame(steps: readonly Step[], invoked: readonly Step[]): boolean {
   return steps.length === invoked.length && steps.every((step, i) => {
     const other = invoked[i]!;
-    return step[1] === other[1] &&
-      (step[0] === "append"
-        ? other[0] === "append" && step[2] === other[2]
-        : other[0] !== "append");
+    const isSameKind = isWrite(step) ? step[0] === other[0] : !isWrite(other);
+    return isSameKind && step[1] === other[1] && valueOf(step) === valueOf(other);
   });
 }

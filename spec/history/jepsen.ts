@@ -3,21 +3,38 @@
  *
  * @module
  */
-import { FIRST_VOLUME, type HistoryEvent, type Scalar, type Step } from "./event.ts";
+import {
+  FIRST_VOLUME,
+  type HistoryEvent,
+  listOf,
+  type Scalar,
+  type Step,
+  valueOf,
+} from "./event.ts";
 
 const TYPES: Readonly<Record<string, string>> = { failed: "fail", unknown: "info" };
 
-function stepText([kind, key, operand]: Step): string {
-  const value = Array.isArray(operand) ? `[${operand.join(" ")}]` : operand ?? "nil";
-  return `[:${kind === "append" ? kind : "r"} ${key} ${value}]`;
+/** An overwrite becomes the read and the append that it stands for. */
+function stepText(step: Step): string {
+  const list = listOf(step);
+  const read = `[:r ${step[1]} ${list ? `[${list.join(" ")}]` : "nil"}]`;
+  const append = `[:append ${step[1]} ${valueOf(step)}]`;
+  return step[0] === "append" ? append : step[0] === "overwrite" ? `${read} ${append}` : read;
+}
+
+function deletedKeysIn(events: Iterable<HistoryEvent>): Set<Scalar> {
+  const steps = Iterator.from(events).flatMap(({ value = [] }) => value);
+  return new Set(steps.filter(([kind]) => kind === "delete").map(([, key]) => key));
 }
 
 /**
  * Converts a history to EDN lines for Jepsen. Jepsen has no branches or stale replicas, so only
  * transactions on the first volume's writer that begin before a backtrack or deletion are included.
- * Operator actions become nemesis operations. Keys and values must be numbers.
+ * It has no deletes either, so the steps on a key that is ever deleted are left out. Operator actions
+ * become nemesis operations. Keys and values must be numbers.
  */
 export function* toJepsen(events: Iterable<HistoryEvent>): Iterable<string> {
+  const deleted = deletedKeysIn(events);
   const running = new Set<Scalar>();
   let index = 0;
   let isOnFirstBranch = true;
@@ -33,7 +50,7 @@ export function* toJepsen(events: Iterable<HistoryEvent>): Iterable<string> {
     else running.delete(process);
     const fields = f === "txn"
       ? `:type :${TYPES[type] ?? type}, :process ${process}, :value [${
-        value!.map(stepText).join(" ")
+        value!.filter(([, key]) => !deleted.has(key)).map(stepText).join(" ")
       }]`
       : `:type :info, :process :nemesis, :value ${node ? JSON.stringify(node) : "nil"}`;
     yield `{:index ${index}, :time ${time}, :f :${f}, ${fields}}\n`;

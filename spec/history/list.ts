@@ -62,11 +62,35 @@ export class List {
     return own < 0 ? longest.length : own;
   }
 
-  /** Adds a read that a later branch reveals. */
+  /** The last append so far, if it is one of this transaction. */
+  ownAppendOf({ id }: Operation): Append | undefined {
+    const last = this.appends.at(-1);
+    return last?.by.id === id ? last : undefined;
+  }
+
+  /**
+   * Adds the next append of this branch.
+   *
+   * @throws {HistoryError} If the value is appended to the key twice.
+   */
+  append(by: Operation, value: Scalar): void {
+    const other = this.writers.get(value);
+    if (other !== undefined) {
+      const [first, second] = [other.by.line, by.line].sort((a, b) => a - b);
+      const found = `${value} is appended to key ${this.key} on line ${first} too`;
+      throw new HistoryError(second!, `${found}; the values of a key must be unique`);
+    }
+    const append = { by, value, previous: this.ownAppendOf(by), isLast: true };
+    if (append.previous !== undefined) append.previous.isLast = false;
+    this.writers.set(value, append);
+    this.appends.push(append);
+  }
+
+  /** Adds the next read of this branch, or a read that a later branch reveals. */
   observe(by: Operation, values: readonly Scalar[], shownBy?: Read, isPartial = false): void {
     const { length } = values;
     const diverging = agree(values, this.longest) ? undefined : values;
-    this.reads.push({ by, length, diverging, own: undefined, shownBy, isPartial });
+    this.reads.push({ by, length, diverging, own: this.ownAppendOf(by), shownBy, isPartial });
     if (diverging === undefined && length > this.longest.length) this.longest = values;
   }
 
@@ -84,9 +108,10 @@ export class List {
 /**
  * The lists of a key on the branches that use it and on their ancestors, children first.
  *
+ * @param fill Adds the stored steps to a list.
  * @throws {HistoryError} If a value is appended to the key twice.
  */
-export function listsOf(operations: Operations, key: Scalar): Map<Branch, List> {
+export function listsOf(operations: Operations, key: Scalar, fill = decode): Map<Branch, List> {
   const writers = new Map<Scalar, Append>();
   const lists = new Map<Branch, List>();
   for (const stored of operations.steps.keys.get(key)!) {
@@ -94,7 +119,7 @@ export function listsOf(operations: Operations, key: Scalar): Map<Branch, List> 
     for (; branch !== undefined && !lists.has(branch); branch = branch.parent) {
       lists.set(branch, new List(branch, key, writers));
     }
-    decode(operations, stored, lists.get(stored.branch)!);
+    fill(operations, stored, lists.get(stored.branch)!);
   }
   return lists.size === 1 ? lists : new Map([...lists].sort(([a], [b]) => b.index - a.index));
 }
@@ -104,29 +129,16 @@ function decode(operations: Operations, stored: StoredList, list: List): void {
   list.longest = stored.longest;
   for (const step of steps.on(stored)) {
     const by = operations.get(steps.operation(step));
-    const last = list.appends.at(-1);
-    const own = last?.by.id === by.id ? last : undefined;
     const value = steps.appended(step);
     if (value !== undefined) {
-      addAppend(list, { by, value, previous: own, isLast: true });
+      list.append(by, value);
       continue;
     }
     const length = steps.length(step);
     if (length !== undefined) {
       const diverging = steps.diverging(step);
+      const own = list.ownAppendOf(by);
       list.reads.push({ by, length, diverging, own, shownBy: undefined, isPartial: false });
     } else list.unanswered.push(by);
   }
-}
-
-function addAppend({ key, writers, appends }: List, append: Append): void {
-  const other = writers.get(append.value);
-  if (other !== undefined) {
-    const [first, second] = [other.by.line, append.by.line].sort((a, b) => a - b);
-    const found = `${append.value} is appended to key ${key} on line ${first} too`;
-    throw new HistoryError(second!, `${found}; the values of a key must be unique`);
-  }
-  if (append.previous !== undefined) append.previous.isLast = false;
-  writers.set(append.value, append);
-  appends.push(append);
 }

@@ -5,7 +5,7 @@
  * @module
  */
 export { checkHistory, type HistoryResult, type RuleVerdict } from "./check.ts";
-export type { Anomaly, CitedOperation } from "./citation.ts";
+export { type Anomaly, type CitedOperation, stepText } from "./citation.ts";
 export { type Claims, covers, namedInstances, type Placement, type Tolerance } from "./claims.ts";
 export { type Effect, kills, losesData } from "./effects.ts";
 export { Health } from "./health.ts";
@@ -14,8 +14,11 @@ export {
   FIRST_VOLUME,
   HistoryError,
   type HistoryEvent,
+  isWrite,
+  listOf,
   type Scalar,
   type Step,
+  valueOf,
   verbOf,
 } from "./event.ts";
 export { History } from "./history.ts";

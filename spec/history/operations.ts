@@ -1,6 +1,7 @@
 /**
  * The operations of a history, stored in columns. A read is stored as its length, because it is
- * nearly always a prefix of the longest read of its list.
+ * nearly always a prefix of the longest read of its list. An overwrite is stored as an append and a
+ * read, and so is a delete, which appends a *tombstone*.
  *
  * Operations are numbered as they begin, and these numbers are the clock of a history: the time of
  * an event is the number of the next operation to begin.
@@ -8,7 +9,7 @@
  * @module
  */
 import { Column } from "./column.ts";
-import type { Outcome, Scalar, Step } from "./event.ts";
+import { isWrite, listOf, type Outcome, type Scalar, type Step, valueOf } from "./event.ts";
 
 const KINDS = ["transaction", "replica read", "mark", "clone"] as const;
 
@@ -23,6 +24,19 @@ const NEVER = 2 ** 31 - 1;
 /** The operand of a read without a result. A read of `n` values has the operand `NO_RESULT - 1 - n`. */
 const NO_RESULT = -1;
 const NONE = -1;
+
+/** The start of every tombstone. The rest makes it unique. */
+const TOMBSTONE = "\0delete ";
+
+/** Does a value of a list stand for a delete of the values before it? */
+export function isTombstone(value: Scalar | undefined): boolean {
+  return typeof value === "string" && value.startsWith(TOMBSTONE);
+}
+
+/** The part of a list that a read returns. */
+export function afterLastDelete(values: readonly Scalar[]): readonly Scalar[] {
+  return values.slice(values.findLastIndex(isTombstone) + 1);
+}
 
 /** How a branch starts. */
 export interface Origin {
@@ -94,6 +108,12 @@ export function agree(one: readonly Scalar[], other: readonly Scalar[]): boolean
 export class Steps {
   /** For each key, its list on each branch that uses the key. */
   readonly keys: Map<Scalar, StoredList[]> = new Map();
+  /** The keys that some transaction deletes. */
+  readonly deleted: Set<Scalar> = new Set();
+  /** The keys that some transaction overwrites. */
+  readonly overwritten: Set<Scalar> = new Set();
+  /** The appends that stand for an overwrite or a delete, together with the read after them. */
+  readonly #paired = new Set<number>();
   readonly #lists: StoredList[] = [];
   readonly #listIndices = new Column();
   readonly #operations = new Column();
@@ -111,14 +131,25 @@ export class Steps {
   }
 
   /** Adds a step as it was invoked. */
-  add(operation: number, branch: Branch, [kind, key, value]: Step): void {
-    const list = this.#listFor(branch, key);
+  add(operation: number, branch: Branch, step: Step): void {
+    const list = this.#listFor(branch, step[1]);
+    if (step[0] === "append") return this.#push(operation, list, step[2]);
+    if (isWrite(step)) {
+      (step[0] === "delete" ? this.deleted : this.overwritten).add(list.key);
+      this.#paired.add(this.size);
+      this.#push(operation, list, valueOf(step) ?? `${TOMBSTONE}${this.size}`);
+    }
+    this.#push(operation, list, undefined);
+  }
+
+  /** Adds an append, or without a value a read. */
+  #push(operation: number, list: StoredList, value: Scalar | undefined): void {
     const isSmall = typeof value === "number" && value >= 0 && value < NEVER;
-    if (kind === "append" && !isSmall) this.#wideValues.set(this.size, value);
+    if (value !== undefined && !isSmall) this.#wideValues.set(this.size, value);
     this.#listIndices.push(list.index);
     this.#operations.push(operation);
     this.#previous.push(list.lastStep);
-    list.lastStep = this.#operands.push(kind !== "append" ? NO_RESULT : isSmall ? value : 0);
+    list.lastStep = this.#operands.push(value === undefined ? NO_RESULT : isSmall ? value : 0);
   }
 
   #listFor(branch: Branch, key: Scalar): StoredList {
@@ -130,8 +161,16 @@ export class Steps {
     return list;
   }
 
-  /** Records the result of a read. */
-  answer(step: number, values: readonly Scalar[]): void {
+  /** Records the result of the step that is stored at a number. Returns the number of the next. */
+  answer(number: number, step: Step): number {
+    if (step[0] === "append") return number + 1;
+    const read = isWrite(step) ? number + 1 : number;
+    const list = listOf(step) ?? [];
+    this.#answerRead(read, step[0] === "overwrite" ? [...list, step[2]] : list);
+    return read + 1;
+  }
+
+  #answerRead(step: number, values: readonly Scalar[]): void {
     const list = this.list(step);
     this.#operands.set(step, NO_RESULT - 1 - values.length);
     if (!agree(values, list.longest)) this.#diverging.set(step, values);
@@ -165,14 +204,25 @@ export class Steps {
     return this.#diverging.size > 0 ? this.#diverging.get(step) : undefined;
   }
 
-  /** A step as the history has it. */
-  decoded(step: number): Step {
-    const { key, longest } = this.list(step);
-    const value = this.appended(step);
-    if (value !== undefined) return ["append", key, value];
+  /** The values that a read returned; undefined if it has no result. */
+  values(step: number): readonly Scalar[] | undefined {
     const length = this.length(step);
-    if (length === undefined) return ["read", key];
-    return ["read", key, this.diverging(step) ?? longest.slice(0, length)];
+    if (length === undefined) return undefined;
+    return this.diverging(step) ?? this.list(step).longest.slice(0, length);
+  }
+
+  /** The steps from one number up to another, as the history has them. */
+  decoded(first: number, end: number): Step[] {
+    const steps: Step[] = [];
+    for (let step = first; step < end; step += this.#paired.has(step) ? 2 : 1) {
+      const { key } = this.list(step);
+      const value = this.appended(step);
+      if (value === undefined) steps.push(["read", key, this.values(step)]);
+      else if (!this.#paired.has(step)) steps.push(["append", key, value]);
+      else if (isTombstone(value)) steps.push(["delete", key, this.values(step + 1)]);
+      else steps.push(["overwrite", key, value, this.values(step + 1)?.slice(0, -1)]);
+    }
+    return steps;
   }
 
   /** The steps on a list, in order. The steps of one transaction are adjacent. */
@@ -304,11 +354,9 @@ export class Operation {
     return this.id + 1 < now ? firstSteps.get(this.id + 1) : steps.size;
   }
 
-  /** The appends and reads, with the lists that were read. They are decoded on each access. */
+  /** The steps, with the lists that were read. They are decoded on each access. */
   get steps(): readonly Step[] {
-    const { firstStep, endOfSteps } = this;
-    const { steps } = this.#table;
-    return Array.from({ length: endOfSteps - firstStep }, (_, i) => steps.decoded(firstStep + i));
+    return this.#table.steps.decoded(this.firstStep, this.endOfSteps);
   }
 
   get isReadOnly(): boolean {

@@ -11,6 +11,7 @@ import {
   type HistoryEvent,
   readEvents,
   RULES,
+  stepText,
   verbOf,
 } from "../../../spec/history/mod.ts";
 import { beginsHistory } from "../../check/sniff.ts";
@@ -51,11 +52,7 @@ function textOf(event: HistoryEvent): string {
   const cut = Array.isArray(peers) && `${PARTITIONS[direction] ?? "from"} ${peers.join(", ")}`;
   const on = connection === undefined ? "" : ` on ${connection}`;
   if (f !== "txn") return [f, node, cut, mark, as, operation].filter(Boolean).join(" ") + on;
-  return (value ?? []).map(([kind, key, operand]) =>
-    kind === "append"
-      ? `append(${key}, ${operand})`
-      : `read(${key})${Array.isArray(operand) ? ` = [${operand.slice(-8).join(", ")}]` : ""}`
-  ).join(" ") + on;
+  return (value ?? []).map((step) => stepText(step)).join(" ") + on;
 }
 
 const OUTCOMES: Readonly<Record<string, HistoryBar["outcome"]>> = {

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { Level, Scalar, Step } from "../mod.ts";
+import { isWrite, type Level, listOf, type Scalar, type Step, valueOf } from "../mod.ts";
 
 /** The lists of a volume. */
 export type State = Readonly<Record<Scalar, readonly Scalar[]>>;
@@ -28,10 +28,19 @@ export interface Drawn {
 export function applied(state: State, steps: readonly Step[]): { state: State; steps: Step[] } {
   const done = steps.map((step): Step => {
     const list = state[step[1]] ?? [];
-    if (step[0] === "append") state = { ...state, [step[1]]: [...list, step[2]] };
-    return step[0] === "append" ? step : ["read", step[1], list];
+    const value = valueOf(step);
+    // A delete of nothing is no write, and so conflicts with none.
+    if (value !== undefined) state = { ...state, [step[1]]: [...list, value] };
+    else if (step[0] === "delete" && list.length > 0) state = { ...state, [step[1]]: [] };
+    return withList(step, list);
   });
   return { state, steps: done };
+}
+
+/** A step that has read a list. */
+function withList(step: Step, list: readonly Scalar[]): Step {
+  if (step[0] === "append") return step;
+  return step[0] === "overwrite" ? [step[0], step[1], step[2], list] : [step[0], step[1], list];
 }
 
 /** Is there an execution at a level in which every read returns what the history says? */
@@ -47,6 +56,11 @@ export function isExplained(operations: readonly Drawn[], level: Level): boolean
     isExplained(operations, "snapshot-isolation");
 }
 
+/** Has a step changed its key? A delete that has found nothing has only read. */
+export function isChange(step: Step): boolean {
+  return isWrite(step) && !(step[0] === "delete" && step[2]?.length === 0);
+}
+
 const fits = (state: State, steps: readonly Step[]) =>
   applied(state, steps).steps.join("|") === steps.join("|");
 
@@ -60,11 +74,9 @@ function hasSerialOrder(left: readonly Drawn[], state: State): boolean {
 
 /** The transactions of one branch, as if the branch had started empty. */
 function withoutInherited(transactions: readonly Drawn[]): Drawn[] {
-  const own = transactions.flatMap(({ steps }) => steps.map((step) => step[2]));
-  const stripped = (step: Step): Step =>
-    step[0] === "append"
-      ? step
-      : ["read", step[1], step[2]?.filter((one) => own.includes(one)) ?? []];
+  const own = transactions.flatMap(({ steps }) => steps.map(valueOf));
+  const stripped = (step: Step) =>
+    withList(step, listOf(step)?.filter((one) => own.includes(one)) ?? []);
   return transactions.map((one) => ({ ...one, steps: one.steps.map(stripped) }));
 }
 
@@ -99,7 +111,8 @@ function hasCommitOrder(
     const index = next.outcome === "ok" ? stateRead(next.steps, states, oldest, level) : 0;
     if (index < 0) return false;
     const after = { ...lineages };
-    after[next.branch] = [...states, applied(states.at(-1)!, next.steps).state];
+    const changes = next.outcome === "ok" ? next.steps.filter(isChange) : next.steps;
+    after[next.branch] = [...states, applied(states.at(-1)!, changes).state];
     for (const child of next.starts ?? []) after[child] = states;
     const rest = left.filter((other) => other !== next);
     return hasCommitOrder(rest, level, after, new Map([...shown, [next, index]]));
@@ -108,17 +121,19 @@ function hasCommitOrder(
 
 /**
  * The index of the first state from `oldest` on that explains the reads of a transaction which
- * commits after all `states`, or -1. At read committed, each read has a state of its own.
+ * commits after all `states`, or -1. At read committed, each read has a state of its own. An overwrite
+ * or a delete reads the latest state at every level: the checker leaves any other case unknown.
  */
 function stateRead(steps: readonly Step[], states: readonly State[], oldest: number, level: Level) {
   const latest = states.at(-1)!;
-  const first = (steps: readonly Step[], appends = steps.filter(([kind]) => kind === "append")) =>
+  const first = (steps: readonly Step[]) =>
     states.findIndex((state, i) =>
-      i >= oldest && fits(state, steps) && appends.every(([, key]) => state[key] === latest[key])
+      i >= oldest && fits(state, steps) &&
+      steps.filter(isChange).every(([, key]) => state[key] === latest[key])
     );
   if (level !== "read-committed") return first(steps);
   const indices = steps.map((step, i) => {
-    const own = steps.slice(0, i).filter(([kind, key]) => kind === "append" && key === step[1]);
+    const own = steps.slice(0, i).filter((one) => isChange(one) && one[1] === step[1]);
     return first([...own, step]);
   });
   return indices.includes(-1) ? -1 : Math.max(oldest, ...indices);

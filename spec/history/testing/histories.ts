@@ -23,8 +23,8 @@ export const CLAIMS: Claims = {
 };
 
 /**
- * Parses a history whose operations are separated by newlines or `;`. `x+1` appends, and `x=1,2`
- * reads. Either may be preceded by a volume, `replica`, a node, `failed` or `unknown`. `A<` begins
+ * Parses a history whose operations are separated by newlines or `;`. `x+1` appends, `x=1,2`
+ * reads, `x-1,2` deletes those values, and `x!1,2,3` overwrites `1,2`. Each may be preceded by a volume, `replica`, a node, `failed` or `unknown`. `A<` begins
  * the operation of process A, and `A>` ends it. The other operations are `mark v1 m1`, `backtrack v1
  * m1`, `clone v1 v2 [m1]`, `delete v1`, `crash n1`, `restart n1`, `failover` and `heal`.
  * `claims` states the {@link CLAIMS}, and `timeout commit` that the operator has waited in vain.
@@ -39,7 +39,9 @@ export function historyOf(text: string): HistoryEvent[] {
     if (words[0] === "timeout") return timeoutOf(words);
     const type = words.find((word) => word === "failed" || word === "unknown") ?? "ok";
     const end: HistoryEvent = { type, process, ...fieldsOf(words) };
-    const value = end.value?.map((step): Step => step[0] === "append" ? step : ["read", step[1]]);
+    const value = end.value?.map((step) =>
+      step.filter((part) => !Array.isArray(part)) as unknown as Step
+    );
     const begin: HistoryEvent = { ...end, type: "invoke", ...value && { value } };
     open.set(process, end);
     return part ? [begin] : [begin, end];
@@ -62,9 +64,12 @@ function fieldsOf(words: readonly string[]): Partial<HistoryEvent> {
   if (f === "crash") return { f, ...place, effect: "death" };
   if (f) return { f, ...place, ...as && { as }, ...mark && { mark } };
   const value = words.flatMap((word): Step[] => {
-    const [, key, sign, list] = /^(\w+)([+=])(.*)$/.exec(word) ?? [];
+    const [, key, sign, list] = /^(\w+)([-+=!])(.*)$/.exec(word) ?? [];
     const values = list?.split(",").filter(Boolean).map(Number);
-    return !values ? [] : [sign === "+" ? ["append", key!, values[0]!] : ["read", key!, values]];
+    if (values === undefined) return [];
+    if (sign === "+") return [["append", key!, values[0]!]];
+    if (sign === "!") return [["overwrite", key!, values.at(-1)!, values.slice(0, -1)]];
+    return [[sign === "-" ? "delete" : "read", key!, values]];
   });
   return { value, ...place, ...words.includes("replica") && { replica: true } };
 }

@@ -4,7 +4,7 @@
  * @module
  */
 import { Random } from "../../../checker/mod.ts";
-import type { HistoryEvent, Level, Step } from "../mod.ts";
+import { type HistoryEvent, isWrite, type Level, type Step } from "../mod.ts";
 import { applied, type Drawn, type State } from "./definitions.ts";
 
 /** What a random history is like. */
@@ -16,10 +16,13 @@ export interface Traits {
   readonly hasReplicas: boolean;
   /** True for marks, backtracks and clones. */
   readonly hasBranches: boolean;
+  /** True if half of the writes are deletes or overwrites. */
+  readonly hasDeletes?: boolean;
 }
 
 const OPERATIONS = 7;
 const KEYS = [1, 2];
+const WRITES = ["append", "append", "append", "overwrite", "delete", "delete"] as const;
 
 /** The states of a branch, after those that it inherits. */
 interface Branch {
@@ -93,7 +96,8 @@ export class RandomStore {
     return Array.from({ length: this.#pick([1, 2, 2, 3]) }, (): Step => {
       if (this.#random.fraction() < readShare) return ["read", this.#pick(KEYS)];
       this.#values++;
-      return ["append", this.#pick(KEYS), this.#values];
+      const kind = this.#traits.hasDeletes ? this.#pick(WRITES) : "append";
+      return kind === "delete" ? [kind, this.#pick(KEYS)] : [kind, this.#pick(KEYS), this.#values];
     });
   }
 
@@ -118,7 +122,7 @@ export class RandomStore {
   #view(steps: readonly Step[], states: readonly State[]): State {
     const { level } = this.#traits;
     const latest = states.at(-1)!;
-    const written = steps.filter(([kind]) => kind === "append").map(([, key]) => key);
+    const written = steps.filter(isWrite).map(([, key]) => key);
     if (level === "strict-serializable" || level === "serializable" && written.length > 0) {
       return latest;
     }
@@ -128,7 +132,7 @@ export class RandomStore {
       );
     }
     const readsOwn = (key: number) =>
-      /append.*read/.test(steps.filter((step) => step[1] === key).join());
+      /append.*read|overwrite|delete/.test(steps.filter((step) => step[1] === key).join());
     const listOf = (key: number) => (readsOwn(key) ? latest : this.#pick(states))[key] ?? [];
     return Object.fromEntries(KEYS.map((key) => [key, listOf(key)]));
   }

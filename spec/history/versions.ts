@@ -1,0 +1,223 @@
+/**
+ * Reads a history with deletes as one without. A delete appends a tombstone, and a read returns what
+ * follows the last tombstone. Each read is given back the part of its list that deletes have removed,
+ * so that all reads of a key are again prefixes of one list.
+ *
+ * A history does not say which delete an empty read, or the first value of a list, has followed. Nor
+ * does it say what a delete of unknown outcome has removed. Each such gap is a {@link Choice}. Whatever
+ * is chosen, a result without an anomaly is a true explanation of the history.
+ *
+ * @module
+ */
+import type { Scalar } from "./event.ts";
+import type { History } from "./history.ts";
+import { type List, listsOf } from "./list.ts";
+import {
+  type Branch,
+  isTombstone,
+  type Operation,
+  type Operations,
+  type StoredList,
+} from "./operations.ts";
+
+/** A step whose place among the writes to its key is open. */
+export interface Choice {
+  /** The number of the step. */
+  readonly step: number;
+  /** How many places are possible. The first is the likeliest by real time. */
+  readonly options: number;
+  /** For an empty read whose place matters to no other operation: the id of its transaction. */
+  readonly reader?: number;
+}
+
+/** The option that is taken for some choices, by their steps. Any other choice takes its first. */
+export type Decisions = ReadonlyMap<number, number>;
+
+/** The lists of a history, with one order of the versions of each key. */
+export class Versions {
+  readonly #logs = new Map<Scalar, KeyLog>();
+
+  constructor(readonly history: History, readonly decisions: Decisions) {}
+
+  /** The lists of a key on all branches, as `listsOf` returns them, with their tombstones. */
+  listsOf(key: Scalar): Map<Branch, List> {
+    const { operations } = this.history;
+    if (!operations.steps.deleted.has(key)) return listsOf(operations, key);
+    const log = this.#logs.get(key) ?? new KeyLog(operations, key, this.decisions);
+    this.#logs.set(key, log);
+    return listsOf(operations, key, (_, stored, list) => log.fill(stored, list));
+  }
+
+  /** The choices on which an anomaly may depend that some operations show on some keys. */
+  choicesBehind(keys: readonly Scalar[], readers: readonly Operation[]): Choice[] {
+    // Any read on a later branch may be what reveals the state of a fork point.
+    const matters = ({ reader }: Choice) =>
+      reader === undefined || readers.some(({ id, isFork }) => id === reader || isFork);
+    const all = [...new Set(keys)].flatMap((
+      key,
+    ) => [...this.#logs.get(key)?.choices.values() ?? []]);
+    return all.filter(matters);
+  }
+}
+
+/** A stored step: an append or a tombstone with its value, or a read. */
+interface Entry {
+  readonly step: number;
+  readonly by: Operation;
+  readonly value: Scalar | undefined;
+  /** What a read has returned, or a delete has removed, if that is known. */
+  readonly found: readonly Scalar[] | undefined;
+}
+
+/** The writes to one key in their order, as far as a list on some branch has them. */
+type Log = readonly Scalar[];
+
+/** May a write be in the list of an operation's branch? */
+function reaches({ by }: Entry, { branch }: Operation): boolean {
+  if (by.outcome === "failed") return false;
+  return by.branch === branch || branch.departureFrom(by.branch)?.fork.precedes(by) === false;
+}
+
+/** Is a write certainly in the list of an operation's branch, if it has taken effect? */
+function isInLineage({ by }: Entry, { branch }: Operation): boolean {
+  const fork = branch.departureFrom(by.branch)?.fork;
+  return by.branch === branch || fork !== undefined && by.precedes(fork);
+}
+
+/** Restores the lists of one key. */
+class KeyLog {
+  /** The choices that the lists depend on, by their steps. */
+  readonly choices = new Map<number, Choice>();
+  readonly #decisions: Decisions;
+  readonly #entries = new Map<StoredList, Entry[]>();
+  /** The appends and the deletes, the latest first. A delete that has found nothing is only a read. */
+  readonly #writes: Entry[];
+  readonly #writers: ReadonlyMap<Scalar | undefined, Entry>;
+  /** For each value that a read has returned, the values of that read. */
+  readonly #sightings = new Map<Scalar | undefined, readonly Scalar[]>();
+  /** For each value, the writes that some read shows directly after it. */
+  readonly #followers = new Map<Scalar | undefined, Set<Entry>>();
+  /** The log up to and including each write. */
+  readonly #logs = new Map<Entry, Log>();
+
+  constructor(operations: Operations, key: Scalar, decisions: Decisions) {
+    this.#decisions = decisions;
+    for (const stored of operations.steps.keys.get(key)!) {
+      this.#entries.set(stored, entriesOf(operations, stored));
+    }
+    const all = [...this.#entries.values()].flat();
+    this.#writes = all.filter(({ value }) => value !== undefined).sort((a, b) => b.step - a.step);
+    this.#writers = new Map(this.#writes.map((write) => [write.value, write]));
+    for (const entry of all) this.#noteOrder(entry);
+  }
+
+  #noteOrder({ value: tombstone, found = [] }: Entry): void {
+    for (const [i, value] of found.entries()) {
+      if (!this.#sightings.has(value)) this.#sightings.set(value, found);
+      const next = this.#writers.get(found[i + 1] ?? tombstone);
+      if (next) this.#followers.set(value, (this.#followers.get(value) ?? new Set()).add(next));
+    }
+  }
+
+  /** Adds the steps of one branch to its list. */
+  fill(stored: StoredList, list: List): void {
+    for (const entry of this.#entries.get(stored)!) {
+      const { by, value, found } = entry;
+      if (value === undefined) {
+        if (found === undefined) list.unanswered.push(by);
+        else list.observe(by, this.#restored(entry));
+      } else if (!isTombstone(value) || by.outcome === "failed") list.append(by, value);
+      else {
+        const log = this.#logOf(entry);
+        const hasRemoved = log.at(-1) === value;
+        if (hasRemoved) list.append(by, value);
+        if (found !== undefined || !hasRemoved) list.observe(by, log);
+      }
+    }
+  }
+
+  /** What a read has returned, after what earlier deletes have removed. */
+  #restored(read: Entry): Log {
+    if (read.found!.length > 0) return this.#withPast(read.found!);
+    const deletion = this.#choose(read, this.#deletesBefore(read));
+    // A read that follows a delete of unknown outcome shows that this delete has taken effect.
+    const choice = this.choices.get(read.step);
+    if (choice !== undefined && (deletion === undefined || deletion.found !== undefined)) {
+      this.choices.set(read.step, { ...choice, reader: read.by.id });
+    }
+    return this.#logOf(deletion);
+  }
+
+  #withPast(values: readonly Scalar[]): Log {
+    const first = this.#writers.get(values[0]);
+    if (first === undefined) return values;
+    return [...this.#logOf(this.#choose(first, this.#deletesBefore(first))), ...values];
+  }
+
+  #logOf(write: Entry | undefined): Log {
+    if (write === undefined) return [];
+    if (!this.#logs.has(write)) {
+      // Choices that lead in a circle explain nothing, and any log will do for them.
+      this.#logs.set(write, []);
+      this.#logs.set(write, this.#findLog(write));
+    }
+    return this.#logs.get(write)!;
+  }
+
+  #findLog(write: Entry): Log {
+    const { value, found } = write;
+    if (found !== undefined) return [...this.#withPast(found), value!];
+    const read = this.#sightings.get(value);
+    if (read !== undefined) return this.#withPast(read.slice(0, read.indexOf(value!) + 1));
+    const before = this.#logOf(this.#choose(write, this.#writesBefore(write)));
+    const findsNothing = isTombstone(value) && (before.length === 0 || isTombstone(before.at(-1)));
+    return findsNothing ? before : [...before, value!];
+  }
+
+  #choose({ step }: Entry, options: readonly (Entry | undefined)[]): Entry | undefined {
+    if (options.length > 1) this.choices.set(step, { step, options: options.length });
+    return options[this.#decisions.get(step) ?? 0];
+  }
+
+  /**
+   * The deletes that an empty read or the first value of a list can follow, the likeliest first.
+   * `undefined` stands for none.
+   */
+  #deletesBefore({ step, by, value }: Entry): (Entry | undefined)[] {
+    const deletes = this.#writes.filter((one) =>
+      isTombstone(one.value) && reaches(one, by) && !one.found?.includes(value!)
+    );
+    const overtakes = ({ by: { id, outcome } }: Entry) =>
+      outcome === "ok" && by.outcome === "ok" && id > by.id && id < by.ended;
+    const isEarlier = (one: Entry) => one.step < step || overtakes(one);
+    return [...deletes.filter(isEarlier), undefined, ...deletes.filter((one) => !isEarlier(one))];
+  }
+
+  /** The writes that a write which no read shows can follow, the likeliest first. */
+  #writesBefore(subject: Entry): (Entry | undefined)[] {
+    const { step, by } = subject;
+    const isTaken = ({ value }: Entry) =>
+      this.#followers.get(value)?.values().some((one) => isInLineage(one, by));
+    const free = this.#writes.filter((one) => one !== subject && reaches(one, by) && !isTaken(one));
+    const { unread = [], shown = [], unlikely = [] } = Object.groupBy(free, (one) => {
+      if (one.step > step) return "unlikely";
+      if (one.found !== undefined || this.#sightings.has(one.value)) return "shown";
+      return one.by.outcome === "ok" ? "unread" : "unlikely";
+    });
+    return [...unread, ...shown, undefined, ...unlikely];
+  }
+}
+
+/** The steps on a list. A tombstone and the read that is stored after it become one entry. */
+function entriesOf(operations: Operations, stored: StoredList): Entry[] {
+  const { steps } = operations;
+  const numbers = steps.on(stored);
+  return numbers.flatMap((step, i) => {
+    if (i > 0 && isTombstone(steps.appended(numbers[i - 1]!))) return [];
+    const by = operations.get(steps.operation(step));
+    const value = steps.appended(step);
+    if (value !== undefined && !isTombstone(value)) return { step, by, value, found: undefined };
+    const found = steps.values(value === undefined ? step : step + 1);
+    return { step, by, value: found?.length === 0 ? undefined : value, found };
+  });
+}
