@@ -4,10 +4,9 @@
  *
  * @module
  */
-import { Random } from "../checker/mod.ts";
 import { leaderOf, transact } from "../conformance/drive/adapters/etcd/client.ts";
 import { open } from "../conformance/drive/adapters/etcd/mod.ts";
-import { READ_SHARE, REPLICA_SHARE } from "../conformance/drive/run/clients.ts";
+import { MAX_VALUE_SIZE } from "../conformance/drive/schedule/plan.ts";
 import { Workload } from "../conformance/drive/workload/workload.ts";
 import type { Cluster } from "../conformance/drive/store/define.ts";
 
@@ -20,16 +19,18 @@ export const KEYS = 256;
 async function loop(cluster: Cluster, seconds: number): Promise<void> {
   const leader = await leaderOf(cluster);
   const followers = cluster.nodes.filter((node) => node !== leader);
-  const random = new Random(1);
-  const workload = new Workload(random, 4, { keys: KEYS });
+  const abilities = { transactionSize: 4, deletes: false, overwrites: false };
+  const workload = new Workload(1, abilities, { keys: KEYS, maxValueSize: MAX_VALUE_SIZE });
   const end = performance.now() + seconds * 1000;
   let commits = 0;
   await Promise.all(Array.from({ length: CLIENTS }, async (_, client) => {
     while (performance.now() < end) {
-      const isOnReplica = random.fraction() < REPLICA_SHARE;
-      const operations = workload.mixed(isOnReplica ? 1 : READ_SHARE);
+      const isOnReplica = workload.drawsReplica("v1");
+      const operations = isOnReplica ? workload.reads("v1") : workload.mixed("v1");
+      const begun = workload.begin("v1", operations);
       const node = isOnReplica ? followers[client % followers.length]! : leader;
       await transact(node, operations, isOnReplica, new AbortController().signal);
+      begun.end("ok");
       if (operations.some(([kind]) => kind === "append")) commits++;
     }
   }));

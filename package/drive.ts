@@ -10,6 +10,7 @@ export type {
   ChangedFile,
   Handler,
   Hello,
+  Kinds,
   KnownFailure,
   ListOperation,
   NodeReport,
@@ -20,7 +21,17 @@ export type {
   StorageNode,
   Tolerance,
   Tolerances,
+  Variant,
 } from "../conformance/drive/protocol/protocol.ts";
+export {
+  defineSqlStore,
+  type EmbeddedSqlStore,
+  type ServerSqlStore,
+  type SqlDatabases,
+  type SqlDialect,
+  type SqlMaintenance,
+  type SqlSession,
+} from "../conformance/drive/sql/mod.ts";
 export {
   type DriveOptions,
   type ScenarioStep,
@@ -34,6 +45,8 @@ export {
   type EmbeddedStore,
   type Eventually,
   type Node,
+  type OfKinds,
+  type Operation,
   type Reads,
   Rejected,
   type Role,

@@ -83,6 +83,15 @@ export class HistoryCheck {
     else this.#kept.push([line, Object(event)]);
   }
 
+  /** Has the history a violation that no later event could undo? No event may be added after this. */
+  isViolatedSoFar(): boolean {
+    const history = this.streamed;
+    for (const [line, event] of this.#kept === undefined ? [] : placingsOf(this.#kept)[0]!) {
+      history.add(event, line);
+    }
+    return cutOffReport(history, "", undefined).verdict === "violated";
+  }
+
   /**
    * The report on the history, or on the placing that explains the longest part of it.
    *

@@ -24,7 +24,7 @@ import type { StoreSource } from "../drive/host_task.ts";
 import { runScenarios } from "../drive/jobs.ts";
 import { printedProgress } from "../drive/report/progress.ts";
 import type { Store, Target } from "../drive/store/connection.ts";
-import { AdapterError, type KnownFailure } from "../drive/protocol/protocol.ts";
+import { AdapterError, type KnownFailure, type Variant } from "../drive/protocol/protocol.ts";
 import { failureLines } from "../drive/report/failure.ts";
 import { type DriveReport, driveReport, type Findings } from "../drive/report/report.ts";
 import { reportSheet } from "../drive/report/sheet.ts";
@@ -101,7 +101,7 @@ export const options = {
     type: "number",
     value: "N",
     ...WORKLOAD_LIMITS.keys,
-    summary: "The keys in use at once (default: 4, or 256 with --soak)",
+    summary: "The hot keys, which get most operations (default: 4, or 256 with --soak)",
   },
   clients: {
     type: "number",
@@ -113,7 +113,12 @@ export const options = {
     type: "number",
     value: "BYTES",
     ...WORKLOAD_LIMITS.valueSize,
-    summary: "Pads each value to this size, and checks the padding",
+    summary: "Pads each value to this size (default: mixed sizes up to 20,000)",
+  },
+  variant: {
+    type: "list",
+    value: "NAME=VALUE,...",
+    summary: "Gives every run these values of the store's variants (default: runs draw them)",
   },
   mutant: {
     type: "string",
@@ -146,6 +151,7 @@ export const options = {
     summary: "Replays the schedule of a saved run several times, and says how often it failed",
     besides: [
       "open",
+      "variant",
       "runs",
       "states",
       "shrink",
@@ -268,6 +274,12 @@ function workloadOf({ keys, clients, "value-size": valueSize }: Values): Workloa
   return { ...keys && { keys }, ...clients && { clients }, ...valueSize && { valueSize } };
 }
 
+function variantOf({ variant = [] }: Values): Variant {
+  const pairs = variant.map((pair) => pair.split("="));
+  if (pairs.every(({ length }) => length === 2)) return Object.fromEntries(pairs);
+  throw new UsageError(`--variant takes pairs such as layout=index, not ${variant.join()}`);
+}
+
 function listed({ name, summary, mechanisms, script }: Scenario) {
   return { name, summary, mechanisms, ...script && { steps: script.map(stepText) } };
 }
@@ -372,6 +384,7 @@ async function driveAll(
       out: values.out ?? "counterexamples",
       keep: values.keep,
       workload: workloadOf(values),
+      variant: variantOf(values),
       shrinkSeconds: shrinkSecondsOf(values),
       onStart: (started) => store = started,
       onResult(result) {

@@ -31,6 +31,11 @@ describe("fault scenarios check a database at the consistency level that it decl
     );
     assertEquals(others.map(({ name, reason, failure }) => [name, reason ?? failure?.rules]), [
       ["replica-reads", "the store has no replicas"],
+      ["marks-across-a-bulk-delete", "the store has no `deletes`"],
+      ["marks-outlive-expiry", "the adapter has no expire"],
+      ["bulk-delete-then-crash", "the store has no `deletes`"],
+      ["close-after-recovery", "the adapter has no shut-down"],
+      ["close-then-power-cut", "the adapter has no shut-down"],
       ["older-disk-returns-at-once", NO_OLDER_DISKS],
       ["older-disk-meets-a-lagging-node", NO_OLDER_DISKS],
       ["random-older-disks", NO_OLDER_DISKS],

@@ -5,8 +5,7 @@
  */
 import { readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { Random } from "../../checker/mod.ts";
-import type { HistoryEvent } from "../../spec/history/mod.ts";
+import { type HistoryEvent, isWrite } from "../../spec/history/mod.ts";
 import { violatedIn } from "../check/report.ts";
 import { UsageError } from "../cli/command.ts";
 import { callsText, type CrashCause, crashCauseOf } from "./crash_states/cause.ts";
@@ -15,6 +14,7 @@ import type { Tree } from "./crash_states/disk.ts";
 import { Laboratory, reportOn, treeOf, type Trial } from "./crash_states/laboratory.ts";
 import { readDisk, Stage } from "./crash_states/real_folders.ts";
 import { type CrashState, readCalls, Recording } from "./crash_states/recording.ts";
+import type { Heritage } from "./crash_states/recovery.ts";
 import { type Limits, Search } from "./crash_states/search.ts";
 import { situationAfter } from "./crash_states/situation.ts";
 import type { KnownFailure, NodeReport, Store } from "./protocol/protocol.ts";
@@ -26,7 +26,7 @@ import { chainOf, hasLinks, kindOf } from "./schedule/known_failures.ts";
 import type { Plan } from "./schedule/plan.ts";
 import { stepText } from "./schedule/step.ts";
 import { BEFORE } from "./testbed/strace.ts";
-import { Workload } from "./workload/workload.ts";
+import { Values } from "./workload/values.ts";
 
 /** The files of a saved crash state: the calls that lead to it, and its {@link SavedCrash}. */
 const CALLS_FILE = "calls.txt";
@@ -55,11 +55,12 @@ export interface CrashOptions {
   readonly onProgress: (text: string) => void;
 }
 
-/** A workload with the keys of a history, whose values are new to it and to a repeat of its run. */
-function workloadAfter(events: readonly HistoryEvent[], plan: Plan, store: Store): Workload {
-  const workload = new Workload(new Random(plan.seed), store.transactionSize, plan.workload ?? {});
-  workload.continueAfter(events.flatMap(({ value = [] }) => value));
-  return workload;
+/** The keys of a history and one more, and values that are new to it and to a repeat of its run. */
+function heritageOf(events: readonly HistoryEvent[], { workload = {}, variant }: Plan): Heritage {
+  const steps = events.flatMap(({ value = [] }) => value);
+  const values = new Values(workload);
+  values.continueAfter(steps);
+  return { keys: Math.max(0, ...steps.map(([, key]) => Number(key))) + 2, values, variant };
 }
 
 function recordingOf(run: Run, { scratch, nodes }: Store): Recording {
@@ -93,9 +94,9 @@ export async function withCrashStates(
   const recording = recordingOf(run, store);
   const unknown = (reason: string) => ({ ...passed, verdict: "unknown", reason } as const);
   if (recording.doubt !== undefined) return unknown(recording.doubt);
-  const workload = workloadAfter(recording.events, run.plan, store);
+  const heritage = heritageOf(recording.events, run.plan);
   const mayBatch = store.batches && !recording.isBoundToPath;
-  const laboratory = new Laboratory(runner.connection, workload, dirname(run.logs), mayBatch);
+  const laboratory = new Laboratory(runner.connection, heritage, dirname(run.logs), mayBatch);
   const last = recording.points.at(-1)!.states[0]!;
   const doubt = await doubtAboutCopies(laboratory, last, run, passed.name, runner);
   if (doubt !== undefined) return unknown(doubt);
@@ -107,7 +108,7 @@ export async function withCrashStates(
     onProgress,
   });
   await runner.seated(() => search.run(recording));
-  const extent = { folders: laboratory.folders.size, isPadded: workload.isPadded };
+  const extent = { folders: laboratory.folders.size, isPadded: heritage.values.isPadded };
   return await resultOf(passed, search, extent, run.plan, options);
 }
 
@@ -135,7 +136,7 @@ async function doubtAboutCopies(
 /** The known failure whose chain is in a trial's history before its recovery, if there is one. */
 function knownFailureOf({ events, rules, line }: Trial, store: Store): KnownFailure | undefined {
   const actions = events.slice(0, line).filter(({ type }) => type === "invoke");
-  const links = actions.map(({ f, operation }) => [f!, `${f}:${operation}`]);
+  const links = actions.map(({ f, operation, kind }) => [f!, `${f}:${operation ?? kind}`]);
   const excusing = (rule: string) =>
     store.knownFailures.find(({ kind, after }) =>
       kind === kindOf(rule) && hasLinks([...links, ["crash"]], after)
@@ -207,9 +208,7 @@ function failureOf(
 ): Failure {
   const values = reportOn(events);
   const rules = violatedIn(values).map(({ id }) => id);
-  const commits = events.filter(({ type, value }) =>
-    type === "ok" && value?.some(([kind]) => kind === "append")
-  );
+  const commits = events.filter(({ type, value }) => type === "ok" && value?.some(isWrite));
   return {
     ...plan,
     steps: plan.steps.map(stepText),
@@ -248,8 +247,8 @@ export async function openSaved(
   { runner, store }: CrashOptions,
 ): Promise<ScenarioResult> {
   const { crash: { line, ...crash }, before, tree } = readSaved(folder, store);
-  const workload = workloadAfter(before, plan, store);
-  const laboratory = new Laboratory(runner.connection, workload, runner.newFolder(), false);
+  const heritage = heritageOf(before, plan);
+  const laboratory = new Laboratory(runner.connection, heritage, runner.newFolder(), false);
   const { events, alone } = await runner.seated(() =>
     laboratory.open(tree, situationAfter(before))
   );

@@ -99,11 +99,7 @@ export async function runScenarios(
   const first = await Suite.open(subject, { ...options, signal, onFailure });
   const { store } = first;
   options.onStart?.(store);
-  const tasks = scenarios.map((scenario, index) => ({
-    scenario,
-    index,
-    plans: first.plansOf(scenario),
-  }));
+  const tasks = await tasksOn(first, scenarios);
   const applicable = tasks.filter(({ plans }) => typeof plans !== "string");
   const jobs = "hello" in subject ? 1 : Math.min(options.jobs ?? store.jobs, applicable.length);
   const ordered = jobs > 1 ? longFirst(tasks, store) : tasks;
@@ -134,6 +130,20 @@ interface Task {
   readonly plans: readonly Plan[] | string;
 }
 
+/** Plans the scenarios. If that fails, the suite is closed. */
+async function tasksOn(suite: Suite, scenarios: readonly Scenario[]): Promise<Task[]> {
+  try {
+    return scenarios.map((scenario, index) => ({
+      scenario,
+      index,
+      plans: suite.plansOf(scenario),
+    }));
+  } catch (error) {
+    await suite[Symbol.asyncDispose]();
+    throw error;
+  }
+}
+
 /** The number of steps in all runs from which a scenario counts as long. */
 const LONG_SCENARIO = 200;
 
@@ -154,14 +164,14 @@ function longFirst(tasks: readonly Task[], { knownFailures }: Store): Task[] {
 /** The most scenarios that share a batch. */
 const GROUP = 16;
 
-/** Gathers the scenarios whose one run fits in a batch. Each other scenario is a group of its own. */
+/** Gathers the scenarios whose few runs fit in a batch. Each other scenario is a group of its own. */
 function inGroups(tasks: readonly Task[], size: number): Task[][] {
   const groups: Task[][] = [];
   let open: Task[] = [];
   for (const task of tasks) {
     const { plans } = task;
-    const isPlain = typeof plans !== "string" && plans.length === 1 &&
-      fitsInBatch(plans[0]!);
+    const isPlain = typeof plans !== "string" && !task.scenario.isRandom &&
+      !task.scenario.isReplay && plans.every(fitsInBatch);
     if (!isPlain) {
       groups.push([task]);
       continue;

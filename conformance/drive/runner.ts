@@ -11,10 +11,10 @@ import { AdapterError } from "./protocol/protocol.ts";
 import { ALONE, type Crowd } from "./run/crowd.ts";
 import { DISKS, keepRun, type KeptRun } from "./run/folder.ts";
 import { Journal } from "./run/journal.ts";
-import { takesPadding } from "./run/padding.ts";
+import { keepsPadding } from "./run/padding.ts";
 import { Run } from "./run/run.ts";
 import { inWaves } from "./run/waves.ts";
-import type { Plan } from "./schedule/plan.ts";
+import { MAX_VALUE_SIZE, type Plan } from "./schedule/plan.ts";
 import { faultsIn } from "./schedule/step.ts";
 import { Connection, type Target } from "./store/connection.ts";
 
@@ -151,23 +151,26 @@ export class Runner implements AsyncDisposable {
     return await work();
   }
 
-  /** A plan without its mixed sizes of values, if the store's file cannot take those. */
-  async fitted(plan: Plan): Promise<Plan> {
-    const { maxValueSize, ...workload } = plan.workload ?? {};
-    if (maxValueSize === undefined) return plan;
-    this.#group.takesPadding ??= this.#takesPadding(maxValueSize);
-    return await this.#group.takesPadding ? plan : { ...plan, workload };
+  /** A plan with mixed sizes of values, unless the store has no bytes or its file takes no padding. */
+  async #fitted(plan: Plan): Promise<Plan> {
+    const { maxValueSize = MAX_VALUE_SIZE, ...workload } = plan.workload ?? {};
+    if (workload.valueSize !== undefined || this.connection.can("tick")) return plan;
+    this.#group.takesPadding ??= this.#takesPadding();
+    const isPadded = await this.#group.takesPadding;
+    return { ...plan, workload: isPadded ? { ...workload, maxValueSize } : workload };
   }
 
-  async #takesPadding(size: number): Promise<boolean> {
+  async #takesPadding(): Promise<boolean> {
     try {
-      return await this.seated(() => takesPadding(this.connection, size, this.newFolder()));
+      const isKept = await this.seated(() => keepsPadding(this.connection, this.newFolder()));
+      if (isKept !== undefined) return isKept;
     } catch (error) {
-      if (!(error instanceof AdapterError)) throw error;
       // Any error that is not about the padding recurs in the run.
-      await this.#restartAdapter();
-      return false;
+      if (!(error instanceof AdapterError)) throw error;
     }
+    // The padding may have confused the adapter.
+    await this.#restartAdapter();
+    return false;
   }
 
   /** Carries out plans of several scenarios in batches, before their scenarios ask for them. */
@@ -194,13 +197,14 @@ export class Runner implements AsyncDisposable {
     const end = some.findIndex((plan) => !fitsInBatch(plan));
     const batch = end < 0 ? some : some.slice(0, end);
     if (batch.length < 2) return 0;
+    const fitted = await Promise.all(batch.map((plan) => this.#fitted(plan)));
     using seat = await this.#group.crowd.enter();
     const runs: Run[] = [];
     const deadline = performance.now() + BATCH_MS;
     try {
       const { timeoutSeconds } = this.connection.store;
       const isOver = () => performance.now() > deadline;
-      await inWaves(batch, { timeoutSeconds, isOver }, (plan, slot) => {
+      await inWaves(fitted, { timeoutSeconds, isOver }, (plan, slot) => {
         runs[slot] = this.#newRun(plan);
         return runs[slot].record(this.connection.inSlot(slot), { seat });
       });
@@ -233,7 +237,7 @@ export class Runner implements AsyncDisposable {
   }
 
   async #execute(scenario: string, plan: Plan, onStep: OnStep = () => {}): Promise<Run> {
-    const run = this.#newRun(plan);
+    const run = this.#newRun(await this.#fitted(plan));
     try {
       // Load on the machine does not slow down virtual time.
       using seat = this.connection.can("tick") ? ALONE : await this.#group.crowd.enter();
@@ -263,10 +267,15 @@ export class Runner implements AsyncDisposable {
     if (run.hasWorked || run.violated.length === 0) return;
     const { workingSeed } = this.#group;
     const isTrial = workingSeed === undefined && run.history.actions.length === 0;
-    const plan: Plan = { seed: workingSeed ?? run.plan.seed, steps: [{ do: "commit", count: 1 }] };
+    const { variant } = run.plan;
+    const plan: Plan = {
+      seed: workingSeed ?? run.plan.seed,
+      steps: [{ do: "commit", count: 1 }],
+      ...variant && { variant },
+    };
     const trial = isTrial ? run : await this.#execute(scenario, plan);
     if (trial.hasWorked) return;
-    const kind = trial.answers.works("append") ? "read" : "append";
+    const kind = trial.answers.works("write") ? "read" : "write";
     const what = kind === "read" ? "answered no read" : "committed no transaction";
     const error = this.connection.error(
       `${what} in ${this.connection.store.recoverySeconds} s after reset\n` +

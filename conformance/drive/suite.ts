@@ -8,7 +8,7 @@ import { type Cause, causeOf, violatedOfKind } from "./cause.ts";
 import { openSaved, withCrashStates } from "./crash_result.ts";
 import type { StoreSource } from "./host_task.ts";
 import { testbedCommand } from "./launch.ts";
-import { AdapterError, type KnownFailure, type Store } from "./protocol/protocol.ts";
+import { AdapterError, type KnownFailure, type Store, type Variant } from "./protocol/protocol.ts";
 import { decisiveRules, type Failure, type ScenarioResult } from "./result.ts";
 import { Crowd } from "./run/crowd.ts";
 import type { Run } from "./run/run.ts";
@@ -20,6 +20,7 @@ import { type Budget, hasVirtualTime, type Scenario } from "./schedule/scenario.
 import { shrunk } from "./schedule/shrink.ts";
 import { stepText } from "./schedule/step.ts";
 import { untestableIn } from "./schedule/support.ts";
+import { assertListed, varied } from "./schedule/variety.ts";
 import type { Target } from "./store/connection.ts";
 import { Tally } from "./tally.ts";
 import type { FileSystem } from "./testbed/disk.ts";
@@ -40,6 +41,8 @@ export interface SuiteOptions extends RunnerOptions, Budget {
   readonly shrinkSeconds?: number | undefined;
   /** The settings that replace those of each scenario's workload. */
   readonly workload?: WorkloadSettings | undefined;
+  /** The values of the store's variants that all runs have. The others are drawn. */
+  readonly variant?: Variant | undefined;
   /** The failures that the user knows of, besides the store's `knownFailures`. */
   readonly expected?: readonly KnownFailure[] | undefined;
   /** The words of `--skip`. No schedule has the faults of a group among them. */
@@ -117,11 +120,16 @@ export class Suite implements AsyncDisposable {
     return this.#runner[Symbol.asyncDispose]();
   }
 
-  /** The plans of a scenario, or the reason why it does not apply to the store. */
+  /**
+   * The plans of a scenario, or the reason why it does not apply to the store.
+   *
+   * @throws {UsageError} If the options or a saved plan name a variant that the store lacks.
+   */
   plansOf(scenario: Scenario): readonly Plan[] | string {
     const plans = scenario.plans(this.store, this.#options);
     if (typeof plans === "string") return plans;
-    return plans.map((plan) => {
+    return varied(scenario, plans, this.store, this.#options).map((plan) => {
+      assertListed(plan.variant ?? {}, this.store);
       const workload = { ...plan.workload, ...this.#options.workload };
       return Object.keys(workload).length > 0 ? { ...plan, workload } : plan;
     });
@@ -199,7 +207,7 @@ export class Suite implements AsyncDisposable {
         continue;
       }
       // Only a run of its own can accuse a store.
-      const alone = await this.#settle(scenario, await this.#runner.fitted(plan), place);
+      const alone = await this.#settle(scenario, plan, place);
       const isIdle = !scenario.about.some((action) => alone.run.happened.has(action));
       if (plan.family !== undefined && isIdle) exhausted.add(plan.family);
       const isOnlyInBatch = run !== undefined && run.violated.length > 0 && alone.verdict;

@@ -5,7 +5,12 @@
  */
 import { whyNodeIsTooOld } from "../runtime/node_version.ts";
 import { sourceOf } from "./host_task.ts";
-import { type Adapter, AdapterError, type KnownFailure } from "./protocol/protocol.ts";
+import {
+  type Adapter,
+  AdapterError,
+  type KnownFailure,
+  type Variant,
+} from "./protocol/protocol.ts";
 import type { ScenarioResult } from "./result.ts";
 
 /** How a store is tested. */
@@ -20,6 +25,8 @@ export interface DriveOptions {
   readonly allowUnknown?: boolean;
   /** The seed of the workload and of the random schedules. Default: 1. */
   readonly seed?: number;
+  /** The values of the store's `variants` that every run has. Default: runs draw them. */
+  readonly variant?: Variant;
   /** The failures that are known, besides the store's `knownFailures`. */
   readonly expectedFailures?: readonly KnownFailure[];
   /** The folder in which failed runs are kept. Default: `counterexamples`. */
@@ -73,6 +80,7 @@ export async function scenarioSteps(
     runs,
     expected,
     seed: options.seed ?? 1,
+    variant: options.variant,
     out: options.out ?? "counterexamples",
     damageFiles: options.damageFiles,
     fileSystem: options.disk,

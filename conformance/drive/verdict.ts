@@ -48,6 +48,7 @@ const MECHANISM_OF: Readonly<Record<string, Mechanism>> = {
   "add-member": "quorum writes",
   failover: "failover",
   mark: "backtrack",
+  expire: "backtrack",
   backtrack: "backtrack",
   clone: "clones",
   delete: "clones",
@@ -55,7 +56,9 @@ const MECHANISM_OF: Readonly<Record<string, Mechanism>> = {
 
 /** The mechanisms that known failures count against: those of their chains, whatever else a run did. */
 export function blamedFor(all: Iterable<KnownFailure>): readonly Mechanism[] {
-  const links = [...all].flatMap(({ after }) => after).map((link) => MECHANISM_OF[link]);
+  const links = [...all].flatMap(({ after }) => after).map((link) =>
+    MECHANISM_OF[link.split(":")[0]!]
+  );
   return orOrderedCommit(MECHANISMS.filter((one) => links.includes(one)));
 }
 

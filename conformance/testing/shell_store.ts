@@ -23,6 +23,8 @@ export function shellStore(hello: Partial<Hello> = {}, hooks: ShellHooks = {}): 
   };
   const script = `${start}
     while read -r line; do
+      # The padding of a value is cut off, because a shell is slow to match a long line.
+      [ \${#line} -lt 1000 ] || { line=$(printf %.200s "$line"); line=\${line%,\\"*}; }
       id=\${line#*:}; id=\${id%%,*}; reads=; outcome=ok
       operands=\${line##*[[]}; operands=\${operands%%]*}; operands=\${operands#*,}
       key=\${operands%,*}

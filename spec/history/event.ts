@@ -83,7 +83,7 @@ export interface HistoryEvent {
   /** The client or operator. A process runs one operation at a time. Default: 0. */
   readonly process?: Scalar;
   /**
-   * `mark`, `backtrack`, `clone`, `delete`, `maintain`, or a fault such as `crash`. A transaction is known by
+   * `mark`, `expire`, `backtrack`, `clone`, `delete`, `maintain`, or a fault such as `crash`. A transaction is known by
    * its `value`, whatever this field says.
    */
   readonly f?: string;
@@ -99,6 +99,8 @@ export interface HistoryEvent {
   readonly as?: string;
   /** The maintenance operation of a `maintain`. It is not checked. */
   readonly operation?: string;
+  /** The kind of a mark, a backtrack or a clone. It is not checked. */
+  readonly kind?: string;
   /** The client connection that the request named. It is not checked. */
   readonly connection?: string;
   /** The target of a fault, or the node that ran a transaction. */
@@ -140,6 +142,7 @@ const FAULTS: readonly string[] = [
 /** The operations that are no transactions. */
 export const OPERATOR_VERBS: readonly string[] = [
   "mark",
+  "expire",
   "backtrack",
   "clone",
   "delete",

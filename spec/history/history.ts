@@ -168,8 +168,8 @@ export class History {
     if (verb === "backtrack") return this.#beginBacktrack(event, line);
     if (verb === "clone") return this.#beginClone(event, line);
     if (verb === "delete") return this.#beginDeletion(event);
-    // Maintenance must not change what clients see, and so excuses nothing.
-    if (verb === "maintain") return () => {};
+    // Maintenance and expiry must not change what clients see, and so excuse nothing.
+    if (verb === "maintain" || verb === "expire") return () => {};
     if (!isFault(event)) return beginIdle(verb, event, line);
     if (!EFFECTS.includes(event.effect ?? "none")) {
       throw new HistoryError(line, `"effect" is one of ${EFFECTS.join(", ")}`);

@@ -106,7 +106,7 @@ class Images {
     for (const [kind, key, value] of operations) {
       const list = lists.get(key)!;
       if (kind === "read") reads.push([...list]);
-      else {
+      if (kind === "append") {
         writes.set(offsetOf(key, list.length), value);
         list.push(value);
       }

@@ -15,11 +15,10 @@ import { inWaves } from "../run/waves.ts";
 import type { Connection } from "../store/connection.ts";
 import { Turns } from "../store/turns.ts";
 import { type Positions, positionsIn } from "../testbed/strace.ts";
-import type { Workload } from "../workload/workload.ts";
 import { hashOfTree, type Tree } from "./disk.ts";
 import { readDisk, Stage } from "./real_folders.ts";
 import { type CrashState, readCalls, Recording } from "./recording.ts";
-import { type Loader, Recovery } from "./recovery.ts";
+import { type Heritage, type Loader, Recovery } from "./recovery.ts";
 import { endingInCrash, type Situation, situationAfter } from "./situation.ts";
 
 /** A batch ends after this time, because a slow store is often large, and all its folders stay open. */
@@ -62,7 +61,7 @@ export class Laboratory {
   /** The hashes of the folders that were opened. */
   readonly folders = new Set<string>();
   readonly #connection: Connection;
-  readonly #workload: Workload;
+  readonly #heritage: Heritage;
   readonly #scratch: string;
   readonly #stage: Stage;
   readonly #turns = new Turns();
@@ -71,9 +70,9 @@ export class Laboratory {
   readonly #situations = new Map<CrashState["point"], Situation>();
 
   /** @param scratch A temporary folder, which the adapter can reach too. */
-  constructor(connection: Connection, workload: Workload, scratch: string, mayBatch: boolean) {
+  constructor(connection: Connection, heritage: Heritage, scratch: string, mayBatch: boolean) {
     this.#connection = connection;
-    this.#workload = workload;
+    this.#heritage = heritage;
     this.#scratch = scratch;
     this.#stage = new Stage(join(scratch, "stage"));
     this.mayBatch = mayBatch;
@@ -131,7 +130,7 @@ export class Laboratory {
 
   /** Recovers from a folder alone. Without a folder, recovers from the disk that the node has. */
   async open(tree: Tree | undefined, situation: Situation): Promise<Required<Opening>> {
-    const options = { workload: this.#workload, isPatient: true };
+    const options = { heritage: this.#heritage, isPatient: true };
     const recovery = new Recovery(this.#connection, situation, options);
     const logs = this.#newFolder();
     await recovery.resume(tree && this.#loader(this.#connection, () => tree, { logs }));
@@ -153,7 +152,9 @@ export class Laboratory {
     return (create) =>
       this.#turns.take(() => {
         this.#stage.show(tree());
-        return connection.call("load", { ...place, image: this.#stage.path, create });
+        const { variant } = this.#heritage;
+        const fields = { ...place, image: this.#stage.path, create, ...variant && { variant } };
+        return connection.call("load", fields);
       });
   }
 
@@ -201,7 +202,7 @@ export class Laboratory {
     await this.#inWaves(states, performance.now() + BATCH_MS, async (state, slot) => {
       const connection = this.mayBatch ? this.#connection.inSlot(slot) : this.#connection;
       const recovery = new Recovery(connection, this.situationOf(state), {
-        workload: this.#workload,
+        heritage: this.#heritage,
         isPatient: !this.mayBatch,
         onEvent: () => onEvent?.(slot),
       });

@@ -7,7 +7,7 @@
 import { Buffer } from "node:buffer";
 import { readFileSync } from "node:fs";
 import { join, matchesGlob } from "node:path";
-import type { HistoryEvent } from "../../../spec/history/mod.ts";
+import { type HistoryEvent, isWrite } from "../../../spec/history/mod.ts";
 import { outputOf, type Positions, programsIn } from "../testbed/strace.ts";
 import type { Disk, Tree } from "./disk.ts";
 import { type Act, actText, Interpreter, shapeOf } from "./interpreter.ts";
@@ -201,7 +201,7 @@ export class Recording {
 function acknowledged(event: HistoryEvent, line: number): string | undefined {
   if (event.type !== "ok" || event.node !== undefined) return undefined;
   if (event.value === undefined) return operationText(event);
-  return event.value.some(([kind]) => kind === "append") ? `T${line}` : undefined;
+  return event.value.some(isWrite) ? `T${line}` : undefined;
 }
 
 /** An operation on a volume as its step, such as `backtrack v1 m1`. */

@@ -4,11 +4,12 @@
  *
  * @module
  */
-import type { HistoryEvent, Step } from "../../../spec/history/mod.ts";
+import type { HistoryEvent, Scalar } from "../../../spec/history/mod.ts";
 import { sleep } from "../../runtime/processes.ts";
-import type { ListOperation, NodeReport, Reply, Requests } from "../protocol/protocol.ts";
+import type { ListOperation, NodeReport, Reply, Requests, Variant } from "../protocol/protocol.ts";
 import type { Connection } from "../store/connection.ts";
-import type { Workload } from "../workload/workload.ts";
+import { kindsFor } from "../schedule/variety.ts";
+import { completionOf, invocationOf, type Values } from "../workload/values.ts";
 import { operationText } from "./recording.ts";
 import type { Situation } from "./situation.ts";
 
@@ -16,10 +17,18 @@ import type { Situation } from "./situation.ts";
 const STARTS = 3;
 const RETRY_MS = 50;
 
+/** What all recoveries from one run share. */
+export interface Heritage {
+  /** The number of keys. The run has not written the last. */
+  readonly keys: number;
+  /** Supplies values that no other recovery has. */
+  readonly values: Values;
+  readonly variant: Variant | undefined;
+}
+
 /** How a recovery is carried out. */
 export interface RecoveryOptions {
-  /** Supplies the keys to read, and values that no other recovery has. */
-  readonly workload: Workload;
+  readonly heritage: Heritage;
   /** False to give up at the first error. The result then cannot accuse the store of a stall. */
   readonly isPatient: boolean;
   /** Called before each event is added. */
@@ -48,6 +57,8 @@ export class Recovery {
   readonly #options: RecoveryOptions;
   readonly #node: string;
   readonly #volumes: string[];
+  /** What the last read of each key has returned on each volume, unless the key was written since. */
+  readonly #lists = new Map<string, Map<number, readonly Scalar[]>>();
   #starts = 0;
 
   constructor(connection: Connection, situation: Situation, options: RecoveryOptions) {
@@ -191,26 +202,32 @@ export class Recovery {
   }
 
   async #transact(volume: string, operations: readonly ListOperation[]): Promise<Reply> {
-    const { workload } = this.#options;
-    const invoked = operations.map((one) => one.slice(0, 3) as unknown as Step);
+    const { values } = this.#options.heritage;
+    const invoked = operations.map(invocationOf);
+    const known = this.#listsOn(volume);
     lastClient++;
     const request = { process: lastClient, f: "txn", volume };
     this.#record({ type: "invoke", ...request, value: invoked });
     const reply = await this.#connection.call("transact", { volume, operations });
-    const lists = (reply.reads ?? []).values();
-    const value = reply.outcome !== "ok"
-      ? invoked
-      : invoked.map((step): Step =>
-        step[0] === "append"
-          ? step
-          : ["read", step[1], lists.next().value!.map((one) => workload.unpadded(one) ?? `${one}`)]
-      );
+    const lists = reply.reads?.map((list) => list.map((one) => values.unpadded(one) ?? `${one}`));
+    const value = reply.outcome === "ok" ? completionOf(operations, lists ?? [], known) : invoked;
+    for (const [kind, key, list] of value) {
+      if (kind === "read" && list) known.set(key as number, list);
+      else known.delete(key as number);
+    }
     this.#record({ ...request, ...endOf(reply), value });
     return reply;
   }
 
+  /** Until a read says otherwise, only the key that the run has not written is known. */
+  #listsOn(volume: string): Map<number, readonly Scalar[]> {
+    const known = this.#lists.get(volume) ?? new Map([[this.#options.heritage.keys - 1, []]]);
+    this.#lists.set(volume, known);
+    return known;
+  }
+
   async #read(volume: string): Promise<void> {
-    const { workload: { keys } } = this.#options;
+    const { keys } = this.#options.heritage;
     const reads = Array.from({ length: keys }, (_, key) => ["read", key] as const);
     while (reads.length > 0) {
       const operations = reads.splice(0, this.#connection.store.transactionSize);
@@ -223,20 +240,30 @@ export class Recovery {
   }
 
   /**
-   * Appends to each key whose write may be torn, because a store may keep keys in different files. Each
-   * append is alone: the end of a larger transaction could pass for that of the torn one.
+   * Writes each key whose write may be torn, because a store may keep keys in different files. Each
+   * write is alone: the end of a larger transaction could pass for that of the torn one.
    */
   async #commit(volume: string): Promise<void> {
-    const { openKeys } = this.#situation;
-    for (const key of openKeys.length > 0 ? openKeys : [0]) {
-      const append = () => this.#transact(volume, [this.#options.workload.smallAppendTo(key)]);
-      await this.#insist({ awaited: "commit", volume }, append);
+    const { keys, values } = this.#options.heritage;
+    const { overwrites } = this.#connection.store;
+    const known = this.#listsOn(volume);
+    const torn = this.#situation.openKeys.filter((key) => !overwrites || known.has(key));
+    for (const key of torn.length > 0 ? torn : [keys - 1]) {
+      await this.#insist({ awaited: "commit", volume }, async () => {
+        // After a failed attempt, an overwrite must first learn what it replaces.
+        const read = overwrites && !known.has(key) && await this.#transact(volume, [["read", key]]);
+        if (read && read.outcome !== "ok") return read;
+        return await this.#transact(volume, [
+          values.write(key, 0, overwrites ? known.get(key) : undefined),
+        ]);
+      });
     }
   }
 
   /** Returns false if the store does not support that backtrack. */
   async #restore(volume: string, mark: string): Promise<boolean> {
-    const backtrack = () => this.#send("backtrack", { volume, mark });
+    const [kind] = kindsFor("backtrack", this.#situation.kinds[mark], this.#connection.store);
+    const backtrack = () => this.#send("backtrack", { volume, mark, ...kind && { kind } });
     return (await this.#insist({ awaited: "restore", mark }, backtrack)).outcome === "ok";
   }
 

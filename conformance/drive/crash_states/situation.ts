@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { FIRST_VOLUME, type HistoryEvent } from "../../../spec/history/mod.ts";
+import { FIRST_VOLUME, type HistoryEvent, isWrite } from "../../../spec/history/mod.ts";
 
 /** What a store should have after a crash. */
 export interface Situation {
@@ -13,9 +13,11 @@ export interface Situation {
   readonly hasCommitted: boolean;
   /** Each volume, with the marks on the way to its state. */
   readonly volumes: Readonly<Record<string, readonly string[]>>;
+  /** The kind of each mark that has one. */
+  readonly kinds: Readonly<Record<string, string>>;
   /** The invocation of the operation on a volume that the crash has interrupted. */
   readonly interrupted?: HistoryEvent;
-  /** The keys to which the interrupted transactions were appending. */
+  /** The keys to which the interrupted transactions were writing. */
   readonly openKeys: readonly number[];
 }
 
@@ -32,26 +34,27 @@ function openIn(events: readonly HistoryEvent[]): HistoryEvent[] {
 /** The situation after some events. */
 export function situationAfter(events: readonly HistoryEvent[]): Situation {
   const volumes: Record<string, readonly string[]> = { [FIRST_VOLUME]: [] };
+  const kinds: Record<string, string> = {};
   let hasCommitted = false;
   let interrupted: HistoryEvent | undefined;
   for (const { time: _time, connection: _connection, ...event } of events) {
-    const { type, f, value, volume, mark = "", as = "" } = event;
-    hasCommitted ||= type === "ok" && (value ?? []).some(([kind]) => kind === "append");
+    const { type, f, value, volume, mark = "", as = "", kind } = event;
+    hasCommitted ||= type === "ok" && (value ?? []).some(isWrite);
     if (value !== undefined || volume === undefined) continue;
     if (type !== "unknown") interrupted = type === "invoke" ? event : undefined;
     // Nothing is promised of a volume once its deletion has begun.
     if (f === "delete") delete volumes[volume];
+    if (f === "expire") volumes[volume] = volumes[volume]!.filter((one) => one !== mark);
+    if (f === "mark" && kind) kinds[mark] = kind;
     if (f === "backtrack") volumes[volume] = upTo(volumes[volume]!, mark);
     if (f === "mark" && type === "ok") volumes[volume] = [...volumes[volume]!, mark];
     if (f === "clone" && type === "ok") volumes[as] = [];
   }
   // A run sends its first request once the store is created.
   const isCreated = events.some(({ volume }) => volume !== undefined);
-  const appends = openIn(events).flatMap(({ value = [] }) => value).filter(([kind]) =>
-    kind === "append"
-  );
-  const openKeys = [...new Set(appends.map(([, key]) => Number(key)))];
-  return { isCreated, hasCommitted, openKeys, volumes, ...interrupted && { interrupted } };
+  const writes = openIn(events).flatMap(({ value = [] }) => value).filter(isWrite);
+  const openKeys = [...new Set(writes.map(([, key]) => Number(key)))];
+  return { isCreated, hasCommitted, openKeys, volumes, kinds, ...interrupted && { interrupted } };
 }
 
 function upTo(marks: readonly string[], mark: string): readonly string[] {

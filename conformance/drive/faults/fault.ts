@@ -16,6 +16,8 @@ export interface Victim {
   readonly peers: ReadonlyMap<string, string>;
   /** Kills the node's processes. Its server starts again when its faults have ended. */
   kill(): Promise<void>;
+  /** Lets the store close on the node. Rejects if the store fails to. */
+  close(): Promise<void>;
   /** Adds a line to the node's log. */
   note(line: string): void;
 }
@@ -39,6 +41,8 @@ export interface Fault<Fields extends object = object> {
   /** The word that selects the fault's scenarios. Each group has a random scenario. */
   readonly group: string;
   readonly effect: Effect;
+  /** True if the store closes by itself before the kill, and so finishes what it is doing. */
+  readonly isClean?: boolean;
   /** The request that injects the fault into one node. Default: `name`. */
   readonly request?: string;
   /** The effects under which a node can get this fault too. Default: only a healthy node can. */

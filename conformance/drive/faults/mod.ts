@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { close } from "./close.ts";
 import { crash } from "./crash.ts";
 import { cutPower } from "./cut_power.ts";
 import { damage } from "./damage.ts";
@@ -20,6 +21,7 @@ export type { Fault };
 /** All faults, in the order of the report. */
 export const FAULTS: readonly Fault[] = [
   crash,
+  close,
   wipe,
   pause,
   isolate,

@@ -72,9 +72,20 @@ export interface Hello {
   readonly reusesNames?: boolean;
   /** The operations that `maintain` accepts, such as `compact`: small letters, digits, hyphens. */
   readonly maintenance?: readonly string[];
+  /** The kinds of mark, backtrack and clone. */
+  readonly kinds?: Kinds;
+  /** The settings, layouts or calls among which each run draws, each with its values. */
+  readonly variants?: Readonly<Record<string, readonly string[]>>;
+  /** True if `transact` accepts deletes. Default: `false`. */
+  readonly deletes?: boolean;
+  /**
+   * True if a list is one value, which `transact` overwrites. Each key then has one writer.
+   * Default: `false`.
+   */
+  readonly overwrites?: boolean;
   /**
    * The maximum number of operations in one transaction; 1 if the store has no transactions.
-   * Default: `4`.
+   * Only bulk work has more than four. Default: `32`.
    */
   readonly transactionSize?: number;
   /** How many transactions run at once. Default: `4`. */
@@ -133,6 +144,19 @@ export interface KnownFailure {
   readonly after: readonly string[];
   /** Why the store fails. The report shows it. */
   readonly cause: string;
+}
+
+/**
+ * The ways in which a store carries out an operation. A backtrack or a clone that has the
+ * name of a mark's kind is used for such marks, and for no others.
+ */
+export interface Kinds {
+  /** The kinds of mark, such as `full` and `incremental`. */
+  readonly mark?: readonly string[];
+  /** The kinds of backtrack. */
+  readonly backtrack?: readonly string[];
+  /** The kinds of clone. */
+  readonly clone?: readonly string[];
 }
 
 /** The answer to a request. */
@@ -221,12 +245,17 @@ export interface OnConnection {
   readonly connection?: string;
 }
 
+/** One value for each of the store's `variants`. */
+export type Variant = Readonly<Record<string, string>>;
+
 /**
  * One operation of a transaction: append a value to the list of a key, or read the whole
- * list. With `--value-size`, an append also has `padded`: ASCII text to store and return in
- * place of the value.
+ * list. An append may also have `padded`: ASCII text to store and return in place of the
+ * value. With `overwrites`, an overwrite takes the place of an append: `list` is the whole
+ * new list as JSON, which a read must parse. With `deletes`, a delete removes the list of a
+ * key.
  */
-export type ListOperation = readonly [kind: "append", key: number, value: number, padded?: string] | readonly [kind: "read", key: number];
+export type ListOperation = readonly [kind: "append", key: number, value: number, padded?: string] | readonly [kind: "overwrite", key: number, value: number, list: string] | readonly [kind: "read", key: number] | readonly [kind: "delete", key: number];
 
 /** The requests by name, each with its fields. */
 export interface Requests {
@@ -243,6 +272,8 @@ export interface Requests {
      * programs are recorded, with a copy of its data from before the first. The reply has `dir`.
      */
     readonly record?: string;
+    /** The variant of the run, if the hello has `variants`. */
+    readonly variant?: Variant;
     /** True if `events` will be requested. */
     readonly events: boolean;
     /** The requests for faults that the run may make. */
@@ -267,8 +298,8 @@ export interface Requests {
     /** The operations, in order. */
     readonly operations: readonly ListOperation[];
     /**
-     * A former writer, to which this client is still connected; with `replica`, the node to
-     * read.
+     * The node to which this client is connected, such as a former writer, which may reject it;
+     * with `replica`, the node to read.
      */
     readonly node?: string;
     /** True to run on a replica, which may lag. Such a transaction only reads. */
@@ -283,9 +314,28 @@ export interface Requests {
   readonly failover: {
     /** The name of the volume. */
     readonly volume: string;
+    /**
+     * The node to promote if it is eligible, even if another is ahead of it. If it is not
+     * eligible, promote any node that is.
+     */
+    readonly to?: string;
   };
   /** Names the current state of a volume. Transactions go on meanwhile. */
   readonly mark: {
+    /**
+     * The client connection, if the hello has `connections`. Open it when it is first named, and
+     * keep it open, with all that it has cached, until the process that holds it dies.
+     */
+    readonly connection?: string;
+    /** The name of the volume. */
+    readonly volume: string;
+    /** The name of the mark. */
+    readonly mark: string;
+    /** One of the hello's `kinds` of this request, if it has any. */
+    readonly kind?: string;
+  };
+  /** Removes a mark. All other marks stay, so keep what they need of it. */
+  readonly expire: {
     /**
      * The client connection, if the hello has `connections`. Open it when it is first named, and
      * keep it open, with all that it has cached, until the process that holds it dies.
@@ -307,6 +357,8 @@ export interface Requests {
     readonly volume: string;
     /** The name of the mark. */
     readonly mark: string;
+    /** One of the hello's `kinds` of this request, if it has any. */
+    readonly kind?: string;
   };
   /** Makes a new volume from the current state of a volume, or from one of its marks. */
   readonly clone: {
@@ -321,6 +373,8 @@ export interface Requests {
     readonly as: string;
     /** The mark to clone. Default: the current state. */
     readonly mark?: string;
+    /** One of the hello's `kinds` of this request, if it has any. */
+    readonly kind?: string;
   };
   /** Deletes a volume. Its clones stay. */
   readonly delete: {
@@ -367,6 +421,14 @@ export interface Requests {
    * synced or not.
    */
   readonly crash: {
+    /** The name of the node. */
+    readonly node: string;
+  };
+  /**
+   * A fault of a node: clean close. The store is asked to close, and its processes are killed
+   * only when it has.
+   */
+  readonly "shut-down": {
     /** The name of the node. */
     readonly node: string;
   };
@@ -483,6 +545,8 @@ export interface Requests {
      * programs are recorded, with a copy of its data from before the first. The reply has `dir`.
      */
     readonly record?: string;
+    /** The variant of the run, if the hello has `variants`. */
+    readonly variant?: Variant;
   };
   /** Asks what has become of each node since `reset`. The reply has `nodes`. */
   readonly inspect: {
@@ -523,7 +587,11 @@ export const HELLO_DEFAULTS: Required<Omit<Hello, "name" | "nodes" | "fixedLeade
   inheritsMarks: false,
   reusesNames: false,
   maintenance: [],
-  transactionSize: 4,
+  kinds: {},
+  variants: {},
+  deletes: false,
+  overwrites: false,
+  transactionSize: 32,
   clients: 4,
   timeoutSeconds: 1,
   recoverySeconds: 20,

@@ -27,6 +27,7 @@ import type { ChangedFile, NodeReport } from "../protocol/protocol.ts";
 import type { Failure, ScenarioResult } from "../result.ts";
 import { DISKS } from "../run/folder.ts";
 import type { Recurrence, Shrunk } from "../schedule/shrink.ts";
+import { variantText } from "../schedule/variety.ts";
 import { causeRows } from "./crash_states.ts";
 import { dutiesFor } from "./duties.ts";
 
@@ -115,7 +116,7 @@ export function explanationOf(
   { failure, folder, replays, crashStates }: Failed,
   replayOf?: (folder: string) => string,
 ): Violation {
-  const { rules: [rule], values, protocol, steps, seed, shrunk, nodes, crash } = failure!;
+  const { rules: [rule], values, protocol, steps, seed, variant, shrunk, nodes, crash } = failure!;
   const isHarm = violatedIn(values).some(({ id }) => id === rule);
   const { consistency, ...report } = isHarm ? values : protocol!;
   // A stall or a missing quorum is no matter of the consistency level.
@@ -129,7 +130,7 @@ export function explanationOf(
   const first = all.find(({ id }) => id === rule)!;
   const violation = violationInTrace(file, first, all.filter((one) => one !== first));
   const isAfterRestart = isHarm && first.violation!.line > failure!.endOfSchedule;
-  const ending = isAfterRestart ? ", then the restart that ends every run" : "";
+  const ending = isAfterRestart ? ", then the restart and the restores that end every run" : "";
   const disks = nodes.length > 0 && failure!.bucket === undefined
     ? `, with the contents of the disks in ${DISKS}/`
     : "";
@@ -142,6 +143,7 @@ export function explanationOf(
     ],
     steps: [
       ["Schedule", `${scheduleText(steps)}${ending} (seed ${seed})`],
+      ["Variant", variant ? variantText(variant) : []],
       ["Replayed", replays ? `it failed ${recurrenceText(replays)}` : []],
       ["Shrunk", shrunk ? shrunkText(failure!, shrunk) : []],
       ["Kept in", folder ? `${folder}${disks}` : []],

@@ -40,6 +40,7 @@ describe("the fault-injection report says which faults were injected, and why th
       "  Faults    crash 3",
       "  Without   maintenance, wiped disk, complete partition, partial partition, one-way partition, " +
       "full disk, change of members, interrupted operation: in no scenario that ran",
+      "            clean close: the adapter has no shut-down",
       "            pause: the adapter has no pause",
       "            isolation: needs nft",
       "            power cut, failed sync: the store does not claim to survive power cuts",
@@ -121,7 +122,7 @@ it("a database that no restart brings back is not blamed for its rewinds or clon
   const failed = report.mechanisms.filter(({ verdict }) => verdict === "failed");
   assertEquals(failed.map(({ name }) => name), ["ordered commit"]);
   const text = failureLines(report.scenarios[0]!, PLAIN_PAGE).join(" ").replaceAll(/ +/g, " ");
-  assertMatch(text, /then the restart that ends every run/);
+  assertMatch(text, /then the restart and the restores that end every run/);
 });
 
 describe("the fault-injection report distinguishes a database's known failures from new ones", () => {

@@ -4,7 +4,9 @@
  *
  * @module
  */
+import { isWrite } from "../../../spec/history/mod.ts";
 import type { ListOperation, Reply } from "../protocol/protocol.ts";
+import { ORDINARY_SIZE } from "../workload/workload.ts";
 
 /** The last failure of a shape of transaction. */
 interface Failure {
@@ -13,14 +15,18 @@ interface Failure {
 }
 
 /** Transactions have one shape if they agree in all that an adapter may treat differently. */
-function shapeOf(operations: readonly ListOperation[]): string {
-  const appends = operations.filter(([kind]) => kind === "append").length;
-  const reads = operations.length - appends;
+function shapeOf(
+  operations: readonly ListOperation[],
+  isBulk = operations.length > ORDINARY_SIZE,
+): string {
+  const writes = operations.filter(isWrite).length;
+  const reads = operations.length - writes;
+  const deletes = operations.some(([kind]) => kind === "delete");
   const repeatsKey = new Set(operations.map(([, key]) => key)).size < operations.length;
-  return `${Math.min(appends, 2)} ${Math.min(reads, 2)} ${repeatsKey}`;
+  return [Math.min(writes, 2), Math.min(reads, 2), repeatsKey, deletes, isBulk].join();
 }
 
-/** The replies of one run, by kind: the name of a request, `append`, `read` or `replica read`. */
+/** The replies of one run, by kind: the name of a request, `write`, `read` or `replica read`. */
 export class Answers {
   readonly #working = new Set<string>();
   readonly #errors = new Map<string, string>();
@@ -33,7 +39,9 @@ export class Answers {
 
   /** Adds the reply to a transaction on the writer. */
   addTransaction(operations: readonly ListOperation[], reply: Reply): void {
-    for (const [kind] of operations) this.add(kind, reply);
+    for (const operation of operations) this.add(isWrite(operation) ? "write" : "read", reply);
+    // The final reads are bulk work, and stand for the smaller reads too.
+    if (reply.outcome === "ok") this.#shapes.set(shapeOf(operations, false), "works");
     const shape = shapeOf(operations);
     if (this.#shapes.get(shape) === "works") return;
     const { outcome, error = outcome } = reply;

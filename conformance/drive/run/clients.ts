@@ -7,21 +7,18 @@ import { Random } from "../../../checker/mod.ts";
 import {
   FIRST_VOLUME,
   type HistoryEvent,
+  isWrite,
   type Scalar,
   type Step,
 } from "../../../spec/history/mod.ts";
 import type { Connection } from "../store/connection.ts";
-import type { ListOperation, Reply, Requests } from "../protocol/protocol.ts";
+import type { Reply, Requests } from "../protocol/protocol.ts";
 import type { Plan } from "../schedule/plan.ts";
 import { Answers } from "./answers.ts";
 import { ClientConnections } from "../workload/client_connections.ts";
 import type { Journal } from "./journal.ts";
-import { Workload } from "../workload/workload.ts";
-
-/** The share of reads among operations. */
-export const READ_SHARE = 0.4;
-/** The share of replica reads among transactions. */
-export const REPLICA_SHARE = 0.2;
+import { completionOf, invocationOf } from "../workload/values.ts";
+import { type Begun, Workload } from "../workload/workload.ts";
 
 /** The maximum number of open transactions per client, however slow the store is. */
 const MAX_OPEN = 12;
@@ -35,7 +32,7 @@ const REST = 0.1;
 /** A client, which begins a transaction when its previous one has ended or timed out. */
 interface Client {
   readonly volume: string;
-  /** The former writer that the client is still connected to. */
+  /** The node that the client is connected to, such as a former writer. */
   readonly node?: string;
   /** When the client begins its next transaction. Unit: milliseconds. */
   due: number;
@@ -49,6 +46,7 @@ export interface Transaction {
   readonly process: number;
   /** The line of the transaction's invocation in the history. */
   readonly line: number;
+  readonly begun: Begun;
 }
 
 /** A transaction that is `ok`, with the results of its reads. */
@@ -66,7 +64,7 @@ type OnEnd = (completion: Completion | undefined) => void;
 export class Clients {
   /** The number of clients of each volume. */
   readonly count: number;
-  /** How many transactions with an append each volume has acknowledged. */
+  /** How many transactions with a write each volume has acknowledged. */
   readonly commits = new Map<string, number>();
   /** When each volume last acknowledged a commit. Unit: milliseconds. */
   readonly lastCommitAt = new Map<string, number>();
@@ -75,7 +73,7 @@ export class Clients {
   active: number;
   /** True if the clients may begin any number of transactions. */
   isFullLoad = false;
-  /** True if each transaction on the writer appends to one key, and reads the other keys. */
+  /** True if each transaction on the writer writes one key, and reads the other keys. */
   hasCrossReads = false;
   /** How the adapter has answered the clients and the operator. */
   readonly answers = new Answers();
@@ -83,7 +81,6 @@ export class Clients {
   readonly workload: Workload;
   readonly #connection: Connection;
   readonly #onCommit: (line: number) => void;
-  readonly #random: Random;
   readonly #began: number;
   readonly #clients = new Map<string, Client[]>();
   /** The volumes that are in the middle of a backtrack or a deletion, each with its clients. */
@@ -99,7 +96,7 @@ export class Clients {
    */
   readonly #idle: number[] = [];
   #processes = 0;
-  #formerWriter: Client | undefined;
+  #pinned: Client | undefined;
 
   /** @param onCommit Called for each commit, with the history line on which it began. */
   constructor(
@@ -110,10 +107,9 @@ export class Clients {
   ) {
     this.#connection = connection;
     this.#onCommit = onCommit;
-    this.#random = new Random(seed);
-    this.connections = new ClientConnections(connection.store.connections, this.#random);
+    this.connections = new ClientConnections(connection.store.connections, new Random(seed + 1));
     this.#began = connection.now;
-    this.workload = new Workload(this.#random, connection.store.transactionSize, workload);
+    this.workload = new Workload(seed, connection.store, workload);
     this.count = workload.clients ?? connection.store.clients;
     this.active = this.count;
   }
@@ -136,6 +132,7 @@ export class Clients {
   /** Adds an event to the history and returns its line number. */
   record(event: HistoryEvent): number {
     const time = Math.round((this.#connection.now - this.#began) * 1e3) * 1e3;
+    this.workload.observe(event);
     return this.history.add(Object.assign(event, { time }));
   }
 
@@ -204,10 +201,10 @@ export class Clients {
   }
 
   /**
-   * Pins one extra client to `node`, even after that writer is replaced. Only the last call counts.
+   * Pins one extra client to `node`, whether or not that is the writer. Only the last call counts.
    */
   stayWith(node: string): void {
-    this.#formerWriter = { volume: FIRST_VOLUME, node, due: -Infinity };
+    this.#pinned = { volume: FIRST_VOLUME, node, due: -Infinity };
   }
 
   /** Is a transaction open on `volume`, or on any volume if none is given? */
@@ -226,7 +223,7 @@ export class Clients {
       for (let i = 0; i < this.active && i < clients.length; i++) this.#offer(clients[i]!, now);
     }
     const isUsed = this.active > 0 && this.#clients.get(FIRST_VOLUME)?.length;
-    if (isUsed && this.#formerWriter) this.#offer(this.#formerWriter, now);
+    if (isUsed && this.#pinned) this.#offer(this.#pinned, now);
   }
 
   #offer(client: Client, now: number): void {
@@ -235,11 +232,14 @@ export class Clients {
     const { volume, node } = client;
     const begun = this.#begun.get(volume) ?? 0;
     if (begun >= ALLOWANCE && !this.isFullLoad) return;
-    const isOnReplica = replicas && node === undefined && this.#random.fraction() < REPLICA_SHARE;
-    const operations = this.hasCrossReads && !isOnReplica
-      ? this.workload.crossReads()
-      : this.workload.mixed(isOnReplica ? 1 : READ_SHARE);
-    const target = isOnReplica ? { replica: true } as const : node !== undefined && { node };
+    const mayUseReplica = node === undefined ? replicas : this.#canReadReplicaOn(node);
+    const isOnReplica = mayUseReplica && this.workload.drawsReplica(volume);
+    const operations = isOnReplica
+      ? this.workload.reads(volume)
+      : this.hasCrossReads
+      ? this.workload.crossReads(volume)
+      : this.workload.mixed(volume);
+    const target = { ...isOnReplica && { replica: true } as const, ...node && { node } };
     this.#begun.set(volume, begun + 1);
     client.due = now + timeoutSeconds * 1000;
     const request = { volume, operations, ...target, ...this.connections.next() };
@@ -250,21 +250,24 @@ export class Clients {
     client.open = transaction;
   }
 
+  #canReadReplicaOn(node: string): boolean {
+    const { readsOnEveryNode, nodes } = this.#connection.store;
+    return readsOnEveryNode && nodes.some(({ name }) => name === node);
+  }
+
   /** The transactions that read every key of a volume, on a new connection. */
   readsOfAll(volume: string): Requests["transact"][] {
-    const { transactionSize } = this.#connection.store;
-    const reads = Array.from({ length: this.workload.keys }, (_, key) => ["read", key] as const);
-    const batches = Map.groupBy(reads, ([, key]) => Math.floor(key / transactionSize));
     const connection = this.connections.fresh();
-    return [...batches.values()].map((operations) => ({ volume, operations, ...connection }));
+    return this.workload.readsOfAll().map((operations) => ({ volume, operations, ...connection }));
   }
 
   /** Begins one transaction. */
   run(request: Requests["transact"], onEnd: OnEnd): Transaction {
     const process = this.#idle.pop() ?? this.#processes;
     if (process === this.#processes) this.#processes++;
-    const line = this.record(eventOf("invoke", process, request, request.operations.map(stepOf)));
-    const transaction = { request, process, line };
+    const { volume, operations } = request;
+    const line = this.record(eventOf("invoke", process, request, operations.map(invocationOf)));
+    const transaction = { request, process, line, begun: this.workload.begin(volume, operations) };
     this.#open.add(transaction);
     this.#connection.send("transact", request, (reply) => onEnd(this.#end(transaction, reply)));
     return transaction;
@@ -272,25 +275,24 @@ export class Clients {
 
   #end(transaction: Transaction, reply: Reply): Completion | undefined {
     const { outcome, reads, error, node } = reply;
-    const { request, request: { operations, volume }, process } = transaction;
+    const { request, request: { operations, volume }, process, begun } = transaction;
+    begun.end(outcome);
     this.#open.delete(transaction);
-    // A former writer is expected to refuse.
+    // A node that is not the writer may reject every transaction.
     if (request.replica) this.answers.add("replica read", reply);
     else if (request.node === undefined) this.answers.addTransaction(operations, reply);
     if (outcome !== "unknown") this.#idle.push(process);
     if (outcome !== "ok") {
       const type = outcome === "unknown" ? outcome : "failed";
-      const event = eventOf(type, process, request, operations.map(stepOf));
+      const event = eventOf(type, process, request, operations.map(invocationOf));
       this.record({ ...event, ...error && { error } });
       return undefined;
     }
-    const lists = (reads ?? []).values();
-    const value = operations.map((one): Step =>
-      one[0] === "read" ? ["read", one[1], this.#unpadded(lists.next().value!)] : stepOf(one)
-    );
+    const lists = (reads ?? []).map((list) => this.#unpadded(list));
+    const value = completionOf(operations, lists, begun.known);
     const replica = request.replica && node !== undefined && { node };
     const line = this.record({ ...eventOf("ok", process, request, value), ...replica });
-    if (operations.some(([kind]) => kind === "append")) {
+    if (operations.some(isWrite)) {
       this.commits.set(volume, (this.commits.get(volume) ?? 0) + 1);
       this.lastCommitAt.set(volume, this.#connection.now);
       this.#newestCommit = Math.max(this.#newestCommit, transaction.line);
@@ -301,7 +303,7 @@ export class Clients {
 
   #unpadded(list: readonly (number | string)[]): Scalar[] {
     return list.map((read) => {
-      const value = this.workload.unpadded(read);
+      const value = this.workload.values.unpadded(read);
       if (value !== undefined) return value;
       throw this.#connection.error(
         typeof read === "number"
@@ -312,11 +314,6 @@ export class Clients {
       );
     });
   }
-}
-
-/** An operation as the history has it, without padding. */
-function stepOf(operation: ListOperation): Step {
-  return operation[0] === "append" ? ["append", operation[1], operation[2]] : operation;
 }
 
 function eventOf(

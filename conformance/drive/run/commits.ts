@@ -38,7 +38,7 @@ export async function awaitCommits(
   }
   if (isLive || !health.hasQuorum) return undefined;
   const volume = volumes.find((one) => made(one) < count)!;
-  await session.giveUp({ awaited: "commit", volume, error: clients.answers.errorOf("append") });
+  await session.giveUp({ awaited: "commit", volume, error: clients.answers.errorOf("write") });
   return health.hasWriterLeft ? undefined : unsupported(NO_INSTANCE);
 }
 

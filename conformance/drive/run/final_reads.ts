@@ -56,7 +56,7 @@ export async function compareNodes(
 
 /**
  * Reads every key on the writer. Below strict serializability a read may be stale, so one that lacks
- * an acknowledged value is repeated, until the store's time to recover has passed.
+ * an acknowledged write is repeated, until the store's time to recover has passed.
  */
 async function readOnWriter(
   session: Session,
@@ -74,7 +74,9 @@ async function readOnWriter(
   const awaited = session.mayReadStale ? acknowledgedOn(volume, clients.history) : undefined;
   const isSettled = (read: Completion, isLastTry: boolean) => {
     const [missing] = read.steps.flatMap(([, key, list]) =>
-      awaited?.get(key)?.filter(({ value }) => !(list as Scalar[]).includes(value)) ?? []
+      awaited?.get(key)?.filter(({ value, isDeleted }) =>
+        (list as Scalar[]).includes(value) === isDeleted
+      ) ?? []
     );
     hasGivenUp ||= missing !== undefined && isLastTry;
     return missing === undefined || isLastTry;

@@ -6,6 +6,7 @@
  */
 import { FIRST_VOLUME } from "../../../spec/history/mod.ts";
 import type { ListOperation, NodeReport } from "../protocol/protocol.ts";
+import { invocationOf } from "../workload/values.ts";
 import type { Completion } from "./clients.ts";
 import { awaitCommits } from "./commits.ts";
 import type { Nodes } from "./nodes.ts";
@@ -16,6 +17,9 @@ const FIRST_KEYS = 4;
 
 /** How often a shape of transaction must fail alone to count as broken. */
 const TRIES_ALONE = 3;
+
+/** How many operations of a broken shape the advice shows. */
+const SHOWN = 4;
 
 /** A transaction that the store has failed each time, and the last error. */
 export interface BrokenShape {
@@ -60,7 +64,7 @@ export async function findBrokenShape(
   const [volume] = clients.busyVolumes;
   const failsAlone = async (example: readonly ListOperation[]) => {
     for (let tries = 0; tries < TRIES_ALONE; tries++) {
-      if (session.hasStalled || await runAlone(session, workload.like(example), volume!)) {
+      if (session.hasStalled || await runAlone(session, workload.like(volume!, example), volume!)) {
         return false;
       }
       await awaitCommits(session, nodes, 1);
@@ -76,8 +80,9 @@ export async function findBrokenShape(
 
 /** The advice for a shape of transaction that always fails. It completes "the adapter ...". */
 export function brokenShapeText({ operations, error }: BrokenShape): string {
-  const example = JSON.stringify(operations.map((operation) => operation.slice(0, 3)));
-  return `fails every transaction like ${example}, even alone: ${error}\n` +
+  const example = JSON.stringify(operations.slice(0, SHOWN).map(invocationOf));
+  const size = operations.length > SHOWN ? ` of ${operations.length} operations` : "";
+  return `fails every transaction${size} like ${example}, even alone: ${error}\n` +
     "  make `transact` take it, or declare a smaller `transactionSize`";
 }
 

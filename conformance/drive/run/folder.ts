@@ -82,7 +82,7 @@ function* inBlocks(lines: Iterable<string>): Iterable<string> {
 export async function readPlan(place: string): Promise<Plan & { readonly scenario?: string }> {
   const path = place.endsWith(".json") ? place : join(place, PLAN_FILE);
   const text = await readable(path, readFile(path, "utf8"));
-  const { scenario, seed, steps, workload, lacksRestart, isRecorded } =
+  const { scenario, seed, steps, workload, variant, lacksRestart, isRecorded } =
     await Promise.resolve(text).then(JSON.parse).catch(() => ({})) ?? {};
   if (!Number.isSafeInteger(seed) || seed < 0 || !Array.isArray(steps)) {
     throw new UsageError(`${path} is no run: expected JSON with "seed" and "steps"`);
@@ -98,6 +98,7 @@ export async function readPlan(place: string): Promise<Plan & { readonly scenari
     seed,
     steps: parsed,
     ...workload && { workload },
+    ...variant && { variant },
     ...lacksRestart === true && { lacksRestart },
     ...isRecorded === true && { isRecorded },
   };

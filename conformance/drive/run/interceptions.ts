@@ -69,9 +69,13 @@ export async function intercept(
   return { miss: await nodes.heal(nodes.layout.all), unfinished };
 }
 
-/** Both connections append to one key, so that their commits conflict. */
+/** Both connections write one key if the store allows that, so that their commits conflict. */
 function commitOf({ clients }: Session, where: OnConnection): Requests["transact"] {
-  return { volume: FIRST_VOLUME, operations: [clients.workload.appendTo(0)], ...where };
+  return {
+    volume: FIRST_VOLUME,
+    operations: [clients.workload.writeTo(FIRST_VOLUME, 0)],
+    ...where,
+  };
 }
 
 async function transact(session: Session, request: Requests["transact"]): Promise<void> {

@@ -78,7 +78,8 @@ describe("a fault inside an operation finds the bugs that a fault between operat
         `commit 1; mark v1 m1; during ${operation} at 50% crash all`,
       );
       const ends = eventsOf(run, operation.split(" ")[0]!).filter(({ type }) => type !== "invoke");
-      assertEquals(ends.slice(-2).map(({ type }) => type), ["unknown", "ok"]);
+      const outcomes = ends.map(({ type }) => type);
+      assertEquals(outcomes.slice(outcomes.indexOf("unknown")).slice(0, 2), ["unknown", "ok"]);
       assertEquals([rulesOf(run), run.misses], [[], []]);
     });
   }

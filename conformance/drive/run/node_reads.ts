@@ -19,7 +19,7 @@ const MAX_PROBES = 12;
 export class NodeReads {
   readonly #session: Session;
   readonly #volume: string;
-  /** For each key, the last value that the nodes should show, and any value that was appended since. */
+  /** For each key, its last value on the writer and any value since. No value stands for an empty list. */
   readonly #ends = new Map<Scalar, Scalar[]>();
   /** For each node that has not caught up, the reads that failed or lacked a key's last value. */
   readonly #behind = new Map<string, Transaction[]>();
@@ -36,8 +36,7 @@ export class NodeReads {
   /** Notes a read on the writer, which the nodes should catch up with. */
   expect({ steps }: Completion): void {
     for (const [, key, list] of steps) {
-      const last = (list as readonly Scalar[]).at(-1);
-      if (last !== undefined) this.#ends.set(key, [last]);
+      this.#ends.set(key, (list as readonly Scalar[]).slice(-1));
     }
   }
 
@@ -78,7 +77,7 @@ export class NodeReads {
     // A later value of the same key shows the skip at every level. It comes last, because it repairs
     // the node if the store replicates whole lists.
     for (const key of this.#skipped) {
-      const value = await this.#appendTo(key);
+      const { value } = await this.#writeTo(key);
       this.#ends.get(key)!.push(value);
     }
     await this.#awaitNodes(patience, () => false);
@@ -116,8 +115,7 @@ export class NodeReads {
   }
 
   async #sendProbe(): Promise<void> {
-    const key = this.#probe?.key ?? this.#session.clients.workload.newKey();
-    this.#probe = { key, value: await this.#appendTo(key) };
+    this.#probe = await this.#writeTo(this.#probe?.key);
   }
 
   /** Repeats the open reads of a node, until one of them is not answered. */
@@ -156,18 +154,19 @@ export class NodeReads {
   }
 
   #lackingIn({ steps }: Completion): number[] {
-    return steps.filter(([, key, list]) =>
-      this.#ends.get(key)?.every((value) => !(list as readonly Scalar[]).includes(value))
-    ).map(([, key]) => key as number);
+    const lags = (list: readonly Scalar[], ends: readonly Scalar[] = list.slice(-1)) =>
+      ends.length === 0 ? list.length > 0 : ends.every((value) => !list.includes(value));
+    return steps.filter(([, key, list]) => lags(list as readonly Scalar[], this.#ends.get(key)))
+      .map(([, key]) => key as number);
   }
 
-  /** Appends a new value to a key, and returns the value. */
-  async #appendTo(key: number): Promise<number> {
+  /** Writes a new value to a key if that is possible, and otherwise to a new key. */
+  async #writeTo(key: number | undefined): Promise<{ key: number; value: number }> {
     const { clients } = this.#session;
-    const append = clients.workload.appendTo(key);
-    const request = { volume: this.#volume, operations: [append], ...clients.connections.fresh() };
+    const write = clients.workload.writeTo(this.#volume, key);
+    const request = { volume: this.#volume, operations: [write], ...clients.connections.fresh() };
     clients.run(request, () => {});
     await this.#session.drain(this.#volume);
-    return append[2]!;
+    return { key: write[1], value: write[2]! };
   }
 }

@@ -79,11 +79,11 @@ export class Nodes {
     return this.writers.size > 1 && this.#firstWriterSeenAt < line;
   }
 
-  /** Requests a failover once. One client stays with the old writer. */
-  async failOver(): Promise<Reply> {
+  /** Requests a failover once, if possible `to` a node. One client stays with the old writer. */
+  async failOver(to?: string): Promise<Reply> {
     const writer = await this.writer();
     if (writer) this.#session.clients.stayWith(writer);
-    return await this.#session.act("failover", { volume: FIRST_VOLUME });
+    return await this.#session.act("failover", { volume: FIRST_VOLUME, ...to && { to } });
   }
 
   /**
@@ -109,6 +109,7 @@ export class Nodes {
     if (!session.clients.hasVolume(FIRST_VOLUME)) return [];
     const writer = await session.retry(() => session.patience, () => this.writer());
     if (writer === undefined) return [];
+    if (set.isInverted) return this.layout.storage.filter((node) => node !== writer);
     session.clients.stayWith(writer);
     this.#harmedWriter = writer;
     return [writer];
@@ -116,7 +117,7 @@ export class Nodes {
 
   /** The members of a set that is to be healed. `writer` is the node that a fault has hit as such. */
   async selectToHeal(set: NodeSet): Promise<readonly string[]> {
-    if (set.kind !== "writer") return await this.select(set);
+    if (set.kind !== "writer" || set.isInverted) return await this.select(set);
     return this.#harmedWriter === undefined ? [] : [this.#harmedWriter];
   }
 

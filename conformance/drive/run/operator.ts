@@ -9,6 +9,7 @@ import type { Plan } from "../schedule/plan.ts";
 import type { Interruption, LoadStep, Operation, Schedule, Step } from "../schedule/step.ts";
 import { whyUnsupported } from "../schedule/support.ts";
 import type { Connection } from "../store/connection.ts";
+import { sendInBulk } from "./bulk.ts";
 import { Clients } from "./clients.ts";
 import { awaitCommits, NO_INSTANCE, outlast } from "./commits.ts";
 import type { Seat } from "./crowd.ts";
@@ -29,6 +30,9 @@ export interface MissedStep extends Miss {
   /** True if the store was asked for the step while no node had a fault. */
   readonly wasPromised: boolean;
 }
+
+/** A removal is not repeated, because nothing is promised of its subject once it has begun. */
+const isRemoval = (operation: Operation) => operation.do === "delete" || operation.do === "expire";
 
 /** Drives a store that was just reset. */
 export class Operator {
@@ -124,6 +128,9 @@ export class Operator {
       case "clients":
       case "cross-reads":
       case "full-load":
+      case "bulk-insert":
+      case "bulk-delete":
+      case "client-on":
       case "idle":
         return await this.#changeLoad(step);
       case "use":
@@ -142,7 +149,7 @@ export class Operator {
       default: {
         const miss = await this.#interruptions.measure(step, () => this.#perform(step));
         const isInterrupted = miss?.kind === "unknown" && this.nodes.hasHadFault &&
-          "volume" in step && step.do !== "delete";
+          "volume" in step && !isRemoval(step);
         if (!isInterrupted) return miss;
         this.#interrupted.push(step);
         return undefined;
@@ -154,6 +161,16 @@ export class Operator {
     const { session, nodes } = this;
     const clients = this.#clients;
     if (step.do === "commit") return await awaitCommits(session, nodes, step.count);
+    if (step.do === "bulk-insert") {
+      await sendInBulk(session, (volume) => clients.workload.bulkInsert(volume, step.count));
+    }
+    if (step.do === "bulk-delete") {
+      await sendInBulk(session, (volume) => clients.workload.bulkDelete(volume));
+    }
+    if (step.do === "client-on") {
+      const [node] = nodes.layout.frontendsAmong(await nodes.select(step.on));
+      if (node !== undefined) clients.stayWith(node);
+    }
     if (step.do === "outlast") await outlast(session, nodes);
     if (step.do === "wait") await session.work(step.count / 100 * session.timeout);
     if (step.do === "clients") clients.active = step.count;
@@ -178,8 +195,11 @@ export class Operator {
         if (!this.#clients.hasVolume(FIRST_VOLUME)) {
           return impossible(`there is no ${FIRST_VOLUME}`);
         }
+        const [to] = operation.to
+          ? nodes.layout.frontendsAmong(await nodes.select(operation.to))
+          : [];
         // During an election nobody may answer, and a second failover does no harm.
-        const miss = missOf(await nodes.insist(() => nodes.failOver(), ["failed", "unknown"]));
+        const miss = missOf(await nodes.insist(() => nodes.failOver(to), ["failed", "unknown"]));
         if (miss === undefined) this.session.count("failover");
         return miss;
       }
@@ -201,7 +221,7 @@ export class Operator {
       step,
       () => this.#perform(operation),
     );
-    const isRepeated = isRefusal(ofOperation) && operation.do !== "delete";
+    const isRepeated = isRefusal(ofOperation) && !isRemoval(operation);
     if (isRepeated) this.#interrupted.push(operation);
     return isRepeated ? ofFault : ofOperation ?? ofFault;
   }
@@ -252,6 +272,22 @@ export class Operator {
     const miss = await this.nodes.harm(crash, await this.nodes.select({ kind: "all" }));
     await this.finish();
     return isRefusal(miss) ? `the closing restart did not happen: ${miss!.reason}` : undefined;
+  }
+
+  /** Restores every mark that should still exist, and reads it. Returns why one was not restored. */
+  async restoreMarks(): Promise<string | undefined> {
+    const { session } = this;
+    for (const mark of this.#volumes.marks.toReversed()) {
+      if (session.hasStalled) return undefined;
+      const { volume, miss } = await this.#volumes.restore(mark);
+      if (isRefusal(miss)) return `the mark ${mark} was not restored at the end: ${miss!.reason}`;
+      if (miss === undefined && !await readAll(session, volume, session.recovery)) {
+        const error = this.#clients.answers.errorOf("read");
+        await session.giveUp({ awaited: "read", volume, error });
+      }
+      await session.drain();
+    }
+    return undefined;
   }
 
   async #readEverything(): Promise<void> {

@@ -148,7 +148,9 @@ describe("the fault injector reports a stall only under faults that the database
   it("a failed rewind to a restore point is reported as a stall only if all nodes are up", async () => {
     const lost = await runOf(refusing(), "mark v1 m1; backtrack v1 m1");
     assertStringIncludes(lost.violated[0]!.violation!.why, "the mark m1 could not be restored");
-    assertEquals(rulesOf(await runOf(refusing(), "mark v1 m1; crash node2; backtrack v1 m1")), []);
+    const { history } = await runOf(refusing(), "mark v1 m1; crash node2; backtrack v1 m1");
+    const verbs = [...history].map(({ type, f }) => f ?? type);
+    assert(verbs.indexOf("timeout") > verbs.lastIndexOf("restart"));
   });
 
   it("a stall points at the last commit before it", async () => {

@@ -4,27 +4,30 @@
  * @module
  */
 import { FIRST_VOLUME } from "../../../spec/history/mod.ts";
+import { MAX_VALUE_SIZE } from "../schedule/plan.ts";
 import type { Connection } from "../store/connection.ts";
+import { SIZE_COUNT, Values } from "../workload/values.ts";
 
 /**
- * Resets a store, and sees whether it returns a padded value as it was, or as its number.
+ * Resets a store, and writes a padded value. Returns whether the store gives that back with its
+ * padding or as its number, or undefined if it does neither.
  *
- * @param size Unit: bytes.
  * @throws {AdapterError} If the adapter is at fault, which may be for the padding alone.
  */
-export async function takesPadding(
+export async function keepsPadding(
   connection: Connection,
-  size: number,
   logs: string,
-): Promise<boolean> {
+): Promise<boolean | undefined> {
   const volume = FIRST_VOLUME;
-  const padded = "1:".padEnd(size, "x");
+  const values = new Values({ maxValueSize: MAX_VALUE_SIZE });
+  const write = values.write(0, SIZE_COUNT - 1, connection.store.overwrites ? [] : undefined);
   // In a slot, the run needs no disk of its own, which would take longer than the run.
   const cheap = connection.store.batches ? connection.inSlot(0) : connection;
   const reset = await cheap.call("reset", { volume, seed: 1, logs, events: false, faults: [] });
-  if (reset.outcome !== "ok") return false;
-  await cheap.call("transact", { volume, operations: [["append", 0, 1, padded]] });
+  if (reset.outcome !== "ok") return undefined;
+  await cheap.call("transact", { volume, operations: [write] });
   const { reads } = await cheap.call("transact", { volume, operations: [["read", 0]] });
   const [value] = reads?.[0] ?? [];
-  return value === padded || value === 1;
+  if (value === undefined || values.unpadded(value) !== write[2]) return undefined;
+  return typeof value === "string";
 }

@@ -1,6 +1,6 @@
 /**
  * One run, in three parts. *Record* resets a store, takes a schedule and reads everything. *Recover*
- * restarts all nodes and reads again. *Check* needs only the history.
+ * restarts all nodes, reads again, and restores every mark. *Check* needs only the history.
  *
  * @module
  */
@@ -28,6 +28,10 @@ import { type MissedStep, Operator } from "./operator.ts";
 export const HISTORY_FILE = "history.jsonl";
 export const TRACE_FILE = "events.trace";
 
+/** The checks inside a long run take at most this share of its time. */
+const SHARE_OF_CHECKS = 0.05;
+const LEAST_MS_BETWEEN_CHECKS = 5000;
+
 /** How a run is recorded. */
 export interface RunOptions {
   /** True if the monitor checks the protocol events that an adapter offers. */
@@ -42,7 +46,7 @@ export interface RunOptions {
 export class Run {
   /** The steps that did not happen. */
   misses: readonly MissedStep[] = [];
-  /** How many transactions with an append were acknowledged. */
+  /** How many transactions with a write were acknowledged. */
   commits = 0;
   /** How often each fault and each operation happened, without the closing restart. */
   happened: ReadonlyMap<string, number> = new Map();
@@ -55,6 +59,8 @@ export class Run {
   suspects: ReadonlyMap<string, readonly Mechanism[]> = new Map();
   /** The last history line before the restart with which every run ends. */
   endOfSchedule = Infinity;
+  /** The last history line before the marks are restored, with which every run ends. */
+  #endOfRestart = Infinity;
   /** Why the run cannot pass, even if it violates no rule. */
   doubt: string | undefined;
   /** How the adapter has answered. */
@@ -79,6 +85,8 @@ export class Run {
   #operator!: Operator;
   #options: RunOptions = {};
   #hasLostWriter = false;
+  /** When the history of a long run is next checked, as a value of `performance.now()`. */
+  #nextCheck: number | undefined;
   /** Present if the store has stalled before the closing restart. */
   #stepsBeforeStall: Schedule | undefined;
 
@@ -95,9 +103,9 @@ export class Run {
     return { ...this.plan, steps: this.#stepsBeforeStall, lacksRestart: true };
   }
 
-  /** Has the writer carried out both an append and a read? If not, the adapter may be at fault. */
+  /** Has the writer carried out both a write and a read? If not, the adapter may be at fault. */
   get hasWorked(): boolean {
-    return this.answers.works("append") && this.answers.works("read");
+    return this.answers.works("write") && this.answers.works("read");
   }
 
   /** The violated rules: first those of the client history, then those of the protocol. */
@@ -147,7 +155,7 @@ export class Run {
   }
 
   async #reset(connection: Connection): Promise<void> {
-    const { seed, steps, isRecorded } = this.plan;
+    const { seed, steps, isRecorded, variant } = this.plan;
     const folder = join(dirname(this.logs), "recording");
     if (isRecorded) mkdirSync(folder);
     const { outcome, error, dir = "" } = await connection.call("reset", {
@@ -157,6 +165,7 @@ export class Run {
       events: this.#options.wantsEvents!,
       faults: [...new Set(faultsIn(steps).map(requestOf))],
       ...isRecorded && { record: folder },
+      ...variant && { variant },
     });
     if (outcome !== "ok") throw connection.error(`cannot reset: ${error ?? outcome}`);
     if (!isRecorded) return;
@@ -178,14 +187,38 @@ export class Run {
       this.#options.onStep?.(i, passed);
       taken.push(step);
       await this.#operator.take(step, plan.steps.slice(i + 1));
+      if (seconds !== undefined && await this.#hasFailedSoFar()) break;
     }
     return taken;
   }
 
-  /** Restarts every node, reads everything again, and asks the adapter what else it knows. */
+  /** Checks the history of a long run now and then, so that a violation ends it early. */
+  async #hasFailedSoFar(): Promise<boolean> {
+    const { session } = this.#operator;
+    this.#nextCheck ??= performance.now() + LEAST_MS_BETWEEN_CHECKS;
+    if (performance.now() < this.#nextCheck) return false;
+    // The check blocks this process, and an open transaction would seem to hang.
+    using _ = session.clients.resting();
+    await session.drain();
+    const began = performance.now();
+    const isViolated = this.#historyCheck().isViolatedSoFar();
+    const pause = (performance.now() - began) / SHARE_OF_CHECKS;
+    this.#nextCheck = performance.now() + Math.max(LEAST_MS_BETWEEN_CHECKS, pause);
+    return isViolated;
+  }
+
+  #historyCheck(): HistoryCheck {
+    const history = new HistoryCheck();
+    for (const [line, event] of this.history.entries()) history.add(event, line);
+    return history;
+  }
+
+  /** Restarts every node, reads everything again, restores the marks, and asks the adapter what else it knows. */
   async recover(): Promise<void> {
     const { connection, clients } = this.#operator.session;
     if (!this.plan.lacksRestart) this.doubt = await this.#operator.recover();
+    if (!this.#operator.session.hasStalled) this.#endOfRestart = this.history.length;
+    this.doubt ??= await this.#operator.restoreMarks();
     this.commits = clients.commits.values().reduce((sum, count) => sum + count, 0);
     if (this.#options.wantsEvents) this.protocol = await monitored(connection);
     if (!connection.can("inspect")) return;
@@ -201,9 +234,7 @@ export class Run {
    * @throws {AdapterError} If the run shows that the store is unfit to be tested.
    */
   check(): void {
-    const history = new HistoryCheck();
-    for (const [line, event] of this.history.entries()) history.add(event, line);
-    this.values = history.report(HISTORY_FILE);
+    this.values = this.#historyCheck().report(HISTORY_FILE);
     this.suspects = new Map(this.violated.map((rule) => [rule.id, this.#suspectsOf(rule)]));
     const unfitness = this.#unfitness();
     if (unfitness !== undefined) throw this.#operator.session.connection.error(unfitness);
@@ -229,7 +260,11 @@ export class Run {
     const isProvoked = this.history.actions.some(({ line }) => line <= until) ||
       this.#operator.nodes.mayHaveNewWriter(until);
     const attempts = { type: "invoke", until, hasLostWriter: this.#hasLostWriter } as const;
-    return isProvoked ? mechanismsOf(this.#operator, attempts) : [];
+    const suspects = isProvoked ? mechanismsOf(this.#operator, attempts) : [];
+    const isInRestore = rule.id === "store-makes-progress"
+      ? this.#endOfRestart < this.history.length
+      : isCited && rule.violation!.line > this.#endOfRestart;
+    return isInRestore ? [...new Set([...suspects, "backtrack" as const])] : suspects;
   }
 }
 

@@ -6,9 +6,10 @@
 import { FIRST_VOLUME } from "../../../spec/history/mod.ts";
 import type { OnConnection, Reply } from "../protocol/protocol.ts";
 import type { VolumeOperation } from "../schedule/step.ts";
+import { kindsFor } from "../schedule/variety.ts";
 import type { Clients } from "./clients.ts";
 import { compareNodes, readAll } from "./final_reads.ts";
-import { impossible, isRefusal, type Miss, missOf } from "./miss.ts";
+import { impossible, isRefusal, type Miss, missOf, unsupported } from "./miss.ts";
 import type { Nodes } from "./nodes.ts";
 import type { Session } from "./session.ts";
 
@@ -16,6 +17,7 @@ import type { Session } from "./session.ts";
 interface Mark {
   /** The volume on which the mark was set, until that is deleted. */
   volume: string | undefined;
+  readonly kind: string | undefined;
   /** The marks on the way to this one, and the mark itself. */
   readonly past: readonly string[];
 }
@@ -30,7 +32,7 @@ export class Volumes {
   readonly #session: Session;
   readonly #clients: Clients;
   readonly #nodes: Nodes;
-  /** The marks that were requested. A mark that has not succeeded has only its name. */
+  /** The marks that were requested. One that has not succeeded, or has expired, has only its name. */
   readonly #marks = new Map<string, Mark | undefined>();
   /** For each volume whose name is taken, the marks on the way to its state. */
   readonly #pasts = new Map<string, readonly string[]>([[FIRST_VOLUME, []]]);
@@ -57,6 +59,40 @@ export class Volumes {
     const isUnchanged = reply.outcome === "failed" || reply.outcome === "unsupported";
     if (isUnchanged) this.#clients.resume(operation.volume);
     return await this.#conclude(operation, reply, reply.outcome === "failed");
+  }
+
+  /** The marks that were requested, the oldest first. */
+  get marks(): string[] {
+    return [...this.#marks.keys()];
+  }
+
+  /**
+   * Restores a mark if it should still exist: by a backtrack, or else as a clone. No transaction may be
+   * open. Returns the volume that has the mark's state.
+   */
+  async restore(mark: string): Promise<{ volume: string; miss: Miss | undefined }> {
+    const { connection } = this.#session;
+    const volume = this.#clients.volumes.find((one) => this.#has(one, mark));
+    const verb = (["backtrack", "clone"] as const).find((one) => connection.can(one));
+    if (volume === undefined || verb === undefined) {
+      return { volume: "", miss: unsupported(`nothing can restore ${mark}`) };
+    }
+    const kinds = kindsFor(verb, this.#marks.get(mark)!.kind, connection.store);
+    const kind = kinds[this.#clients.history.length % kinds.length];
+    const fields = { volume, mark, ...kind && { kind } };
+    if (verb === "clone") {
+      const as = `v${this.#newNumber()}`;
+      return { volume: as, miss: await this.perform({ do: verb, as, ...fields }) };
+    }
+    this.#clients.suspend(volume);
+    const miss = await this.repeat({ do: verb, ...fields });
+    if (miss?.kind === "unsupported") this.#clients.resume(volume);
+    return { volume, miss };
+  }
+
+  #newNumber(): number {
+    this.#spareNames++;
+    return SPARE_NAMES + this.#spareNames;
   }
 
   /** Makes one attempt at an operation on a connection, even while transactions are open. */
@@ -94,8 +130,7 @@ export class Volumes {
 
   /** Makes a mark or a clone under a name that no step has. The clone is only read. */
   async #performUnderNewName(operation: VolumeOperation): Promise<Miss | undefined> {
-    this.#spareNames++;
-    const number = SPARE_NAMES + this.#spareNames;
+    const number = this.#newNumber();
     if (operation.do !== "clone") {
       return await this.perform({ ...operation, mark: `m${number}` } as Of<"mark">);
     }
@@ -121,7 +156,8 @@ export class Volumes {
 
   /** Can a volume be restored to a mark: one of its own, or one that it has inherited? */
   #has(volume: string, mark: string): boolean {
-    return this.#marks.get(mark)?.volume === volume ||
+    if (this.#marks.get(mark) === undefined) return false;
+    return this.#marks.get(mark)!.volume === volume ||
       this.#session.connection.store.inheritsMarks && this.#pasts.get(volume)!.includes(mark);
   }
 
@@ -140,12 +176,16 @@ export class Volumes {
     const miss = missOf(reply);
     if (operation.do === "mark") this.#endMark(operation as Of<"mark">, reply);
     if (operation.do === "clone") this.#endClone(operation, reply);
+    const mayHaveHappened = reply.outcome === "ok" || reply.outcome === "unknown";
+    if (operation.do === "expire" && mayHaveHappened) this.#marks.set(operation.mark, undefined);
     if (miss === undefined) {
       this.#session.count(operation.do);
       if (operation.do === "backtrack") this.#endBacktrack(operation as Of<"backtrack">);
       if (operation.do === "delete") this.#forget(operation.volume);
     }
-    const mark = operation.do !== "mark" && "mark" in operation ? operation.mark : undefined;
+    const mark = operation.do === "backtrack" || operation.do === "clone"
+      ? operation.mark
+      : undefined;
     const isHealthy = this.#session.health.outOfService.size === 0;
     if (mark && isRefusal(miss) && isExhausted && isHealthy) {
       await this.#session.giveUp({ awaited: "restore", mark, error: reply.error });
@@ -153,9 +193,9 @@ export class Volumes {
     return miss;
   }
 
-  #endMark({ volume, mark }: Of<"mark">, { outcome }: Reply): void {
+  #endMark({ volume, mark, kind }: Of<"mark">, { outcome }: Reply): void {
     const past = [...this.#pasts.get(volume)!, mark];
-    this.#marks.set(mark, outcome === "ok" ? { volume, past } : undefined);
+    this.#marks.set(mark, outcome === "ok" ? { volume, kind, past } : undefined);
     if (outcome === "ok") this.#pasts.set(volume, past);
   }
 

@@ -12,7 +12,7 @@ import { FAULTS } from "../faults/mod.ts";
 import { REQUEST_FAULTS } from "../faults/of_requests.ts";
 import type { KnownFailure, Store } from "../protocol/protocol.ts";
 import type { Plan } from "./plan.ts";
-import { actionOf, partsOf, type Schedule, type Step } from "./step.ts";
+import { actionOf, hasKinds, partsOf, type Schedule, type Step } from "./step.ts";
 
 /** A stall violates `store-makes-progress`. The violation of any other rule counts as a loss. */
 export type FailureKind = KnownFailure["kind"];
@@ -22,11 +22,13 @@ export function kindOf(rule: string): FailureKind {
   return rule === "store-makes-progress" ? "stall" : "loss";
 }
 
-const OPERATIONS = "mark backtrack clone delete maintain failover remove-member add-member use";
+const OPERATIONS =
+  "mark expire backtrack clone delete maintain failover remove-member add-member use";
 
-/** The links that a chain can have. A link such as `maintain:compact` names one maintenance. */
-function linksFor({ maintenance }: Pick<Store, "maintenance">): string[] {
-  const operations = maintenance.map((name) => `maintain:${name}`);
+/** The links that a chain can have. One such as `maintain:compact` or `mark:full` names one kind. */
+function linksFor({ maintenance, kinds }: Pick<Store, "maintenance" | "kinds">): string[] {
+  const operations = Object.entries({ maintain: maintenance, ...kinds })
+    .flatMap(([verb, names]) => names.map((name) => `${verb}:${name}`));
   return [
     ...[...FAULTS, ...REQUEST_FAULTS].map(({ name }) => name),
     ...OPERATIONS.split(" "),
@@ -39,6 +41,7 @@ function linksOf(step: Step): string[] {
   const links = [actionOf(step)];
   if (step.do === "inject" && step.fault.mayEndIn) links.push(step.fault.mayEndIn.name);
   if (step.do === "maintain") links.push(`maintain:${step.operation}`);
+  if (hasKinds(step) && step.kind) links.push(`${step.do}:${step.kind}`);
   return links;
 }
 
@@ -48,7 +51,7 @@ function isLink(step: Step, link: string): boolean {
 
 /** The faults and operations of a schedule in order, as the links of a chain. */
 export function chainOf(steps: Schedule): string[] {
-  const links = linksFor({ maintenance: [] });
+  const links = linksFor({ maintenance: [], kinds: {} });
   return steps.flatMap(partsOf).map(actionOf).filter((action) => links.includes(action));
 }
 

@@ -27,13 +27,13 @@ const hyphenated = (words: string) => words.replaceAll(" ", "-");
 
 /**
  * The operations whose success must be durable: the steps up to and including each, and those that
- * show whether it has survived. Every run also reads all keys.
+ * show whether it has survived. Every run also reads all keys, and restores all marks.
  */
 const DURABLE: readonly (readonly [name: string, Mechanism, steps: string, proof?: string])[] = [
   ["creation", ORDER, ""],
   ["first commit", ORDER, "commit 1"],
   ["restart", ORDER, "commit 3; crash all; heal all; commit 1"],
-  ["mark", BACKTRACK, "commit 3; mark v1 m1", "backtrack v1 m1"],
+  ["mark", BACKTRACK, "commit 3; mark v1 m1"],
   ["backtrack", BACKTRACK, "commit 3; mark v1 m1; commit 3; backtrack v1 m1"],
   ["clone", CLONES, "commit 3; clone v1 v2"],
   ["restore", CLONES, "commit 3; mark v1 m1; commit 3; clone v1 v2 m1"],
@@ -52,6 +52,7 @@ function after({ name: fault, title }: Fault): Scenario[] {
       [mechanism],
       `A ${title} hits all nodes as soon as the ${name} has succeeded, and nothing is lost.`,
       `clients 0; ${steps}; ${fault} all; heal all; commit 2; ${proof}`,
+      { triesEachVariant: mechanism === BACKTRACK || mechanism === CLONES },
     )
   );
 }
@@ -114,9 +115,6 @@ const ROUNDS = { single: 8, cluster: 6 };
 /** The number of runs on a store with virtual time. */
 const VIRTUAL_RUNS = 3;
 
-/** More keys than one round writes, because a key that is written again may be healed. */
-const KEYS = 16;
-
 /** The moments of a run: the very start, and one in each equal part of the operation. Unit: percent. */
 function momentsOf(count: number, seed: number): number[] {
   const random = new Random(seed);
@@ -140,7 +138,7 @@ function interrupted(operation: Interruptible, fault: Fault, store: Store, seed:
       ...supportedSteps(parseSchedule(operation.optional?.(i + 1) ?? ""), store),
     ]);
     const steps = [...parseSchedule(operation.start ?? ""), ...rounds];
-    return { seed, steps, workload: { keys: KEYS } };
+    return { seed, steps };
   };
 }
 
@@ -195,8 +193,9 @@ function under({ name, title, effect }: Fault): Scenario {
   };
 }
 
-const DEATHS = FAULTS.filter(({ effect }) => effect === "death");
-const STANDING = FAULTS.filter(({ effect }) => !["none", "damage", "rollback"].includes(effect));
+const SUDDEN = FAULTS.filter(({ isClean }) => !isClean);
+const DEATHS = SUDDEN.filter(({ effect }) => effect === "death");
+const STANDING = SUDDEN.filter(({ effect }) => !["none", "damage", "rollback"].includes(effect));
 
 /** The scenarios of each operation and each fault. */
 export const MATRIX: readonly Scenario[] = [

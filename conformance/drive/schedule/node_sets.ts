@@ -24,13 +24,16 @@ export interface NumberedSet {
 }
 
 /** The target of a step. */
-export type NodeSet = NumberedSet | { readonly kind: "all" } | { readonly kind: "writer" };
+export type NodeSet = NumberedSet | { readonly kind: "all" } | {
+  readonly kind: "writer";
+  readonly isInverted?: boolean;
+};
 
 /** The text of a set, such as `all-but-az2+1`. */
 export function nodeSetText(set: NodeSet): string {
-  if (set.kind === "all" || set.kind === "writer") return set.kind;
-  const { kind, number, plus, isInverted } = set;
-  return `${isInverted ? "all-but-" : ""}${kind}${number}${plus ? `+${plus}` : ""}`;
+  if (set.kind === "all") return set.kind;
+  const name = `${set.isInverted ? "all-but-" : ""}${set.kind}`;
+  return set.kind === "writer" ? name : `${name}${set.number}${set.plus ? `+${set.plus}` : ""}`;
 }
 
 function nth<T>(items: readonly T[], number: number): T[] {
@@ -89,6 +92,12 @@ export class Layout {
     const named = this.#named(set);
     const pool = set.kind === "az" ? this.all : this.storage;
     return pool.filter((name) => named.includes(name) !== (set.isInverted ?? false));
+  }
+
+  /** Those of some nodes that can take transactions: the named instances, if there are any. */
+  frontendsAmong(nodes: readonly string[]): string[] {
+    const hasInstances = this.#claims.instances !== 1;
+    return nodes.filter((node) => this.storage.includes(node) !== hasInstances);
   }
 
   #named({ kind, number, plus }: NumberedSet): readonly string[] {

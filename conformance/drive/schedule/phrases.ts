@@ -63,6 +63,9 @@ export const PAUSES: readonly Phrase[] = [
   (b) => `heal ${b.az}`,
   () => "clients 0",
   (b) => `clients ${b.count}`,
+  (b) => `bulk-insert ${8 * b.count}`,
+  () => "bulk-delete",
+  (b) => `client-on ${b.node}; heal ${b.node}`,
 ];
 
 /** The operations that the death of all nodes may follow directly. */
@@ -119,7 +122,9 @@ export function phrasesOf(fault: Fault): Phrase[] {
 }
 
 /** The faults that keep all synced data, and take a node out of service. */
-const OUTAGES = FAULTS.filter(({ effect }) => effect !== "none" && !losesData(effect));
+const OUTAGES = FAULTS.filter(({ effect, isClean }) =>
+  effect !== "none" && !losesData(effect) && !isClean
+);
 
 export const FAILOVERS: readonly Phrase[] = [
   () => "crash writer",
@@ -127,12 +132,16 @@ export const FAILOVERS: readonly Phrase[] = [
   () => "isolate writer",
   () => "failover",
   () => "crash writer; failover",
+  (b) =>
+    `isolate ${b.node}; wait ${10 * b.count}; crash writer; heal ${b.node}; failover ${b.node}`,
 ];
 
 export const BACKTRACKS: readonly Phrase[] = [
   (b) => `${MARK(b)}; ${COMMIT(b)}; backtrack ${b.volume} ${b.newMark}`,
   MARK,
   BACKTRACK,
+  (b) => `${BACKTRACK(b)}; ${COMMIT(b)}; ${MARK(b)}`,
+  (b) => `${MARK(b)}; expire ${b.volume} ${b.mark}`,
 ];
 
 export const CLONES: readonly Phrase[] = [

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import type { Variant } from "../protocol/protocol.ts";
 import type { Schedule } from "./step.ts";
 
 /** The inputs that fully determine a run in virtual time. */
@@ -10,6 +11,8 @@ export interface Plan {
   readonly seed: number;
   readonly steps: Schedule;
   readonly workload?: WorkloadSettings;
+  /** Present if the store has `variants`. */
+  readonly variant?: Variant;
   /** True to end the run without its restart of all nodes, to see whether a failure needs a crash. */
   readonly lacksRestart?: boolean;
   /** True to record the store's system calls, and to try the states that a crash can leave. */
@@ -24,15 +27,18 @@ export interface Plan {
 
 /** The settings of a workload. */
 export interface WorkloadSettings {
-  /** The number of keys in use at once. Default: 4, so that transactions conflict often. */
+  /** The number of hot keys, which get most operations. Default: 4, so that transactions conflict often. */
   readonly keys?: number;
   /** How many transactions run at once on each volume. Default: the `clients` of the hello. */
   readonly clients?: number;
-  /** The size to which each value is padded. Unit: bytes. Default: no padding. */
+  /** The size to which each value is padded. Unit: bytes. Default: mixed sizes. */
   readonly valueSize?: number;
   /** Without `valueSize`: pads values to mixed sizes up to this. A store may return them unpadded. */
   readonly maxValueSize?: number;
 }
+
+/** The default of `maxValueSize` in real time: five pages. Unit: bytes. */
+export const MAX_VALUE_SIZE = 20_000;
 
 /** The range of each of the {@link WorkloadSettings}. */
 export const WORKLOAD_LIMITS = {

@@ -46,6 +46,8 @@ export interface Scenario {
   readonly involves?: readonly string[];
   /** True if the budget decides how many runs the scenario has. */
   readonly isRandom?: boolean;
+  /** True if each plan runs often enough to try every variant of the store, and every kind. */
+  readonly triesEachVariant?: boolean;
   /** True if all runs have one plan, and a failure does not end them. */
   readonly isReplay?: boolean;
   /** The folder of a saved run whose crash state is opened, in place of a run of the plan. */
@@ -66,7 +68,7 @@ const WITHOUT = {
 } as const;
 
 /** The settings of a story. */
-export interface StoryOptions extends Pick<Scenario, "triggers"> {
+export interface StoryOptions extends Pick<Scenario, "triggers" | "triesEachVariant"> {
   /** What the store must claim. */
   readonly needs?: keyof typeof WITHOUT;
   /** The nodes that the store must claim to commit without. */
@@ -81,7 +83,7 @@ export function story(
   mechanisms: readonly Mechanism[],
   summary: string,
   steps: string,
-  { needs, down = "none", seeds = 1, triggers }: StoryOptions = {},
+  { needs, down = "none", seeds = 1, ...settings }: StoryOptions = {},
 ): Scenario {
   const script = parseSchedule(steps);
   return {
@@ -90,7 +92,7 @@ export function story(
     mechanisms,
     script,
     about: actionsIn(script),
-    ...triggers && { triggers },
+    ...settings,
     plans(store, { seed }) {
       const unclaimed = needs !== undefined && !store[needs] ? WITHOUT[needs] : undefined;
       const reason = whyUnsupported(script, store) ?? unclaimed ??

@@ -11,15 +11,19 @@ import { RANDOM } from "./random.ts";
 import { REQUESTS } from "./requests.ts";
 import { MECHANISMS, type Scenario } from "./scenario.ts";
 import { SHORT_SEQUENCES } from "./sequences.ts";
+import { OF_BACKUPS } from "./stories/backups.ts";
 import { ON_DISKS } from "./stories/disks.ts";
 import { WITH_MAINTENANCE } from "./stories/maintenance.ts";
 import { OF_MECHANISMS } from "./stories/mechanisms.ts";
 import { WITH_MEMBER_CHANGES } from "./stories/members.ts";
+import { OF_MOMENTS } from "./stories/moments.ts";
 
 /** Every scenario, in the order in which they run. */
 export const SCENARIOS: readonly Scenario[] = [
   ...CRASH_STATES,
   ...OF_MECHANISMS,
+  ...OF_MOMENTS,
+  ...OF_BACKUPS,
   ...ON_DISKS,
   ...WITH_MAINTENANCE,
   ...WITH_MEMBER_CHANGES,

@@ -15,11 +15,11 @@ describe("the fault injector's `--only` selects scenarios by name, by tested fea
       namesOf("named", "random").filter((one) => pattern.test(one));
     assertEquals(
       namesOf("power-cuts"),
-      matching(/^(random-)?power-cut|under-cut-power|^crash-states/),
+      matching(/^(random-)?power-cut|^close-then|under-cut-power|^crash-states/),
     );
     assertEquals(
       namesOf("disk-faults"),
-      matching(/^disk-full|^sync-fails|disk-faults|fill-disk|fail-sync/),
+      matching(/^disk-full|^sync-fails|full-disk|failed-sync|disk-faults|fill-disk|fail-sync/),
     );
     assertEquals(namesOf("interruptions"), matching(/^(crash|power-cut)-during|interruptions/));
     assertEquals(namesOf("damaged-files"), matching(/damage/));

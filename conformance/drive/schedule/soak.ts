@@ -1,14 +1,16 @@
 /**
  * One long run under full load, with one fault after another, so that logs roll over and nodes fall
- * behind snapshots.
+ * behind snapshots. Backtracks and clones come between the faults.
  *
  * @module
  */
 import { Random } from "../../../checker/mod.ts";
+import { FAULTS } from "../faults/mod.ts";
 import type { Store } from "../protocol/protocol.ts";
+import { chainOf } from "./known_failures.ts";
 import { Layout, nodeSetText } from "./node_sets.ts";
 import { pick } from "./phrases.ts";
-import type { Scenario } from "./scenario.ts";
+import { MECHANISMS, type Scenario } from "./scenario.ts";
 import type { Schedule } from "./step.ts";
 import { parseSchedule } from "./step_grammar.ts";
 import { supportedSteps, whyUnsupported } from "./support.ts";
@@ -21,6 +23,9 @@ const KEYS = 256;
 
 /** How long a fault may last. Unit: percent of a client's timeout. */
 const DURATIONS = [200, 400, 800];
+
+/** The faults under which a store need not commit, so that a round keeps them only for a moment. */
+const ON_DISKS = FAULTS.filter(({ effect }) => effect === "disk").map(({ name }) => name);
 
 /**
  * The kinds of fault that a store supports, each with its forms. The store must go on committing
@@ -41,11 +46,35 @@ function faultsOf(store: Store): Schedule[][] {
     on("wipe", losable),
     ["crash all; heal all"],
     on("pause"),
+    ...ON_DISKS.map((fault) =>
+      on(fault, ["all", ...sets]).map((step) => `${step}; wait 50; heal all`)
+    ),
+    ["close all; heal all"],
     on("remove-member", losable),
   ];
-  const isSupported = (steps: Schedule) => whyUnsupported(steps, store) === undefined;
-  return kinds.map((forms) => forms.map(parseSchedule).filter(isSupported))
+  return kinds.map((forms) => forms.map(parseSchedule).filter((steps) => isFit(steps, store)))
     .filter((forms) => forms.length > 0);
+}
+
+/** A step that begins a known failure is left out, because that failure would end the soak. */
+function isFit(steps: Schedule, store: Store): boolean {
+  const beginsKnown = store.knownFailures.some(({ after }) => chainOf(steps).includes(after[0]!));
+  return !beginsKnown && whyUnsupported(steps, store) === undefined;
+}
+
+/**
+ * The backtrack and the clone of a round. Each reads the whole volume, and a mark stays until the end,
+ * so only rounds 1, 2, 4, 8 and so on have them.
+ */
+function branchesIn(round: number, store: Store): Schedule {
+  if (!Number.isInteger(Math.log2(round))) return [];
+  const [mark, clone] = [`m${round}`, `v${round + 1}`];
+  const back = parseSchedule(`mark v1 ${mark}; commit 20; backtrack v1 ${mark}; commit 1`);
+  const aside = parseSchedule(`clone v1 ${clone}; commit 20; idle ${clone}`);
+  return [
+    ...isFit(back, store) ? back : [],
+    ...isFit(aside, store) ? [...aside, ...parseSchedule(`delete ${clone}`)] : [],
+  ];
 }
 
 /** Draws rounds that last at least `seconds` together. The kinds of fault take turns. */
@@ -60,7 +89,12 @@ function soakSchedule(store: Store, seed: number, seconds: number): Schedule {
     const during = [...fault, ...parseSchedule(`commit 1; wait ${duration}`)];
     const after = [...parseSchedule("heal all; add-member all")];
     pick(random, [during, after])!.push(...parseSchedule("maintain v1 next"));
-    steps.push(...parseSchedule("commit 1; wait 100"), ...during, ...after);
+    steps.push(
+      ...parseSchedule("commit 1; wait 100"),
+      ...during,
+      ...after,
+      ...branchesIn(round + 1, store),
+    );
     planned += (duration + 100) / 100 * store.timeoutSeconds;
   }
   return supportedSteps(steps, store);
@@ -71,7 +105,7 @@ export function soak(seconds: number): Scenario {
   return {
     name: SOAK,
     summary: "One long run under full load, with one fault after another.",
-    mechanisms: ["ordered commit", "quorum writes", "failover"],
+    mechanisms: MECHANISMS,
     about: [],
     plans: (store, { seed }) => [
       { seed, steps: soakSchedule(store, seed, seconds), workload: { keys: KEYS }, seconds },

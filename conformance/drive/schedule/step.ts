@@ -9,23 +9,32 @@ import type { Fault } from "../faults/mod.ts";
 import type { RequestFault } from "../faults/of_requests.ts";
 import { type NodeSet, nodeSetText } from "./node_sets.ts";
 
-/** A step that only the clients take, and that every store therefore supports. */
+/** A step that only the clients take. */
 export type LoadStep =
-  | { readonly do: "commit" | "wait" | "clients"; readonly count: number }
-  | { readonly do: "outlast" | "cross-reads" | "full-load" }
+  | { readonly do: "commit" | "wait" | "clients" | "bulk-insert"; readonly count: number }
+  | { readonly do: "outlast" | "cross-reads" | "full-load" | "bulk-delete" }
+  | { readonly do: "client-on"; readonly on: NodeSet }
   | { readonly do: "idle"; readonly volume: string };
+
+/** An operation of which a store may have several kinds. */
+export type KindedOperation =
+  & { readonly volume: string; readonly kind?: string }
+  & (
+    | { readonly do: "mark" | "backtrack"; readonly mark: string }
+    | { readonly do: "clone"; readonly as: string; readonly mark?: string }
+  );
 
 /** An operation on a volume. */
 export type VolumeOperation =
-  | { readonly do: "mark" | "backtrack"; readonly volume: string; readonly mark: string }
-  | { readonly do: "clone"; readonly volume: string; readonly as: string; readonly mark?: string }
+  | KindedOperation
+  | { readonly do: "expire"; readonly volume: string; readonly mark: string }
   | { readonly do: "delete"; readonly volume: string }
   | { readonly do: "maintain"; readonly volume: string; readonly operation: string };
 
 /** Something that the operator asks of the store, and that takes time. */
 export type Operation =
   | VolumeOperation
-  | { readonly do: "failover" }
+  | { readonly do: "failover"; readonly to?: NodeSet }
   | { readonly do: "heal" | "remove-member" | "add-member"; readonly on: NodeSet };
 
 /** The beginning of a fault, which lasts until a `heal`. */
@@ -86,16 +95,23 @@ export function stepText(step: Step): string {
     case "commit":
     case "wait":
     case "clients":
+    case "bulk-insert":
       return `${step.do} ${step.count}`;
     case "heal":
     case "remove-member":
     case "add-member":
+    case "client-on":
       return `${step.do} ${nodeSetText(step.on)}`;
+    case "failover":
+      return step.to ? `failover ${nodeSetText(step.to)}` : step.do;
+    case "expire":
+      return `${step.do} ${step.volume} ${step.mark}`;
     case "mark":
     case "backtrack":
-      return `${step.do} ${step.volume} ${step.mark}`;
-    case "clone":
-      return `clone ${step.volume} ${step.as} ${step.mark ?? ""}`.trim();
+    case "clone": {
+      const words = [step.do, step.volume, step.do === "clone" && step.as, step.mark];
+      return [...words, step.kind && `by ${step.kind}`].filter(Boolean).join(" ");
+    }
     case "maintain":
       return `maintain ${step.volume} ${step.operation}`;
     case "delete":
@@ -106,6 +122,11 @@ export function stepText(step: Step): string {
     default:
       return step.do;
   }
+}
+
+/** Is a step an operation of which a store may have several kinds? */
+export function hasKinds(step: Step): step is KindedOperation {
+  return step.do === "mark" || step.do === "backtrack" || step.do === "clone";
 }
 
 /** The steps that a step consists of. Among those of an interception, itself stands for its fault. */

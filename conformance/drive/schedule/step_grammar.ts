@@ -14,8 +14,9 @@ const FAULT_NAMES = FAULTS.map(({ name }) => `"${name}"`).sort().reverse();
 const GRAMMAR = `Schedule {
   Step      = "during" Operation "at" number "%" Injection  -- interrupt
             | "during" Act "at" "write" ordinal tampering Rival? -- intercept
-            | ("commit" | "wait" | "clients") number        -- count
-            | ("outlast" | "cross-reads" | "full-load")     -- word
+            | ("commit" | "wait" | "clients" | "bulk-insert") number -- count
+            | ("outlast" | "cross-reads" | "full-load" | "bulk-delete") -- word
+            | "client-on" set                               -- client
             | "idle" volume                                 -- idle
             | "use" ("c1" | "c2" | "any")                   -- use
             | Injection
@@ -24,18 +25,22 @@ const GRAMMAR = `Schedule {
   Rival     = "while" Act
   Act       = "commit" "1"                                  -- commit
             | OnVolume
-  OnVolume  = ("mark" | "backtrack") volume mark            -- mark
-            | "clone" volume volume mark?                   -- clone
+  OnVolume  = ("mark" | "backtrack") volume mark Kind?      -- mark
+            | "clone" volume volume mark? Kind?             -- clone
             | "maintain" volume name                        -- maintain
+  Kind      = "by" name
   Operation = OnVolume
+            | "expire" volume mark                          -- expire
             | "delete" volume                               -- delete
-            | "failover"                                    -- failover
+            | "failover" set?                               -- failover
             | ("heal" | "remove-member" | "add-member") set -- nodes
 
   set (a set of nodes, such as all, writer, node2 or az1)
-            = "all-but-" numbered                           -- inverted
+            = "all-but-" (numbered | writer)                -- inverted
             | numbered
-            | ("all" | "writer")                            -- word
+            | writer
+            | "all"                                         -- word
+  writer    = "writer"
   numbered  = "az" ordinal "+" ordinal                      -- plus
             | ("node" | "az" | "losable" | "revertible") ordinal -- plain
 
@@ -70,19 +75,29 @@ function createParser() {
     Step_idle: (_, volume) => ({ do: "idle", volume: text(volume) }),
     Step_use: (_, connection) => ({ do: "use", connection: text(connection) }),
     Injection: (fault, on) => ({ do: "inject", fault: faultNamed(text(fault)), on: value(on) }),
-    OnVolume_mark: (verb, volume, mark) => (
-      { do: text(verb), volume: text(volume), mark: text(mark) }
+    Step_client: (_, on) => ({ do: "client-on", on: value(on) }),
+    Kind: (_, name) => ({ kind: text(name) }),
+    OnVolume_mark: (verb, volume, mark, { children: [kind] }) => (
+      { do: text(verb), volume: text(volume), mark: text(mark), ...kind && value(kind) }
     ),
-    OnVolume_clone: (_, volume, as, { children: [mark] }) => (
-      { do: "clone", volume: text(volume), as: text(as), ...mark && { mark: text(mark) } }
+    OnVolume_clone: (_, volume, as, { children: [mark] }, { children: [kind] }) => ({
+      do: "clone",
+      volume: text(volume),
+      as: text(as),
+      ...mark && { mark: text(mark) },
+      ...kind && value(kind),
+    }),
+    Operation_expire: (_, volume, mark) => (
+      { do: "expire", volume: text(volume), mark: text(mark) }
     ),
     Operation_delete: (_, volume) => ({ do: "delete", volume: text(volume) }),
     OnVolume_maintain: (_, volume, name) => (
       { do: "maintain", volume: text(volume), operation: text(name) }
     ),
-    Operation_failover: (_) => ({ do: "failover" }),
+    Operation_failover: (_, { children: [to] }) => ({ do: "failover", ...to && { to: value(to) } }),
     Operation_nodes: (verb, on) => ({ do: text(verb), on: value(on) }),
     set_inverted: (_, set) => ({ ...value(set), isInverted: true }),
+    writer: (_) => ({ kind: "writer" }),
     set_word: (kind) => ({ kind: text(kind) }),
     numbered_plus: (_az, number, _plus, plus) => (
       { kind: "az", number: value(number), plus: value(plus) }

@@ -9,7 +9,7 @@ import { requestFaultNamed } from "../faults/of_requests.ts";
 import type { Store } from "../protocol/protocol.ts";
 import { Layout, type NodeSet } from "./node_sets.ts";
 import type { Plan } from "./plan.ts";
-import { faultsIn, partsOf, type Schedule, type Step } from "./step.ts";
+import { faultsIn, type KindedOperation, partsOf, type Schedule, type Step } from "./step.ts";
 
 const TOO_FEW_NODES = "the store has too few nodes";
 
@@ -49,6 +49,18 @@ function whyNoTarget(set: NodeSet, fault: Fault, store: Store): string | undefin
   return "the store does not claim to survive the loss of that much data";
 }
 
+function whyNoKind({ do: verb, kind }: KindedOperation, { kinds }: Store): string | undefined {
+  if (kind === undefined || kinds[verb]?.includes(kind)) return undefined;
+  return `the store has no ${verb} by ${kind}`;
+}
+
+function whyNoClientOn(set: NodeSet, store: Store): string | undefined {
+  if (store.fixedLeader !== undefined) return "the store has a fixed leader";
+  const layout = new Layout(store);
+  const hasFrontend = set.kind === "writer" || layout.frontendsAmong(layout.select(set)).length > 0;
+  return hasFrontend ? undefined : "the store's storage nodes take no transactions";
+}
+
 function whyUnsupportedAlone(step: Step, store: Store): string | undefined {
   switch (step.do) {
     case "inject":
@@ -62,11 +74,17 @@ function whyUnsupportedAlone(step: Step, store: Store): string | undefined {
       return whyUnavailable(step.do, store) ??
         (isKnown ? undefined : `the store has no maintenance ${step.operation}`);
     }
-    case "add-member":
-    case "failover":
+    case "bulk-delete":
+      return store.deletes ? undefined : "the store has no `deletes`";
+    case "client-on":
+      return whyNoClientOn(step.on, store);
     case "mark":
     case "backtrack":
     case "clone":
+      return whyUnavailable(step.do, store) ?? whyNoKind(step, store);
+    case "add-member":
+    case "failover":
+    case "expire":
     case "delete":
     case "use":
       return whyUnavailable(step.do, store);

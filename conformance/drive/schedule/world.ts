@@ -113,7 +113,9 @@ export class World {
     const hasInstances = all.length > storage.length;
     const candidates = hasInstances ? all.slice(storage.length) : storage;
     const healthy = candidates.find((node) => !this.#health.faulty.has(node));
-    return healthy === undefined ? candidates.slice(0, 1) : [healthy];
+    const writer = healthy ?? candidates[0];
+    if (set.isInverted) return storage.filter((node) => node !== writer);
+    return writer === undefined ? [] : [writer];
   }
 
   #take(step: Step): void {
@@ -146,6 +148,10 @@ export class World {
       const inherited = this.#pasts.get(step.mark ?? volume)!;
       this.#pasts.set(step.as, inherited);
       this.volumes.set(step.as, this.store.inheritsMarks ? inherited : []);
+    } else if (step.do === "expire") {
+      const kept = (marks: readonly string[]) => marks.filter((mark) => mark !== step.mark);
+      for (const [name, marks] of this.volumes) this.volumes.set(name, kept(marks));
+      for (const [name, marks] of this.#pasts) this.#pasts.set(name, kept(marks));
     } else if (step.do === "delete") {
       this.volumes.delete(volume);
       if (!this.store.reusesNames) return;

@@ -59,6 +59,19 @@ const Maintenance = z.string().regex(
   'must consist of small letters, digits and hyphens, and be neither "all" nor "next"',
 );
 
+const Word = z.string().regex(/^[a-z0-9-]+$/, "must consist of small letters, digits and hyphens");
+const Words = z.array(Word).min(1);
+
+export const Kinds = only({
+  mark: Words.optional().describe("The kinds of mark, such as `full` and `incremental`."),
+  backtrack: Words.optional().describe("The kinds of backtrack."),
+  clone: Words.optional().describe("The kinds of clone."),
+}).meta({
+  id: "Kinds",
+  description: "The ways in which a store carries out an operation. A backtrack or a clone that " +
+    "has the name of a mark's kind is used for such marks, and for no others.",
+});
+
 const flag = (description: string) => z.boolean().default(false).describe(description);
 
 export const Hello = only({
@@ -118,8 +131,17 @@ export const Hello = only({
   maintenance: z.array(Maintenance).default([]).describe(
     "The operations that `maintain` accepts, such as `compact`: small letters, digits, hyphens.",
   ),
-  transactionSize: z.int().min(1).max(100).default(4).describe(
-    "The maximum number of operations in one transaction; 1 if the store has no transactions.",
+  kinds: Kinds.default({}).describe("The kinds of mark, backtrack and clone."),
+  variants: z.record(Word, Words).default({}).describe(
+    "The settings, layouts or calls among which each run draws, each with its values.",
+  ),
+  deletes: flag("True if `transact` accepts deletes."),
+  overwrites: flag(
+    "True if a list is one value, which `transact` overwrites. Each key then has one writer.",
+  ),
+  transactionSize: z.int().min(1).max(100).default(32).describe(
+    "The maximum number of operations in one transaction; 1 if the store has no transactions. " +
+      "Only bulk work has more than four.",
   ),
   clients: z.int().min(1).max(64).default(4).describe("How many transactions run at once."),
   timeoutSeconds: Seconds.default(1).describe(

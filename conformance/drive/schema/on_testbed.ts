@@ -8,7 +8,7 @@
 import * as z from "zod";
 import { Command, Name, only, StorageNode } from "./parts.ts";
 import { Reply } from "./reply.ts";
-import type { RequestKinds } from "./requests.ts";
+import { type RequestKinds, Variant } from "./requests.ts";
 
 export const Place = z.object({
   ...StorageNode.shape,
@@ -27,6 +27,7 @@ const at = Place.describe("The node that the request is for.");
 /** The fields that the testbed adds to every request. */
 export const Surroundings = z.object({
   run: z.int().describe("The number of the run. With a new number, drop the state of the last."),
+  variant: Variant.describe("The variant of the run."),
   nodes: z.array(Place).describe("The nodes of all roles."),
   at: Place.optional().describe("The node that the request is for, if it is for one."),
 });

@@ -32,12 +32,25 @@ export const ListOperation = z.union([
     z.int().meta({ title: "value" }),
     z.string().optional().meta({ title: "padded" }),
   ]),
+  z.tuple([
+    z.literal("overwrite").meta({ title: "kind" }),
+    Key,
+    z.int().meta({ title: "value" }),
+    z.string().meta({ title: "list" }),
+  ]),
   z.tuple([z.literal("read").meta({ title: "kind" }), Key]),
+  z.tuple([z.literal("delete").meta({ title: "kind" }), Key]),
 ]).meta({
   id: "ListOperation",
   description: "One operation of a transaction: append a value to the list of a key, or read the " +
-    "whole list. With `--value-size`, an append also has `padded`: ASCII text to store and return " +
-    "in place of the value.",
+    "whole list. An append may also have `padded`: ASCII text to store and return in place of the " +
+    "value. With `overwrites`, an overwrite takes the place of an append: `list` is the whole new " +
+    "list as JSON, which a read must parse. With `deletes`, a delete removes the list of a key.",
+});
+
+export const Variant = z.record(Name, Name).meta({
+  id: "Variant",
+  description: "One value for each of the store's `variants`.",
 });
 
 export const OnConnection = z.object({
@@ -51,6 +64,8 @@ const node = Name.describe("The name of the node.");
 const volume = Name.describe("The name of the volume.");
 const mark = Name.describe("The name of the mark.");
 const onVolume = { ...OnConnection.shape, volume };
+const kind = Name.optional().describe("One of the hello's `kinds` of this request, if it has any.");
+const variant = Variant.optional().describe("The variant of the run, if the hello has `variants`.");
 
 const logs = z.string().describe(
   "A folder for the store's logs. It is kept if the scenario fails.",
@@ -69,6 +84,7 @@ export const REQUIRED_REQUESTS: RequestKinds = {
       seed: z.int().describe("The source of all randomness in a store with virtual time."),
       logs,
       record,
+      variant,
       events: z.boolean().describe("True if `events` will be requested."),
       faults: z.array(z.string()).describe("The requests for faults that the run may make."),
       slot: z.int().optional().describe(
@@ -85,7 +101,8 @@ export const REQUIRED_REQUESTS: RequestKinds = {
       ...onVolume,
       operations: z.array(ListOperation).min(1).describe("The operations, in order."),
       node: Name.optional().describe(
-        "A former writer, to which this client is still connected; with `replica`, the node to read.",
+        "The node to which this client is connected, such as a former writer, which may reject it; " +
+          "with `replica`, the node to read.",
       ),
       replica: z.literal(true).optional().describe(
         "True to run on a replica, which may lag. Such a transaction only reads.",
@@ -102,16 +119,27 @@ const OPERATIONS: RequestKinds = {
   },
   failover: {
     summary: "Replaces the writer, which may be alive, by another one.",
-    fields: { volume },
+    fields: {
+      volume,
+      to: Name.optional().describe(
+        "The node to promote if it is eligible, even if another is ahead of it. If it is not " +
+          "eligible, promote any node that is.",
+      ),
+    },
     needs: ["writer"],
   },
   mark: {
     summary: "Names the current state of a volume. Transactions go on meanwhile.",
+    fields: { ...onVolume, mark, kind },
+  },
+  expire: {
+    summary: "Removes a mark. All other marks stay, so keep what they need of it.",
     fields: { ...onVolume, mark },
+    needs: ["mark"],
   },
   backtrack: {
     summary: "Takes a volume back to one of its marks. No transaction runs on it meanwhile.",
-    fields: { ...onVolume, mark },
+    fields: { ...onVolume, mark, kind },
     needs: ["mark"],
   },
   clone: {
@@ -120,6 +148,7 @@ const OPERATIONS: RequestKinds = {
       ...onVolume,
       as: Name.describe("The name of the new volume."),
       mark: Name.optional().describe("The mark to clone. Default: the current state."),
+      kind,
     },
   },
   delete: { summary: "Deletes a volume. Its clones stay.", fields: onVolume },
@@ -184,6 +213,7 @@ const ABOUT_THE_RUN: RequestKinds = {
       create: z.boolean().describe("True if the store's tables may not have been created yet."),
       logs,
       record,
+      variant,
     },
     needs: ["crash", "inspect"],
   },

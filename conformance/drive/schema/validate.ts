@@ -104,7 +104,7 @@ function mistakeInAnswer(
   const reads = (operations as ListOperation[]).filter(([kind]) => kind === "read").length;
   const lists = reply.reads?.length ?? 0;
   if (lists === reads) return undefined;
-  return `"reads" must have one list for each read and none for an append, so ${reads} and not ` +
+  return `"reads" must have one list for each read and none for a write, so ${reads} and not ` +
     `${lists} for ${JSON.stringify(operations)}`;
 }
 
@@ -113,6 +113,8 @@ function mistakeInStore(store: Store): string | undefined {
   if (capabilities.includes("maintain") !== maintenance.length > 0) {
     return "the capability maintain and a list of maintenance need each other";
   }
+  const unkinded = Object.keys(store.kinds).find((name) => !capabilities.includes(name));
+  if (unkinded !== undefined) return `"kinds.${unkinded}" needs the capability ${unkinded}`;
   for (const name of capabilities) {
     const missing = KINDS[name]!.needs?.find((other) => !capabilities.includes(other));
     if (missing !== undefined) return `"${name}" needs "${missing}"`;

@@ -5,6 +5,7 @@
  * @module
  */
 import { inspect } from "node:util";
+import { isWrite } from "../../../spec/history/event.ts";
 import { sleep } from "../../runtime/processes.ts";
 import { requestFaultNamed } from "../faults/of_requests.ts";
 import type { ObjectStorage } from "../objects/storage.ts";
@@ -13,6 +14,7 @@ import {
   AdapterError,
   type Hello,
   HELLO_DEFAULTS,
+  type ListOperation,
   type Reply,
   type Requests,
 } from "../protocol/protocol.ts";
@@ -28,6 +30,7 @@ import { jobsFor, memoryFor } from "./resources.ts";
 import { messageOf, withAdviceOnFiles } from "./errors.ts";
 import type { TestbedNode } from "./node.ts";
 import { OpenTransactions } from "./open_transactions.ts";
+import { kindsOf, ON_VOLUMES, performOn } from "./operations.ts";
 import { IS_EMBEDDED, Rejected, type ServerStore, Unsupported } from "./define.ts";
 import { frontendsAmong, nodesOf, tolerancesOf } from "./roles.ts";
 import { copyTree } from "../testbed/files.ts";
@@ -64,13 +67,13 @@ export function testbedAdapter(
     requestOf(fault),
     (request: { readonly node: string }) => driver.inject(fault, request),
   ]);
-  const action = <Name extends "mark" | "backtrack" | "clone" | "delete">(name: Name) => {
-    const act = store[name] as (cluster: TestbedCluster, request: Requests[Name]) => unknown;
-    return (request: Requests[Name]) =>
-      driver.act(VOLUMES, (cluster) => act.call(store, cluster, request));
-  };
+  const onVolumes = ON_VOLUMES.map((verb) => [
+    verb,
+    (request: { readonly volume: string }) =>
+      driver.act(VOLUMES, (cluster) => performOn(store, verb, cluster, request)),
+  ]);
   const handlers: Omit<Adapter, "hello"> = {
-    ...Object.fromEntries(faults),
+    ...Object.fromEntries([...faults, ...onVolumes]),
     reset: (request) => driver.reset(request),
     load: (request) => driver.load(request),
     transact: (request) => driver.transact(request),
@@ -83,11 +86,7 @@ export function testbedAdapter(
     heal: ({ node }) => driver.restore(node),
     "remove-member": ({ node }) => driver.removeMember(node),
     "add-member": ({ node }) => driver.restore(node),
-    failover: () => driver.failOver(),
-    mark: action("mark"),
-    backtrack: action("backtrack"),
-    clone: action("clone"),
-    delete: action("delete"),
+    failover: ({ to }) => driver.failOver(to),
     maintain: (request) =>
       driver.act(VOLUMES, (cluster) => store.maintenance![request.operation]!(cluster, request)),
   };
@@ -115,12 +114,14 @@ function helloOf(store: ServerStore, options: TestbedOptions): Hello {
     canRepair: store.repair !== undefined,
     claimsWipes: declared.tolerates.wiped !== "none",
     hasBucket: Boolean(store.bucket),
+    canClose: store.close !== undefined,
   }, options);
-  const actions = ["writer", "failover", "mark", "backtrack", "clone", "delete", "events"] as const;
+  const actions = ["writer", "failover", ...ON_VOLUMES, "events"] as const;
   const maintenance = Object.keys(store.maintenance ?? {});
   return {
     ...declared,
     maintenance,
+    kinds: kindsOf(store),
     capabilities: [
       ...maintenance.length > 0 ? ["maintain"] : [],
       ...store.removeMember ? ["remove-member"] : [],
@@ -222,6 +223,7 @@ class Driver {
       if (slot === 0) await this.#replaceCluster(request);
       const { nodes } = this.cluster;
       if (slot > 0) nodes[0]!.batch.begin(slot, logs);
+      this.cluster.setVariant(request.variant);
       await this.#addBucket(slot);
       if (image !== undefined) copyTree(image, nodes[0]!.dir, nodes[0]!.machine.user);
       await Promise.all(nodes.map((node) => node.start()));
@@ -324,7 +326,7 @@ class Driver {
     const send = (signal: AbortSignal) =>
       this.#store.transact(node, operations, { ...options, signal });
     const run = () => this.#open.run(node, () => within(this.#limits.transaction, send));
-    const isWriting = operations.some(([kind]) => kind === "append");
+    const isWriting = operations.some(isWrite);
     if (isWriting) node.record.bucket?.noteCommit();
     const reply = await replyTo(async () => {
       reads = await (isWriting ? cluster.watching(run) : run());
@@ -332,7 +334,14 @@ class Driver {
     if (reply.outcome === "ok") return { ...reply, reads: reads ?? [], node: node.name };
     if (name === undefined && !replica) this.#findWriter();
     const error = node.faults.count === 0 ? withAdviceOnFiles(reply.error!) : reply.error;
-    return { ...reply, error: `${node.name}: ${error}` };
+    const outcome = this.#mayTakeEffect(operations) ? "unknown" : reply.outcome;
+    return { outcome, error: `${node.name}: ${error}` };
+  }
+
+  /** Without transactions, an overwrite or a delete that is rejected may have reached some copies. */
+  #mayTakeEffect(operations: readonly ListOperation[]): boolean {
+    return this.#store.transactionSize === 1 &&
+      operations.some(([kind]) => kind === "overwrite" || kind === "delete");
   }
 
   #route(name: string | undefined, isForReplica = false): TestbedNode {
@@ -387,8 +396,9 @@ class Driver {
     this.#isLooking = false;
   }
 
-  async failOver(): Promise<Reply> {
-    const reply = await this.act("failover", (cluster) => this.#store.failover!(cluster));
+  async failOver(name: string | undefined): Promise<Reply> {
+    const to = name === undefined ? undefined : this.cluster.named(name);
+    const reply = await this.act("failover", (cluster) => this.#store.failover!(cluster, to));
     if (reply.outcome !== "failed") await this.#askForWriter();
     return reply;
   }
@@ -410,7 +420,10 @@ class Driver {
     const reply = await injecting.finally(async () =>
       (await this.#testbed)!.assertMemorySuffices()
     );
-    return reply.outcome === "ok" ? reply : { ...reply, outcome: "failed" };
+    // A store that has failed to close is killed all the same.
+    return reply.outcome === "ok"
+      ? reply
+      : { ...reply, outcome: fault.isClean ? "unknown" : "failed" };
   }
 
   /** Ends the faults of a node, and starts, repairs or adds its server. A failure can be retried. */

@@ -8,11 +8,13 @@ import {
   HELLO_DEFAULTS,
   type NodeReport,
   type Requests,
+  type Variant,
 } from "../protocol/protocol.ts";
 import type { Fault, Victim } from "../faults/fault.ts";
 import { FAULTS, requestOf } from "../faults/mod.ts";
 import { DISK_GIB, type DiskKind } from "../testbed/disk.ts";
 import { TEMPLATE } from "../testbed/machine.ts";
+import { presentSlot } from "./batch.ts";
 import { TestbedNode } from "./node.ts";
 import { Operator } from "./operator.ts";
 import { frontendsAmong, MAIN_ROLE, nodesOf, type Placement, rolesOf } from "./roles.ts";
@@ -27,10 +29,12 @@ const SET_UP = "set-up";
 const EMPTY = "empty";
 
 /** How a run begins. */
-export type Beginning = Pick<Requests["reset"], "logs" | "faults" | "slot" | "record"> & {
-  /** Present if the node's data is to come from this folder, and not from a template. */
-  readonly image?: string;
-};
+export type Beginning =
+  & Pick<Requests["reset"], "logs" | "faults" | "slot" | "record" | "variant">
+  & {
+    /** Present if the node's data is to come from this folder, and not from a template. */
+    readonly image?: string;
+  };
 
 /** The faults that a `reset` announces. */
 function faultsOf(requests: readonly string[]): Fault[] {
@@ -55,9 +59,12 @@ export class TestbedCluster implements Cluster {
   readonly #store: ServerStore;
   readonly #testbed: Testbed;
   readonly #logs: string;
+  readonly #recoveryMs: number;
   readonly #spares = new Map<string, Promise<TestbedNode>>();
   readonly #faults: readonly Fault[];
   readonly #turns = new Turns();
+  /** The variant of each run of a batch. */
+  readonly #variants = new Map<number, Variant | undefined>();
   #isRetired = false;
   /** False for a run that begins on an image, whose own run has given the evidence. */
   #needsEvidence = true;
@@ -72,7 +79,8 @@ export class TestbedCluster implements Cluster {
     this.#store = store;
     this.#testbed = testbed;
     this.#logs = logs;
-    this.operator = new Operator(1000 * (store.recoverySeconds ?? HELLO_DEFAULTS.recoverySeconds));
+    this.#recoveryMs = 1000 * (store.recoverySeconds ?? HELLO_DEFAULTS.recoverySeconds);
+    this.operator = new Operator(this.#recoveryMs);
   }
 
   /** Runs the store's `install` on empty disks and then its `setUp`, and saves the disks after each. */
@@ -98,10 +106,11 @@ export class TestbedCluster implements Cluster {
   static async create(
     store: ServerStore,
     testbed: Testbed,
-    { logs, faults, slot, record, image }: Beginning,
+    { logs, faults, slot, record, image, variant }: Beginning,
   ): Promise<TestbedCluster> {
     await testbed.clear();
     const cluster = new TestbedCluster(store, testbed, logs, faultsOf(faults));
+    cluster.setVariant(variant);
     const kind = diskKindFor(testbed, cluster.#faults, (slot ?? record ?? image) !== undefined);
     await cluster.#addNodes(image ? EMPTY : store.setUp ? SET_UP : TEMPLATE, kind);
     cluster.nodes[0]!.machine.recording = record;
@@ -120,6 +129,18 @@ export class TestbedCluster implements Cluster {
     await machine.reset(kind ?? diskKindFor(this.#testbed, [], false), copy);
     const commandOf = (role: string, node: Node) => rolesOf(this.#store)[role]!.start(node, this);
     return new TestbedNode(place, machine, this.#logs, commandOf);
+  }
+
+  get variant(): Variant {
+    const first = Object.entries(this.#store.variants ?? {}).map((
+      [name, [value]],
+    ) => [name, value]);
+    return this.#variants.get(presentSlot.getStore() ?? 0) ?? Object.fromEntries(first);
+  }
+
+  /** Sets the variant of the run that the running code serves. */
+  setVariant(variant: Variant | undefined): void {
+    this.#variants.set(presentSlot.getStore() ?? 0, variant);
   }
 
   /** The nodes that take transactions. */
@@ -217,6 +238,7 @@ export class TestbedCluster implements Cluster {
       machine: node.machine,
       peers: new Map(others.map(({ name, host }) => [name, host])),
       kill: () => node.kill(),
+      close: () => node.close(this.#recoveryMs, () => this.#store.close!(node, this)),
       note: (line) => node.note(line),
     };
   }

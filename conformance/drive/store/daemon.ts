@@ -71,6 +71,10 @@ export class Daemon {
     });
   }
 
+  signal(name: NodeJS.Signals): void {
+    this.#process?.kill(name);
+  }
+
   /** Stops watching the server, because it is about to be killed. */
   disown(): void {
     this.#process = undefined;

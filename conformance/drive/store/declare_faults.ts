@@ -22,8 +22,8 @@ const CLAIM_WITHOUT_REPAIR = "the store claims `tolerates.wiped`, and needs `rep
 /** Sorts the faults for a store with a number of nodes. */
 export function declareFaults(
   nodes: number,
-  { canRepair, claimsWipes, hasBucket }: Readonly<
-    Record<"canRepair" | "claimsWipes" | "hasBucket", boolean>
+  { canRepair, claimsWipes, hasBucket, canClose }: Readonly<
+    Record<"canRepair" | "claimsWipes" | "hasBucket" | "canClose", boolean>
   >,
   options: TestbedOptions,
 ): DeclaredFaults {
@@ -35,6 +35,8 @@ export function declareFaults(
     const request = requestOf(fault);
     const ofStore = hasBucket && fault.isOnDisk
       ? IN_BUCKET
+      : fault.isClean && !canClose
+      ? "the store has no `close`"
       : whyUnavailable(fault, nodes, canRepair || claimsWipes);
     const lacksRepair = needsRepair(fault) && !canRepair;
     const lack = lacksRepair ? CLAIM_WITHOUT_REPAIR : fault.needs && missing[fault.needs];

@@ -12,6 +12,7 @@ import type {
   Requests,
   RoleDeclaration,
   StorageNode,
+  Variant,
 } from "../protocol/protocol.ts";
 import type { Bucket, ServerPlace } from "../objects/places.ts";
 import { mistakeInDefinition } from "./mistakes.ts";
@@ -51,6 +52,8 @@ export interface Node extends StorageNode {
   start(command?: Command): Promise<void>;
   /** Kills all processes of the node. Its disk keeps everything, synced or not. */
   stop(): Promise<void>;
+  /** Sends a signal to the node's servers, as `close` may: `node.signal("SIGTERM")`. */
+  signal(name: `SIG${string}`): void;
   /**
    * For a store with a `bucket`: the bucket of this run. Its variables are in the environment of the
    * node's programs.
@@ -66,6 +69,8 @@ export interface Node extends StorageNode {
 export interface Cluster<State = unknown> {
   /** The nodes of all roles, the store's own `nodes` first. */
   readonly nodes: readonly Node[];
+  /** This run's value for each of the store's `variants`. In `install` and `setUp`, the first values. */
+  readonly variant: Variant;
   /** What the store's `state` has returned for this run. */
   readonly state: State;
   /**
@@ -91,6 +96,17 @@ export interface TransactionOptions extends OnConnection {
   readonly signal: AbortSignal;
 }
 
+/** An operation on a volume: one function, or one for each of its kinds by name. */
+export type OfKinds<Target, Name extends "mark" | "backtrack" | "clone"> =
+  | Operation<Target, Name>
+  | Readonly<Record<string, Operation<Target, Name>>>;
+
+/** A function that carries out a request. */
+export type Operation<Target, Name extends keyof Requests> = {
+  // A method, so that a store with a narrower target is still a store.
+  call(target: Target, request: Requests[Name]): unknown;
+}["call"];
+
 /**
  * What every store declares. `Target` is what its requests act on. A request that a fault interrupts
  * is made again with the same names, after the first call has returned or thrown.
@@ -106,6 +122,9 @@ export interface StoreBasics<Target> extends
     | "connections"
     | "inheritsMarks"
     | "reusesNames"
+    | "variants"
+    | "deletes"
+    | "overwrites"
     | "transactionSize"
     | "clients"
     | "timeoutSeconds"
@@ -116,17 +135,22 @@ export interface StoreBasics<Target> extends
    * MinIO behind it. A function returns the command of another server.
    */
   readonly bucket?: boolean | ((place: ServerPlace) => Command);
-  /** Names the current state of a volume. Transactions go on meanwhile. */
-  mark?(target: Target, request: Requests["mark"]): unknown;
+  /**
+   * Names the current state of a volume. Transactions go on meanwhile. Each kind of backup has a name,
+   * as in `{ full, incremental }`. A backtrack or a clone of the same name is used for such marks.
+   */
+  readonly mark?: OfKinds<Target, "mark">;
+  /** Removes a mark. All other marks must stay restorable. */
+  expire?(target: Target, request: Requests["expire"]): unknown;
   /** Takes a volume back to one of its marks. */
-  backtrack?(target: Target, request: Requests["backtrack"]): unknown;
+  readonly backtrack?: OfKinds<Target, "backtrack">;
   /** Makes the volume `as` from the current state of a volume, or from one of its marks. */
-  clone?(target: Target, request: Requests["clone"]): unknown;
+  readonly clone?: OfKinds<Target, "clone">;
   /** Deletes a volume. Its clones stay. */
   delete?(target: Target, request: Requests["delete"]): unknown;
   /**
    * The operations that must not change what clients read, nor what a mark restores, by name:
-   * compaction, garbage collection, a checkpoint. Give each mode of an operation its own name.
+   * compaction, garbage collection, a checkpoint, work that is undone. Give each mode of an operation its own name.
    */
   readonly maintenance?: Readonly<
     Record<string, (target: Target, request: Requests["maintain"]) => unknown>
@@ -179,8 +203,14 @@ export interface ServerStore<State = unknown>
   ): Eventually<Reads>;
   /** Asks a node for the name of the writer. Without this, transactions go to any healthy node. */
   writer?(node: Node, cluster: Cluster<NoInfer<State>>): Eventually<string | undefined>;
-  /** Replaces the writer, which may be alive. Leave it out if the store does this by itself. */
-  failover?(cluster: Cluster<NoInfer<State>>): unknown;
+  /**
+   * Replaces the writer, which may be alive. Leave it out if the store does this by itself.
+   *
+   * @param to The node to promote if it is eligible, even if another is ahead of it.
+   */
+  failover?(cluster: Cluster<NoInfer<State>>, to: Node | undefined): unknown;
+  /** Asks a node's servers to shut down cleanly. The testbed waits until they have exited. */
+  close?(node: Node, cluster: Cluster<NoInfer<State>>): unknown;
   /** Called when a node's fault has ended, for example to make a former primary a replica. */
   rejoin?(node: Node, cluster: Cluster<NoInfer<State>>): unknown;
   /**
@@ -214,8 +244,11 @@ export interface EmbeddedStore<Database> extends Omit<StoreBasics<Database>, "co
    * called once for each connection, and the results stay open side by side.
    *
    * @param bucket Only for a store with a `bucket`: the connection's way to it.
+   * @param variant This run's value for each of the store's `variants`.
    */
-  open(dir: string, bucket: Bucket): Eventually<Database>;
+  open(dir: string, bucket: Bucket, variant: Variant): Eventually<Database>;
+  /** Closes a connection cleanly. Once all are closed, the process is killed. */
+  close?(database: Database): unknown;
   /** Runs the operations as one transaction. An exception means that the outcome is unknown. */
   transact(
     database: Database,

@@ -5,6 +5,7 @@
  * @module
  */
 import { HELLO_DEFAULTS } from "../protocol/protocol.ts";
+import { isKinded } from "./operations.ts";
 
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -16,6 +17,7 @@ const OF_THE_TESTBED = [
   "untestable",
   "jobs",
   "batches",
+  "kinds",
 ] as const;
 
 /** The fields of a hello that only a store with servers declares. */
@@ -32,13 +34,13 @@ const OF_SERVERS = [
 const NOT_BASIC: readonly string[] = [...OF_THE_TESTBED, ...OF_SERVERS];
 
 const BASICS = ["name", ...Object.keys(HELLO_DEFAULTS).filter((key) => !NOT_BASIC.includes(key))];
-const ON_VOLUMES = ["transact", "mark", "backtrack", "clone", "delete"];
+const COMMON = ["transact", "close", "mark", "expire", "backtrack", "clone", "delete"];
 
-const EMBEDDED = { values: BASICS, functions: ["open", ...ON_VOLUMES] };
+const EMBEDDED = { values: BASICS, functions: ["open", ...COMMON] };
 const SERVER = {
   values: [...BASICS, ...OF_SERVERS],
   functions: [
-    ...["state", "install", "setUp", "start", "create", ...ON_VOLUMES],
+    ...["state", "install", "setUp", "start", "create", ...COMMON],
     ...["writer", "failover", "rejoin", "repair", "removeMember", "addMember", "events"],
   ],
 };
@@ -46,6 +48,7 @@ const SERVER = {
 /** Pairs of a function and another one that it cannot be tested without. */
 const NEEDS = [
   ["backtrack", "mark"],
+  ["expire", "mark"],
   ["failover", "writer"],
   ["removeMember", "addMember"],
   ["addMember", "removeMember"],
@@ -55,6 +58,10 @@ const NEEDS = [
 const MAX_NODES = 50;
 
 const isFunction = (value: unknown) => typeof value === "function";
+
+const areNamedFunctions = (value: unknown) =>
+  typeof value === "object" && Object.values(value ?? {}).length > 0 &&
+  Object.values(value!).every(isFunction);
 
 /** Describes the first mistake in the argument of `defineStore`, if there is one. */
 export function mistakeInDefinition(definition: unknown): string | undefined {
@@ -69,8 +76,13 @@ export function mistakeInDefinition(definition: unknown): string | undefined {
   if (stray !== undefined) return `\`${stray}\` is unknown; the fields are ${fields.join(", ")}`;
   const missing = ["name", "transact"].find((key) => store[key] === undefined);
   if (missing !== undefined) return `\`${missing}\` is missing`;
-  const wrong = functions.find((key) => store[key] !== undefined && !isFunction(store[key]));
-  if (wrong !== undefined) return `\`${wrong}\` must be a function`;
+  const isCallable = (key: string) =>
+    isFunction(store[key]) || isKinded(key) && areNamedFunctions(store[key]);
+  const wrong = functions.find((key) => store[key] !== undefined && !isCallable(key));
+  if (wrong !== undefined) {
+    const kinds = isKinded(wrong) ? ", or map the name of each kind to a function" : "";
+    return `\`${wrong}\` must be a function${kinds}`;
+  }
   const lonely = NEEDS.find(([one, other]) => store[one] && !store[other]);
   if (lonely !== undefined) return `\`${lonely[0]}\` needs \`${lonely[1]}\``;
   const { maintenance = {} } = store;

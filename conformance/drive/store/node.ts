@@ -6,6 +6,7 @@
 import { once } from "node:events";
 import { connect } from "node:net";
 import { text } from "node:stream/consumers";
+import { sleep } from "../../runtime/processes.ts";
 import type { Machine } from "../testbed/machine.ts";
 import { backOff } from "../testbed/system.ts";
 import { Batch } from "./batch.ts";
@@ -16,6 +17,7 @@ import { NodeFaults } from "./node_faults.ts";
 import type { NodeRecord } from "./node_record.ts";
 import { isInCallFromBefore } from "./operator.ts";
 import type { Placement } from "./roles.ts";
+import { within } from "./within.ts";
 
 /** How long `start` waits for a server that neither listens on its port nor exits. */
 const START_MS = 2000;
@@ -155,6 +157,25 @@ export class TestbedNode implements Node, Placement {
     this.#assertNotKilledDuringCall();
     this.#shouldRun = false;
     await this.kill();
+  }
+
+  signal(name: `SIG${string}`): void {
+    for (const daemon of this.#daemons) daemon.signal(name as NodeJS.Signals);
+  }
+
+  /**
+   * Asks the store to close, and waits until its servers have exited.
+   *
+   * @throws {Error} If that fails, or takes more than `ms` milliseconds.
+   */
+  async close(ms: number, ask: () => unknown): Promise<void> {
+    if (!this.isRunning) return;
+    await within(ms, async (signal) => {
+      await ask();
+      while (this.#daemons.some(({ isRunning }) => isRunning) && !signal.aborted) {
+        await sleep(POLL_MS);
+      }
+    });
   }
 
   /** Kills all processes. Unlike after {@link stop}, a spare node starts its server again. */

@@ -37,8 +37,14 @@ export class NodeFaults {
     return this.#present.some((one) => one.fault === fault);
   }
 
-  /** Begins a fault. The kill, if the fault has one, waits for nothing. */
+  /** Begins a fault. The kill, if the fault has one, waits only for a clean close. */
   async inject(fault: Fault, victim: Victim, fields: object): Promise<void> {
+    // A killed node runs no program, and the store may need one to close.
+    if (fault.isClean) await victim.close().finally(() => this.#begin(fault, victim, fields));
+    else await this.#begin(fault, victim, fields);
+  }
+
+  async #begin(fault: Fault, victim: Victim, fields: object): Promise<void> {
     const killing = kills(fault.effect) ? victim.kill() : undefined;
     this.#record(fault);
     victim.note(fault.name);

@@ -6,7 +6,7 @@
  */
 import { spawn } from "node:child_process";
 import { createInterface } from "node:readline";
-import type { Hello, Reply } from "../protocol/protocol.ts";
+import type { Hello, Kinds, Reply } from "../protocol/protocol.ts";
 import { mistakeIn, mistakeInCall, type Request } from "../schema/validate.ts";
 import {
   type Cluster,
@@ -17,6 +17,7 @@ import {
   Unsupported,
 } from "./define.ts";
 import { messageOf } from "./errors.ts";
+import { ON_VOLUMES, withKindsOf } from "./operations.ts";
 import { MAIN_ROLE } from "./roles.ts";
 import { takeLine } from "./transport.ts";
 
@@ -119,9 +120,12 @@ type Ask = (op: string, cluster: Cluster<Run>, at?: Node, fields?: object) => Pr
 const ERRORS = { failed: Rejected, unknown: Error, unsupported: Unsupported };
 
 /** The functions of a store that stand for each capability of an adapter. */
-function functionsByCapability(ask: Ask): Record<string, Partial<ServerStore<Run>>> {
+function functionsByCapability(ask: Ask, kinds: Kinds): Record<string, Partial<ServerStore<Run>>> {
   const onVolume = (op: string) => ({
-    [op]: (cluster: Cluster<Run>, request: object) => ask(op, cluster, undefined, request),
+    [op]: withKindsOf(
+      kinds[op as keyof Kinds],
+      (cluster: Cluster<Run>, request: object) => ask(op, cluster, undefined, request),
+    ),
   });
   const afterStart = (op: string) => async (node: Node, cluster: Cluster<Run>) => {
     await node.start();
@@ -133,17 +137,18 @@ function functionsByCapability(ask: Ask): Record<string, Partial<ServerStore<Run
     writer: {
       writer: async (node, cluster) => (await ask("writer", cluster, node, { volume: "v1" })).node,
     },
-    failover: { failover: (cluster) => ask("failover", cluster, undefined, { volume: "v1" }) },
+    failover: {
+      failover: (cluster, to) =>
+        ask("failover", cluster, undefined, { volume: "v1", to: to?.name }),
+    },
+    "shut-down": { close: (node, cluster) => ask("shut-down", cluster, node, { node: node.name }) },
     rejoin: { rejoin: (node, cluster) => ask("rejoin", cluster, node) },
     repair: { repair: afterStart("repair") },
     "remove-member": {
       removeMember: (node, cluster) => ask("remove-member", cluster, node, { node: node.name }),
     },
     "add-member": { addMember: afterStart("add-member") },
-    mark: onVolume("mark"),
-    backtrack: onVolume("backtrack"),
-    clone: onVolume("clone"),
-    delete: onVolume("delete"),
+    ...Object.fromEntries(ON_VOLUMES.map((verb) => [verb, onVolume(verb)])),
     events: { events: async (cluster) => (await ask("events", cluster)).events ?? [] },
   };
 }
@@ -159,8 +164,8 @@ export async function programStore(
 ): Promise<ServerStore> {
   const program = new Program(command, onFault);
   const ask: Ask = async (op, cluster, at, fields = {}) => {
-    const { nodes, state } = cluster;
-    const surroundings = { at: at && placeOf(at), nodes: nodes.map(placeOf), run: state.number };
+    const { nodes, variant, state: { number: run } } = cluster;
+    const surroundings = { at: at && placeOf(at), nodes: nodes.map(placeOf), run, variant };
     const request = { ...fields, ...surroundings };
     const answer = await program.ask(op, request, (call) => perform(call, cluster));
     if (answer.outcome === "ok") return answer;
@@ -168,12 +173,13 @@ export async function programStore(
   };
   const noNodes = () => Promise.resolve({ error: "no node exists yet", nodes: [] });
   const hello: unknown = await program.ask("hello", { version: 1 }, noNodes);
-  const { capabilities = [], maintenance = [], roles = {}, ...declarations } = hello as Hello;
+  const { capabilities = [], maintenance = [], roles = {}, kinds = {}, ...declarations } =
+    hello as Hello;
   const startOf = (role: string) => async (node: Node, cluster: Cluster<Run>) =>
     (await ask("start", cluster, node, { role })).command ?? undefined;
   const maintain = (cluster: Cluster<Run>, request: object) =>
     ask("maintain", cluster, undefined, request);
-  const functions = functionsByCapability(ask);
+  const functions = functionsByCapability(ask, kinds);
   let runs = 0;
   const store: ServerStore<Run> = {
     ...declarations,

@@ -1,44 +1,34 @@
 // DoltLite's binary needs glibc 2.38 or newer.
+import { basename, dirname } from "node:path";
 import { DatabaseSync } from "npm:@dolthub/doltlite@0.50.12";
-import { defineStore } from "@redoubt/redoubt/drive";
-import { SCHEMA, transact } from "./sql.ts";
+import { defineSqlStore, type SqlDatabases } from "@redoubt/redoubt/drive";
 import { takingTurns } from "./turns.ts";
 
 /** Turns the working set into a Dolt commit, which a tag or a branch can refer to. */
 const COMMIT = "SELECT dolt_commit('-A', '--allow-empty', '-m', 'commit')";
 
-/** A volume is a branch, and a mark is a tag. Returns a function that runs SQL on a branch. */
-function open(dir: string) {
-  const db = new DatabaseSync(`${dir}/lists.db`);
-  const query = (sql: string) => db.prepare(sql).all();
-  query("PRAGMA synchronous = FULL");
-  if (db.doltBranches().length === 1) db.exec(`${SCHEMA}; ${COMMIT}; SELECT dolt_branch('v1')`);
-  return (branch: string, sql: string) => {
-    if (db.doltActiveBranch() !== branch) db.doltCheckout(branch);
-    // As in SQLite, a transaction that may write takes the lock at its start.
-    return query(sql === "BEGIN" ? "BEGIN IMMEDIATE" : sql);
-  };
+async function run({ on }: SqlDatabases, branch: string, ...statements: string[]) {
+  for (const sql of statements) await (await on(branch)).query(sql);
 }
 
-export default defineStore(takingTurns({
+/** A volume is a branch of one file, and a mark is a tag. */
+export default takingTurns(defineSqlStore({
   name: "DoltLite 0.50.12",
   inheritsMarks: true,
-  reusesNames: true,
-  open,
-  transact: (run, operations, { volume }) => transact((sql) => run(volume, sql), operations),
-  mark(run, { volume, mark }) {
-    run(volume, COMMIT);
-    run(volume, `SELECT dolt_tag('${mark}')`);
+  connect(path) {
+    const db = new DatabaseSync(`${dirname(path)}/lists.db`);
+    db.exec("PRAGMA synchronous = FULL");
+    if (db.doltBranches().length === 1) db.exec("SELECT dolt_branch('v1')");
+    db.doltCheckout(basename(path));
+    return { query: (sql) => db.prepare(sql).all(), close: () => db.close() };
   },
-  backtrack: (run, { volume, mark }) => run(volume, `SELECT dolt_reset('--hard', '${mark}')`),
-  clone(run, { volume, as, mark }) {
-    if (mark === undefined) run(volume, COMMIT);
-    run(volume, `SELECT dolt_branch('${as}', '${mark ?? volume}')`);
+  dialect: { beginWrite: "BEGIN IMMEDIATE" },
+  mark: (branches, { volume, mark }) => run(branches, volume, COMMIT, `SELECT dolt_tag('${mark}')`),
+  backtrack: (branches, { volume, mark }) =>
+    run(branches, volume, `SELECT dolt_reset('--hard', '${mark}')`),
+  async clone(branches, { volume, as, mark }) {
+    if (mark === undefined) await run(branches, volume, COMMIT);
+    await run(branches, volume, `SELECT dolt_branch('${as}', '${mark ?? volume}')`);
   },
-  delete: (run, { volume }) => run("main", `SELECT dolt_branch('-D', '${volume}')`),
-  maintenance: {
-    gc: (run, { volume }) => run(volume, "SELECT dolt_gc()"),
-    vacuum: (run, { volume }) => run(volume, "VACUUM"),
-    checkpoint: (run, { volume }) => run(volume, "PRAGMA wal_checkpoint"),
-  },
+  maintenance: { gc: "SELECT dolt_gc()", vacuum: "VACUUM", checkpoint: "PRAGMA wal_checkpoint" },
 }));

@@ -13,8 +13,16 @@ export default defineStore({
   timeoutSeconds: 5,
   open(_dir, { name, endpoint: endpointUrl, variables }) {
     const { AWS_ACCESS_KEY_ID: accessKeyId, AWS_SECRET_ACCESS_KEY: secretAccessKey } = variables;
-    const key = { type: "Static", field0: { accessKeyId: accessKeyId!, secretAccessKey: secretAccessKey! } } as const;
-    const options = { endpointUrl, region: variables.AWS_REGION, allowHttp: true, forcePathStyle: true };
+    const key = {
+      type: "Static",
+      field0: { accessKeyId: accessKeyId!, secretAccessKey: secretAccessKey! },
+    } as const;
+    const options = {
+      endpointUrl,
+      region: variables.AWS_REGION!,
+      allowHttp: true,
+      forcePathStyle: true,
+    };
     return Repository.openOrCreate(Storage.newS3(name, "lists", key, options));
   },
   async transact(repository, operations, { volume }) {
@@ -24,7 +32,7 @@ export default defineStore({
     const reads = [];
     for (const [kind, key, value] of operations) {
       if (kind === "read") reads.push(attributes[key] ?? []);
-      else attributes[key] = [...attributes[key] ?? [], value];
+      if (kind === "append") attributes[key] = [...attributes[key] ?? [], value];
     }
     if (reads.length === operations.length) return reads;
     const changed = JSON.stringify({ zarr_format: 3, node_type: "group", attributes });

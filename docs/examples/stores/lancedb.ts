@@ -68,7 +68,7 @@ async function open(dir: string) {
   return { db, dir, tables, table };
 }
 
-export default defineStore(takingTurns<Awaited<ReturnType<typeof open>>>({
+export default takingTurns(defineStore<Awaited<ReturnType<typeof open>>>({
   ...ON_TABLES,
   name: "LanceDB 0.40.0",
   open,

@@ -17,7 +17,7 @@ async function open(dir: string) {
   return { branches, tables, table };
 }
 
-export default defineStore(takingTurns<Awaited<ReturnType<typeof open>>>({
+export default takingTurns(defineStore<Awaited<ReturnType<typeof open>>>({
   ...ON_TABLES,
   name: "LanceDB 0.40.0 with branches",
   // `lancedb.ts` shows what a power cut does.

@@ -1,6 +1,6 @@
 import { open } from "npm:lmdb@3.5.9";
 import { defineStore } from "@redoubt/redoubt/drive";
-import { removeCopy, volumesOf } from "./folder.ts";
+import { removeAll, volumesOf } from "./folder.ts";
 
 /** Each volume and each mark is a database file. `backup` makes the copies. */
 function openVolumes(dir: string) {
@@ -9,7 +9,7 @@ function openVolumes(dir: string) {
     open<(number | string)[], number>({ path: `${dir}/${name}.mdb`, overlappingSync: false })
   );
   async function copy(from: string, to: string) {
-    removeCopy(dir, `${to}.mdb`);
+    removeAll(dir, `${to}.mdb`);
     await (await get(from)).backup(`${dir}/${to}.mdb`, false);
   }
   return { get, copy };
@@ -18,6 +18,7 @@ function openVolumes(dir: string) {
 export default defineStore({
   name: "lmdb 3.5.9",
   scratch: ["*-lock", "lock.mdb"],
+  deletes: true,
   open: openVolumes,
   async transact({ get }, operations, { volume }) {
     const db = await get(volume);
@@ -25,7 +26,8 @@ export default defineStore({
       operations.flatMap(([kind, key, value, padded]) => {
         const list = db.get(key) ?? [];
         if (kind === "read") return [list];
-        db.putSync(key, [...list, padded ?? value]);
+        if (kind === "delete") db.removeSync(key);
+        else db.putSync(key, [...list, padded ?? value]);
         return [];
       })
     );

@@ -67,6 +67,7 @@ export default defineStore({
   nodes: 3,
   tolerates: { down: "az", wiped: "az" },
   replicas: true,
+  deletes: true,
   consistency: "snapshot-isolation",
   recoverySeconds: 60,
   start: ({ host, port, dir }) => [
@@ -90,6 +91,7 @@ export default defineStore({
     const reads = [];
     for (const [kind, _id, value, padded] of operations) {
       if (kind === "read") reads.push((await lists.findOne({ _id }, { session }))?.values ?? []);
+      else if (kind === "delete") await lists.deleteOne({ _id }, { session });
       else {
         const change = { $push: { values: padded ?? value } };
         await lists.updateOne({ _id }, change, { session, upsert: true });
@@ -99,10 +101,13 @@ export default defineStore({
     return reads;
   },
   writer: async (_, cluster) => (await primaryOf(cluster)).name,
-  async failover(cluster) {
+  close: (node) => node.signal("SIGTERM"),
+  async failover(cluster, to) {
     const old = await primaryOf(cluster).catch(() => undefined);
     const successors = cluster.nodes.filter((node) => node.isHealthy && node !== old);
-    await Promise.any(successors.slice(0, 1).map((node) => admin(node, { replSetStepUp: 1 })));
+    const successor = successors.find((node) => node === to) ?? successors[0];
+    if (successor === undefined) throw new Rejected("no other member is healthy");
+    await admin(successor, { replSetStepUp: 1 });
   },
   repair: join,
   addMember: join,

@@ -1,18 +1,12 @@
 import { PGlite } from "npm:@electric-sql/pglite@0.6.4";
-import { defineStore } from "@redoubt/redoubt/drive";
-import { type Query, SCHEMA, transact } from "./sql.ts";
+import { defineSqlStore } from "@redoubt/redoubt/drive";
 
-export default defineStore<Query>({
+export default defineSqlStore({
   name: "PGlite 0.6.4",
   recoverySeconds: 60,
-  async open(dir) {
-    const db = await PGlite.create(`${dir}/db`);
-    await db.exec(SCHEMA);
-    return async (sql) => (await db.query(sql)).rows;
+  async connect(path) {
+    const db = await PGlite.create(path);
+    return { query: async (sql) => (await db.query(sql)).rows, close: () => db.close() };
   },
-  transact,
-  maintenance: {
-    checkpoint: (query) => query("CHECKPOINT"),
-    "vacuum-full": (query) => query("VACUUM FULL lists"),
-  },
+  maintenance: { checkpoint: "CHECKPOINT", "vacuum-full": "VACUUM FULL lists" },
 });

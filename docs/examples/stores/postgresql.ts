@@ -1,26 +1,24 @@
 // One server of Debian's PostgreSQL, whose programs must be on the path: /usr/lib/postgresql/15/bin.
 import { rmSync } from "node:fs";
 import pg from "pg";
-import { defineStore, type Node } from "@redoubt/redoubt/drive";
-import { type Query, SCHEMA, transact } from "./sql.ts";
+import { defineSqlStore, type Node, type SqlSession } from "@redoubt/redoubt/drive";
 
-async function connected<T>({ host, port }: Node, work: (query: Query) => Promise<T>) {
+/** Connects to the PostgreSQL of a node. */
+export async function connect({ host, port }: Node): Promise<SqlSession> {
   const client = new pg.Client({ host, port, user: "redoubt", database: "postgres" });
   await client.on("error", () => {}).connect();
-  return await work(async (sql) => (await client.query(sql)).rows).finally(() => client.end());
+  return { query: async (sql) => (await client.query(sql)).rows, close: () => client.end() };
 }
 
-const running = (node: Node, sql: string) => connected(node, async (query) => await query(sql));
-
 const SETTINGS = [
-  "default_transaction_isolation=serializable",
-  "unix_socket_directories=",
+  "--default_transaction_isolation=serializable",
+  "--unix_socket_directories=",
   // These only make a start cheaper.
-  "shared_buffers=1MB",
-  "recovery_init_sync_method=syncfs",
+  "--shared_buffers=1MB",
+  "--recovery_init_sync_method=syncfs",
 ];
 
-export default defineStore({
+export default defineSqlStore({
   name: "PostgreSQL of one node",
   consistency: "serializable",
   scratch: ["postmaster.pid"],
@@ -31,12 +29,9 @@ export default defineStore({
   start({ host, port, dir }) {
     // The lock file of a killed server may name a process id that is in use again.
     rmSync(`${dir}/db/postmaster.pid`, { force: true });
-    return ["postgres", "-D", "db", "-h", host, "-p", `${port}`, ...SETTINGS.map((one) => `--${one}`)];
+    return ["postgres", "-D", "db", "-h", host, "-p", `${port}`, ...SETTINGS];
   },
-  create: (node) => running(node, SCHEMA),
-  transact: (node, operations) => connected(node, (query) => transact(query, operations)),
-  maintenance: {
-    checkpoint: ({ nodes }) => running(nodes[0]!, "CHECKPOINT"),
-    "vacuum-full": ({ nodes }) => running(nodes[0]!, "VACUUM FULL lists"),
-  },
+  connect,
+  close: (node) => node.signal("SIGINT"),
+  maintenance: { checkpoint: "CHECKPOINT", "vacuum-full": "VACUUM FULL lists" },
 });

@@ -1,6 +1,6 @@
 import { backups, RocksDatabase } from "npm:@harperfast/rocksdb-js@2.15.0";
 import { defineStore, type Reads, Rejected } from "@redoubt/redoubt/drive";
-import { deleteFiles, removeCopy, volumesOf } from "./folder.ts";
+import { removeAll, volumesOf } from "./folder.ts";
 
 /** A volume is a database, a mark is a backup, and a clone is a checkpoint or a restored backup. */
 function open(dir: string) {
@@ -16,19 +16,22 @@ function open(dir: string) {
     close(into);
     await backups.restore(folder, `${dir}/${into}.db`, { backupId: backup.backupId });
   }
-  return { dir, get, close, restore };
+  return { dir, handles, get, close, restore };
 }
 
 export default defineStore({
   name: "RocksDB 11.13.2 (rocksdb-js 2.15.0)",
+  deletes: true,
   open,
+  close: ({ handles }) => handles.forEach((db) => db.close()),
   async transact({ get }, operations, { volume }) {
     const db = await get(volume);
     const reads = db.transactionSync((transaction) =>
       operations.flatMap(([kind, key, value, padded]) => {
         const list = transaction.getSync(key) ?? [];
         if (kind === "read") return [list];
-        transaction.putSync(key, [...list, padded ?? value]);
+        if (kind === "delete") transaction.removeSync(key);
+        else transaction.putSync(key, [...list, padded ?? value]);
         return [];
       })
     );
@@ -40,13 +43,13 @@ export default defineStore({
     (await get(volume)).backup(`${dir}/${volume}.backups`, { metadata: mark }),
   backtrack: ({ restore }, { volume, mark }) => restore(volume, mark, volume),
   async clone({ dir, get, restore }, { volume, as, mark }) {
-    removeCopy(dir, `${as}.db`);
+    removeAll(dir, `${as}.db`);
     if (mark) await restore(volume, mark, as);
     else await (await get(volume)).createCheckpoint(`${dir}/${as}.db`);
   },
   delete({ dir, close }, { volume }) {
     close(volume);
-    deleteFiles(dir, volume);
+    removeAll(dir, `${volume}.`);
   },
   maintenance: {
     flush: async ({ get }, { volume }) => (await get(volume)).flush(),

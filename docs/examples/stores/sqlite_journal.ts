@@ -1,18 +1,17 @@
 import { DatabaseSync } from "node:sqlite";
-import { defineStore } from "@redoubt/redoubt/drive";
-import { type Query, SCHEMA, transact } from "./sql.ts";
+import { defineSqlStore } from "@redoubt/redoubt/drive";
 
 /** SQLite with a rollback journal, whose deletion is the commit. Only `EXTRA` syncs that deletion. */
 const withSynchronous = (synchronous: string) =>
-  defineStore<Query>({
+  defineSqlStore({
     name: `SQLite with a rollback journal and ${synchronous}`,
-    open(dir) {
-      const db = new DatabaseSync(`${dir}/lists.db`);
-      db.exec(`PRAGMA journal_mode = DELETE; PRAGMA synchronous = ${synchronous}; ${SCHEMA}`);
-      return (sql) => db.prepare(sql).all();
+    variants: { journal: ["delete", "truncate", "persist"] },
+    connect(path, { journal }) {
+      const db = new DatabaseSync(`${path}.db`);
+      db.exec(`PRAGMA journal_mode = ${journal}; PRAGMA synchronous = ${synchronous}`);
+      return { query: (sql) => db.prepare(sql).all(), close: () => db.close() };
     },
-    transact,
-    maintenance: { vacuum: (query) => query("VACUUM") },
+    maintenance: { vacuum: "VACUUM" },
   });
 
 export default withSynchronous("EXTRA");

@@ -1,18 +1,19 @@
 /** A helper for the embedded stores whose glue, in these examples, allows no overlapping calls. */
-import type { EmbeddedStore } from "@redoubt/redoubt/drive";
+import type { StoreDefinition } from "@redoubt/redoubt/drive";
 
 /** Keeps all connections in one process, where their calls take turns. They still become stale. */
-export function takingTurns<Database>(store: EmbeddedStore<Database>): EmbeddedStore<Database> {
+export function takingTurns(store: StoreDefinition): StoreDefinition {
   let last: Promise<unknown> = Promise.resolve();
-  const inTurn = (call: (...args: unknown[]) => unknown) => (...args: unknown[]) => {
-    const turn = last.then(() => call(...args));
-    last = turn.catch(() => {});
-    return turn;
-  };
-  const wrap = (fields: object) =>
-    Object.fromEntries(
-      Object.entries(fields).map(([key, one]) => [key, one instanceof Function ? inTurn(one) : one]),
-    );
-  const maintenance = wrap(store.maintenance ?? {});
-  return { ...store, ...wrap(store), maintenance, connections: "one-process" };
+  function inTurns(field: unknown): unknown {
+    if (field instanceof Function) {
+      return (...args: unknown[]) => {
+        const turn = last.then(() => field(...args));
+        last = turn.catch(() => {});
+        return turn;
+      };
+    }
+    if (field?.constructor !== Object) return field;
+    return Object.fromEntries(Object.entries(field).map(([key, one]) => [key, inTurns(one)]));
+  }
+  return { ...inTurns(store) as StoreDefinition, connections: "one-process" } as StoreDefinition;
 }

@@ -17,15 +17,18 @@ const inBackground = (command: string, job: string) => ({ nodes }: Cluster) =>
 
 export default defineStore({
   name: "Valkey 9.1.0",
+  deletes: true,
+  close: (node) => node.signal("SIGTERM"),
   start: ({ host, port, dir }) => [
     ...["valkey-server", "--bind", host, "--port", `${port}`, "--dir", dir],
     ...["--protected-mode", "no", "--appendonly", "yes", "--appendfsync", "always"],
   ],
   transact: (node, operations) =>
     connected(node, async (client) => {
-      const commands = operations.map(([kind, key, value, padded]) =>
-        kind === "append" ? ["rpush", key, padded ?? value] : ["lrange", key, 0, -1]
-      );
+      const commands = operations.map(([kind, key, value, padded]) => {
+        if (kind === "read") return ["lrange", key, 0, -1];
+        return kind === "delete" ? ["del", key] : ["rpush", key, padded ?? value];
+      });
       const replies = await client.multi(commands).exec() ?? [];
       for (const [error] of replies) if (error) throw error;
       const lists = replies.map(([, reply]) => reply).filter((reply) => Array.isArray(reply));

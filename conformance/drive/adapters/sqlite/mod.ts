@@ -1,16 +1,18 @@
 /**
- * SQLite as an embedded store, through `node:sqlite`. Each volume is a database in WAL mode. A mark
- * and a clone are backups, and a backtrack restores one.
+ * SQLite as an embedded store, through `node:sqlite`. Each volume is a database in WAL mode,
+ * `VOLUME.db`. A mark is a backup, `VOLUME.MARK.db`, and a backtrack restores one.
  *
  * @module
  */
 import { backup, DatabaseSync } from "node:sqlite";
-import type { ListOperation } from "../../protocol/protocol.ts";
-import { defineStore, type Reads, Rejected, type StoreDefinition } from "../../store/define.ts";
+import { defineSqlStore, type SqlDatabases } from "../../sql/mod.ts";
+import { Rejected, type StoreDefinition } from "../../store/define.ts";
 
 /** The unsafe settings that `--misconfig` can select. */
 export const MISCONFIGURATIONS: Readonly<Record<string, string>> = {
   "synchronous-normal": "With synchronous=NORMAL, a commit does not sync the write-ahead log.",
+  "synchronous-full":
+    "With synchronous=FULL, VACUUM INTO does not sync the deletion of its journal.",
 };
 
 /** `findings/sqlite_loses_commits_made_after_a_failed_sync_and_a_restart.sh` shows this loss. */
@@ -30,152 +32,79 @@ const BUSY_MS = 1000;
 
 /** Defines the store. */
 export function open({ misconfig }: { misconfig?: string }): StoreDefinition {
-  const synchronous = misconfig === "synchronous-normal" ? "NORMAL" : "FULL";
-  return defineStore({
+  const synchronous = misconfig?.replace("synchronous-", "") ?? "extra";
+  const settings = `PRAGMA busy_timeout = ${BUSY_MS}; PRAGMA synchronous = ${synchronous}`;
+  return defineSqlStore({
     name: `SQLite ${version()}`,
     // An unsafe setting loses commits for its own reason, which must not pass as the known one.
     knownFailures: misconfig ? [] : KNOWN_FAILURES,
-    open: (dir) => new Volumes(dir, synchronous),
-    transact: (volumes, operations, { volume }) => transact(volumes.connect(volume), operations),
-    mark: (volumes, { volume, mark }) => volumes.mark(volume, mark),
-    backtrack: (volumes, { volume, mark }) => volumes.backtrack(volume, mark),
-    clone: (volumes, { volume, as, mark }) => volumes.clone(volume, as, mark),
-    delete: (volumes, { volume }) => volumes.delete(volume),
     connections: true,
     scratch: ["*-shm"],
+    connect(path) {
+      const database = connect(`${path}.db`, `${settings}; PRAGMA journal_mode = WAL`);
+      return { query: (sql) => database.prepare(sql).all(), close: () => database.close() };
+    },
+    // A writer takes its lock at once, because SQLite does not wait when a reader asks for it later.
+    dialect: { beginWrite: "BEGIN IMMEDIATE" },
+    mark: (databases, { volume, mark }) => copy(databases, volume, `${volume}.${mark}`),
+    expire: ({ dir }, { volume, mark }) => removeAll(dir, `${volume}.${mark}.`),
+    // This restores in one transaction. A file copied over the database would meet the old log.
+    async backtrack({ dir }, { volume, mark }) {
+      using source = openMark(`${dir}/${volume}.${mark}.db`, settings);
+      await backup(source, `${dir}/${volume}.db`);
+    },
+    async clone(databases, { volume, as, mark }) {
+      if (mark === undefined) return await copy(databases, volume, as);
+      using source = openMark(`${databases.dir}/${volume}.${mark}.db`, settings);
+      await removeAll(databases.dir, `${as}.`);
+      source.exec(`VACUUM INTO '${databases.dir}/${as}.db'`);
+    },
+    async delete({ dir, close }, { volume }) {
+      await close(volume);
+      await removeAll(dir, `${volume}.`);
+    },
     maintenance: {
-      "checkpoint-passive": executing("PRAGMA wal_checkpoint(PASSIVE)"),
-      vacuum: executing("VACUUM"),
-      "checkpoint-restart": executing("PRAGMA wal_checkpoint(RESTART)"),
-      "checkpoint-truncate": executing("PRAGMA wal_checkpoint(TRUNCATE)"),
+      "checkpoint-passive": "PRAGMA wal_checkpoint(PASSIVE)",
+      vacuum: "VACUUM",
+      "checkpoint-restart": "PRAGMA wal_checkpoint(RESTART)",
+      "checkpoint-truncate": "PRAGMA wal_checkpoint(TRUNCATE)",
     },
   });
 }
-
-const executing = (sql: string) => (volumes: Volumes, { volume }: { volume: string }) =>
-  volumes.connect(volume).exec(sql);
 
 function version(): string {
   using database = new DatabaseSync(":memory:");
   return String(database.prepare("SELECT sqlite_version() AS version").get()!.version);
 }
 
-function transact(database: DatabaseSync, operations: readonly ListOperation[]): Reads {
-  const append = database.prepare("INSERT INTO lists (key, value) VALUES (?, ?)");
-  const read = database.prepare("SELECT value FROM lists WHERE key = ? ORDER BY rowid");
-  const reads: (number | string)[][] = [];
-  begin(database, operations.some(([kind]) => kind === "append"));
+/** Opens a database and runs some statements. If they fail, it is closed again. */
+function connect(path: string, sql: string, options = {}): DatabaseSync {
+  const database = new DatabaseSync(path, options);
   try {
-    for (const [kind, key, value, padded] of operations) {
-      if (kind === "append") append.run(key, padded ?? value);
-      else reads.push(read.all(key).map((row) => row.value as number | string));
-    }
-    database.exec("COMMIT");
-    return reads;
-  } finally {
-    // After a disk error, SQLite may or may not have rolled back by itself.
-    if (database.isTransaction) database.exec("ROLLBACK");
-  }
-}
-
-/** A writer takes its lock at once, because SQLite does not wait when a reader asks for it later. */
-function begin(database: DatabaseSync, isWriter: boolean): void {
-  try {
-    database.exec(isWriter ? "BEGIN IMMEDIATE" : "BEGIN");
-  } catch (error) {
-    throw new Rejected((error as Error).message);
-  }
-}
-
-/** The databases in a folder: `VOLUME.db`, and `VOLUME.MARK.db` for each of its marks. */
-class Volumes {
-  readonly #dir: string;
-  readonly #synchronous: string;
-  readonly #connections = new Map<string, DatabaseSync>();
-
-  constructor(dir: string, synchronous: string) {
-    this.#dir = dir;
-    this.#synchronous = synchronous;
-  }
-
-  /** Returns the connection to a volume, which stays open. Creates the volume if it is missing. */
-  connect(volume: string): DatabaseSync {
-    const known = this.#connections.get(volume);
-    if (known !== undefined) return known;
-    const database = new DatabaseSync(this.#path(volume));
-    try {
-      database.exec(`PRAGMA busy_timeout = ${BUSY_MS};
-        PRAGMA journal_mode = WAL; PRAGMA synchronous = ${this.#synchronous};
-        CREATE TABLE IF NOT EXISTS lists (id INTEGER PRIMARY KEY, key INTEGER, value INTEGER);
-        CREATE INDEX IF NOT EXISTS by_key ON lists (key)`);
-    } catch (error) {
-      database.close();
-      throw error;
-    }
-    this.#connections.set(volume, database);
+    database.exec(sql);
     return database;
+  } catch (error) {
+    database.close();
+    throw error;
   }
+}
 
-  async mark(volume: string, mark: string): Promise<void> {
-    await this.#backUp(this.connect(volume), this.#path(volume, mark));
+/** Throws a {@link Rejected} if the backup cannot be read, so that a lost mark is a failure. */
+function openMark(path: string, settings: string): DatabaseSync {
+  try {
+    return connect(path, `${settings}; SELECT count(*) FROM lists`, { readOnly: true });
+  } catch (error) {
+    throw new Rejected(`cannot read the backup: ${(error as Error).message}`);
   }
+}
 
-  /** Restores in one transaction. A file copied over the database would meet the old log. */
-  async backtrack(volume: string, mark: string): Promise<void> {
-    using source = this.#openMark(volume, mark);
-    await backup(source, this.#path(volume));
-  }
+async function copy({ dir, on }: SqlDatabases, volume: string, name: string): Promise<void> {
+  // An interrupted attempt may have left a part of the backup.
+  await removeAll(dir, `${name}.`);
+  await (await on(volume)).query(`VACUUM INTO '${dir}/${name}.db'`);
+}
 
-  async clone(volume: string, as: string, mark: string | undefined): Promise<void> {
-    using marked = mark === undefined ? undefined : this.#openMark(volume, mark);
-    await this.#backUp(marked ?? this.connect(volume), this.#path(as));
-  }
-
-  async delete(volume: string): Promise<void> {
-    const { readdirSync, rmSync } = await fileSystem();
-    this.#connections.get(volume)?.close();
-    this.#connections.delete(volume);
-    const files = readdirSync(this.#dir).filter((file) => file.startsWith(`${volume}.`));
-    for (const file of files) rmSync(`${this.#dir}/${file}`);
-    await this.#syncFolder();
-  }
-
-  /**
-   * SQLite syncs the backup, but not the deletion of the backup's journal. Without the sync of the
-   * folder, a power cut brings the journal back, and the first reader empties the backup.
-   */
-  async #backUp(source: DatabaseSync, path: string): Promise<void> {
-    const { rmSync } = await fileSystem();
-    // An interrupted attempt may have left a part of the backup.
-    for (const file of [path, `${path}-journal`]) rmSync(file, { force: true });
-    source.prepare("VACUUM INTO ?").run(path);
-    await this.#syncFolder();
-  }
-
-  /** Throws a {@link Rejected} if the backup cannot be read, so that a lost mark is a failure. */
-  #openMark(volume: string, mark: string): DatabaseSync {
-    let database: DatabaseSync | undefined;
-    try {
-      database = new DatabaseSync(this.#path(volume, mark), { readOnly: true });
-      database.exec("SELECT count(*) FROM lists");
-      return database;
-    } catch (error) {
-      database?.close();
-      throw new Rejected(`cannot read the backup of ${mark}: ${(error as Error).message}`);
-    }
-  }
-
-  #path(...names: readonly string[]): string {
-    return `${this.#dir}/${names.join(".")}.db`;
-  }
-
-  async #syncFolder(): Promise<void> {
-    const { closeSync, fsyncSync, openSync } = await fileSystem();
-    const folder = openSync(this.#dir, "r");
-    try {
-      fsyncSync(folder);
-    } finally {
-      closeSync(folder);
-    }
-  }
+async function removeAll(dir: string, prefix: string): Promise<void> {
+  const { readdirSync, rmSync } = await fileSystem();
+  for (const file of readdirSync(dir)) if (file.startsWith(prefix)) rmSync(`${dir}/${file}`);
 }

@@ -6,8 +6,9 @@ import type { Adapter } from "../../protocol/protocol.ts";
 import { Suite } from "../../suite.ts";
 import { selectScenarios } from "../select.ts";
 
-/** The named scenarios that some words select. */
-const named = (...words: string[]) => selectScenarios(words).filter(({ script }) => script);
+/** The named scenarios that some words select, if a store without `close` can take them. */
+const named = (...words: string[]) =>
+  selectScenarios(words).filter(({ script, about }) => script && !about.includes("close"));
 
 const STALL = "store-makes-progress";
 const POWER_CUTS = named("power-cuts").map(({ name }) => name);

@@ -14,7 +14,8 @@ import {
   type Reads,
   type ServerStore,
 } from "../define.ts";
-import { ACTIONS, type Call, FIRST_CONNECTION, type Place, type Site } from "./calls.ts";
+import { ON_VOLUMES, withKindsOf } from "../operations.ts";
+import { type Call, FIRST_CONNECTION, type Place, type Site } from "./calls.ts";
 import { Link, LinkKeeper } from "./link.ts";
 import { SharingCheck, startSecond } from "./second_process.ts";
 
@@ -23,11 +24,12 @@ type CommandOf = (place: Place) => Command;
 
 /** Describes an embedded store as a store of one server. */
 export function asServer(embedded: EmbeddedStore<unknown>, commandOf: CommandOf): ServerStore {
-  const { open: _, connections = false, ...store } = embedded;
+  const { open: _, close, connections = false, ...store } = embedded;
   const processes = new StoreProcesses(embedded, commandOf);
-  const forward = (name: Call[0]) => ({ nodes }: Cluster, request: object) =>
-    processes.call(nodes[0]!, [name, request] as Call);
-  const actions = ACTIONS.filter((name) => store[name]).map((name) => [name, forward(name)]);
+  const forward = (name: Call[0]) => (cluster: Cluster, request: object) =>
+    processes.call(cluster, [name, request] as Call);
+  const actions = ON_VOLUMES.filter((verb) => store[verb])
+    .map((verb) => [verb, withKindsOf(store[verb], forward(verb))]);
   const operations = Object.keys(store.maintenance ?? {});
   return {
     ...store,
@@ -35,14 +37,19 @@ export function asServer(embedded: EmbeddedStore<unknown>, commandOf: CommandOf)
     [IS_EMBEDDED]: true,
     connections: connections === "one-process" ? true : connections,
     maintenance: Object.fromEntries(operations.map((name) => [name, forward("maintain")])),
-    start: async (node) =>
+    ...close && { close: (_: Node, cluster: Cluster) => processes.close(cluster) },
+    start: async (node, cluster) =>
       commandOf({
         host: node.host,
         port: node.port,
-        site: await processes.siteOf(node, FIRST_CONNECTION),
+        site: await processes.siteOf(cluster, FIRST_CONNECTION),
       }),
-    transact: (node, operations, { volume, connection }) =>
-      processes.call(node, ["transact", { volume, operations, ...connection && { connection } }]),
+    transact: (_, operations, { cluster, volume, connection }) =>
+      processes.call(cluster, ["transact", {
+        volume,
+        operations,
+        ...connection && { connection },
+      }]),
   };
 }
 
@@ -66,18 +73,30 @@ class StoreProcesses {
     this.#sharing = new SharingCheck(1000 * recoverySeconds / 4);
   }
 
-  async siteOf(node: Node, connection: string): Promise<Site> {
-    return { dir: node.dir, ...this.#hasBucket && { bucket: await node.bucket(connection) } };
+  async siteOf({ nodes: [node], variant }: Cluster, connection: string): Promise<Site> {
+    const bucket = this.#hasBucket && { bucket: await node!.bucket(connection) };
+    return { dir: node!.dir, variant, ...bucket };
   }
 
-  async call(node: Node, call: Call): Promise<Reads> {
+  /** Closes the store in each process, the first last, and then ends the processes. */
+  async close(cluster: Cluster): Promise<void> {
+    const node = cluster.nodes[0]!;
+    const { first, second } = this.#linksOf(node);
+    const site = await this.siteOf(cluster, FIRST_CONNECTION);
+    if (second.hasLink) await second.ask(site, "close");
+    await first.ask(site, "close");
+    await node.stop();
+  }
+
+  async call(cluster: Cluster, call: Call): Promise<Reads> {
+    const node = cluster.nodes[0]!;
     if (this.#sharing.mistake !== undefined) throw this.#sharing.mistake;
     const { first, second } = this.#linksOf(node);
     const { volume, connection = FIRST_CONNECTION } = call[1];
-    const site = await this.siteOf(node, connection);
+    const site = await this.siteOf(cluster, connection);
     if (!this.#hasSecond || !isInSecond(connection, second)) return await first.ask(site, call);
     const readOn = (link: LinkKeeper, name: string) => async () =>
-      await link.ask(await this.siteOf(node, name), ["transact", {
+      await link.ask(await this.siteOf(cluster, name), ["transact", {
         volume,
         connection: name,
         operations: READ,

@@ -4,13 +4,11 @@
  *
  * @module
  */
-import type { Requests } from "../../protocol/protocol.ts";
+import type { Requests, Variant } from "../../protocol/protocol.ts";
 import type { Bucket, Node, Reads } from "../define.ts";
+import type { VolumeVerb } from "../operations.ts";
 
-/** The optional functions of a store that take a request of the same name. */
-export const ACTIONS = ["mark", "backtrack", "clone", "delete"] as const;
-
-type Name = "transact" | "maintain" | typeof ACTIONS[number];
+type Name = "transact" | "maintain" | VolumeVerb;
 
 /** A request to the store, with its name. */
 export type Call = { [One in Name]: readonly [One, Requests[One]] }[Name];
@@ -18,6 +16,7 @@ export type Call = { [One in Name]: readonly [One, Requests[One]] }[Name];
 /** Where a connection finds the data of its run. */
 export interface Site {
   readonly dir: string;
+  readonly variant: Variant;
   readonly bucket?: Bucket;
 }
 
@@ -25,7 +24,8 @@ export interface Site {
 export interface Question {
   readonly id: number;
   readonly site: Site;
-  readonly call: Call;
+  /** `close` closes all connections of the process. */
+  readonly call: Call | "close";
 }
 
 /** The result of a call, or its exception. */

@@ -7,7 +7,7 @@ import { once } from "node:events";
 import { connect, type Socket } from "node:net";
 import { type Reads, Rejected } from "../define.ts";
 import { gathering } from "../gathering.ts";
-import type { Answer, Call, Place, Question, Site } from "./calls.ts";
+import type { Answer, Place, Question, Site } from "./calls.ts";
 import { splitLines } from "./lines.ts";
 
 /** A connection that ends with its process, so that no call reaches a later process. */
@@ -42,7 +42,7 @@ export class Link {
   }
 
   /** Makes a call on the store at a site. Throws the store's exception. */
-  ask(site: Site, call: Call): Promise<Reads> {
+  ask(site: Site, call: Question["call"]): Promise<Reads> {
     if (!this.#socket.writable) return Promise.reject(new Rejected(ENDED));
     this.#ids++;
     const question: Question = { id: this.#ids, site, call };
@@ -77,7 +77,7 @@ export class LinkKeeper {
   }
 
   /** Makes a call on the present link, or on a new one if there is none. */
-  async ask(site: Site, call: Call): Promise<Reads> {
+  async ask(site: Site, call: Question["call"]): Promise<Reads> {
     if (this.#present === undefined) {
       const forget = () => {
         this.#present = undefined;

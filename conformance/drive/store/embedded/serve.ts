@@ -3,9 +3,10 @@
  *
  * @module
  */
-import type { EmbeddedStore } from "../define.ts";
+import { type EmbeddedStore, Rejected } from "../define.ts";
 import { messageOf } from "../errors.ts";
 import { asNumbers } from "../json.ts";
+import { performOn } from "../operations.ts";
 import { Turns } from "../turns.ts";
 import {
   type Answer,
@@ -29,34 +30,45 @@ class Connections {
   readonly #store: EmbeddedStore<unknown>;
   readonly #databases = new Map<string, unknown>();
   readonly #queues = new Map<string, Turns>();
+  #isClosing = false;
 
   constructor(store: EmbeddedStore<unknown>) {
     this.#store = store;
   }
 
   /** Returns the database of a connection, which is opened on its first use. */
-  async open({ dir, bucket }: Site, connection: string): Promise<unknown> {
+  async open({ dir, bucket, variant }: Site, connection: string): Promise<unknown> {
     const key = `${connection} ${dir}`;
     if (this.#databases.has(key)) return this.#databases.get(key);
     if (bucket !== undefined) Object.assign((await import("node:process")).env, bucket.variables);
-    this.#databases.set(key, await this.#store.open(dir, bucket!));
+    this.#databases.set(key, await this.#store.open(dir, bucket!, variant));
     return this.#databases.get(key);
   }
 
   /** Returns an {@link Answer} as JSON. */
   async answer({ id, site, call }: Question): Promise<string> {
-    const { connection = FIRST_CONNECTION } = call[1];
+    const { connection = FIRST_CONNECTION } = call === "close" ? {} : call[1];
     try {
-      const reads = await this.#queueOf(connection).take(async () =>
-        await perform(this.#store, await this.open(site, connection), call)
-      );
+      if (this.#isClosing) throw new Rejected("the store is closed");
+      const reads = call === "close"
+        ? await this.#close()
+        : await this.#queueOf(connection).take(async () =>
+          await perform(this.#store, await this.open(site, connection), call)
+        );
       return JSON.stringify({ id, reads }, asNumbers);
     } catch (error) {
       const { name = "Error" } = Object(error);
       const message = messageOf(error);
-      console.error(`${call[0]} on ${connection}: ${message}`);
+      console.error(`${call === "close" ? call : call[0]} on ${connection}: ${message}`);
       return JSON.stringify({ id, error: { name, message } } satisfies Answer);
     }
+  }
+
+  /** Closes every connection, once the calls that have arrived are answered. */
+  async #close(): Promise<undefined> {
+    this.#isClosing = true;
+    for (const queue of this.#queues.values()) await queue.take(() => {});
+    for (const database of this.#databases.values()) await this.#store.close!(database);
   }
 
   /**
@@ -77,6 +89,6 @@ async function perform(store: EmbeddedStore<unknown>, database: unknown, [name, 
     return await store.transact(database, request.operations, { volume: request.volume });
   }
   if (name === "maintain") await store.maintenance![request.operation]!(database, request);
-  else await store[name]!(database, request as never);
+  else await performOn(store, name, database, request);
   return undefined;
 }

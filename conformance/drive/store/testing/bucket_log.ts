@@ -74,7 +74,7 @@ class Log {
     const [kind, key, value] = operation!;
     if (kind === "read") return [(await this.#latest()).lists[key] ?? []];
     const looks = this.bug !== "repeats a commit whose answer was lost";
-    await this.#commit((lists) => ({ ...lists, [key]: [...lists[key] ?? [], value] }), looks);
+    await this.#commit((lists) => ({ ...lists, [key]: [...lists[key] ?? [], value!] }), looks);
     return [];
   }
 

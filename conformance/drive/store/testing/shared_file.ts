@@ -29,7 +29,7 @@ function transact(dir: string, operations: readonly ListOperation[]): Reads {
   const reads = [];
   for (const [kind, key, value] of operations) {
     if (kind === "read") reads.push(lists[key] ?? []);
-    else lists[key] = [...lists[key] ?? [], value];
+    else lists[key] = [...lists[key] ?? [], value!];
   }
   if (reads.length < operations.length) {
     const next = `${dir}/lists.${Deno.pid}`;

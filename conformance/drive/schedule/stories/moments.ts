@@ -1,0 +1,65 @@
+/**
+ * The stories of the moment after a fault, in which the operator does not wait for the store to
+ * settle, and of writes that go on while the quorum is gone.
+ *
+ * @module
+ */
+import { MECHANISMS, type Scenario, story } from "../scenario.ts";
+
+const [QUORUM, , FAILOVER] = MECHANISMS;
+
+/** The outages after which a node returns with all that it had, by their titles. */
+const OUTAGES = { crash: "crash", isolate: "isolation" };
+
+const RETURNS = Object.entries(OUTAGES).flatMap(([fault, title]) => [
+  story(
+    `node-is-used-right-after-${title}`,
+    [QUORUM],
+    `A client uses a node from the moment at which its ${title} ends, and gets no wrong answer.`,
+    `commit 5; ${fault} node2; commit 20; client-on node2; heal all; wait 100; commit 5`,
+    { down: "node" },
+  ),
+  story(
+    `${title}-moves-from-az-to-az`,
+    [QUORUM, FAILOVER],
+    `As soon as one AZ is back from its ${title}, the next has one.`,
+    `commit 5; ${fault} az2; bulk-insert 16; commit 5; heal az2; ${fault} az3; commit 10; ` +
+      `heal az3; ${fault} az1; commit 10`,
+    { down: "az" },
+  ),
+]);
+
+/** A store may still take the lock for a write with a node whose disk fails, and begin the write. */
+const LAST_STRAWS = { ...OUTAGES, "fill-disk": "full-disk", "fail-sync": "failed-sync" };
+
+const WITHOUT_QUORUM = Object.entries(LAST_STRAWS).map(([fault, title]) =>
+  story(
+    `quorum-is-lost-to-${title}`,
+    [QUORUM],
+    "An AZ is down, and one more node fails. The writes and deletes that go on destroy nothing.",
+    `bulk-insert 32; commit 5; crash az2; commit 2; ${fault} az2+1; wait 200; heal all; commit 5`,
+    { down: "az" },
+  )
+);
+
+const AFTER_FAILOVER = [
+  story(
+    "no-commit-without-quorum-after-failover",
+    [QUORUM, FAILOVER],
+    "A new writer commits, and stops doing so when the other copies are taken away.",
+    "commit 5; failover; commit 2; crash all-but-writer; outlast",
+    { down: "node" },
+  ),
+  ...["node2", "node3"].map((node) =>
+    story(
+      `lagging-${node}-is-promoted`,
+      [QUORUM, FAILOVER],
+      "A node that lags is promoted while another is far ahead. Alone, it then commits nothing.",
+      `commit 5; isolate ${node}; bulk-insert 128; crash writer; heal ${node}; failover ${node}; ` +
+        "commit 1; clients 0; wait 100; crash all-but-writer; commit 1",
+      { down: "node" },
+    )
+  ),
+];
+
+export const OF_MOMENTS: readonly Scenario[] = [...RETURNS, ...WITHOUT_QUORUM, ...AFTER_FAILOVER];

@@ -1,0 +1,88 @@
+/**
+ * The ways in which lists are stored in the table `lists`. All have the same columns: the primary key
+ * `id`, the list's key `k`, and the text `v`. Two transactions that append to one list write the same
+ * `id`, and so conflict at every level that forbids a lost update.
+ *
+ * The rows of undone work have negative keys. They are read with key 0, so that any which stay are seen.
+ *
+ * @module
+ */
+import { columnOf, type SqlSession } from "./session.ts";
+
+/** One way to store lists. A value is given as JSON. */
+export interface Layout {
+  /** The statements that complete the schema. Each can be repeated. */
+  readonly indexes: readonly string[];
+  /** The condition that selects the rows of some keys. */
+  rowsOf(keys: readonly number[]): string;
+  /** The condition that selects the rows of key 0, and those of undone work. */
+  readonly firstRows: string;
+  append(session: SqlSession, key: number, value: string): Promise<unknown>;
+}
+
+/** In the layouts with a row for each value, the ids of a key begin at the key times this. */
+const STRIDE = 1000;
+
+const insert = (session: SqlSession, id: number, key: number, value: string) =>
+  Promise.resolve(session.query(`INSERT INTO lists (id, k, v) VALUES (${id}, ${key}, '${value}')`));
+
+async function appendRow(this: Layout, session: SqlSession, key: number, value: string) {
+  const sql = `SELECT count(*) AS v FROM lists WHERE ${this.rowsOf([key])}`;
+  const [length] = await columnOf(session, sql);
+  return await insert(session, key * STRIDE + Number(length), key, value);
+}
+
+const among = (column: string, keys: readonly number[]) =>
+  keys.length === 1 ? `${column} = ${keys[0]}` : `${column} IN (${keys.join(", ")})`;
+
+/** The layouts by name. */
+export const LAYOUTS = {
+  /** A row for each value, found by a range of the primary key. */
+  rows: {
+    indexes: [],
+    rowsOf: (keys) =>
+      keys.map((key) => `id BETWEEN ${key * STRIDE} AND ${(key + 1) * STRIDE - 1}`).join(" OR "),
+    firstRows: `id < ${STRIDE}`,
+    append: appendRow,
+  },
+  /** One row for each list, which an append overwrites. */
+  value: {
+    indexes: [],
+    rowsOf: (keys) => among("id", keys),
+    firstRows: "id <= 0",
+    async append(session, key, value) {
+      const [old] = await columnOf(session, `SELECT v FROM lists WHERE id = ${key}`);
+      if (old === undefined) return await insert(session, key, key, value);
+      return await session.query(`UPDATE lists SET v = '${old},${value}' WHERE id = ${key}`);
+    },
+  },
+  /** A row for each value, found by a secondary index. */
+  index: {
+    indexes: ["CREATE INDEX IF NOT EXISTS lists_by_key ON lists (k)"],
+    rowsOf: (keys) => among("k", keys),
+    firstRows: "k <= 0",
+    append: appendRow,
+  },
+} as const satisfies Readonly<Record<string, Layout>>;
+
+/** The name of a layout. */
+export type LayoutName = keyof typeof LAYOUTS;
+
+/** The statements that create the table of a layout. Each can be repeated. */
+export function schemaOf({ indexes }: Layout, text: string): string[] {
+  const columns = `id INTEGER PRIMARY KEY, k INTEGER NOT NULL, v ${text} NOT NULL`;
+  return [`CREATE TABLE IF NOT EXISTS lists (${columns})`, ...indexes];
+}
+
+/** Reads a list. A row that is no longer JSON is returned as it is, and then counts as corrupt. */
+export async function readList(session: SqlSession, layout: Layout, key: number) {
+  const rows = key === 0 ? layout.firstRows : layout.rowsOf([key]);
+  const texts = await columnOf(session, `SELECT v FROM lists WHERE ${rows} ORDER BY id`);
+  return texts.flatMap((text): (number | string)[] => {
+    try {
+      return JSON.parse(`[${text}]`);
+    } catch {
+      return [text];
+    }
+  });
+}
