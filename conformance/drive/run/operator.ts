@@ -99,11 +99,10 @@ export class Operator {
     if (miss === undefined) return;
     const isExcused = excuse !== undefined && miss.kind !== "unsupported";
     const noted = isExcused ? unsupported(`${excuse} (${miss.reason})`) : miss;
-    this.misses.push({
-      ...noted,
-      step,
-      wasPromised: isRefusal(noted) && wasHealthy && isHealthy(),
-    });
+    const wasPromised = isRefusal(noted) && wasHealthy && isHealthy();
+    this.misses.push({ ...noted, step, wasPromised });
+    // A store that has died would make each later step wait for its whole time to recover.
+    if (wasPromised && !this.session.hasStalled) await awaitCommits(this.session, this.nodes, 1);
   }
 
   /** Why the store's claims do not promise that a step is possible under the present faults. */
@@ -134,7 +133,9 @@ export class Operator {
       case "idle":
         return await this.#changeLoad(step);
       case "use":
-        if (step.connection !== this.#clients.connections.inUse) this.session.count("use");
+        if (step.connection === this.#clients.connections.inUse) return undefined;
+        this.session.count("use");
+        this.#clients.workload.wake();
         this.#clients.connections.inUse = step.connection;
         return undefined;
       case "inject":

@@ -41,7 +41,7 @@ export const LAYOUTS = {
   rows: {
     indexes: [],
     rowsOf: (keys) =>
-      keys.map((key) => `id BETWEEN ${key * STRIDE} AND ${(key + 1) * STRIDE - 1}`).join(" OR "),
+      keys.map((key) => `id >= ${key * STRIDE} AND id < ${(key + 1) * STRIDE}`).join(" OR "),
     firstRows: `id < ${STRIDE}`,
     append: appendRow,
   },

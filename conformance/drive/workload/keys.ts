@@ -50,6 +50,10 @@ export class Keys {
   drawn = 0;
   /** The lowest key that has not been taken. */
   next: number;
+  /** The key that has last got a first value. */
+  newest: number | undefined;
+  /** True until the first transaction after a change of connections. */
+  isWaking = false;
   hot: number[];
   warm: number[] = [];
   #states = new Map<number, KeyState>();

@@ -25,8 +25,11 @@ import { SIZE_COUNT, Values } from "./values.ts";
 /** The most operations in an ordinary transaction. Bulk work has up to the store's `transactionSize`. */
 export const ORDINARY_SIZE = 4;
 
-/** The shares of reads among operations, and of deletes and of replica reads among transactions. */
-const SHARES = { read: 0.4, delete: 0.08, replica: 0.2 };
+/**
+ * The shares of reads among operations, of deletes and of replica reads among transactions, and of
+ * single writes among the first transactions of a connection that wakes.
+ */
+const SHARES = { read: 0.4, delete: 0.08, replica: 0.2, blind: 0.6 };
 
 /** The shares of writes that go to a new key and to a warm key. The rest go to hot keys. */
 const TO_NEW = 0.25;
@@ -78,9 +81,20 @@ export class Workload {
     return this.#on(volume).random.fraction() < SHARES.replica;
   }
 
-  /** An ordinary transaction: a delete, or reads and writes. */
+  /** Notes that the next transactions use a connection that was idle. */
+  wake(): void {
+    for (const keys of this.#volumes.values()) keys.isWaking = true;
+  }
+
+  /**
+   * An ordinary transaction: a delete, or reads and writes. A connection that wakes often begins with a
+   * write to a key that it has never seen, because a read could refresh it.
+   */
   mixed(volume: string): ListOperation[] {
     const keys = this.#on(volume);
+    const isBlind = keys.isWaking && keys.random.fraction() < SHARES.blind;
+    keys.isWaking = false;
+    if (isBlind) return [this.writeTo(volume, keys.newest)];
     if (this.#store.deletes && keys.random.fraction() < SHARES.delete * rarityOn(keys)) {
       const key = keys.pick(
         [...keys.hot, ...keys.warm].filter((one) => this.#canDelete(keys, one)),
@@ -184,6 +198,7 @@ export class Workload {
       const { pending, deletes, writes: now } = keys.get(key);
       if (outcome === "unknown") return keys.update(key, { isInDoubt: true });
       this.#now++;
+      if (outcome === "ok" && before.list?.length === 0) keys.newest = key;
       const added = own.map(([, , value]) => value!);
       const after = outcome !== "ok" ? before.list : isDelete ? [] : before.list?.concat(added);
       keys.update(key, {
