@@ -98,6 +98,8 @@ export interface ScenarioResult {
   readonly commits: number;
   /** How often each fault and each operation happened in the counted runs. */
   readonly faults: Readonly<Record<string, number>>;
+  /** How many counted runs had each value of the store's variants, as in `{ "layout=index": 3 }`. */
+  readonly variants?: Readonly<Record<string, number>>;
   /** The faults of the schedules that this machine could not run. */
   readonly untested?: readonly string[];
   /** The known failures whose chain a schedule had, and whether a run has shown each. */

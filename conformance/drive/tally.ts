@@ -10,6 +10,7 @@ import { hasChain } from "./schedule/known_failures.ts";
 import type { Plan } from "./schedule/plan.ts";
 import type { Mechanism, Scenario } from "./schedule/scenario.ts";
 import { hasCrashStates, lackFor, untestableIn } from "./schedule/support.ts";
+import { variantText } from "./schedule/variety.ts";
 import { type RunVerdict, testable } from "./verdict.ts";
 
 /** Of the verdicts on the runs of a scenario, the one that comes first here stands. */
@@ -28,6 +29,7 @@ export class Tally {
   readonly #scenario: Scenario;
   readonly #store: Store;
   readonly #faults: Record<string, number> = {};
+  readonly #variants: Record<string, number> = {};
   readonly #exercised = new Set<Mechanism>();
   /** The known failures whose chain a run has had. */
   readonly #tried = new Set<KnownFailure>();
@@ -40,6 +42,9 @@ export class Tally {
   constructor(scenario: Scenario, store: Store) {
     this.#scenario = scenario;
     this.#store = store;
+    for (const [name, values] of Object.entries(store.variants)) {
+      for (const value of values) this.#variants[variantText({ [name]: value })] = 0;
+    }
   }
 
   /** The last run that was added. */
@@ -65,6 +70,9 @@ export class Tally {
     for (const [action, count] of run.happened) {
       this.#faults[action] = (this.#faults[action] ?? 0) + count;
     }
+    for (const [name, value] of Object.entries(run.plan.variant ?? {})) {
+      this.#variants[variantText({ [name]: value })]!++;
+    }
     for (const mechanism of run.exercised) this.#exercised.add(mechanism);
     for (const known of this.#store.knownFailures) {
       if (hasChain(run.taken, known)) this.#tried.add(known);
@@ -88,6 +96,7 @@ export class Tally {
       runs: this.runs,
       commits: this.#commits,
       faults: this.#faults,
+      ...Object.keys(this.#variants).length > 0 && { variants: this.#variants },
       ...plan?.position && { reached: plan.position },
       ...untested.length > 0 && { untested },
       ...expected.length > 0 && { expected },

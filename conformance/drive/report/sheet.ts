@@ -22,6 +22,7 @@ import {
   serverText,
   sizeText,
   summedUp,
+  variantsText,
 } from "./text.ts";
 
 type ReplayOf = (folder: string) => string;
@@ -63,6 +64,7 @@ function notesOf(report: DriveReport): LabelledLines[] {
     ["Untested", untested.map(({ faults, reason }) => `${faults.join(", ")}: ${reason}`)],
     ["Faults", happened.map(({ name, count }) => `${name} ${count}`).join(", ") || "none"],
     ...crashStateRows(report),
+    ["Variants", variantsText(report)],
     ["Without", absentFaults(report)],
     ["S3 server", serverText(report)],
     ["Ran as", runsAs ?? []],

@@ -178,6 +178,15 @@ export function absentFaults({ faults, untested }: DriveReport): string[] {
   );
 }
 
+/** How many runs each of the store's variants has had, if it has any. */
+export function variantsText({ scenarios }: DriveReport): string[] {
+  const counts = scenarios.flatMap(({ variants = {} }) => Object.entries(variants));
+  const totals = [...Map.groupBy(counts, ([variant]) => variant)].map(([variant, all]) =>
+    `${printable(variant)} in ${countOf(all.reduce((sum, [, runs]) => sum + runs, 0), "run")}`
+  );
+  return totals.length > 0 ? [totals.join(", ")] : [];
+}
+
 /** What the probe of the S3 server has found, if the store has a bucket. */
 export function serverText({ serverFlaws }: DriveReport): string[] {
   if (serverFlaws === undefined) return [];
@@ -198,6 +207,7 @@ function faultLines(report: DriveReport, page: Page): string[] {
   return [
     ...happened.map((line) => line.replaceAll(NO_BREAK, " ")),
     ...labelledRows(crashStateRows(report), page),
+    ...labelled("Variants", variantsText(report), page),
     ...labelled("Without", absentFaults(report), page),
     ...labelled("S3 server", serverText(report), page),
     ...labelled("Ran as", runsAs === undefined ? [] : printable(runsAs), page),

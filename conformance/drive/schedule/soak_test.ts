@@ -36,6 +36,15 @@ describe("a soak is one long run of a store under full load and repeated faults"
     assert(Deno.readTextFileSync(`${folder}/history.jsonl`).includes('"ok"'));
   });
 
+  it("a soak has disk faults, backtracks and clones", async () => {
+    await using suite = await Suite.open(diskStore(), { seed: 1 });
+    const { faults } = await suite.test(soak(90));
+    assertEquals(
+      ["fill-disk", "fail-sync", "backtrack", "clone"].filter((one) => !faults[one]),
+      [],
+    );
+  });
+
   it("a soak of two seconds finds a store that does not sync its commits", async () => {
     await using suite = await Suite.open(diskStore({ unsynced: ["commit"] }), { seed: 1 });
     assertEquals((await suite.test(soak(2))).failure?.rules[0], "commit-is-never-lost");
