@@ -1,7 +1,7 @@
 /**
- * Measures `drive sqlite` beside the revision that is checked out in FOLDER: the time of the named
- * scenarios that both have, and the runs of `short-sequences` and the different crash states in a
- * second of processor time. PART is `named`, `sequences` or `crashes`. That
+ * Measures `drive sqlite` beside the revision that is checked out in FOLDER: the time of the whole
+ * suite with its defaults and of the named scenarios that both have, and the runs of `short-sequences` and the different crash states in a
+ * second of processor time. PART is `whole`, `named`, `sequences` or `crashes`. That
  * revision must take its budget as `--seconds`, as version 0.4.0 does. Needs Linux and root.
  *
  *     deno run -A bench/suite_bench.ts FOLDER [PART...]
@@ -22,13 +22,13 @@ function childSeconds(): number {
   return (Number(fields[13]) + Number(fields[14])) / TICKS;
 }
 
-/** Runs `drive` with `--json` in a revision. Throws unless it exits with 0. */
+/** Runs `drive` with `--json` in a revision. Throws unless it exits with 0, or with 1 for a failure. */
 async function drive(folder: string, ...options: string[]) {
   const args = ["run", "-A", "conformance/cli.ts", "drive", ...options, "--json"];
   const start = { time: performance.now(), cpu: childSeconds() };
   const output = await new Deno.Command(Deno.execPath(), { args, cwd: folder }).output();
   const [out, errors] = [output.stdout, output.stderr].map((one) => new TextDecoder().decode(one));
-  if (!output.success) throw new Error(`drive exits with ${output.code} in ${folder}:\n${errors}`);
+  if (output.code > 1) throw new Error(`drive exits with ${output.code} in ${folder}:\n${errors}`);
   const seconds = (performance.now() - start.time) / 1000;
   return { json: JSON.parse(out!), seconds, cpu: childSeconds() - start.cpu };
 }
@@ -58,6 +58,13 @@ async function measure(label: string, folder: string, only: string, budget: stri
       `${cpu.toFixed(1)} s of processor time`,
   );
   return { json, seconds, cpu, rate: runs / cpu };
+}
+
+async function whole(other: string): Promise<void> {
+  console.log("The whole suite, with the defaults of each revision");
+  const ours = await measure("here", HERE, "named,random");
+  const theirs = await measure("other", other, "named,random");
+  console.log(`  ${(ours.seconds / theirs.seconds).toFixed(2)} x its time`);
 }
 
 async function named(other: string): Promise<void> {
@@ -98,7 +105,7 @@ async function crashes(other: string): Promise<void> {
   );
 }
 
-const PARTS = { named, sequences, crashes };
+const PARTS = { whole, named, sequences, crashes };
 
 const [other, ...chosen] = Deno.args;
 if (other === undefined) throw new Error("Name the folder of the revision to compare with.");

@@ -49,12 +49,16 @@ import { resultOf } from "../drive/adapters/model/catches.ts";
 import { FAULTS } from "../drive/faults/mod.ts";
 import { page, table } from "./markdown.ts";
 import { protocolFiles } from "./protocol/mod.ts";
+import { withCurrentLosses } from "./real_bugs/page.ts";
 
 /** The root of the repository. */
 const root = new URL("../../", import.meta.url);
 
 /** The pages with diagrams in their text. */
 const PAGES_WITH_DIAGRAMS: readonly string[] = ["docs/read_a_counterexample.md"];
+
+/** The page with a table of the losses in real stores. */
+const REAL_BUGS = "docs/real_bugs.md";
 
 /** The pages of `docs/reference/`, by file name. */
 const PAGES: Readonly<Record<string, () => string | Promise<string>>> = {
@@ -86,6 +90,7 @@ export async function currentPages(): Promise<ReadonlyMap<string, string>> {
   for (const path of PAGES_WITH_DIAGRAMS) {
     pages.set(path, withCurrentDiagrams(await Deno.readTextFile(new URL(path, root))));
   }
+  pages.set(REAL_BUGS, withCurrentLosses(await Deno.readTextFile(new URL(REAL_BUGS, root))));
   return pages;
 }
 

@@ -84,12 +84,15 @@ const MAX_PHRASES = 12;
 /** The maximum number of kinds of phrase that a schedule takes from one list. */
 const MAX_KINDS = 4;
 
-/** The default number of runs of a random scenario on one node, or in virtual time. */
+/** The default number of runs of a random scenario in virtual time. */
 const RUNS = 12;
 
-/** A run costs about as much as the store has nodes, so a larger store gets fewer runs by default. */
-export function defaultRuns(store: Store): number {
-  return hasVirtualTime(store) ? RUNS : Math.ceil(RUNS / Math.max(1, store.nodes.length));
+/**
+ * A real run costs about as much as the store has nodes, so a larger store gets fewer runs by default.
+ * One node counts as two, because its disk and its restarts are most of the cost.
+ */
+function defaultRuns(store: Store): number {
+  return hasVirtualTime(store) ? RUNS : Math.ceil(RUNS / Math.max(2, store.nodes.length));
 }
 
 /** The steps of a phrase at the start of a run. */

@@ -8,8 +8,7 @@
 import { Random } from "../../../checker/mod.ts";
 import type { Store } from "../protocol/protocol.ts";
 import type { Plan } from "./plan.ts";
-import { defaultRuns } from "./random.ts";
-import type { Scenario } from "./scenario.ts";
+import { hasVirtualTime, type Scenario } from "./scenario.ts";
 import type { Schedule, Step } from "./step.ts";
 import { parseSchedule } from "./step_grammar.ts";
 import { supportedSteps, whyUnavailable } from "./support.ts";
@@ -19,8 +18,12 @@ const START = "clients 0; use c2; commit 1; use c1; commit 1; mark v1 m1; commit
 
 const MAX_LENGTH = 3;
 
-/** By default, a sequence counts as this fraction of a random run. */
-const SHARE_OF_A_RUN = 1 / 16;
+/** The default number of sequences on one node, or in virtual time. A larger store gets fewer. */
+const RUNS = 192;
+
+function defaultRuns(store: Store): number {
+  return hasVirtualTime(store) ? RUNS : Math.ceil(RUNS / Math.max(1, store.nodes.length));
+}
 
 /** The volumes that exist after some steps, each with its latest mark if it has one. */
 type Volumes = ReadonlyMap<string, string | undefined>;
@@ -77,6 +80,6 @@ export const SHORT_SEQUENCES: Scenario = {
   mechanisms: ["ordered commit"],
   about: ["use"],
   isRandom: true,
-  plans: (store, { seed, runs = defaultRuns(store) / SHARE_OF_A_RUN }) =>
+  plans: (store, { seed, runs = defaultRuns(store) }) =>
     whyUnavailable("use", store) ?? plansOf(store, seed).take(runs).toArray(),
 };

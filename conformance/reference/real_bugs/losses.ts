@@ -1,0 +1,381 @@
+/**
+ * The losses and corruptions that `drive` has found in real stores. One cause in one system is one row,
+ * and no row needs a setting that we have made unsafe.
+ *
+ * @module
+ */
+
+/** One loss. Its texts are Markdown, with links from the folder `docs/`. */
+export interface Loss {
+  readonly system: string;
+  readonly version: string;
+  /** What is lost, and when. It completes a heading that begins with the system. */
+  readonly title: string;
+  /** The settings, and what the store says about them. */
+  readonly claim: string;
+  /** A `promise` is in the store's documentation. An `expectation` is only what its users assume. */
+  readonly breaks: "promise" | "expectation";
+  readonly cause: string;
+  /** The address of an earlier report, or of the page that documents the behaviour. */
+  readonly known?: string;
+  /** A shipped adapter, or a file of `docs/examples/stores/`. */
+  readonly store: string;
+  /** The options of `drive`. */
+  readonly options: string;
+  /** The rules of which the failure violates one. */
+  readonly rules: readonly string[];
+  /** The file of `findings/` that shows the loss without Redoubt, without its extension. */
+  readonly script?: string;
+}
+
+const LOST = ["commit-is-never-lost"];
+const UNREADABLE = ["store-makes-progress"];
+const WRONG_BACKUP = ["backtrack-restores-mark", "clone-keeps-fork-state"];
+
+/** What the losses after a failed sync have in common. */
+const AFTER_A_FAILED_SYNC = {
+  title: "commits after a failed sync are lost in a power cut",
+  breaks: "expectation",
+  cause: "A new process recovers its log from pages that [never reach the disk](#failed-syncs), " +
+    "and appends after them.",
+  options: "--only sync-fails-then-restart-and-power-cut",
+  rules: LOST,
+} as const;
+
+/** All losses, by system. */
+export const LOSSES: readonly Loss[] = [
+  {
+    system: "Ceph RBD",
+    version: "16.2.15",
+    title: "a repeated rollback keeps undone data",
+    claim: "`snap rollback` takes an image back to a snapshot",
+    breaks: "expectation",
+    cause:
+      "The writer dies during a rollback. The rollback is run again and reports success, but " +
+      "the image keeps data from after the snapshot.",
+    store: "ceph.ts",
+    options: "--only crash-during-backtrack",
+    rules: WRONG_BACKUP,
+  },
+  {
+    system: "DoltLite",
+    version: "0.50.12",
+    title: "an idle connection erases the commits of another",
+    claim: "SQLite's transactions, with `synchronous = FULL`",
+    breaks: "promise",
+    cause: "A connection that sat idle runs `dolt_gc()`, and then writes from the state that it " +
+      "last saw. `dolt_commit` and `dolt_checkout` do the same. The report is about a race in " +
+      "`dolt_commit`, but here no calls overlap.",
+    known: "https://github.com/dolthub/doltlite/issues/3164",
+    store: "doltlite.ts",
+    options: "--only stale-maintenance-after-commits",
+    rules: LOST,
+    script: "doltlite_idle_connection_erases_rows_that_another_committed",
+  },
+  {
+    system: "DuckDB",
+    version: "1.5.6",
+    title: "an index lacks committed rows",
+    claim: "ACID transactions, with the defaults",
+    breaks: "promise",
+    cause: "Recovery replays rows into a table whose index is not loaded yet. A clean close that " +
+      "comes before any use of the table then saves the index without them.",
+    known: "https://github.com/duckdb/duckdb/pull/25771",
+    store: "duckdb.ts",
+    options: "--only close-after-recovery",
+    rules: LOST,
+  },
+  {
+    system: "DuckDB",
+    version: "1.5.6",
+    title: "a torn checkpoint leaves a database that does not open",
+    claim: "ACID transactions, with the defaults",
+    breaks: "promise",
+    cause: "A checkpoint rewrites a block of 256 KiB in place, although the header on the disk " +
+      "still needs that block.",
+    store: "duckdb.ts",
+    options: "--only crash-states-of-maintenance",
+    rules: UNREADABLE,
+    script: "duckdb_checkpoint_overwrites_a_block_that_the_old_header_needs",
+  },
+  {
+    ...AFTER_A_FAILED_SYNC,
+    system: "etcd",
+    version: "3.4.23",
+    claim: "durable writes, with the defaults",
+    store: "etcd",
+    options: "--only sync-fails-in-an-az --value-size 20000",
+    rules: [...LOST, "replica-shows-a-prefix"],
+    script: "etcd_loses_writes_acknowledged_after_a_failed_sync",
+  },
+  {
+    system: "Galera",
+    version: "for MariaDB 10.11.19",
+    title: "a node is corrupt after a state transfer and a power cut",
+    claim: "the log is synced at each commit, and `rsync` is the default transfer",
+    breaks: "expectation",
+    cause: "A node reports that it is synced before its new files are on disk. The other nodes " +
+      "keep their data. MariaDB's own tracker was not searched.",
+    store: "galera.ts",
+    options: "--only power-cut-under-load",
+    rules: UNREADABLE,
+    script: "galera_node_does_not_start_after_a_state_transfer_and_a_power_cut",
+  },
+  {
+    system: "LanceDB",
+    version: "0.40.0",
+    title: "a failed write is committed, and the table is unreadable",
+    claim: "atomic commits",
+    breaks: "promise",
+    cause: "The error of the last write to a data file is ignored, and the commit refers to the " +
+      "incomplete file.",
+    store: "lancedb.ts",
+    options: "--only disk-full-for-moments",
+    rules: UNREADABLE,
+    script: "lancedb_commits_a_data_file_whose_write_failed",
+  },
+  {
+    system: "LanceDB",
+    version: "0.40.0",
+    title: "pruning a table breaks its shallow clone",
+    claim: "a clone evolves independently of its source",
+    breaks: "expectation",
+    cause: "Pruning the old versions of the source deletes files that the clone needs.",
+    known: "https://github.com/lance-format/lance/issues/7514",
+    store: "lancedb.ts",
+    options: "--only maintenance-of-a-source",
+    rules: UNREADABLE,
+    script: "lancedb_pruning_a_table_deletes_the_files_of_its_shallow_clone",
+  },
+  {
+    system: "LanceDB",
+    version: "0.40.0",
+    title: "a stale handle corrupts a branch that took its name",
+    claim: "`readConsistencyInterval`, which is left at its default, affects only reads",
+    breaks: "promise",
+    cause: "A write on a handle of a deleted branch succeeds, and leaves the new branch of that " +
+      "name unreadable.",
+    store: "lancedb_branches.ts",
+    options: "--only stale-commit-after-a-name-is-reused",
+    rules: UNREADABLE,
+    script: "lancedb_stale_handle_corrupts_a_branch_that_took_its_name",
+  },
+  {
+    system: "LanceDB",
+    version: "0.40.0",
+    title: "an upsert on a stale handle doubles its key",
+    claim: "`mergeInsert` updates the row that matches, and inserts one only if none does",
+    breaks: "expectation",
+    cause: "The match is made in the version that the handle last saw, and the commit does not " +
+      "conflict with a later insert of the same key.",
+    known: "https://github.com/lancedb/lancedb/issues/3377",
+    store: "lancedb_upserts.ts",
+    options: "--only stale-commit-after-commits",
+    rules: ["values-appear-once"],
+  },
+  {
+    system: "LanceDB",
+    version: "0.40.0",
+    title: "commits are lost in a power cut",
+    claim: "we found no claim about power cuts, and no setting",
+    breaks: "expectation",
+    cause: "On a local disk, LanceDB makes no `fsync`.",
+    store: "lancedb.ts",
+    options: "--only power-cut-under-load",
+    rules: [...LOST, ...UNREADABLE],
+  },
+  {
+    system: "LanceDB",
+    version: "0.37.1",
+    title: "a commit on S3 is applied twice",
+    claim: "atomic commits on S3",
+    breaks: "promise",
+    cause:
+      "After a lost answer, the commit takes its own version for that of another writer, and " +
+      "is made again. Version 0.40.0 passes.",
+    store: "lancedb_s3_0_37.ts",
+    options: "--only requests-of-commits",
+    rules: ["values-appear-once"],
+  },
+  {
+    system: "LevelDB",
+    version: "1.20",
+    title: "synced writes after a full disk are lost",
+    claim: "a write with `sync: true` is on disk when it returns",
+    breaks: "promise",
+    cause:
+      "LevelDB goes on appending to its log after a partly written record, and recovery drops " +
+      "all that follows. Version 1.23 does the same.",
+    known: "https://github.com/google/leveldb/pull/578",
+    store: "leveldb.ts",
+    options: "--only disk-full-then-power-cut",
+    rules: LOST,
+    script: "leveldb_loses_synced_writes_made_after_a_full_disk",
+  },
+  {
+    system: "LevelDB",
+    version: "1.20",
+    title: "a new database does not open after a power cut",
+    claim: "the defaults",
+    breaks: "expectation",
+    cause:
+      "`CURRENT` names a manifest that was never synced. No commit is lost, and version 1.23 " +
+      "opens such a database.",
+    known: "https://github.com/google/leveldb/issues/189",
+    store: "leveldb.ts",
+    options: "--only power-cut-after-creation",
+    rules: UNREADABLE,
+    script: "leveldb_new_database_does_not_open_after_a_power_cut",
+  },
+  {
+    system: "LMDB",
+    version: "0.9.35",
+    title: "a finished backup is lost in a power cut",
+    claim: "we found no promise that a copy is synced",
+    breaks: "expectation",
+    cause:
+      "`backup()` and `mdb_copy` do not sync the copy, and an empty file later opens as a new " +
+      "database. The source keeps its data.",
+    store: "lmdb.ts",
+    options: "--only power-cut-after-clone",
+    rules: WRONG_BACKUP,
+    script: "lmdb_finished_backup_is_lost_in_a_power_cut",
+  },
+  {
+    ...AFTER_A_FAILED_SYNC,
+    system: "NATS",
+    version: "2.15.1",
+    claim: "`sync_interval: always`",
+    store: "nats",
+    options: "--only sync-fails-in-an-az",
+    script: "nats_loses_messages_acknowledged_after_a_failed_sync",
+  },
+  {
+    system: "NATS",
+    version: "2.15.1",
+    title: "a follower discards its log after a full disk",
+    claim: "a message is acknowledged once a quorum has it, with `sync_interval: always`",
+    breaks: "promise",
+    cause:
+      "A server that cannot store a message goes on acknowledging for two seconds, if it leads " +
+      "the metadata group. It then finds a gap in its stream and deletes its Raft log, and can " +
+      "elect a leader that lacks those messages. Fewer than half of the runs show this.",
+    store: "nats",
+    options: "--only disk-full-for-moments",
+    rules: LOST,
+    script: "nats_follower_discards_acknowledged_messages_after_a_full_disk",
+  },
+  {
+    system: "NeDB",
+    version: "0.8.9",
+    title: "a kill during loading empties the file",
+    claim: "data is kept when the process ends",
+    breaks: "expectation",
+    cause: "Loading rewrites the file in place. Version 1.1.2 passes.",
+    known: "https://github.com/louischatriot/nedb/issues/92",
+    store: "nedb.ts",
+    options: "--only crash-states-of-commits",
+    rules: LOST,
+  },
+  {
+    system: "PGlite",
+    version: "0.6.4",
+    title: "commits are lost in a power cut",
+    claim: "the defaults",
+    breaks: "expectation",
+    cause: "PGlite makes no `fsync`.",
+    known: "https://github.com/electric-sql/pglite/issues/1107",
+    store: "pglite.ts",
+    options: "--only power-cut-after-first-commit",
+    rules: [...LOST, ...UNREADABLE],
+  },
+  {
+    system: "PyIceberg",
+    version: "0.11.1",
+    title: "expiry on a stale handle removes a branch",
+    claim: "expiry keeps the head of every branch",
+    breaks: "promise",
+    cause: "Expiry protects only the heads that its own handle knows, and its commit does not " +
+      "require them to be unchanged. It removes the branch with its head, also if that is `main`.",
+    store: "iceberg.ts",
+    options: "--only stale-maintenance-after-a-restore",
+    rules: [...LOST, ...UNREADABLE, ...WRONG_BACKUP],
+    script: "pyiceberg_expiry_on_a_stale_handle_empties_the_table",
+  },
+  {
+    ...AFTER_A_FAILED_SYNC,
+    system: "SQLite",
+    version: "3.53.2",
+    claim: "WAL mode with `synchronous = EXTRA`",
+    store: "sqlite",
+    script: "sqlite_loses_commits_made_after_a_failed_sync_and_a_restart",
+  },
+  {
+    system: "SQLite",
+    version: "3.53.2",
+    title: "a finished backup is emptied after a power cut",
+    claim: "`VACUUM INTO` syncs its output, with `synchronous = FULL`, which is the default",
+    breaks: "expectation",
+    cause:
+      "The deletion of the backup's journal is not synced. The journal returns, and the first " +
+      "reader rolls the backup back. For commits, the documentation says so, and advises `EXTRA`.",
+    known: "https://sqlite.org/pragma.html#pragma_synchronous",
+    store: "sqlite",
+    options: "--misconfig synchronous-full --only power-cut-after-clone",
+    rules: WRONG_BACKUP,
+  },
+  {
+    system: "Turso",
+    version: "0.8.4",
+    title: "a backup by an idle connection lacks commits",
+    claim: "`VACUUM INTO` copies the database, as in SQLite",
+    breaks: "promise",
+    cause: "The copy has the rows that its connection last saw, although no transaction is open. " +
+      "The source keeps its data.",
+    store: "turso.ts",
+    options: "--only short-sequences",
+    rules: WRONG_BACKUP,
+    script: "turso_vacuum_into_omits_the_commits_of_other_connections",
+  },
+  {
+    ...AFTER_A_FAILED_SYNC,
+    system: "Turso",
+    version: "0.8.4",
+    claim: "`synchronous = FULL`",
+    store: "turso.ts",
+  },
+  {
+    system: "Valkey",
+    version: "9.1.0",
+    title: "writes after a torn transaction are lost at the next restart",
+    claim: "`appendfsync always`",
+    breaks: "promise",
+    cause:
+      "Recovery leaves the beginning of a torn `MULTI` in the log, and appends after it. The " +
+      "next recovery takes the later writes for a part of that unfinished transaction.",
+    known: "https://github.com/valkey-io/valkey/pull/4342",
+    store: "valkey.ts",
+    options: "--only crash-states-of-commits",
+    rules: LOST,
+  },
+  {
+    ...AFTER_A_FAILED_SYNC,
+    system: "Valkey",
+    version: "9.1.0",
+    title: "the log is corrupt after a failed sync and a power cut",
+    claim: "`appendfsync always`",
+    store: "valkey.ts",
+    rules: [...LOST, ...UNREADABLE],
+    script: "valkey_log_is_corrupt_after_a_failed_sync_and_a_power_cut",
+  },
+];
+
+/** The arguments of `drive` that find a loss, from the top of the repository. */
+export function argumentsOf({ store, options }: Loss): string[] {
+  return [store.includes(".ts") ? `docs/examples/stores/${store}` : store, ...options.split(" ")];
+}
+
+/** The heading of a loss, which no other has. */
+export function headingOf({ system, title }: Loss): string {
+  return `${system}: ${title}`;
+}
