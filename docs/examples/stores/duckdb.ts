@@ -1,4 +1,4 @@
-import { DuckDBInstance } from "@duckdb/node-api";
+import { DuckDBInstance } from "npm:@duckdb/node-api@1.5.6-r.1";
 import { defineSqlStore } from "@redoubt/redoubt/drive";
 
 export default defineSqlStore({
