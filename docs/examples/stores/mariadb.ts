@@ -1,0 +1,130 @@
+// One server of Debian's MariaDB, with mariadb-backup. A clone is a server on a spare node.
+import { cpSync } from "node:fs";
+import mysql from "npm:mysql2@3.27.0/promise";
+import { type Cluster, defineSqlStore, type Node, type SqlSession } from "@redoubt/redoubt/drive";
+
+/** Connects to the MariaDB of a node. */
+export async function connect({ host, port }: Node): Promise<SqlSession> {
+  const client = await mysql.createConnection({
+    host,
+    port,
+    database: "test",
+    connectTimeout: 1000,
+  });
+  client.on("error", () => {});
+  return { query: async (sql) => (await client.query(sql))[0], close: () => client.destroy() };
+}
+
+const CLIENT = "--no-defaults --socket=/tmp/socket";
+const BACKUP = `mariadb-backup ${CLIENT} --skip-check-privileges`;
+
+const options = ({ dir }: Node) => [
+  ...["--no-defaults", `--datadir=${dir}/data`, "--socket=/tmp/socket", "--skip-name-resolve"],
+  ...["--innodb-log-file-size=16M", "--innodb-buffer-pool-size=8M"],
+];
+
+const install = (node: Node) => node.run(["mariadb-install-db", ...options(node)]);
+const sh = (node: Node, script: string) => node.run(["sh", "-ec", script]);
+const sql = (node: Node, text: string) => sh(node, `mariadb ${CLIENT} test -e '${text}'`);
+
+/** For each backup by mariadb-backup, the full and the incremental backups that it consists of. */
+const chains = new WeakMap<Node, Map<string, string[]>>();
+const chainsOf = (node: Node) => chains.get(node) ?? chains.set(node, new Map()).get(node)!;
+
+async function backUp(node: Node, mark: string, earlier: string[] = []) {
+  const base = earlier.length > 0 ? `--incremental-basedir=marks/${earlier.at(-1)}` : "";
+  await sh(node, `rm -rf marks/${mark}; ${BACKUP} --backup --target-dir=marks/${mark} ${base}`);
+  chainsOf(node).set(mark, [...earlier, mark]);
+}
+
+/** Prepares a copy of a backup in /tmp/ready, because a prepared backup takes no older increment. */
+async function prepare(node: Node, [full, ...increments]: string[], option = "") {
+  const command = `${BACKUP} --prepare --use-memory=32M --target-dir=/tmp/ready`;
+  await sh(node, `rm -rf /tmp/ready; cp -r marks/${full} /tmp/ready; ${command} ${option}`);
+  for (const one of increments) {
+    await sh(node, `rm -rf /tmp/next; cp -r marks/${one} /tmp/next`);
+    await sh(node, `${command} --incremental-dir=/tmp/next`);
+  }
+}
+
+async function copyBack(node: Node, mark: string, source: Node) {
+  await prepare(node, chainsOf(source).get(mark)!);
+  await node.stop();
+  await sh(node, `rm -rf data; ${BACKUP} --copy-back --target-dir=/tmp/ready --datadir=$PWD/data`);
+  await node.start();
+}
+
+/** A way to back up a node, and to restore a backup of `source` on a node that has its files. */
+interface Kind {
+  save(node: Node, mark: string): Promise<unknown>;
+  restore(node: Node, mark: string, source: Node): Promise<unknown>;
+}
+
+const KINDS: Record<string, Kind> = {
+  full: { save: backUp, restore: copyBack },
+  // The base is the latest backup, as in a nightly job, even if there was a restore since.
+  incremental: {
+    save: (node, mark) => backUp(node, mark, [...chainsOf(node).values()].at(-1)),
+    restore: copyBack,
+  },
+  dump: {
+    save: (node, mark) =>
+      sh(node, `mariadb-dump ${CLIENT} --single-transaction --result-file=marks/${mark} test`),
+    restore: (node, mark) => sql(node, `source marks/${mark}`),
+  },
+  table: {
+    save: backUp,
+    async restore(node, mark, source) {
+      await prepare(node, [mark], "--export");
+      if (node !== source) {
+        await sql(node, await sh(source, `mariadb-dump ${CLIENT} --no-data --compact test`));
+      }
+      await sql(node, "ALTER TABLE lists DISCARD TABLESPACE");
+      await sh(node, "cp /tmp/ready/test/lists.ibd /tmp/ready/test/lists.cfg data/test");
+      await sql(node, "ALTER TABLE lists IMPORT TABLESPACE");
+    },
+  },
+};
+
+type Call<Request> = (cluster: Cluster, request: Request) => unknown;
+
+const ofEachKind = <Request>(make: (kind: Kind) => Call<Request>) =>
+  Object.fromEntries(Object.entries(KINDS).map(([name, kind]) => [name, make(kind)]));
+
+const nodeOf = async (cluster: Cluster, volume: string) =>
+  volume === "v1" ? cluster.nodes[0]! : await cluster.spare(volume);
+
+export default defineSqlStore({
+  name: "MariaDB 10.11.19",
+  recoverySeconds: 60,
+  dialect: { text: "LONGTEXT" },
+  async install(node) {
+    await install(node);
+    await node.run(["mkdir", "marks"]);
+  },
+  start: (node) => [
+    ...["mariadbd", ...options(node), `--port=${node.port}`, "--skip-grant-tables"],
+    ...["--innodb-flush-log-at-trx-commit=1", "--transaction-isolation=serializable"],
+  ],
+  connect,
+  close: (node) => node.signal("SIGTERM"),
+  mark: ofEachKind(({ save }) => async (cluster, { volume, mark }) =>
+    save(await nodeOf(cluster, volume), mark)
+  ),
+  backtrack: ofEachKind(({ restore }) => async (cluster, { volume, mark }) => {
+    const node = await nodeOf(cluster, volume);
+    await restore(node, mark, node);
+  }),
+  clone: ofEachKind(({ save, restore }) => async (cluster, { volume, as, mark }) => {
+    const source = await nodeOf(cluster, volume);
+    const node = await cluster.spare(as);
+    if (mark === undefined) await save(source, as);
+    await node.stop();
+    await sh(node, "rm -rf data marks");
+    cpSync(`${source.dir}/marks`, `${node.dir}/marks`, { recursive: true });
+    await install(node);
+    await node.start();
+    await restore(node, mark ?? as, source);
+  }),
+  maintenance: { optimize: "OPTIMIZE TABLE lists" },
+});
