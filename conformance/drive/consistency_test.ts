@@ -31,6 +31,7 @@ describe("fault scenarios check a database at the consistency level that it decl
     );
     assertEquals(others.map(({ name, reason, failure }) => [name, reason ?? failure?.rules]), [
       ["replica-reads", "the store has no replicas"],
+      ["flushed-marks-across-a-backtrack", "the adapter has no shut-down"],
       ["marks-across-a-bulk-delete", "the store has no `deletes`"],
       ["marks-outlive-expiry", "the adapter has no expire"],
       ["bulk-delete-then-crash", "the store has no `deletes`"],
