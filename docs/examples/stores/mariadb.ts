@@ -1,7 +1,13 @@
 // One server of Debian's MariaDB, with mariadb-backup. A clone is a server on a spare node.
 import { cpSync } from "node:fs";
 import mysql from "npm:mysql2@3.27.0/promise";
-import { type Cluster, defineSqlStore, type Node, type SqlSession } from "@redoubt/redoubt/drive";
+import {
+  type Cluster,
+  defineSqlStore,
+  type Node,
+  Rejected,
+  type SqlSession,
+} from "@redoubt/redoubt/drive";
 
 /** Connects to the MariaDB of a node. */
 export async function connect({ host, port }: Node): Promise<SqlSession> {
@@ -27,6 +33,10 @@ const install = (node: Node) => node.run(["mariadb-install-db", ...options(node)
 const sh = (node: Node, script: string) => node.run(["sh", "-ec", script]);
 const sql = (node: Node, text: string) => sh(node, `mariadb ${CLIENT} test -e '${text}'`);
 
+/** Reads a backup. An error means that the backup is gone or corrupt, and the server is untouched. */
+const read = (node: Node, script: string) =>
+  sh(node, script).catch(({ message }) => Promise.reject(new Rejected(message)));
+
 /** For each backup by mariadb-backup, the full and the incremental backups that it consists of. */
 const chains = new WeakMap<Node, Map<string, string[]>>();
 const chainsOf = (node: Node) => chains.get(node) ?? chains.set(node, new Map()).get(node)!;
@@ -40,10 +50,10 @@ async function backUp(node: Node, mark: string, earlier: string[] = []) {
 /** Prepares a copy of a backup in /tmp/ready, because a prepared backup takes no older increment. */
 async function prepare(node: Node, [full, ...increments]: string[], option = "") {
   const command = `${BACKUP} --prepare --use-memory=32M --target-dir=/tmp/ready`;
-  await sh(node, `rm -rf /tmp/ready; cp -r marks/${full} /tmp/ready; ${command} ${option}`);
+  await read(node, `rm -rf /tmp/ready; cp -r marks/${full} /tmp/ready; ${command} ${option}`);
   for (const one of increments) {
-    await sh(node, `rm -rf /tmp/next; cp -r marks/${one} /tmp/next`);
-    await sh(node, `${command} --incremental-dir=/tmp/next`);
+    await read(node, `rm -rf /tmp/next; cp -r marks/${one} /tmp/next`);
+    await read(node, `${command} --incremental-dir=/tmp/next`);
   }
 }
 
@@ -70,7 +80,10 @@ const KINDS: Record<string, Kind> = {
   dump: {
     save: (node, mark) =>
       sh(node, `mariadb-dump ${CLIENT} --single-transaction --result-file=marks/${mark} test`),
-    restore: (node, mark) => sql(node, `source marks/${mark}`),
+    async restore(node, mark) {
+      await read(node, `grep "^-- Dump completed" marks/${mark}`);
+      await sh(node, `mariadb ${CLIENT} test < marks/${mark}`);
+    },
   },
   table: {
     save: backUp,
@@ -88,43 +101,51 @@ const KINDS: Record<string, Kind> = {
 
 type Call<Request> = (cluster: Cluster, request: Request) => unknown;
 
-const ofEachKind = <Request>(make: (kind: Kind) => Call<Request>) =>
-  Object.fromEntries(Object.entries(KINDS).map(([name, kind]) => [name, make(kind)]));
-
 const nodeOf = async (cluster: Cluster, volume: string) =>
   volume === "v1" ? cluster.nodes[0]! : await cluster.spare(volume);
 
-export default defineSqlStore({
-  name: "MariaDB 10.11.19",
-  recoverySeconds: 60,
-  dialect: { text: "LONGTEXT" },
-  async install(node) {
-    await install(node);
-    await node.run(["mkdir", "marks"]);
-  },
-  start: (node) => [
-    ...["mariadbd", ...options(node), `--port=${node.port}`, "--skip-grant-tables"],
-    ...["--innodb-flush-log-at-trx-commit=1", "--transaction-isolation=serializable"],
-  ],
-  connect,
-  close: (node) => node.signal("SIGTERM"),
-  mark: ofEachKind(({ save }) => async (cluster, { volume, mark }) =>
-    save(await nodeOf(cluster, volume), mark)
-  ),
-  backtrack: ofEachKind(({ restore }) => async (cluster, { volume, mark }) => {
-    const node = await nodeOf(cluster, volume);
-    await restore(node, mark, node);
-  }),
-  clone: ofEachKind(({ save, restore }) => async (cluster, { volume, as, mark }) => {
-    const source = await nodeOf(cluster, volume);
-    const node = await cluster.spare(as);
-    if (mark === undefined) await save(source, as);
-    await node.stop();
-    await sh(node, "rm -rf data marks");
-    cpSync(`${source.dir}/marks`, `${node.dir}/marks`, { recursive: true });
-    await install(node);
-    await node.start();
-    await restore(node, mark ?? as, source);
-  }),
-  maintenance: { optimize: "OPTIMIZE TABLE lists" },
-});
+function mariaDb(kinds: string[]) {
+  const ofEachKind = <Request>(make: (kind: Kind) => Call<Request>) =>
+    Object.fromEntries(kinds.map((name) => [name, make(KINDS[name]!)]));
+  return defineSqlStore({
+    name: "MariaDB 10.11.19",
+    dialect: { text: "LONGTEXT" },
+    async install(node) {
+      await install(node);
+      await node.run(["mkdir", "marks"]);
+    },
+    start: (node) => [
+      ...["mariadbd", ...options(node), `--port=${node.port}`, "--skip-grant-tables"],
+      ...["--innodb-flush-log-at-trx-commit=1", "--transaction-isolation=serializable"],
+    ],
+    connect,
+    close: (node) => node.signal("SIGTERM"),
+    mark: ofEachKind(({ save }) => async (cluster, { volume, mark }) =>
+      save(await nodeOf(cluster, volume), mark)
+    ),
+    backtrack: ofEachKind(({ restore }) => async (cluster, { volume, mark }) => {
+      const node = await nodeOf(cluster, volume);
+      await restore(node, mark, node);
+    }),
+    clone: ofEachKind(({ save, restore }) => async (cluster, { volume, as, mark }) => {
+      const source = await nodeOf(cluster, volume);
+      const node = await cluster.spare(as);
+      if (mark === undefined) await save(source, as);
+      await node.stop();
+      await sh(node, "rm -rf data marks");
+      cpSync(`${source.dir}/marks`, `${node.dir}/marks`, { recursive: true });
+      await install(node);
+      await node.start();
+      await restore(node, mark ?? as, source);
+    }),
+    maintenance: { optimize: "OPTIMIZE TABLE lists" },
+  });
+}
+
+export default mariaDb(Object.keys(KINDS));
+
+// A scenario ends at its first failure, so the failure of one kind hides those of the others.
+export const full = mariaDb(["full"]);
+export const incremental = mariaDb(["incremental"]);
+export const dump = mariaDb(["dump"]);
+export const table = mariaDb(["table"]);
