@@ -1,18 +1,10 @@
 import { writeFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
-import mysql from "npm:mysql2@3.27.0/promise";
-import { type Cluster, defineStore, type Node } from "@redoubt/redoubt/drive";
+import { type Cluster, defineSqlStore, type Node } from "@redoubt/redoubt/drive";
+import { connect } from "./mariadb.ts";
 
 /** The time that the nodes get to form a cluster by themselves, before the operator steps in. */
 const PATIENCE_MS = 20_000;
-
-const pools = new Map<string, mysql.Pool>();
-
-function poolOf({ host, port }: Node): mysql.Pool {
-  const pool = pools.get(host) ?? mysql.createPool({ host, port, connectTimeout: 1000 });
-  pools.set(host, pool);
-  return pool;
-}
 
 const options = ({ dir }: Node) => [
   ...["--no-defaults", `--datadir=${dir}/data`, `--tmpdir=${dir}`, `--socket=${dir}/socket`],
@@ -45,9 +37,11 @@ async function positionOf(node: Node, cluster: Cluster): Promise<string> {
 async function isSynced(node: Node): Promise<boolean> {
   const sql = `SELECT variable_value AS state FROM information_schema.global_status
     WHERE variable_name = 'wsrep_local_state_comment' AND EXISTS (SELECT * FROM mysql.wsrep_cluster)`;
-  const [rows] = await poolOf(node).query<mysql.RowDataPacket[]>({ sql, timeout: 1000 })
-    .catch(() => [[]]);
-  return rows[0]?.state === "Synced";
+  const session = await connect(node).catch(() => undefined);
+  const answer = Promise.race([session?.query(sql), sleep(1000)]).catch(() => undefined);
+  const rows = await answer as { state: string }[] | undefined;
+  session?.close();
+  return rows?.[0]?.state === "Synced";
 }
 
 /** Follows the manual for a cluster that is down: the most advanced of all nodes starts first. */
@@ -84,7 +78,7 @@ async function rejoin(node: Node, cluster: Cluster) {
 }
 
 /** Three nodes. Transactions go to the first node that is synced, as with a proxy. */
-export default defineStore({
+export default defineSqlStore({
   name: "MariaDB Galera 10.11.19",
   nodes: 3,
   // A commit waits for the disk of one node only.
@@ -92,6 +86,7 @@ export default defineStore({
   replicas: true,
   consistency: "snapshot-isolation",
   recoverySeconds: 90,
+  dialect: { text: "LONGTEXT" },
   state: () => ({ isCreated: false }),
   async install(node) {
     // The script of a state transfer runs `sync`, which would also sync the disks of other nodes.
@@ -105,34 +100,11 @@ export default defineStore({
     }
     return node === cluster.nodes[0] ? [...command, "--wsrep-new-cluster"] : command;
   },
-  async create(node, cluster) {
-    for (const one of cluster.nodes) if (!await isSynced(one)) throw new Error("not synced");
-    await poolOf(node).query(
-      "CREATE TABLE IF NOT EXISTS test.lists (k INT PRIMARY KEY, v LONGTEXT)",
-    );
+  async create(_, cluster) {
+    for (const node of cluster.nodes) if (!await isSynced(node)) throw new Error("not synced");
     cluster.state.isCreated = true;
   },
-  async transact(node, operations) {
-    const connection = await poolOf(node).getConnection();
-    try {
-      const reads = [];
-      await connection.query("BEGIN");
-      for (const [kind, key, value, padded] of operations) {
-        const [rows] = await connection.query<mysql.RowDataPacket[]>(
-          kind === "read" ? `SELECT v FROM test.lists WHERE k = ${key}` : `
-            INSERT INTO test.lists VALUES (${key}, '${JSON.stringify(padded ?? value)}')
-            ON DUPLICATE KEY UPDATE v = CONCAT(v, ',', VALUES(v))`,
-        );
-        if (kind === "read") reads.push(JSON.parse(`[${rows[0]?.v ?? ""}]`));
-      }
-      await connection.query("COMMIT");
-      connection.release();
-      return reads;
-    } catch (error) {
-      connection.destroy();
-      throw error;
-    }
-  },
+  connect,
   async writer(_, { nodes }) {
     for (const node of nodes) if (node.isHealthy && await isSynced(node)) return node.name;
   },
