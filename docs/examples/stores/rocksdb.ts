@@ -1,4 +1,4 @@
-import { backups, RocksDatabase } from "npm:@harperfast/rocksdb-js@2.15.0";
+import { backups, type RestoreMode, RocksDatabase } from "npm:@harperfast/rocksdb-js@2.15.0";
 import { defineStore, type Reads, Rejected } from "@redoubt/redoubt/drive";
 import { removeAll, volumesOf } from "./folder.ts";
 
@@ -9,15 +9,24 @@ function open(dir: string) {
     handles.get(volume)?.close();
     handles.delete(volume);
   }
-  async function restore(volume: string, mark: string, into: string) {
+  async function backupsOf(volume: string, mark: string) {
     const folder = `${dir}/${volume}.backups`;
-    const backup = (await backups.list(folder)).findLast(({ appMetadata }) => appMetadata === mark);
-    if (backup === undefined) throw new Rejected(`the backup of ${mark} is gone or corrupt`);
-    close(into);
-    await backups.restore(folder, `${dir}/${into}.db`, { backupId: backup.backupId });
+    const all = (await backups.list(folder)).filter(({ appMetadata }) => appMetadata === mark);
+    return { folder, ids: all.map(({ backupId }) => backupId) };
   }
-  return { dir, handles, get, close, restore };
+  async function restore(volume: string, mark: string, into: string, mode: RestoreMode) {
+    const { folder, ids } = await backupsOf(volume, mark);
+    if (ids.length === 0) throw new Rejected(`the backup of ${mark} is gone or corrupt`);
+    close(into);
+    await backups.restore(folder, `${dir}/${into}.db`, { backupId: ids.at(-1)!, mode });
+  }
+  return { dir, handles, get, close, backupsOf, restore };
 }
+
+const backtrackBy =
+  (mode: RestoreMode) =>
+  ({ restore }: ReturnType<typeof open>, { volume, mark }: { volume: string; mark: string }) =>
+    restore(volume, mark, volume, mode);
 
 export default defineStore({
   name: "RocksDB 11.13.2 (rocksdb-js 2.15.0)",
@@ -41,10 +50,18 @@ export default defineStore({
   },
   mark: async ({ dir, get }, { volume, mark }) =>
     (await get(volume)).backup(`${dir}/${volume}.backups`, { metadata: mark }),
-  backtrack: ({ restore }, { volume, mark }) => restore(volume, mark, volume),
+  async expire({ backupsOf }, { volume, mark }) {
+    const { folder, ids } = await backupsOf(volume, mark);
+    for (const id of ids) await backups.delete(folder, id);
+  },
+  backtrack: {
+    "purge-all-files": backtrackBy("purgeAllFiles"),
+    "keep-files-by-session": backtrackBy("keepLatestDbSessionIdFiles"),
+    "keep-files-by-checksum": backtrackBy("verifyChecksum"),
+  },
   async clone({ dir, get, restore }, { volume, as, mark }) {
     removeAll(dir, `${as}.db`);
-    if (mark) await restore(volume, mark, as);
+    if (mark) await restore(volume, mark, as, "purgeAllFiles");
     else await (await get(volume)).createCheckpoint(`${dir}/${as}.db`);
   },
   delete({ dir, close }, { volume }) {
