@@ -1,0 +1,107 @@
+// One server of Debian's PostgreSQL, with backups by Debian's pgBackRest on the same disk.
+// PostgreSQL's programs must be on the path: /usr/lib/postgresql/15/bin.
+import { rmSync, writeFileSync } from "node:fs";
+import { setTimeout as sleep } from "node:timers/promises";
+import { type Cluster, defineSqlStore, type Node, Rejected } from "@redoubt/redoubt/drive";
+import { connect } from "./postgresql.ts";
+
+const configuration = ({ dir, port }: Node) => `
+[global]
+repo1-path=${dir}/repo
+spool-path=/tmp/spool
+log-level-file=off
+start-fast=y
+compress-type=lz4
+repo1-bundle=y
+expire-auto=n
+[main]
+pg1-path=${dir}/db
+pg1-port=${port}
+pg1-socket-path=/tmp
+`;
+
+const commandOn = (
+  { dir }: Node,
+) => ["pgbackrest", `--config=${dir}/backrest.conf`, "--stanza=main"];
+const pgbackrest = (node: Node, ...words: string[]) => node.run([...commandOn(node), ...words]);
+
+interface Backup {
+  readonly label: string;
+  /** The labels of the backups that this one needs. */
+  readonly reference: readonly string[] | null;
+  readonly annotation: { readonly mark: string };
+}
+
+async function backupsOn(node: Node): Promise<Backup[]> {
+  return JSON.parse(await pgbackrest(node, "info", "--output=json"))[0].backup;
+}
+
+/** Waits until the server has ended its recovery. */
+async function untilWritable(node: Node) {
+  const ask = [
+    "psql",
+    "-h/tmp",
+    `-p${node.port}`,
+    "-Atc",
+    "SELECT pg_is_in_recovery()",
+    "postgres",
+  ];
+  while (await node.run(ask).catch(String) !== "f\n") {
+    if (!node.isRunning) throw new Error("the server has exited");
+    await sleep(100);
+  }
+}
+
+const markBy = (type: string) => ({ nodes }: Cluster, { mark }: { mark: string }) =>
+  pgbackrest(nodes[0]!, "backup", `--type=${type}`, `--annotation=mark=${mark}`);
+
+const backtrackBy =
+  (way: "delta" | "copy") => async ({ nodes }: Cluster, { mark }: { mark: string }) => {
+    const node = nodes[0]!;
+    const backup = (await backupsOn(node)).findLast(({ annotation }) => annotation.mark === mark);
+    if (backup === undefined) throw new Rejected(`there is no backup of ${mark}`);
+    await node.stop();
+    await node.run(["rm", "-rf", way === "delta" ? "db/postmaster.pid" : "db"]);
+    const target = [`--set=${backup.label}`, "--type=immediate", "--target-action=promote"];
+    await pgbackrest(node, "restore", ...target, ...way === "delta" ? ["--delta"] : []);
+    await node.start();
+    await untilWritable(node);
+  };
+
+export default defineSqlStore({
+  name: "PostgreSQL 15 with pgBackRest 2.45",
+  consistency: "serializable",
+  scratch: ["postmaster.pid"],
+  async install(node) {
+    await node.run(["initdb", "-D", "db", "-U", "redoubt", "--wal-segsize=1", "--no-sync"]);
+    await node.run(["sh", "-c", "echo host all all all trust >> db/pg_hba.conf"]);
+  },
+  start(node) {
+    const { host, port, dir } = node;
+    // Each run has another folder and port.
+    writeFileSync(`${dir}/backrest.conf`, configuration(node));
+    // The lock file of a killed server may name a process id that is in use again.
+    rmSync(`${dir}/db/postmaster.pid`, { force: true });
+    return [
+      ...["postgres", "-D", "db", "-h", host, "-p", `${port}`, "-k", "/tmp"],
+      ...["--default_transaction_isolation=serializable", "--archive_mode=on"],
+      `--archive_command=${commandOn(node).join(" ")} archive-push %p`,
+      // These only make a start cheaper.
+      ...["--shared_buffers=1MB", "--recovery_init_sync_method=syncfs"],
+    ];
+  },
+  create: (node) => pgbackrest(node, "stanza-create"),
+  connect,
+  close: (node) => node.signal("SIGINT"),
+  mark: { full: markBy("full"), incremental: markBy("incr") },
+  backtrack: { delta: backtrackBy("delta"), copy: backtrackBy("copy") },
+  async expire({ nodes }, { mark }) {
+    const all = await backupsOn(nodes[0]!);
+    for (const { label } of all.filter(({ annotation }) => annotation.mark === mark)) {
+      // By its manual, pgBackRest would also expire the backups that need this one.
+      const isNeeded = all.some(({ reference }) => reference?.includes(label));
+      if (!isNeeded && all.length > 1) await pgbackrest(nodes[0]!, "expire", `--set=${label}`);
+    }
+  },
+  maintenance: { checkpoint: "CHECKPOINT", "vacuum-full": "VACUUM FULL lists" },
+});
