@@ -183,7 +183,7 @@ class Sessions {
 
   /** Runs work on a session that nothing else uses. After an error, all idle sessions are closed too. */
   async use<T>(node: Node, volume: string, work: (lists: Lists) => Eventually<T>): Promise<T> {
-    const pool = `${node.name} ${volume}`;
+    const pool = poolOf(node, volume);
     const lists = this.#idle.get(pool)?.pop() ??
       await this.#connect(node, volume).catch(asRejected);
     try {
@@ -191,12 +191,23 @@ class Sessions {
       this.#idle.set(pool, [...this.#idle.get(pool) ?? [], lists]);
       return result;
     } catch (error) {
-      for (const { session } of [lists, ...this.#idle.get(pool)?.splice(0) ?? []]) {
-        Promise.resolve(session).then((one) => one.close()).catch(() => {});
-      }
+      discard(lists);
+      this.closeIdle(node, volume);
       throw error;
     }
   }
+
+  /** Closes the idle sessions on a node's volume, so that the next work gets a new one. */
+  closeIdle(node: Node, volume: string): void {
+    this.#idle.get(poolOf(node, volume))?.splice(0).forEach(discard);
+  }
+}
+
+const poolOf = (node: Node, volume: string) => `${node.name} ${volume}`;
+
+/** Closes a session that may be broken, and does not wait for that. */
+function discard({ session }: Lists): void {
+  Promise.resolve(session).then((one) => one.close()).catch(() => {});
 }
 
 function asServer({ connect, dialect = {}, maintenance, ...store }: ServerSqlStore): ServerStore {
@@ -221,7 +232,10 @@ function asServer({ connect, dialect = {}, maintenance, ...store }: ServerSqlSto
     },
     maintenance: maintenanceOf<Cluster>(maintenance, dialect, (cluster, volume, work) => {
       const sessions = sessionsOf(cluster);
-      return sessions.use(sessions.writers.get(volume) ?? cluster.nodes[0]!, volume, work);
+      const node = sessions.writers.get(volume) ?? cluster.nodes[0]!;
+      // A restart may have broken the idle sessions, and maintenance that throws is not repeated.
+      sessions.closeIdle(node, volume);
+      return sessions.use(node, volume, work);
     }),
   };
 }
