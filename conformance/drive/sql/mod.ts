@@ -230,12 +230,13 @@ function asServer({ connect, dialect = {}, maintenance, ...store }: ServerSqlSto
       if (reads.length < operations.length) sessions.writers.set(volume, node);
       return reads;
     },
-    maintenance: maintenanceOf<Cluster>(maintenance, dialect, (cluster, volume, work) => {
+    maintenance: maintenanceOf<Cluster>(maintenance, dialect, async (cluster, volume, work) => {
       const sessions = sessionsOf(cluster);
-      const node = sessions.writers.get(volume) ?? cluster.nodes[0]!;
+      const spare = await cluster.findSpare(volume);
+      const node = spare ?? sessions.writers.get(volume) ?? cluster.nodes[0]!;
       // A restart may have broken the idle sessions, and maintenance that throws is not repeated.
       sessions.closeIdle(node, volume);
-      return sessions.use(node, volume, work);
+      return await sessions.use(node, volume, work);
     }),
   };
 }

@@ -84,6 +84,8 @@ export interface Cluster<State = unknown> {
    * one. Spare nodes lose power when all storage nodes do, and have no other faults.
    */
   spare(name: string): Promise<Node>;
+  /** Returns the spare node of this name, if `spare` has been asked for it. */
+  findSpare(name: string): Promise<Node> | undefined;
 }
 
 /** What a request says about a transaction, beyond its operations. */

@@ -53,7 +53,8 @@ export async function assertReconnects(
   const copy = await loadAgain();
   const { nodes, inTurn, variant } = site.cluster;
   const spare = (name: string) => site.cluster.spare(name);
-  const cluster = { nodes, inTurn, variant, spare, state: copy.state?.(site.cluster) };
+  const findSpare = (name: string) => site.cluster.findSpare(name);
+  const cluster = { nodes, inTurn, variant, spare, findSpare, state: copy.state?.(site.cluster) };
   if (!await answers(copy, { ...site, cluster }, ms) || await answers(store, site, ms)) return;
   throw new AdapterError(
     `\`transact\` cannot read ${site.node.name}, but a new copy of the store's file can\n` +

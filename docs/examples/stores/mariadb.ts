@@ -102,7 +102,7 @@ const KINDS: Record<string, Kind> = {
 type Call<Request> = (cluster: Cluster, request: Request) => unknown;
 
 const nodeOf = async (cluster: Cluster, volume: string) =>
-  volume === "v1" ? cluster.nodes[0]! : await cluster.spare(volume);
+  await cluster.findSpare(volume) ?? cluster.nodes[0]!;
 
 function mariaDb(kinds: string[]) {
   const ofEachKind = <Request>(make: (kind: Kind) => Call<Request>) =>
