@@ -89,6 +89,7 @@ const KINDS: Record<string, Kind> = {
     save: backUp,
     async restore(node, mark, source) {
       await prepare(node, [mark], "--export");
+      await read(node, "ls /tmp/ready/test/lists.ibd");
       if (node !== source) {
         await sql(node, await sh(source, `mariadb-dump ${CLIENT} --no-data --compact test`));
       }
