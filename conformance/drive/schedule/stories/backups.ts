@@ -33,11 +33,12 @@ export const OF_BACKUPS: readonly Scenario[] = [
     EACH,
   ),
   // A backup that finds all changes still in the log copies that log, and compares no pages or files.
+  // Both histories begin with a backtrack, so that a store gives their files the same numbers.
   story(
     "flushed-marks-across-a-backtrack",
     [BACKTRACK],
     "Marks keep their own history, although clean restarts have moved each history out of the log.",
-    "clients 0; bulk-insert 48; commit 5; close all; heal all; mark v1 m1; " +
+    "clients 0; bulk-insert 48; commit 5; close all; heal all; mark v1 m1; backtrack v1 m1; " +
       "commit 8; bulk-insert 16; close all; heal all; mark v1 m2; backtrack v1 m1; " +
       "commit 8; bulk-insert 16; close all; heal all; mark v1 m3; commit 3",
     EACH,
