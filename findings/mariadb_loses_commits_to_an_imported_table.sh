@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # MariaDB 10.11.19, `innodb_flush_log_at_trx_commit=1`: a table is put back by DISCARD TABLESPACE and
-# IMPORT TABLESPACE. Until the next checkpoint, the redo log says that its file is deleted, and whatever
-# applies that log believes it. After a kill, the commits to the table since the import are gone. A
+# IMPORT TABLESPACE. The likely cause of what follows is that the redo log still says that the table's
+# file is deleted. After a kill, the commits to the table since the import are gone. A
 # backup by mariadb-backup reports success, and its `--prepare` deletes the table's file.
 # Guess: a commit survives a kill, and a backup has every table.
 # Seen, as the rows of the imported table and of another that the same transaction wrote:

@@ -115,7 +115,7 @@ export const LOSSES: readonly Loss[] = [
     claim: "the log is synced at each commit, and `rsync` is the default transfer",
     breaks: "expectation",
     cause: "A node reports that it is synced before its new files are on disk. The other nodes " +
-      "keep their data. MariaDB's own tracker was not searched.",
+      "keep their data.",
     store: "galera.ts",
     options: "--only power-cut-under-load",
     rules: UNREADABLE,
@@ -240,6 +240,48 @@ export const LOSSES: readonly Loss[] = [
     options: "--only power-cut-after-clone",
     rules: WRONG_BACKUP,
     script: "lmdb_finished_backup_is_lost_in_a_power_cut",
+  },
+  {
+    system: "MariaDB",
+    version: "10.11.19",
+    title: "commits to an imported table are lost in a crash",
+    claim: "durable commits, with `innodb_flush_log_at_trx_commit=1`",
+    breaks: "promise",
+    cause:
+      "After `IMPORT TABLESPACE`, a kill drops the later commits to that table, and keeps the " +
+      "rest of their transactions. A backup that is taken then lacks the table. A clean restart " +
+      "prevents both, so the redo log probably still says that the table's file is deleted.",
+    store: "mariadb.ts",
+    options: "--only commits-after-a-backtrack-crash",
+    rules: LOST,
+    script: "mariadb_loses_commits_to_an_imported_table",
+  },
+  {
+    system: "MariaDB",
+    version: "10.11.19",
+    title: "an incremental backup after a restore mixes two histories",
+    claim: "`mariadb-backup` accepts a base from before the restore",
+    breaks: "expectation",
+    cause:
+      "Pages are selected by their log sequence number alone, and the restored server uses the " +
+      "same numbers again. Every step can succeed, and `CHECK TABLE` too.",
+    store: "mariadb.ts#incremental",
+    options: "--only flushed-marks-across-a-backtrack",
+    rules: WRONG_BACKUP,
+    script: "mariadb_incremental_backup_after_a_restore_mixes_two_histories",
+  },
+  {
+    system: "MariaDB",
+    version: "10.11.19",
+    title: "a finished backup or restore is lost in a power cut",
+    claim: "we found no promise that the tools sync",
+    breaks: "expectation",
+    cause: "`mariadb-backup` and `mariadb-dump` do not sync what they write. A restored server " +
+      "acknowledges commits while its own files are not on the disk.",
+    store: "mariadb.ts#full",
+    options: "--only power-cut-after-mark",
+    rules: UNREADABLE,
+    script: "mariadb_finished_backup_is_lost_in_a_power_cut",
   },
   {
     ...AFTER_A_FAILED_SYNC,
