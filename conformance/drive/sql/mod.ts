@@ -36,6 +36,8 @@ export interface EmbeddedSqlStore
    * name that is given to `SqlDatabases.on`.
    */
   connect(path: string, variant: Variant): Eventually<SqlSession>;
+  /** A library has no server. Without this field, a server's `connect` is typed as a library's. */
+  readonly start?: never;
   readonly dialect?: SqlDialect;
   readonly maintenance?: SqlMaintenance<SqlDatabases>;
 }
@@ -80,7 +82,7 @@ export function defineSqlStore(store: EmbeddedSqlStore | ServerSqlStore): StoreD
     );
   }
   const common = { deletes: true, variants: { ...store.variants, layout } };
-  return "start" in store
+  return store.start !== undefined
     ? defineStore({ ...common, ...asServer(store), variants: common.variants })
     : defineStore({ ...common, ...asEmbedded(store), variants: common.variants });
 }
