@@ -37,7 +37,10 @@ export function whyUnavailable(action: string, store: Store): string | undefined
 
 /** @param fault The fault that the nodes get. A removal counts as a wipe. */
 function whyNoTarget(set: NodeSet, fault: Fault, store: Store): string | undefined {
-  if (set.kind === "writer") return whyNoRequest("writer", store);
+  if (set.kind === "writer") {
+    const isEmpty = set.isInverted && store.nodes.length === 1;
+    return whyNoRequest("writer", store) ?? (isEmpty ? TOO_FEW_NODES : undefined);
+  }
   if (set.kind === "losable" && store.tolerates.wiped === "none") {
     return "the store does not claim to survive a wiped disk";
   }

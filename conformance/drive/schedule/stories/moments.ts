@@ -37,7 +37,8 @@ const WITHOUT_QUORUM = Object.entries(LAST_STRAWS).map(([fault, title]) =>
     `quorum-is-lost-to-${title}`,
     [QUORUM],
     "An AZ is down, and one more node fails. The writes and deletes that go on destroy nothing.",
-    `bulk-insert 32; commit 5; crash az2; commit 2; ${fault} az2+1; wait 200; heal all; commit 5`,
+    // The keys of the second insert have no copy to spare.
+    `bulk-insert 16; crash az2; commit 2; bulk-insert 32; ${fault} az2+1; wait 200; heal all; commit 5`,
     { down: "az" },
   )
 );
@@ -48,7 +49,6 @@ const AFTER_FAILOVER = [
     [QUORUM, FAILOVER],
     "A new writer commits, and stops doing so when the other copies are taken away.",
     "commit 5; failover; commit 2; crash all-but-writer; outlast",
-    { down: "node" },
   ),
   ...["node2", "node3"].map((node) =>
     story(
@@ -57,7 +57,6 @@ const AFTER_FAILOVER = [
       "A node that lags is promoted while another is far ahead. Alone, it then commits nothing.",
       `commit 5; isolate ${node}; bulk-insert 128; crash writer; heal ${node}; failover ${node}; ` +
         "commit 1; clients 0; wait 100; crash all-but-writer; commit 1",
-      { down: "node" },
     )
   ),
 ];
