@@ -14,7 +14,14 @@ export default defineStore({
     ...["minio", "server", "--quiet", "--address", `${host}:${port}`],
     ...nodes.map((node) => `http://${node.host}:${node.port}${node.dir}`),
   ],
-  create: (node) => send(node, "", { method: "PUT" }, "BucketAlreadyOwnedByYou"),
+  async create(first, { nodes }) {
+    await send(first, "", { method: "PUT" }, "BucketAlreadyOwnedByYou");
+    // A node serves no request until it has found the other drives.
+    for (const { host, port } of nodes) {
+      const url = `http://${host}:${port}/minio/health/cluster?maintenance=true`;
+      if (!(await fetch(url, { method: "HEAD" })).ok) throw new Error(`${host} is not ready`);
+    }
+  },
   close: (node) => node.signal("SIGTERM"),
   ...OBJECTS,
 });
