@@ -83,7 +83,7 @@ export async function open({ misconfig }: { misconfig?: string }): Promise<Store
         ? cluster.state.named(volume).readReplica(node, operations, signal)
         : transact(node, operations, signal),
     writer: (_, { state }) => state.named(FIRST).writer.name,
-    failover: ({ state, inTurn }) => inTurn(() => state.named(FIRST).failOver()),
+    failover: ({ state, inTurn }, to) => inTurn(() => state.named(FIRST).failOver(to)),
     // A node that was out of service when its volume was deleted is erased on its return.
     rejoin: (node, { state, inTurn }) => inTurn(() => state.on(node)?.rejoin(node) ?? erase(node)),
     repair: (node, { state, inTurn }) => inTurn(() => state.on(node)?.repair(node) ?? erase(node)),

@@ -109,8 +109,10 @@ export class Volume {
   /**
    * Fences a read quorum, which leaves the old primary no write quorum, and promotes one of its
    * nodes.
+   *
+   * @param to The node to promote, if it certainly has every acknowledged commit.
    */
-  async failOver(): Promise<void> {
+  async failOver(to?: Node): Promise<void> {
     const voters = this.nodes.filter((node) => node.isHealthy && node !== this.writer);
     requireReadQuorum(voters);
     this.#term++;
@@ -118,7 +120,13 @@ export class Volume {
     const ranked = answers.filter((one) => one.status === "fulfilled").map((one) => one.value);
     requireReadQuorum(ranked);
     ranked.sort((a, b) => b.term - a.term || b.lsn - a.lsn);
-    const { node } = ranked.at(this.#configuration.promote === "most advanced" ? 0 : -1)!;
+    const best = ranked[0]!;
+    // Each answer beyond a read quorum adds a node that holds every acknowledged commit.
+    const last = ranked[ranked.length - READ_QUORUM]!;
+    const lsn = last.term === best.term ? last.lsn : best.lsn;
+    const eligible = ranked.filter((one) => one.term === best.term && one.lsn >= lsn);
+    const safe = eligible.find((one) => one.node === to) ?? best;
+    const { node } = this.#configuration.promote === "most advanced" ? safe : ranked.at(-1)!;
     await this.#backups.shareTimelines(node);
     await query(node, "SELECT pg_promote(wait => false)");
     await waitFor(node, "SELECT true AS result WHERE NOT pg_is_in_recovery()");
