@@ -22,9 +22,10 @@ const RETURNS = Object.entries(OUTAGES).flatMap(([fault, title]) => [
   story(
     `${title}-moves-from-az-to-az`,
     [QUORUM, FAILOVER],
-    `As soon as one AZ is back from its ${title}, the next has one.`,
-    `commit 5; ${fault} az2; bulk-insert 16; commit 5; heal az2; ${fault} az3; commit 10; ` +
-      `heal az3; ${fault} az1; commit 10`,
+    `As soon as one AZ is back from its ${title}, the next has one. No answer is wrong.`,
+    // A store need not commit until the AZ that has returned is a whole copy, so `commit` would not do.
+    `commit 5; ${fault} az2; bulk-insert 16; commit 5; heal az2; ${fault} az3; outlast; wait 100; ` +
+      `heal az3; ${fault} az1; outlast; wait 100`,
     { down: "az" },
   ),
 ]);
