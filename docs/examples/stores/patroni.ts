@@ -1,0 +1,111 @@
+// Debian's Patroni 3.0.2, etcd and PostgreSQL, whose programs must be on the path:
+// /usr/lib/postgresql/15/bin. Each of three nodes runs all of them, in strict synchronous mode.
+import { rmSync, writeFileSync } from "node:fs";
+import { setTimeout as sleep } from "node:timers/promises";
+import { type Cluster, defineSqlStore, type Node } from "@redoubt/redoubt/drive";
+import { connect } from "./postgresql.ts";
+
+const PORTS = { postgres: 0, patroni: 1, etcd: 2, peers: 3 };
+const address = ({ host, port }: Node, of: keyof typeof PORTS) => `${host}:${port + PORTS[of]}`;
+const url = (node: Node, of: keyof typeof PORTS) => `http://${address(node, of)}`;
+const listening = (at: string) => ({ listen: at, connect_address: at });
+
+/** The timeouts are shorter than the defaults, to shorten the waits. */
+const settingsOf = (node: Node, { nodes }: Cluster) => ({
+  scope: "lists",
+  name: node.name,
+  restapi: listening(address(node, "patroni")),
+  etcd3: { hosts: nodes.map((one) => address(one, "etcd")) },
+  bootstrap: {
+    dcs: {
+      ...{ ttl: 8, loop_wait: 1, retry_timeout: 3 },
+      ...{ synchronous_mode: true, synchronous_mode_strict: true },
+      postgresql: { use_pg_rewind: true },
+    },
+  },
+  postgresql: {
+    ...listening(address(node, "postgres")),
+    data_dir: `${node.dir}/db`,
+    authentication: { superuser: { username: "redoubt" }, replication: { username: "redoubt" } },
+    pg_hba: ["host all,replication all all trust"],
+    basebackup: { checkpoint: "fast" },
+    parameters: { unix_socket_directories: "", shared_buffers: "1MB" },
+  },
+});
+
+async function call(target: string, body?: object) {
+  const request = body && { method: "POST", body: JSON.stringify(body) };
+  const response = await fetch(target, { ...request, signal: AbortSignal.timeout(15_000) });
+  const text = await response.text();
+  if (!response.ok) throw new Error(`${target}: ${response.status} ${text}`);
+  return text;
+}
+
+/** Finds the node whose Patroni reports a role, such as `primary` or `synchronous`. */
+const nodeThatIs = (role: string, { nodes }: Cluster) =>
+  Promise.any(
+    nodes.filter((node) => node.isHealthy)
+      .map((node) => call(`${url(node, "patroni")}/${role}`).then(() => node)),
+  ).catch(() => Promise.reject(new Error(`no node is ${role}`)));
+
+const allRun = (nodes: readonly Node[]) =>
+  Promise.all(nodes.map((node) => call(`${url(node, "patroni")}/health`)));
+
+export default defineSqlStore({
+  name: "Patroni 3.0.2",
+  nodes: 3,
+  tolerates: { down: "node", wiped: "node" },
+  consistency: "serializable",
+  recoverySeconds: 60,
+  install: (node, cluster) =>
+    writeFileSync(`${node.dir}/patroni.yml`, JSON.stringify(settingsOf(node, cluster))),
+  async setUp(cluster) {
+    await Promise.all(cluster.nodes.map((node) => node.start()));
+    while (!await allRun(cluster.nodes).catch(() => false)) await sleep(500);
+  },
+  start({ dir }) {
+    // The lock file of a killed server may name a process id that is in use again.
+    rmSync(`${dir}/db/postmaster.pid`, { force: true });
+    return ["patroni", "patroni.yml"];
+  },
+  roles: {
+    etcd: {
+      nodes: [1, 2, 3].map((n) => ({ name: `n${n}`, az: `az${n}` })),
+      start: (node, { nodes }) => [
+        ...["etcd", "--name", node.name, "--data-dir=etcd", "--pre-vote"],
+        `--listen-client-urls=${url(node, "etcd")}`,
+        `--advertise-client-urls=${url(node, "etcd")}`,
+        `--listen-peer-urls=${url(node, "peers")}`,
+        `--initial-advertise-peer-urls=${url(node, "peers")}`,
+        `--initial-cluster=${nodes.map((one) => `${one.name}=${url(one, "peers")}`)}`,
+        `--initial-cluster-state=${node.isWiped ? "existing" : "new"}`,
+      ],
+    },
+  },
+  create: (_, cluster) => Promise.all([allRun(cluster.nodes), nodeThatIs("sync", cluster)]),
+  async connect(node) {
+    const session = await connect(node);
+    await session.query("SET default_transaction_isolation = serializable");
+    return session;
+  },
+  writer: async (_, cluster) => (await nodeThatIs("primary", cluster)).name,
+  // Only the synchronous standby is eligible.
+  async failover(cluster) {
+    const next = await nodeThatIs("sync", cluster).catch(() => undefined);
+    if (next === undefined) return await nodeThatIs("primary", cluster);
+    await call(`${url(next, "patroni")}/failover`, { candidate: next.name });
+  },
+  async repair(node, { nodes }) {
+    if (!node.isRunning) {
+      const api = `${url(nodes.find((one) => one.isHealthy)!, "etcd")}/v3/cluster/member`;
+      const peerURLs = [url(node, "peers")];
+      for (const member of JSON.parse(await call(`${api}/list`, {})).members) {
+        if (member.peerURLs[0] === peerURLs[0]) await call(`${api}/remove`, { ID: member.ID });
+      }
+      await call(`${api}/add`, { peerURLs });
+      await node.run(["rm", "-rf", "etcd", "db"]);
+      await node.start();
+    }
+    await call(`${url(node, "patroni")}/replica`);
+  },
+});
