@@ -19,6 +19,11 @@ function lackOf({ awaited, volume, mark, operation, nodes = [] }: HistoryEvent):
   return `${nodes.join(", ")} did not return`;
 }
 
+/** Has a step certainly changed a list? A store need not log the delete of an absent key. */
+function hasChanged(step: Step): boolean {
+  return step[0] === "delete" ? Boolean(step[2]?.length) : isWrite(step);
+}
+
 /** The violations of the claims so far. Only the first violation of a rule is kept. */
 export class ClaimCheck {
   readonly anomalies: Map<ClaimedRule, Anomaly> = new Map();
@@ -53,6 +58,7 @@ export class ClaimCheck {
     if (!steps.some(isWrite)) return;
     this.#lastAnswers.commit.set(volume, line);
     this.checks["store-makes-progress"]++;
+    if (!steps.some(hasChanged)) return;
     // A clone may have nodes of its own.
     if (this.#health.dead.size > 0 && volume === FIRST_VOLUME) this.#checkQuorum(began, line);
   }

@@ -34,6 +34,17 @@ describe("a history that begins with its store's claims is checked for stalls an
     });
   }
 
+  it("the delete of an absent key needs no quorum", () => {
+    const txn = { process: 99, f: "txn" } as const;
+    const { verdicts } = resultOf([
+      { type: "claims", claims: CLAIMS },
+      ...historyOf("crash n1; crash n2"),
+      { ...txn, type: "invoke", value: [["delete", 0]] },
+      { ...txn, type: "ok", value: [["delete", 0, []]] },
+    ]);
+    assertEquals(verdicts.filter(({ anomaly }) => anomaly), []);
+  });
+
   it("a history is checked at the consistency level that it claims", () => {
     const staleRead = "x+1; x=; x=1";
     assertEquals(violatedIn(staleRead), ["writer-is-strictly-serializable"]);
