@@ -122,6 +122,20 @@ export const LOSSES: readonly Loss[] = [
     script: "galera_node_does_not_start_after_a_state_transfer_and_a_power_cut",
   },
   {
+    system: "Garage",
+    version: "2.2.0",
+    title: "writes are lost in a power cut of all nodes",
+    claim: "`metadata_fsync` and `data_fsync` on SQLite, which promise an intact database",
+    breaks: "expectation",
+    cause: "`metadata_fsync` means `synchronous = NORMAL`, with which a commit does not sync the " +
+      "log. The manual names that setting.",
+    known: "https://garagehq.deuxfleurs.fr/documentation/reference-manual/configuration/",
+    store: "garage.ts",
+    options: "--only power-cut-under-load",
+    rules: LOST,
+    script: "garage_loses_acknowledged_writes_in_a_power_cut_despite_fsync",
+  },
+  {
     system: "LanceDB",
     version: "0.40.0",
     title: "a failed write is committed, and the table is unreadable",
@@ -284,6 +298,48 @@ export const LOSSES: readonly Loss[] = [
     script: "mariadb_finished_backup_is_lost_in_a_power_cut",
   },
   {
+    system: "MinIO",
+    version: "2025-01-20",
+    title: "a write that is rejected or abandoned destroys the old object",
+    claim: "strict read-after-write consistency, on six drives with XFS",
+    breaks: "promise",
+    cause:
+      "A write that misses its quorum is undone. The drives of other nodes ignore the option " +
+      "for that, and delete the object. A client that disconnects has the same effect, without " +
+      "any fault.",
+    store: "minio.ts",
+    options: "--only quorum-is-lost-to-failed-sync --disk xfs",
+    rules: LOST,
+    script: "minio_destroys_an_object_when_a_client_abandons_its_overwrite",
+  },
+  {
+    system: "MinIO",
+    version: "2025-01-20",
+    title: "an acknowledged object is reported as missing after an outage",
+    claim: "strict read-after-write consistency, on six drives with XFS",
+    breaks: "promise",
+    cause: "Metadata without a quorum is answered with 404 on purpose, although the other drives " +
+      "are only away. A conditional write believes that answer, and replaces the object.",
+    known: "https://github.com/minio/minio/pull/20522",
+    store: "minio.ts",
+    options: "--only node-is-used-right-after-crash --disk xfs",
+    rules: ["writer-is-strictly-serializable"],
+    script: "minio_reports_an_existing_object_as_missing_after_an_outage_moves",
+  },
+  {
+    system: "MinIO",
+    version: "2025-01-20",
+    title: "writes are lost in a power cut",
+    claim: "the defaults; we found no promise about power cuts",
+    breaks: "expectation",
+    cause: "No sync follows the rename of a new version into its place.",
+    known: "https://github.com/minio/minio/issues/18304",
+    store: "minio.ts",
+    options: "--only power-cut-under-load --disk xfs",
+    rules: LOST,
+    script: "minio_loses_acknowledged_writes_in_a_power_cut",
+  },
+  {
     ...AFTER_A_FAILED_SYNC,
     system: "NATS",
     version: "2.15.1",
@@ -330,6 +386,18 @@ export const LOSSES: readonly Loss[] = [
     store: "pglite.ts",
     options: "--only power-cut-after-first-commit",
     rules: [...LOST, ...UNREADABLE],
+  },
+  {
+    system: "PostgreSQL",
+    version: "15.18",
+    title: "after a failover, commits are acknowledged that no standby has",
+    claim: "a synchronous commit waits for its standby",
+    breaks: "promise",
+    cause: "A standby that is ahead on the old timeline calls the new primary once. Its position " +
+      "counts on the new timeline, so the commits below that position wait for nobody.",
+    store: "postgresql_standbys.ts",
+    options: "--only lagging-node2-is-promoted",
+    rules: ["commit-needs-quorum"],
   },
   {
     system: "PyIceberg",
