@@ -37,7 +37,7 @@ const hasNoDeadCode: TextRule = (path, text) =>
 const runsInAnyProject: TextRule = (path, text) =>
   /^(checker|model|traces|spec|conformance)\/.*\.ts$/.test(path) &&
     !text.includes('"Deno" in globalThis') &&
-    !/\/(testing|exhaustive)\/|(^conformance\/(reference\/reference|cli\/installation)|_test)\.ts$/
+    !/\/(testing|exhaustive|reference)\/|(^conformance\/cli\/installation|_test)\.ts$/
       .test(path)
     ? forbidPattern(
       /^(?!\s*(\/?\*|\/\/)).*(\bDeno\.\w|DisposableStack|\.(to|from)(Hex|Base64)\(|\.getOrInsert|RegExp\.escape|Promise\.try|Error\.isError|Math\.sumPrecise|Iterator\.concat|Float16Array|deno task)/,

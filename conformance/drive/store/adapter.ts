@@ -5,7 +5,6 @@
  * @module
  */
 import { inspect } from "node:util";
-import { isWrite } from "../../../spec/history/event.ts";
 import { sleep } from "../../runtime/processes.ts";
 import { requestFaultNamed } from "../faults/of_requests.ts";
 import type { ObjectStorage } from "../objects/storage.ts";
@@ -326,7 +325,7 @@ class Driver {
     const send = (signal: AbortSignal) =>
       this.#store.transact(node, operations, { ...options, signal });
     const run = () => this.#open.run(node, () => within(this.#limits.transaction, send));
-    const isWriting = operations.some(isWrite);
+    const isWriting = operations.some(([kind]) => kind !== "read");
     if (isWriting) node.record.bucket?.noteCommit();
     const reply = await replyTo(async () => {
       reads = await (isWriting ? cluster.watching(run) : run());

@@ -16,7 +16,7 @@ export interface Loss {
   /** A `promise` is in the store's documentation. An `expectation` is only what its users assume. */
   readonly breaks: "promise" | "expectation";
   readonly cause: string;
-  /** The address of an earlier report, or of the page that documents the behaviour. */
+  /** Where the loss was known before. Absent if a search has found no report. */
   readonly known?: string;
   /** A shipped adapter, or a file of `docs/examples/stores/`. */
   readonly store: string;
@@ -66,7 +66,7 @@ export const LOSSES: readonly Loss[] = [
     cause: "A connection that sat idle runs `dolt_gc()`, and then writes from the state that it " +
       "last saw. `dolt_commit` and `dolt_checkout` do the same. The report is about a race in " +
       "`dolt_commit`, but here no calls overlap.",
-    known: "https://github.com/dolthub/doltlite/issues/3164",
+    known: "[reported](https://github.com/dolthub/doltlite/issues/3164)",
     store: "doltlite.ts",
     options: "--only stale-maintenance-after-commits",
     rules: LOST,
@@ -80,7 +80,7 @@ export const LOSSES: readonly Loss[] = [
     breaks: "promise",
     cause: "Recovery replays rows into a table whose index is not loaded yet. A clean close that " +
       "comes before any use of the table then saves the index without them.",
-    known: "https://github.com/duckdb/duckdb/pull/25771",
+    known: "[reported](https://github.com/duckdb/duckdb/pull/25771)",
     store: "duckdb.ts",
     options: "--only close-after-recovery",
     rules: LOST,
@@ -129,7 +129,7 @@ export const LOSSES: readonly Loss[] = [
     breaks: "expectation",
     cause: "`metadata_fsync` means `synchronous = NORMAL`, with which a commit does not sync the " +
       "log. The manual names that setting.",
-    known: "https://garagehq.deuxfleurs.fr/documentation/reference-manual/configuration/",
+    known: "documented",
     store: "garage.ts",
     options: "--only power-cut-under-load",
     rules: LOST,
@@ -155,7 +155,7 @@ export const LOSSES: readonly Loss[] = [
     claim: "a clone evolves independently of its source",
     breaks: "expectation",
     cause: "Pruning the old versions of the source deletes files that the clone needs.",
-    known: "https://github.com/lance-format/lance/issues/7514",
+    known: "[reported](https://github.com/lance-format/lance/issues/7514)",
     store: "lancedb.ts",
     options: "--only maintenance-of-a-source",
     rules: UNREADABLE,
@@ -182,7 +182,7 @@ export const LOSSES: readonly Loss[] = [
     breaks: "expectation",
     cause: "The match is made in the version that the handle last saw, and the commit does not " +
       "conflict with a later insert of the same key.",
-    known: "https://github.com/lancedb/lancedb/issues/3377",
+    known: "[reported](https://github.com/lancedb/lancedb/issues/3377)",
     store: "lancedb_upserts.ts",
     options: "--only stale-commit-after-commits",
     rules: ["values-appear-once"],
@@ -194,6 +194,7 @@ export const LOSSES: readonly Loss[] = [
     claim: "we found no claim about power cuts, and no setting",
     breaks: "expectation",
     cause: "On a local disk, LanceDB makes no `fsync`.",
+    known: "[by its users](https://github.com/tenequm/pond/issues/110)",
     store: "lancedb.ts",
     options: "--only power-cut-under-load",
     rules: [...LOST, ...UNREADABLE],
@@ -206,7 +207,8 @@ export const LOSSES: readonly Loss[] = [
     breaks: "promise",
     cause:
       "After a lost answer, the commit takes its own version for that of another writer, and " +
-      "is made again. Version 0.40.0 passes.",
+      "is made again.",
+    known: "fixed by 0.40.0",
     store: "lancedb_s3_0_37.ts",
     options: "--only requests-of-commits",
     rules: ["values-appear-once"],
@@ -220,7 +222,7 @@ export const LOSSES: readonly Loss[] = [
     cause:
       "LevelDB goes on appending to its log after a partly written record, and recovery drops " +
       "all that follows. Version 1.23 does the same.",
-    known: "https://github.com/google/leveldb/pull/578",
+    known: "[reported](https://github.com/google/leveldb/pull/578)",
     store: "leveldb.ts",
     options: "--only disk-full-then-power-cut",
     rules: LOST,
@@ -235,7 +237,7 @@ export const LOSSES: readonly Loss[] = [
     cause:
       "`CURRENT` names a manifest that was never synced. No commit is lost, and version 1.23 " +
       "opens such a database.",
-    known: "https://github.com/google/leveldb/issues/189",
+    known: "[reported](https://github.com/google/leveldb/issues/189)",
     store: "leveldb.ts",
     options: "--only power-cut-after-creation",
     rules: UNREADABLE,
@@ -320,7 +322,7 @@ export const LOSSES: readonly Loss[] = [
     breaks: "promise",
     cause: "Metadata without a quorum is answered with 404 on purpose, although the other drives " +
       "are only away. A conditional write believes that answer, and replaces the object.",
-    known: "https://github.com/minio/minio/pull/20522",
+    known: "[reported](https://github.com/minio/minio/pull/20522)",
     store: "minio.ts",
     options: "--only node-is-used-right-after-crash --disk xfs",
     rules: ["writer-is-strictly-serializable"],
@@ -333,7 +335,7 @@ export const LOSSES: readonly Loss[] = [
     claim: "the defaults; we found no promise about power cuts",
     breaks: "expectation",
     cause: "No sync follows the rename of a new version into its place.",
-    known: "https://github.com/minio/minio/issues/18304",
+    known: "[reported](https://github.com/minio/minio/issues/18304)",
     store: "minio.ts",
     options: "--only power-cut-under-load --disk xfs",
     rules: LOST,
@@ -370,7 +372,7 @@ export const LOSSES: readonly Loss[] = [
     claim: "data is kept when the process ends",
     breaks: "expectation",
     cause: "Loading rewrites the file in place. Version 1.1.2 passes.",
-    known: "https://github.com/louischatriot/nedb/issues/92",
+    known: "[reported](https://github.com/louischatriot/nedb/issues/92)",
     store: "nedb.ts",
     options: "--only crash-states-of-commits",
     rules: LOST,
@@ -382,7 +384,7 @@ export const LOSSES: readonly Loss[] = [
     claim: "the defaults",
     breaks: "expectation",
     cause: "PGlite makes no `fsync`.",
-    known: "https://github.com/electric-sql/pglite/issues/1107",
+    known: "[reported](https://github.com/electric-sql/pglite/issues/1107)",
     store: "pglite.ts",
     options: "--only power-cut-after-first-commit",
     rules: [...LOST, ...UNREADABLE],
@@ -417,6 +419,7 @@ export const LOSSES: readonly Loss[] = [
     system: "SQLite",
     version: "3.53.2",
     claim: "WAL mode with `synchronous = EXTRA`",
+    known: "[in part](#failed-syncs)",
     store: "sqlite",
     script: "sqlite_loses_commits_made_after_a_failed_sync_and_a_restart",
   },
@@ -429,7 +432,7 @@ export const LOSSES: readonly Loss[] = [
     cause:
       "The deletion of the backup's journal is not synced. The journal returns, and the first " +
       "reader rolls the backup back. For commits, the documentation says so, and advises `EXTRA`.",
-    known: "https://sqlite.org/pragma.html#pragma_synchronous",
+    known: "[documented](https://sqlite.org/pragma.html#pragma_synchronous)",
     store: "sqlite",
     options: "--misconfig synchronous-full --only power-cut-after-clone",
     rules: WRONG_BACKUP,
@@ -463,7 +466,7 @@ export const LOSSES: readonly Loss[] = [
     cause:
       "Recovery leaves the beginning of a torn `MULTI` in the log, and appends after it. The " +
       "next recovery takes the later writes for a part of that unfinished transaction.",
-    known: "https://github.com/valkey-io/valkey/pull/4342",
+    known: "[reported](https://github.com/valkey-io/valkey/pull/4342)",
     store: "valkey.ts",
     options: "--only crash-states-of-commits",
     rules: LOST,

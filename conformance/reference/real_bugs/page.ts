@@ -16,7 +16,7 @@ function anchorOf(heading: string): string {
 function rowOf(loss: Loss): string[] {
   const { system, version, title, breaks, known } = loss;
   const link = `[${title}](#${anchorOf(headingOf(loss))})`;
-  return [`${system} ${version}`, link, breaks, known ? `[yes](${known})` : "no report found"];
+  return [`${system} ${version}`, link, breaks, known ?? "no report found"];
 }
 
 function sectionOf(loss: Loss): string {
