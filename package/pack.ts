@@ -82,6 +82,7 @@ async function bundle(outdir: string): Promise<void> {
     packages: "external",
     // Keep identifiers and short lines: Node.js prints the source line of an uncaught error.
     minifyWhitespace: true,
+    minifySyntax: true,
     lineLimit: 100,
     define: { "import.meta.main": "false" },
   });

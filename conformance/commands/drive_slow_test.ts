@@ -11,7 +11,7 @@ const childrenLeft = async () => (await runToEnd("pgrep", ["-fx", "sleep 7071"])
 /** A bug that clients see in only one of two scenarios, and whose failure shrinks in a few runs. */
 const MUTANT = ["model", "--mutant", "fire-and-forget", "--values-only"];
 const FAILING = "writer-crashes";
-const WITH_MUTANT = [...MUTANT, "--only", `${FAILING},concurrent-commits`, "--seed", "1"];
+const WITH_MUTANT = [...MUTANT, "--only", `${FAILING},concurrent-commits`, "--seed", "2"];
 
 describe("the fault injector `drive` saves failed runs, stops its processes and sets its exit code", () => {
   const faults = [

@@ -58,11 +58,11 @@ describe("the shards of `drive` merge into a report of every scenario and seed",
 
   it("`merge` lists the scenarios that `--fail-fast` kept a shard from running as unknown", () =>
     inTempFolder(async (folder) => {
-      const mutant = "model --mutant fire-and-forget --values-only --seed 1";
+      const mutant = "model --mutant fire-and-forget --values-only --seed 2";
       await runShard(folder, "1/1", `${mutant} --only writer-crashes,random-clones --fail-fast`);
       assertEquals(await mergedJobs(folder), [
-        "writer-crashes (seed 1): violated",
-        "random-clones (seed 1): unknown",
+        "writer-crashes (seed 2): violated",
+        "random-clones (seed 2): unknown",
       ]);
     }));
 

@@ -31,6 +31,9 @@ describe("the fault injector `drive` passes a correct simulated cluster, and cat
         ...["disk-faults", "damaged-files", "older-disks", "stale-connections"],
         ...["crash-states", "requests"],
         ...["backtrack-to-an-inherited-mark", "name-of-a-deleted-volume"],
+        ...["node-is-used-right-after-crash", "node-is-used-right-after-isolation"],
+        ...["marks-across-a-bulk-delete", "bulk-delete-then-crash", "marks-outlive-expiry"],
+        ...["flushed-marks-across-a-backtrack", "close-after-recovery", "close-then-power-cut"],
       ]).map(({ name }) => name),
     );
   });
@@ -99,7 +102,7 @@ describe("the fault injector `drive` passes a correct simulated cluster, and cat
 
   it("the fault injector minimizes a failing fault sequence, names the broken rule, and replays it exactly", async () => {
     await using out = await temporaryFolder();
-    const options = { seed: 1, out: out.path, shrinkSeconds: 1 };
+    const options = { seed: 2, out: out.path, shrinkSeconds: 1 };
     await using suite = await Suite.open(open({ misconfig: "fire-and-forget" }), options);
     const [scenario] = selectScenarios(["writer-crashes"]);
     const { failure, folder } = await suite.test(scenario!);

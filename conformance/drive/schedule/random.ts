@@ -89,10 +89,10 @@ const RUNS = 12;
 
 /**
  * A real run costs about as much as the store has nodes, so a larger store gets fewer runs by default.
- * One node counts as two, because its disk and its restarts are most of the cost.
+ * A store counts as at least three nodes, because a disk and its restarts cost the same on one.
  */
 function defaultRuns(store: Store): number {
-  return hasVirtualTime(store) ? RUNS : Math.ceil(RUNS / Math.max(2, store.nodes.length));
+  return hasVirtualTime(store) ? RUNS : Math.ceil(RUNS / Math.max(3, store.nodes.length));
 }
 
 /** The steps of a phrase at the start of a run. */

@@ -38,7 +38,9 @@ export interface EmbeddedSqlStore
   connect(path: string, variant: Variant): Eventually<SqlSession>;
   /** A library has no server. Without this field, a server's `connect` is typed as a library's. */
   readonly start?: never;
+  /** Where the store's SQL differs from the common core. */
   readonly dialect?: SqlDialect;
+  /** The store's own maintenance. The module adds the undone work. */
   readonly maintenance?: SqlMaintenance<SqlDatabases>;
 }
 
@@ -47,7 +49,9 @@ export interface ServerSqlStore<State = unknown>
   extends Omit<ServerStore<State>, "transact" | "maintenance"> {
   /** Connects to the database of a volume on a node. The session is used again until it fails. */
   connect(node: Node, volume: string, cluster: Cluster<NoInfer<State>>): Eventually<SqlSession>;
+  /** Where the store's SQL differs from the common core. */
   readonly dialect?: SqlDialect;
+  /** The store's own maintenance. The module adds the undone work. */
   readonly maintenance?: SqlMaintenance<Cluster<NoInfer<State>>>;
 }
 

@@ -9,6 +9,7 @@ import type { Eventually } from "../store/define.ts";
 export interface SqlSession {
   /** Runs one statement without parameters, and returns its rows as objects, if it has any. */
   query(sql: string): Eventually<unknown>;
+  /** Closes the connection cleanly. It may return a promise. */
   close(): unknown;
 }
 

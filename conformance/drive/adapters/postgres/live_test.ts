@@ -46,17 +46,18 @@ Deno.test("a former PostgreSQL primary is rewound without a new backup, and surv
   }));
 
 /** For each misconfiguration, a scenario that catches it and the rule that it violates there. */
-const CAUGHT_BY: Readonly<Record<string, readonly [scenario: string, rule: string]>> = {
+const CAUGHT_BY: Readonly<Record<string, readonly [scenario: string, ...rules: string[]]>> = {
   "three-copies": ["no-commit-without-quorum", "commit-needs-quorum"],
   "local-commit": ["old-writer-returns", "commit-is-never-lost"],
   "async-commit": ["power-cut-under-load", "commit-is-never-lost"],
   "no-fsync": ["power-cut-under-load", "commit-is-never-lost"],
   "promote-lagging": ["lagging-node-at-failover", "commit-is-never-lost"],
-  "latest-timeline": ["backtrack-forward", "backtrack-restores-mark"],
+  // The recovery fails, instead of giving wrong data, if the latest timeline ends before the mark.
+  "latest-timeline": ["backtrack-forward", "backtrack-restores-mark", "store-makes-progress"],
 };
 
 for (const misconfig of Object.keys(MISCONFIGURATIONS)) {
-  const [name, rule] = CAUGHT_BY[misconfig]!;
-  Deno.test(`PostgreSQL misconfigured as ${misconfig} violates ${rule} in the scenario ${name}`, () =>
-    assertCaught({ shipped: "postgres", misconfig }, name, rule));
+  const [name, ...rules] = CAUGHT_BY[misconfig]!;
+  Deno.test(`PostgreSQL misconfigured as ${misconfig} violates ${rules.join(" or ")} in the scenario ${name}`, () =>
+    assertCaught({ shipped: "postgres", misconfig }, name, ...rules));
 }
