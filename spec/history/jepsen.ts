@@ -33,7 +33,9 @@ function deletedKeysIn(events: Iterable<HistoryEvent>): Set<Scalar> {
  * It has no deletes either, so the steps on a key that is ever deleted are left out. Operator actions
  * become nemesis operations. Keys and values must be numbers.
  */
-export function* toJepsen(events: Iterable<HistoryEvent>): Iterable<string> {
+export function* toJepsen(history: Iterable<HistoryEvent>): Iterable<string> {
+  // The events are read twice, which an iterator does not allow.
+  const events = history instanceof Iterator ? [...history] : history;
   const deleted = deletedKeysIn(events);
   const running = new Set<Scalar>();
   let index = 0;

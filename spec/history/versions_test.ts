@@ -104,7 +104,7 @@ describe("the history checker follows keys through deletes and overwrites", () =
   });
 
   it("Elle gets an overwrite as a read and an append, and no step on a deleted key", () => {
-    const lines = [...toJepsen(historyOf("1+1 2!2; 1-1"))];
+    const lines = [...toJepsen(historyOf("1+1 2!2; 1-1").values())];
     assertStringIncludes(lines[1]!, ":value [[:r 2 []] [:append 2 2]]");
   });
 });
