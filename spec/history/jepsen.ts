@@ -35,7 +35,7 @@ function deletedKeysIn(events: Iterable<HistoryEvent>): Set<Scalar> {
  */
 export function* toJepsen(history: Iterable<HistoryEvent>): Iterable<string> {
   // The events are read twice, which an iterator does not allow.
-  const events = history instanceof Iterator ? [...history] : history;
+  const events: Iterable<HistoryEvent> = history instanceof Iterator ? [...history] : history;
   const deleted = deletedKeysIn(events);
   const running = new Set<Scalar>();
   let index = 0;
