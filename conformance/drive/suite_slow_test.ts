@@ -2,7 +2,7 @@ import { assert, assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { Ajv } from "ajv";
 import { temporaryFolder } from "../runtime/file_system.ts";
-import { resultOf, resultOfSchedule, runOf, withOneRun } from "../testing/stores.ts";
+import { diskStore, resultOf, resultOfSchedule, runOf, withOneRun } from "../testing/stores.ts";
 import schema from "./protocol/adapter.schema.json" with { type: "json" };
 import { open } from "./adapters/model/mod.ts";
 import { CATCHES } from "./adapters/model/catches.ts";
@@ -10,7 +10,30 @@ import { OF_MECHANISMS } from "./schedule/stories/mechanisms.ts";
 import type { Adapter } from "./protocol/protocol.ts";
 import { readPlan } from "./run/folder.ts";
 import { selectScenarios } from "./schedule/select.ts";
+import type { Plan } from "./schedule/plan.ts";
+import { soak } from "./schedule/soak.ts";
 import { Suite } from "./suite.ts";
+
+Deno.test("a soak is checked while it runs, and ends early at a violation", async () => {
+  const store = diskStore();
+  // One read returns a value that nobody has written, which no later event can undo.
+  let transactions = 0;
+  const inventing: Adapter = {
+    ...store,
+    async transact(request) {
+      const reply = await store.transact(request);
+      if (reply.reads?.length) transactions++;
+      const isWrong = transactions === 100 && reply.reads?.length;
+      return isWrong ? { ...reply, reads: reply.reads!.map(() => [999_999_999]) } : reply;
+    },
+  };
+  await using suite = await Suite.open(inventing, { seed: 1 });
+  const day = soak(86_400);
+  const [plan] = suite.plansOf(day) as readonly Plan[];
+  const { failure } = await suite.test(day, [plan!]);
+  assert(failure!.rules.includes("values-appear-once"), `${failure!.rules}`);
+  assert(failure!.steps.length < plan!.steps.length / 10);
+});
 
 describe("the fault injector `drive` passes a correct simulated cluster, and catches planted bugs", () => {
   it("the simulated cluster passes every scripted fault scenario that it supports", async () => {

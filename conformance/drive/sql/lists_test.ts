@@ -39,6 +39,15 @@ for (const [name, layout] of Object.entries(LAYOUTS)) {
       assertEquals(await contentsOf(lists), [[14], ["11:x"], []]);
     });
 
+    it(`in the layout "${name}", rows that an undone insert leaves behind are read with key 0`, async () => {
+      const onlyInserting = (sql: string) =>
+        /^(UPDATE|DELETE)/.test(sql) ? "SELECT 1" : KEEPING.rollback!(sql);
+      const lists = await filled(layout, onlyInserting);
+      await lists.rollBack();
+      const [first] = await contentsOf(lists);
+      assert(first!.length > CONTENTS[0]!.length, `${first}`);
+    });
+
     for (const [work, run] of Object.entries(undoneWorkOf({}))) {
       it(`in the layout "${name}", the work "${work}" shows only in a store that keeps it`, async () => {
         const correct = await filled(layout);

@@ -5,14 +5,15 @@ import { UsageError } from "../../cli/command.ts";
 import { PLAIN_PAGE } from "../../cli/terminal.ts";
 import { applicationStore, type Bug } from "../../testing/application_store.ts";
 import { inTempFolder } from "../../testing/commands.ts";
-import { resultOf, resultOfSchedule, withOneRun } from "../../testing/stores.ts";
+import { resultOf, resultOfSchedule, runOfPlan, withOneRun } from "../../testing/stores.ts";
 import { runScenarios } from "../jobs.ts";
-import type { Hello, ListOperation } from "../protocol/protocol.ts";
+import type { Adapter, Hello, ListOperation } from "../protocol/protocol.ts";
 import { failureLines } from "../report/failure.ts";
 import { driveReport } from "../report/report.ts";
 import { variantsText } from "../report/text.ts";
 import { readPlan } from "../run/folder.ts";
 import { SCENARIOS } from "../schedule/select.ts";
+import { parseSchedule } from "../schedule/step_grammar.ts";
 import { Workload } from "./workload.ts";
 
 const OVERWRITING = { overwrites: true, transactionSize: 1 };
@@ -99,6 +100,23 @@ describe("the suite finds the bugs that need deletes, overwrites, backups or a c
     const { failure } = await resultOfSchedule(store, schedule, { variant: FAST });
     assertEquals(failure?.rules, ["backtrack-restores-mark"]);
   });
+});
+
+Deno.test("a run ends at the first operation that a dead store rejects", async () => {
+  const store = applicationStore();
+  let isDead = false;
+  const rejection = { outcome: "failed", error: "dead" } as const;
+  const dying: Adapter = {
+    ...store,
+    transact: (request) => isDead ? rejection : store.transact(request),
+    mark() {
+      isDead = true;
+      return rejection;
+    },
+  };
+  const steps = parseSchedule("commit 2; mark v1 m1; mark v1 m2");
+  const { history } = await runOfPlan(dying, { seed: 1, steps, variant: FAST });
+  assertEquals(new Set(history.actions.flatMap(({ mark }) => mark ?? [])), new Set(["m1"]));
 });
 
 describe("runs draw among the variants of a store", () => {
