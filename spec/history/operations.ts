@@ -142,7 +142,7 @@ export class Steps {
     this.#push(operation, list, undefined);
   }
 
-  /** Adds an append, or without a value a read. */
+  /** Stores an append of `value`, or a read if `value` is undefined. */
   #push(operation: number, list: StoredList, value: Scalar | undefined): void {
     const isSmall = typeof value === "number" && value >= 0 && value < NEVER;
     if (value !== undefined && !isSmall) this.#wideValues.set(this.size, value);

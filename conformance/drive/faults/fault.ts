@@ -16,7 +16,7 @@ export interface Victim {
   readonly peers: ReadonlyMap<string, string>;
   /** Kills the node's processes. Its server starts again when its faults have ended. */
   kill(): Promise<void>;
-  /** Lets the store close on the node. Rejects if the store fails to. */
+  /** Shuts the store down cleanly on the node. Throws if the shutdown fails. */
   close(): Promise<void>;
   /** Adds a line to the node's log. */
   note(line: string): void;

@@ -24,7 +24,7 @@ const KEYS = 256;
 /** How long a fault may last. Unit: percent of a client's timeout. */
 const DURATIONS = [200, 400, 800];
 
-/** The faults under which a store need not commit, so that a round keeps them only for a moment. */
+/** The disk faults. A store need not commit under them, so a round of the soak ends them early. */
 const ON_DISKS = FAULTS.filter(({ effect }) => effect === "disk").map(({ name }) => name);
 
 /**
