@@ -69,7 +69,7 @@ try {
     const jobs = [HERE, ...other ? [other] : []].map((folder) =>
       [folder, ["check", file], exitCode] as const
     );
-    console.log(`${name.padEnd(12)}${formatUsages(await measure(jobs, 1))}`);
+    console.log(`${name.padEnd(12)}${formatUsages(await measure(jobs))}`);
   }
 } finally {
   await Deno.remove(file);

@@ -139,9 +139,12 @@ export class Dependencies {
       if (begins.length > 0) graph.link(lastJunction - 1, lastJunction, FREE);
       begins.push(operation.began);
     }
+    let next = 0;
     for (let i = 0; i < ids.length; i++) {
       const operation = this.#operations.get(ids.get(i));
-      const later = isSource(operation) ? begins.length - begins.firstAtLeast(operation.ended) : 0;
+      if (!isSource(operation)) continue;
+      next = begins.firstAtLeast(operation.id, next);
+      const later = begins.length - begins.firstAtLeast(operation.ended, next);
       if (later > 0) graph.link(this.#commit(operation), lastJunction + 1 - later, labelOf(kind));
     }
   }
