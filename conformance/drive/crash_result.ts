@@ -108,8 +108,7 @@ export async function withCrashStates(
     onProgress,
   });
   await runner.seated(() => search.run(recording));
-  const extent = { folders: laboratory.folders.size, isPadded: heritage.values.isPadded };
-  return await resultOf(passed, search, extent, run.plan, options);
+  return await resultOf(passed, search, laboratory.folders.size, run.plan, options);
 }
 
 /**
@@ -147,7 +146,7 @@ function knownFailureOf({ events, rules, line }: Trial, store: Store): KnownFail
 async function resultOf(
   passed: ScenarioResult,
   search: Search,
-  extent: Pick<CrashStates, "folders" | "isPadded">,
+  folders: number,
   plan: Plan,
   { runner, store }: CrashOptions,
 ): Promise<ScenarioResult> {
@@ -166,7 +165,7 @@ async function resultOf(
     states,
     checked,
     isSampled: search.isSampled,
-    ...extent,
+    folders,
     recoveries,
     checkedInRecovery,
     notes: search.notes.map(crashCauseOf).filter(({ fix }) =>

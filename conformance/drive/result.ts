@@ -66,8 +66,6 @@ export interface CrashStates {
   /** How many recoveries were recorded, and how many of the checked states are crashes in those. */
   readonly recoveries: number;
   readonly checkedInRecovery: number;
-  /** False if the store's file takes no padding, so that few writes were large enough to tear. */
-  readonly isPadded: boolean;
   /** The violations that do not fail the scenario: in unlikely states, or before the first commit. */
   readonly notes: readonly CrashCause[];
   /** The failures with other causes than that of the scenario's `failure`. */
@@ -100,6 +98,8 @@ export interface ScenarioResult {
   readonly faults: Readonly<Record<string, number>>;
   /** How many counted runs had each value of the store's variants, as in `{ "layout=index": 3 }`. */
   readonly variants?: Readonly<Record<string, number>>;
+  /** True if the store has kept no padding, so that no value spanned pages and few writes could tear. */
+  readonly lacksLargeValues?: true;
   /** The faults of the schedules that this machine could not run. */
   readonly untested?: readonly string[];
   /** The known failures whose chain a schedule had, and whether a run has shown each. */

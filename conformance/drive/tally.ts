@@ -84,7 +84,7 @@ export class Tally {
     const { verdict, reason } = this.#conclusion;
     const expected = [...this.#tried].map((one) => ({ ...one, happened: this.seen.has(one) }));
     const untested = hasCrashStates(this.#store) ? [] : [...this.#untested];
-    const { runsAs, plan, bucket } = this.#last ?? {};
+    const { runsAs, plan, bucket, lacksLargeValues } = this.#last ?? {};
     return {
       name: this.#scenario.name,
       store: this.#store.name,
@@ -97,6 +97,7 @@ export class Tally {
       commits: this.#commits,
       faults: this.#faults,
       ...Object.keys(this.#variants).length > 0 && { variants: this.#variants },
+      ...lacksLargeValues && { lacksLargeValues },
       ...plan?.position && { reached: plan.position },
       ...untested.length > 0 && { untested },
       ...expected.length > 0 && { expected },

@@ -68,12 +68,6 @@ export function crashStateRows({ scenarios, faults }: DriveReport): Row[] {
   if (searches.some(({ isSampled }) => isSampled)) {
     methods.push("only a sample; --states N tries more");
   }
-  if (searches.some(({ isPadded }) => !isPadded)) {
-    methods.push(
-      "few writes could tear: to test that, let `transact` store and return `padded ?? value` of " +
-        'each ["append", key, value, padded]',
-    );
-  }
   if (cuts > 0) methods.push(`${countOf(cuts, "power cut")} of a real file system`);
   const notes = Map.groupBy(
     searches.flatMap(({ notes }) => notes),

@@ -15,10 +15,10 @@ import { crashStateRows } from "./crash_states.ts";
 import { explanationOf } from "./failure.ts";
 import { BY_SEVERITY, type DriveReport } from "./report.ts";
 import {
-  absentFaults,
   countsText,
   detailOf,
   isSummedUp,
+  omissionsText,
   serverText,
   sizeText,
   summedUp,
@@ -65,7 +65,7 @@ function notesOf(report: DriveReport): LabelledLines[] {
     ["Faults", happened.map(({ name, count }) => `${name} ${count}`).join(", ") || "none"],
     ...crashStateRows(report),
     ["Variants", variantsText(report)],
-    ["Without", absentFaults(report)],
+    ["Without", omissionsText(report)],
     ["S3 server", serverText(report)],
     ["Ran as", runsAs ?? []],
   ]);

@@ -169,13 +169,17 @@ export function sizeText(scenarios: readonly ScenarioResult[]): string {
   return `${countOf(sum("runs"), "run")}, ${countOf(sum("commits"), "commit")}`;
 }
 
-/** One line for each reason why faults did not happen, unless the machine lacks them. */
-export function absentFaults({ faults, untested }: DriveReport): string[] {
+const NO_LARGE_VALUES = "large values and most torn writes: let `transact` store and return " +
+  '`padded ?? value` of each ["append", key, value, padded], with up to 20,000 bytes';
+
+/** What the runs were without: one line for each reason, unless the machine lacks a fault. */
+export function omissionsText({ faults, untested, scenarios }: DriveReport): string[] {
   const claimed = untested.flatMap((claim) => claim.faults);
   const absent = faults.filter((one) => one.untested && !claimed.includes(one.name));
-  return [...Map.groupBy(absent, (one) => one.untested!)].map(([why, all]) =>
+  const lines = [...Map.groupBy(absent, (one) => one.untested!)].map(([why, all]) =>
     `${all.map(({ name }) => name).join(", ")}: ${printable(why)}`
   );
+  return scenarios.some((one) => one.lacksLargeValues) ? [...lines, NO_LARGE_VALUES] : lines;
 }
 
 /** How many runs each of the store's variants has had, if it has any. */
@@ -208,7 +212,7 @@ function faultLines(report: DriveReport, page: Page): string[] {
     ...happened.map((line) => line.replaceAll(NO_BREAK, " ")),
     ...labelledRows(crashStateRows(report), page),
     ...labelled("Variants", variantsText(report), page),
-    ...labelled("Without", absentFaults(report), page),
+    ...labelled("Without", omissionsText(report), page),
     ...labelled("S3 server", serverText(report), page),
     ...labelled("Ran as", runsAs === undefined ? [] : printable(runsAs), page),
   ];

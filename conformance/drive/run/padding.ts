@@ -9,8 +9,9 @@ import type { Connection } from "../store/connection.ts";
 import { SIZE_COUNT, Values } from "../workload/values.ts";
 
 /**
- * Resets a store, and writes a padded value. Returns whether the store gives that back with its
- * padding or as its number, or undefined if it does neither.
+ * Resets a store, and writes a padded value. Returns false if the store gives back the value's number,
+ * and undefined if it takes no such value, or gives back another. A value that is acknowledged and then
+ * missing counts as kept, so that the runs find the loss.
  *
  * @throws {AdapterError} If the adapter is at fault, which may be for the padding alone.
  */
@@ -25,9 +26,10 @@ export async function keepsPadding(
   const cheap = connection.store.batches ? connection.inSlot(0) : connection;
   const reset = await cheap.call("reset", { volume, seed: 1, logs, events: false, faults: [] });
   if (reset.outcome !== "ok") return undefined;
-  await cheap.call("transact", { volume, operations: [write] });
+  const { outcome } = await cheap.call("transact", { volume, operations: [write] });
   const { reads } = await cheap.call("transact", { volume, operations: [["read", 0]] });
   const [value] = reads?.[0] ?? [];
+  if (outcome === "ok" && reads?.[0]?.length === 0) return true;
   if (value === undefined || values.unpadded(value) !== write[2]) return undefined;
   return typeof value === "string";
 }

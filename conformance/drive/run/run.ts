@@ -48,6 +48,8 @@ export class Run {
   misses: readonly MissedStep[] = [];
   /** How many transactions with a write were acknowledged. */
   commits = 0;
+  /** True if a store with real bytes has not kept the padding of its values. */
+  lacksLargeValues = false;
   /** How often each fault and each operation happened, without the closing restart. */
   happened: ReadonlyMap<string, number> = new Map();
   /** The mechanisms that the run exercised. Failover needs a new writer. */
@@ -220,6 +222,7 @@ export class Run {
     if (!this.#operator.session.hasStalled) this.#endOfRestart = this.history.length;
     this.doubt ??= await this.#operator.restoreMarks();
     this.commits = clients.commits.values().reduce((sum, count) => sum + count, 0);
+    this.lacksLargeValues = !connection.can("tick") && !clients.workload.values.isPadded;
     if (this.#options.wantsEvents) this.protocol = await monitored(connection);
     if (!connection.can("inspect")) return;
     const { nodes = [], runsAs, bucket } = await connection.call("inspect", {});

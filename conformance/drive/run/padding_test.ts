@@ -1,0 +1,51 @@
+import { assertEquals, assertStringIncludes } from "@std/assert";
+import { describe, it } from "@std/testing/bdd";
+import { applied, majorityStore, resultOfSchedule } from "../../testing/stores.ts";
+import type { Adapter, Reply } from "../protocol/protocol.ts";
+import { driveReport } from "../report/report.ts";
+import { omissionsText } from "../report/text.ts";
+import type { ScenarioResult } from "../result.ts";
+
+/** A store in real time, which keeps the padding, unless it answers a large value with `onLarge`. */
+function storeWithBytes(onLarge?: Reply): Adapter {
+  const lists = new Map<number, number[]>();
+  const texts = new Map<number | string, string | undefined>();
+  return {
+    hello: majorityStore({ recoverySeconds: 0.2 }).hello,
+    reset() {
+      lists.clear();
+      return { outcome: "ok" };
+    },
+    transact({ operations }) {
+      for (const [kind, , value, padded] of operations) {
+        if (kind === "append") texts.set(value, padded);
+        if (onLarge && padded && padded.length > 10_000) return onLarge;
+      }
+      const { reads, ...reply } = applied(operations, lists);
+      return { ...reply, reads: reads!.map((list) => list.map((one) => texts.get(one) ?? one)) };
+    },
+  };
+}
+
+const resultOn = (store: Adapter) => resultOfSchedule(store, "clients 0; commit 40");
+const omissionsIn = (result: ScenarioResult) =>
+  omissionsText({ ...driveReport([], { results: [] }, ""), scenarios: [result] }).join();
+
+describe("a trial run finds out whether a store takes large values", () => {
+  it("a store that keeps large values passes, and its report omits nothing", async () => {
+    const result = await resultOn(storeWithBytes());
+    assertEquals([result.verdict, omissionsIn(result)], ["passed", ""]);
+  });
+
+  it("a store that rejects large values gets small ones, and its report says so", async () => {
+    const result = await resultOn(storeWithBytes({ outcome: "failed", error: "too large" }));
+    assertEquals(result.verdict, "passed");
+    assertStringIncludes(omissionsIn(result), "large values");
+  });
+
+  it("a store that acknowledges large values and drops them fails", async () => {
+    const dropping = storeWithBytes({ outcome: "ok", reads: [] });
+    const { failure } = await resultOfSchedule(dropping, "clients 0; bulk-insert 8");
+    assertEquals(failure?.rules[0], "commit-is-never-lost");
+  });
+});
