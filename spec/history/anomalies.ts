@@ -54,8 +54,14 @@ function focusOn({ key }: List, values: readonly Scalar[]): Focus[] {
 }
 
 function appendText({ key, writers }: List, value: Scalar): string {
-  const deed = isTombstone(value) ? "deleted" : `appended ${value} to`;
-  return `${nameOf(writers.get(value)!.by)} ${deed} key ${key}`;
+  const { by } = writers.get(value)!;
+  if (isTombstone(value)) return `${nameOf(by)} deleted key ${key}`;
+  const isOverwrite = by.steps.some(([kind, , written]) =>
+    kind === "overwrite" && written === value
+  );
+  return isOverwrite
+    ? `${nameOf(by)} overwrote key ${key}, adding ${value}`
+    : `${nameOf(by)} appended ${value} to key ${key}`;
 }
 
 /** Anomaly: a read contains a value that no transaction appended to its key. */
@@ -205,11 +211,12 @@ export function lost(
     const later = list.reads.filter(({ by }) => by.kind === "transaction" && writer.precedes(by));
     const first = later[later.findLastIndex((read) => list.valuesOf(read).includes(value)) + 1];
     const read = first ?? last;
-    const lack = wasAwaited
-      ? "repeated reads of the key lack it, unless the store needs a higher recoverySeconds"
-      : "the last read of the key lacks it";
+    const [lack, lacks] = isTombstone(value) ? ["ignore", "ignores"] : ["lack", "lacks"];
+    const absence = wasAwaited
+      ? `repeated reads of the key ${lack} it, unless the store needs a higher recoverySeconds`
+      : `the last read of the key ${lacks} it`;
     const evidence = successor === undefined
-      ? lack
+      ? absence
       : `the list went on without it, up to ${valueText(successor)}`;
     const deadline = nameOf(fork ?? read.by);
     return ofValue([list, read, value], rule, () => ({

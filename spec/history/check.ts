@@ -71,12 +71,13 @@ export function checkHistory(
   level: Level = history.claimCheck?.claims.consistency ?? DEFAULT_LEVEL,
 ): HistoryResult {
   const search = (ordered: Level) =>
-    searchVersions(history, (versions) => new Check(versions, level, ordered));
+    searchVersions(history, ordered, (versions) => new Check(versions, level, ordered));
   const { attempt: check, outcome } = search(level);
   const levels = LEVELS.slice(LEVELS.indexOf(level));
   const passes = (one: Level) =>
     check.order(one) && check.hasValidValues ||
-    one !== level && check.conjectures.length > 0 && search(one).outcome === "explained";
+    one !== level && history.operations.steps.deleted.size > 0 &&
+      search(one).outcome === "explained";
   const strongest = levels.findIndex(passes);
   const verdicts = [...check.verdicts(outcome), ...verdictsOnClaims(history)];
   const passesAt = strongest >= 0 ? levels.slice(strongest) : [];
@@ -169,10 +170,9 @@ class Check implements Attempt {
   #report(finding: Finding, keys: readonly Scalar[], weight = 1): void {
     if (this.#mayBeVoid(finding)) return;
     const choices = this.#versions.choicesBehind(keys, finding.readers);
-    const { deleted, overwritten } = this.#history.operations.steps;
     // At read committed, an overwrite or a delete may replace values that it has not read.
     const isOpen = this.#level === "read-committed" &&
-      keys.some((key) => deleted.has(key) || overwritten.has(key));
+      keys.some((key) => this.#versions.mayReplaceUnread(key));
     if (finding.isOfOneRead || choices.length === 0 && !isOpen) this.#accept(finding, weight);
     else this.conjectures.push({ finding, weight, keys, choices, isOpen });
   }

@@ -38,6 +38,8 @@ interface Evidence {
   readonly last: Read;
   /** The values in the order of the list. */
   readonly order: ReadonlySet<Scalar>;
+  /** The values that another transaction than their own has read. */
+  readonly shown: ReadonlySet<Scalar>;
   /** The last append of the branch that is in `order`. */
   readonly newest: Append | undefined;
   /** For each value that the writer has had, the last time at which that is certain. */
@@ -48,8 +50,19 @@ interface Evidence {
   readonly isRepeated: boolean;
 }
 
+/** How many values of a read others have written. A transaction's own show nothing of its commit. */
+function foreignLength({ length, own }: Read): number {
+  let owned = 0;
+  for (let append = own; append !== undefined; append = append.previous) owned++;
+  return Math.max(0, length - owned);
+}
+
 function evidenceOf(list: List, last: Read, lists: Lists): Evidence {
   const order = new Set(last.diverging ?? list.longest);
+  const shownLength = list.reads.reduce(
+    (most, read) => read.diverging ? most : Math.max(most, foreignLength(read)),
+    0,
+  );
   const meanwhile = list.reads.reduce(
     (longest, read) => read.length > longest.length && !read.by.precedes(last.by) ? read : longest,
     last,
@@ -58,6 +71,7 @@ function evidenceOf(list: List, last: Read, lists: Lists): Evidence {
     list,
     last,
     order,
+    shown: new Set(list.longest.slice(0, shownLength)),
     newest: list.appends.findLast(({ value }) => order.has(value)),
     sightings: lastSightings(list, lists),
     shownMeanwhile: new Set(list.valuesOf(meanwhile)),
@@ -72,9 +86,11 @@ function lastSightings({ reads, longest, branch }: List, lists: Lists): Map<Scal
     for (const value of values) times.set(value, Math.max(id, times.get(value) ?? id));
   };
   let covered = 0;
-  for (const { by, diverging, length } of reads.toReversed()) {
+  for (const read of reads.toReversed()) {
+    const { by, diverging } = read;
     if (by.kind !== "transaction") continue;
-    note(diverging ?? longest.slice(covered, length), by);
+    const length = foreignLength(read);
+    note(diverging?.slice(0, length) ?? longest.slice(covered, length), by);
     if (!diverging) covered = Math.max(covered, length);
   }
   for (const other of lists.values()) {
@@ -183,12 +199,12 @@ export class Durability {
   /** The fate of an acknowledged append that the last read of a list lacks. */
   #fateOf(append: Append, evidence: Evidence): Fate {
     const { by, value } = append;
-    const { list, last, order, newest, sightings, shownMeanwhile, isRepeated } = evidence;
+    const { list, last, order, shown, newest, sightings, shownMeanwhile, isRepeated } = evidence;
     const isInherited = by.branch !== list.branch;
     if (!order.has(value) && newest !== undefined && by.precedes(newest.by)) {
       return { lost: anomalies.lost([list, last, value], { successor: newest.value }) };
     }
-    const isSeen = order.has(value) || sightings.has(value);
+    const isSeen = shown.has(value) || sightings.has(value);
     const wasAtRisk = this.#wasAtRisk(append, evidence);
     const wasAwaited = by.id < (this.#awaitedValues.get(list.branch) ?? -Infinity);
     // A final read that lacks a value leaves it open whether any read would show the value again.

@@ -195,7 +195,12 @@ export function stepsOf({ value, type }: HistoryEvent, line: number): readonly S
   for (const step of value) {
     const kind = Array.isArray(step) ? step[0] : undefined;
     const list = kind === undefined ? undefined : listOf(step);
-    if (!STEP_KINDS.includes(kind) || list !== undefined && list !== null && !Array.isArray(list)) {
+    const isList = list === undefined || list === null || Array.isArray(list);
+    if (kind === "overwrite" && (!isList || list?.includes(step[2]))) {
+      const expected = "the fourth element is the list that is replaced, without the new value";
+      throw new HistoryError(line, `in ${JSON.stringify(step)}: ${expected}`);
+    }
+    if (!STEP_KINDS.includes(kind) || !isList) {
       const found = `${JSON.stringify(step)} is no append and no read of a list`;
       throw new HistoryError(line, `${found}: ${OTHER_WORKLOADS}`);
     }

@@ -7,6 +7,7 @@
  */
 import type { Scalar } from "./event.ts";
 import type { History } from "./history.ts";
+import type { Level } from "./levels.ts";
 import { type Choice, type Decisions, Versions } from "./versions.ts";
 
 /** An anomaly that another order of versions might not have. */
@@ -33,15 +34,18 @@ const STEPS = 500_000;
 const ATTEMPTS = { least: 30, most: 5000 };
 
 /**
- * Returns the attempt that explains a history, or else the first.
+ * Returns the attempt that explains a history at a level, or else the first.
  *
  * @throws What `check` throws.
  */
 export function searchVersions<Result extends Attempt>(
   history: History,
+  level: Level,
   check: (versions: Versions) => Result,
 ): { readonly attempt: Result; readonly outcome: SearchOutcome } {
-  const first = check(new Versions(history, new Map()));
+  const attemptWith = (decisions: Decisions) =>
+    check(new Versions(history, decisions, level === "strict-serializable"));
+  const first = attemptWith(new Map());
   let explanation = first;
   const affordable = STEPS / history.operations.steps.size;
   let attemptsLeft = Math.min(ATTEMPTS.most, Math.max(ATTEMPTS.least, affordable));
@@ -58,7 +62,7 @@ export function searchVersions<Result extends Attempt>(
       if (option > 0 && attemptsLeft < 1) return "undecided";
       if (option > 0) attemptsLeft--;
       const more = new Map(decisions).set(choice.step, option);
-      const found = explore(more, option === 0 ? attempt : check(new Versions(history, more)));
+      const found = explore(more, option === 0 ? attempt : attemptWith(more));
       if (found === "explained") return found;
       if (found === "undecided") outcome = found;
     }

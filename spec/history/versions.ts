@@ -11,7 +11,7 @@
  */
 import type { Scalar } from "./event.ts";
 import type { History } from "./history.ts";
-import { type List, listsOf } from "./list.ts";
+import { type Append, type List, listsOf } from "./list.ts";
 import {
   type Branch,
   isTombstone,
@@ -37,15 +37,32 @@ export type Decisions = ReadonlyMap<number, number>;
 export class Versions {
   readonly #logs = new Map<Scalar, KeyLog>();
 
-  constructor(readonly history: History, readonly decisions: Decisions) {}
+  readonly #mayReplaceUnread = new Map<Scalar, boolean>();
+
+  /** @param isInRealTime True if only the orders that real time allows are of interest. */
+  constructor(
+    readonly history: History,
+    readonly decisions: Decisions,
+    readonly isInRealTime: boolean,
+  ) {}
 
   /** The lists of a key on all branches, as `listsOf` returns them, with their tombstones. */
   listsOf(key: Scalar): Map<Branch, List> {
     const { operations } = this.history;
     if (!operations.steps.deleted.has(key)) return listsOf(operations, key);
-    const log = this.#logs.get(key) ?? new KeyLog(operations, key, this.decisions);
+    const log = this.#logs.get(key) ?? new KeyLog(this, key);
     this.#logs.set(key, log);
     return listsOf(operations, key, (_, stored, list) => log.fill(stored, list));
+  }
+
+  /** May an overwrite or a delete of a key have replaced a write that it has not read? */
+  mayReplaceUnread(key: Scalar): boolean {
+    const { deleted, overwritten } = this.history.operations.steps;
+    if (!deleted.has(key) && !overwritten.has(key)) return false;
+    if (!this.#mayReplaceUnread.has(key)) {
+      this.#mayReplaceUnread.set(key, this.listsOf(key).values().some(hasBlindReplacement));
+    }
+    return this.#mayReplaceUnread.get(key)!;
   }
 
   /** The choices on which an anomaly may depend that some operations show on some keys. */
@@ -73,7 +90,7 @@ interface Entry {
 type Log = readonly Scalar[];
 
 /** May a write be in the list of an operation's branch? */
-function reaches({ by }: Entry, { branch }: Operation): boolean {
+function reaches({ by }: Entry | Append, { branch }: Operation): boolean {
   if (by.outcome === "failed") return false;
   return by.branch === branch || branch.departureFrom(by.branch)?.fork.precedes(by) === false;
 }
@@ -84,11 +101,29 @@ function isInLineage({ by }: Entry, { branch }: Operation): boolean {
   return by.branch === branch || fork !== undefined && by.precedes(fork);
 }
 
+/** Does a list have an overwrite or a delete whose read lacks a write that may have come before it? */
+function hasBlindReplacement(list: List): boolean {
+  const replaces = ({ steps }: Operation) =>
+    steps.some(([kind, key]) => key === list.key && (kind === "overwrite" || kind === "delete"));
+  // What an overwrite of unknown outcome has read shows only in the reads that return its value.
+  const unanswered = list.appends.filter(({ by }) => by.outcome === "unknown" && replaces(by));
+  return list.reads.some((read) => {
+    const seen = new Set(list.valuesOf(read));
+    const shown = unanswered.filter(({ value }) => seen.has(value)).map(({ by }) => by);
+    return [read.by, ...shown].filter(replaces).some((by) =>
+      list.writers.values().some((write) =>
+        !seen.has(write.value) && write.by.id !== by.id && reaches(write, by) &&
+        !by.precedes(write.by)
+      )
+    );
+  });
+}
+
 /** Restores the lists of one key. */
 class KeyLog {
   /** The choices that the lists depend on, by their steps. */
   readonly choices = new Map<number, Choice>();
-  readonly #decisions: Decisions;
+  readonly #versions: Versions;
   readonly #entries = new Map<StoredList, Entry[]>();
   /** The appends and the deletes, the latest first. A delete that has found nothing is only a read. */
   readonly #writes: Entry[];
@@ -100,8 +135,9 @@ class KeyLog {
   /** The log up to and including each write. */
   readonly #logs = new Map<Entry, Log>();
 
-  constructor(operations: Operations, key: Scalar, decisions: Decisions) {
-    this.#decisions = decisions;
+  constructor(versions: Versions, key: Scalar) {
+    const { operations } = versions.history;
+    this.#versions = versions;
     for (const stored of operations.steps.keys.get(key)!) {
       this.#entries.set(stored, entriesOf(operations, stored));
     }
@@ -176,7 +212,7 @@ class KeyLog {
 
   #choose({ step }: Entry, options: readonly (Entry | undefined)[]): Entry | undefined {
     if (options.length > 1) this.choices.set(step, { step, options: options.length });
-    return options[this.#decisions.get(step) ?? 0];
+    return options[this.#versions.decisions.get(step) ?? 0];
   }
 
   /**
@@ -190,7 +226,21 @@ class KeyLog {
     const overtakes = ({ by: { id, outcome } }: Entry) =>
       outcome === "ok" && by.outcome === "ok" && id > by.id && id < by.ended;
     const isEarlier = (one: Entry) => one.step < step || overtakes(one);
-    return [...deletes.filter(isEarlier), undefined, ...deletes.filter((one) => !isEarlier(one))];
+    const all = [
+      ...deletes.filter(isEarlier),
+      undefined,
+      ...deletes.filter((one) => !isEarlier(one)),
+    ];
+    if (!this.#versions.isInRealTime) return all;
+    // A replica may lag behind any delete.
+    const last = by.kind === "replica read"
+      ? undefined
+      : deletes.find((one) => one.by.precedes(by) && isInLineage(one, by));
+    return all.filter((one) =>
+      one === undefined
+        ? last === undefined
+        : !by.precedes(one.by) && !(last && one.by.precedes(last.by))
+    );
   }
 
   /** The writes that a write which no read shows can follow, the likeliest first. */

@@ -38,8 +38,8 @@ const WRONG: Readonly<Record<string, readonly [history: string, name: string, wh
   ],
   "a delete lacks an acknowledged value": [
     `x+1; x+2; x-1; ${RESTART}; x=`,
-    "G0-realtime",
-    "no order",
+    "lost commit",
+    "2 is missing",
   ],
   "an overwrite of unknown outcome leaves neither value": [
     `x!1; unknown x!1,2; ${RESTART}; x=`,
@@ -65,6 +65,18 @@ const WRONG: Readonly<Record<string, readonly [history: string, name: string, wh
     "x+1 y+2; unknown x- y-; x= y=2",
     "G-single (fractured read)",
     "fit no order",
+  ],
+  "an overwrite that nobody else has read is missing twice": [
+    "x!1; x=; x=",
+    "lost commit",
+    "1 is missing",
+  ],
+  "a key loses a value after six deletes": [
+    `${
+      [1, 2, 3, 4, 5, 6].map((value) => `x+${value}; x-${value}`).join("; ")
+    }; x+7; ${RESTART}; x=`,
+    "lost commit",
+    "7 is missing",
   ],
   "a failed delete takes effect": [`x+1; failed x-; ${RESTART}; x=`, "lost commit", "1 is missing"],
   "a backtrack keeps a delete": [
@@ -96,6 +108,25 @@ describe("the history checker follows keys through deletes and overwrites", () =
     assertEquals(first!.verdict, "unknown");
     assertStringIncludes(first!.doubt!.reason, "the versions of key x cannot be recovered");
     assertEquals(flawsOf(text, "snapshot-isolation").some(({ anomaly }) => anomaly), true);
+  });
+
+  it("a loss is violated at read committed if each overwrite and delete has read all before it", () => {
+    for (const writes of ["x!1; x!1,2", "x+1; x-1"]) {
+      const [first] = flawsOf(`${writes}; ${RESTART}; x=1`, "read-committed");
+      assertEquals([first!.rule, first!.verdict], ["commit-is-never-lost", "violated"], writes);
+    }
+  });
+
+  it("a loss is unknown at read committed if a delete that has read nothing may be its cause", () => {
+    const [first] = flawsOf(`x+1; x-1; x+2; x-; ${RESTART}; x=`, "read-committed");
+    assertEquals(first!.verdict, "unknown");
+  });
+
+  it("an overwrite with its new list in place of the old one is rejected", () => {
+    for (const list of [[7], "[7]"] as never[]) {
+      const events = [{ type: "ok", value: [["overwrite", 1, 7, list]] }] as const;
+      assertThrows(() => resultOf(events), HistoryError, "the list that is replaced");
+    }
   });
 
   it("an acknowledged delete without the list that it has removed is rejected", () => {
