@@ -245,7 +245,7 @@ export const LOSSES: readonly Loss[] = [
   },
   {
     system: "LMDB",
-    version: "0.9.35",
+    version: "0.9.35 (lmdb-js 3.5.9)",
     title: "a finished backup is lost in a power cut",
     claim: "we found no promise that a copy is synced",
     breaks: "expectation",

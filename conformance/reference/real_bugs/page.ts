@@ -20,11 +20,11 @@ function rowOf(loss: Loss): string[] {
 }
 
 function sectionOf(loss: Loss): string {
-  const { version, claim, cause, script } = loss;
+  const { system, version, claim, cause, script } = loss;
   return [
     `### ${headingOf(loss)}\n`,
     `${cause}\n`,
-    `- Version ${version}; ${claim}`,
+    `- ${system} ${version}. Settings and claim: ${claim}`,
     `- \`deno task drive ${argumentsOf(loss).join(" ")}\``,
     ...script ? [`- [Without Redoubt](../findings/${script}.sh)`] : [],
   ].join("\n");
