@@ -3,7 +3,13 @@
  *
  * @module
  */
-import { FIRST_VOLUME, listOf, type Scalar, valueOf } from "../../../spec/history/mod.ts";
+import {
+  FIRST_VOLUME,
+  type HistoryEvent,
+  listOf,
+  type Scalar,
+  valueOf,
+} from "../../../spec/history/mod.ts";
 import type { Journal } from "./journal.ts";
 
 /** A value that was written or deleted, with the line of the acknowledgement. */
@@ -14,28 +20,69 @@ export interface Acknowledged {
   readonly line: number;
 }
 
-/** The writes to a volume by key, inherited ones included, but not those that a delete may have followed. */
-export function acknowledgedOn(wanted: string, journal: Journal): Map<Scalar, Acknowledged[]> {
-  const ofVolume = new Map<string, Acknowledged[]>([[FIRST_VOLUME, []]]);
-  const ofMark = new Map<string, readonly Acknowledged[]>();
-  const lastDeletes = new Map<Scalar, number>();
-  for (const [line, { type, f, volume = "", mark, as, value }] of journal.entries()) {
-    const state = () => [...mark && f !== "mark" ? ofMark.get(mark)! : ofVolume.get(volume)!];
+/** A delete that has been sent. Unless it fails, the earlier values of its key may be gone. */
+interface SentDelete {
+  readonly key: Scalar;
+  hasFailed: boolean;
+}
+
+/** The writes that a volume or a mark has had, in order. */
+type Writes = (Acknowledged | SentDelete)[];
+
+/** Follows the writes of a history through its marks, backtracks and clones. */
+class Ledger {
+  readonly volumes = new Map<string, Writes>([[FIRST_VOLUME, []]]);
+  readonly #marks = new Map<string, Writes>();
+  /** The marks and clones that have not succeeded yet. They may get the deletes of their source. */
+  readonly #unfinished = new Map<string, { readonly source: string; readonly writes: Writes }>();
+  /** The deletes of the last transaction of each process. */
+  readonly #deletes = new Map<unknown, SentDelete[]>();
+
+  addAction({ type, f, volume = "", mark, as }: HistoryEvent): void {
+    const isRestore = mark !== undefined && f !== "mark";
+    const copy = () => [...isRestore ? this.#marks.get(mark)! : this.volumes.get(volume)!];
+    if (type === "ok" && f === "backtrack") this.volumes.set(volume, copy());
+    if (f !== "mark" && f !== "clone") return;
+    const name = as ?? mark!;
+    if (type === "ok") this.#unfinished.delete(name);
+    if (type !== "invoke") return;
     // A mark or a clone must have what was acknowledged before it was requested.
-    if (type === "invoke" && f === "mark") ofMark.set(mark!, state());
-    if (type === "invoke" && f === "clone") ofVolume.set(as!, state());
-    if (type === "ok" && f === "backtrack") ofVolume.set(volume, state());
-    for (const step of value ?? []) {
-      const [kind, key] = step;
-      const isDeleted = kind === "delete";
-      if (type === "invoke" && isDeleted) lastDeletes.set(key, line);
+    const writes = copy();
+    (f === "mark" ? this.#marks : this.volumes).set(name, writes);
+    if (!isRestore) this.#unfinished.set(name, { source: volume, writes });
+  }
+
+  addTransaction({ type, process, volume = "", value = [] }: HistoryEvent, line: number): void {
+    const own = this.volumes.get(volume)!;
+    if (type === "invoke") {
+      const deletes = value.filter(([kind]) => kind === "delete")
+        .map(([, key]) => ({ key, hasFailed: false }));
+      this.#deletes.set(process, deletes);
+      own.push(...deletes);
+      for (const { source, writes } of this.#unfinished.values()) {
+        if (source === volume) writes.push(...deletes);
+      }
+    }
+    for (const sent of this.#deletes.get(process) ?? []) sent.hasFailed = type === "failed";
+    for (const step of type === "ok" ? value : []) {
+      const isDeleted = step[0] === "delete";
       const written = isDeleted ? listOf(step)?.[0] : valueOf(step);
-      if (type !== "ok" || written === undefined) continue;
-      ofVolume.get(volume)!.push({ key, value: written, isDeleted, line });
+      if (written !== undefined) own.push({ key: step[1], value: written, isDeleted, line });
     }
   }
-  const certain = ofVolume.get(wanted)!.filter(({ key, line }) =>
-    line > (lastDeletes.get(key) ?? 0)
-  );
-  return Map.groupBy(certain, ({ key }) => key);
+}
+
+/** The writes to a volume by key, inherited ones included, but not those that a delete may have followed. */
+export function acknowledgedOn(volume: string, journal: Journal): Map<Scalar, Acknowledged[]> {
+  const ledger = new Ledger();
+  for (const [line, event] of journal.entries()) {
+    if (event.value === undefined) ledger.addAction(event);
+    else ledger.addTransaction(event, line);
+  }
+  const certain = new Map<Scalar, Acknowledged[]>();
+  for (const write of ledger.volumes.get(volume)!) {
+    if ("value" in write) certain.set(write.key, [...certain.get(write.key) ?? [], write]);
+    else if (!write.hasFailed) certain.delete(write.key);
+  }
+  return certain;
 }
