@@ -9,9 +9,9 @@ import type { Connection } from "../store/connection.ts";
 import { SIZE_COUNT, Values } from "../workload/values.ts";
 
 /**
- * Resets a store, and writes a padded value. Returns false if the store gives back the value's number,
- * and undefined if it takes no such value, or gives back another. A value that is acknowledged and then
- * missing counts as kept, so that the runs find the loss.
+ * Resets a store, and writes a padded value. Returns undefined if the store takes no such value, and
+ * false if it gives back a number. A value that is acknowledged and then missing, cut short or
+ * unreadable counts as kept, so that the runs report the loss.
  *
  * @throws {AdapterError} If the adapter is at fault, which may be for the padding alone.
  */
@@ -27,9 +27,7 @@ export async function keepsPadding(
   const reset = await cheap.call("reset", { volume, seed: 1, logs, events: false, faults: [] });
   if (reset.outcome !== "ok") return undefined;
   const { outcome } = await cheap.call("transact", { volume, operations: [write] });
+  if (outcome !== "ok") return undefined;
   const { reads } = await cheap.call("transact", { volume, operations: [["read", 0]] });
-  const [value] = reads?.[0] ?? [];
-  if (outcome === "ok" && reads?.[0]?.length === 0) return true;
-  if (value === undefined || values.unpadded(value) !== write[2]) return undefined;
-  return typeof value === "string";
+  return typeof reads?.[0]?.[0] !== "number";
 }

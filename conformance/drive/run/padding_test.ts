@@ -43,6 +43,16 @@ describe("a trial run finds out whether a store takes large values", () => {
     assertStringIncludes(omissionsIn(result), "large values");
   });
 
+  it("a store that cuts large values short fails", async () => {
+    const store = storeWithBytes();
+    const transact: Adapter["transact"] = async (request) => {
+      const { reads = [], ...reply } = await store.transact(request);
+      return { ...reply, reads: reads.map((list) => list.map((one) => `${one}`.slice(0, 8192))) };
+    };
+    const { failure } = await resultOfSchedule({ ...store, transact }, "clients 0; bulk-insert 8");
+    assertEquals(failure?.rules[0], "values-appear-once");
+  });
+
   it("a store that acknowledges large values and drops them fails", async () => {
     const dropping = storeWithBytes({ outcome: "ok", reads: [] });
     const { failure } = await resultOfSchedule(dropping, "clients 0; bulk-insert 8");
