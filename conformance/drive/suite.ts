@@ -221,12 +221,16 @@ export class Suite implements AsyncDisposable {
     return { run, verdict: verdictOf(scenario, run, this.store) };
   }
 
-  /** Runs a plan on its own, with further seeds while its verdict is unknown. */
+  /**
+   * Runs a plan on its own, with further seeds while its verdict is unknown. A run that may have lost a
+   * commit stands, because another seed says nothing about that commit.
+   */
   async #settle(scenario: Scenario, plan: Plan, place: string): Promise<Trial> {
     for (let attempt = 1;; attempt++) {
       const seed = plan.seed + (scenario.isReplay ? 0 : ATTEMPT_STRIDE * (attempt - 1));
       const trial = this.#trialOf(scenario, await this.#run(scenario, { ...plan, seed }, place));
-      if (trial.verdict?.verdict !== "unknown" || attempt === ATTEMPTS) return trial;
+      const isFinal = trial.verdict?.verdict !== "unknown" || mayHaveLost(trial.run);
+      if (isFinal || attempt === ATTEMPTS) return trial;
     }
   }
 
@@ -327,6 +331,10 @@ function doubtAbout(run: Run): Trial | undefined {
   const reason = `a run violated ${rule} while it shared its process with other runs, but not ` +
     "alone: keep all state in what `open` returns, or look for a rare bug";
   return rule === undefined ? undefined : { run, verdict: { verdict: "unknown", reason } };
+}
+
+function mayHaveLost({ values }: Run): boolean {
+  return values!.invariants.some(({ id, undecided }) => id === "commit-is-never-lost" && undecided);
 }
 
 /** Is a rule one of a run's client history, and not of its protocol events? */

@@ -36,6 +36,26 @@ describe("a fault scenario passes only if the fault was injected and the store k
     );
   });
 
+  it("a run in which a node may have lost commits is not replaced by a run with another seed", async () => {
+    const store = majorityStore({ replicas: true, readsOnEveryNode: true });
+    let runs = 0;
+    const emptyAtFirst: Adapter = {
+      ...store,
+      reset(request) {
+        runs++;
+        return store.reset(request);
+      },
+      transact: (request) =>
+        runs === 1 && request.replica
+          ? { outcome: "ok", reads: request.operations.map(() => []) }
+          : store.transact(request),
+    };
+    assertEquals([(await resultOfSchedule(emptyAtFirst, "commit 5")).verdict, runs], [
+      "unknown",
+      1,
+    ]);
+  });
+
   it("a failover that leaves the writer as it was passes no scenario about failovers", async () => {
     const store = { ...diskStore(), failover: () => ({ outcome: "ok" }) as const };
     const { verdict, reason } = await resultOf(store, "failovers-in-a-row");
