@@ -96,7 +96,7 @@ export interface ScenarioResult {
   readonly commits: number;
   /** How often each fault and each operation happened in the counted runs. */
   readonly faults: Readonly<Record<string, number>>;
-  /** How many counted runs had each value of the store's variants, as in `{ "layout=index": 3 }`. */
+  /** How many counted runs had each variant and each kind: `{ "layout=index": 3, "mark:full": 1 }`. */
   readonly variants?: Readonly<Record<string, number>>;
   /** True if the store has kept no padding, so that no value spanned pages and few writes could tear. */
   readonly lacksLargeValues?: true;

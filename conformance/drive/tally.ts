@@ -45,6 +45,9 @@ export class Tally {
     for (const [name, values] of Object.entries(store.variants)) {
       for (const value of values) this.#variants[variantText({ [name]: value })] = 0;
     }
+    for (const [verb, kinds] of Object.entries(store.kinds)) {
+      for (const kind of kinds ?? []) this.#variants[`${verb}:${kind}`] = 0;
+    }
   }
 
   /** The last run that was added. */
@@ -72,6 +75,10 @@ export class Tally {
     }
     for (const [name, value] of Object.entries(run.plan.variant ?? {})) {
       this.#variants[variantText({ [name]: value })]!++;
+    }
+    const kinded = run.history.actions.filter(({ type, kind }) => type === "ok" && kind);
+    for (const name of new Set(kinded.map(({ f, kind }) => `${f}:${kind}`))) {
+      this.#variants[name]!++;
     }
     for (const mechanism of run.exercised) this.#exercised.add(mechanism);
     for (const known of this.#store.knownFailures) {

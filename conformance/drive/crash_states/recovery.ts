@@ -8,7 +8,7 @@ import type { HistoryEvent, Scalar } from "../../../spec/history/mod.ts";
 import { sleep } from "../../runtime/processes.ts";
 import type { ListOperation, NodeReport, Reply, Requests, Variant } from "../protocol/protocol.ts";
 import type { Connection } from "../store/connection.ts";
-import { kindsFor } from "../schedule/variety.ts";
+import { kindsFor } from "../protocol/kinds.ts";
 import { completionOf, invocationOf, type Values } from "../workload/values.ts";
 import { operationText } from "./recording.ts";
 import type { Situation } from "./situation.ts";

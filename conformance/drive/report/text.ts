@@ -169,8 +169,9 @@ export function sizeText(scenarios: readonly ScenarioResult[]): string {
   return `${countOf(sum("runs"), "run")}, ${countOf(sum("commits"), "commit")}`;
 }
 
-const NO_LARGE_VALUES = "large values and most torn writes: let `transact` store and return " +
-  '`padded ?? value` of each ["append", key, value, padded], with up to 20,000 bytes';
+const NO_LARGE_VALUES =
+  "large values and most torn writes: the store has rejected a value of 20,000 " +
+  'bytes, or does not keep the `padded` of an ["append", key, value, padded]';
 
 /** What the runs were without: one line for each reason, unless the machine lacks a fault. */
 export function omissionsText({ faults, untested, scenarios }: DriveReport): string[] {
@@ -182,13 +183,19 @@ export function omissionsText({ faults, untested, scenarios }: DriveReport): str
   return scenarios.some((one) => one.lacksLargeValues) ? [...lines, NO_LARGE_VALUES] : lines;
 }
 
-/** How many runs each of the store's variants has had, if it has any. */
+/** How many runs each of the store's variants and kinds has had: a line for each subject. */
 export function variantsText({ scenarios }: DriveReport): string[] {
   const counts = scenarios.flatMap(({ variants = {} }) => Object.entries(variants));
-  const totals = [...Map.groupBy(counts, ([variant]) => variant)].map(([variant, all]) =>
-    `${printable(variant)} in ${countOf(all.reduce((sum, [, runs]) => sum + runs, 0), "run")}`
+  const totals = [...Map.groupBy(counts, ([variant]) => variant)].map(([variant, all]) => {
+    const [subject, value] = variant.split(/[=:]/);
+    return {
+      subject,
+      text: `${value} (${countOf(all.reduce((sum, [, runs]) => sum + runs, 0), "run")})`,
+    };
+  });
+  return [...Map.groupBy(totals, ({ subject }) => subject)].map(([subject, all]) =>
+    printable(`${subject}: ${all.map(({ text }) => text).join(", ")}`)
   );
-  return totals.length > 0 ? [totals.join(", ")] : [];
 }
 
 /** What the probe of the S3 server has found, if the store has a bucket. */

@@ -163,10 +163,12 @@ export class Operator {
     const clients = this.#clients;
     if (step.do === "commit") return await awaitCommits(session, nodes, step.count);
     if (step.do === "bulk-insert") {
-      await sendInBulk(session, (volume) => clients.workload.bulkInsert(volume, step.count));
+      const draw = (volume: string, done: number) =>
+        clients.workload.bulkInsert(volume, step.count - done);
+      return await sendInBulk(session, nodes, draw);
     }
     if (step.do === "bulk-delete") {
-      await sendInBulk(session, (volume) => clients.workload.bulkDelete(volume));
+      return await sendInBulk(session, nodes, (volume) => clients.workload.bulkDelete(volume));
     }
     if (step.do === "client-on") {
       const [node] = nodes.layout.frontendsAmong(await nodes.select(step.on));
@@ -278,17 +280,31 @@ export class Operator {
   /** Restores every mark that should still exist, and reads it. Returns why one was not restored. */
   async restoreMarks(): Promise<string | undefined> {
     const { session } = this;
-    for (const mark of this.#volumes.marks.toReversed()) {
+    let declined: MissedStep | undefined;
+    for (const step of this.#volumes.restores()) {
       if (session.hasStalled) return undefined;
-      const { volume, miss } = await this.#volumes.restore(mark);
-      if (isRefusal(miss)) return `the mark ${mark} was not restored at the end: ${miss!.reason}`;
-      if (miss === undefined && !await readAll(session, volume, session.recovery)) {
+      const volume = step.do === "clone" ? step.as : step.volume;
+      const miss = await this.#volumes.restore(step);
+      if (isRefusal(miss)) {
+        return `the mark ${step.mark} was not restored at the end: ${miss!.reason}`;
+      }
+      if (miss !== undefined) declined = { ...miss, step, wasPromised: false };
+      else if (!await readAll(session, volume, session.recovery)) {
         const error = this.#clients.answers.errorOf("read");
         await session.giveUp({ awaited: "read", volume, error });
       }
       await session.drain();
     }
+    // A store may decline some marks, but without any restore the run has not tested them.
+    if (declined !== undefined && !this.hasRestored) this.misses.push(declined);
     return undefined;
+  }
+
+  /** Has a backtrack or a clone gone back to a mark? */
+  get hasRestored(): boolean {
+    return this.session.clients.history.actions.some(({ type, f, mark }) =>
+      type === "ok" && mark !== undefined && (f === "backtrack" || f === "clone")
+    );
   }
 
   async #readEverything(): Promise<void> {

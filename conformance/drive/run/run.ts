@@ -221,6 +221,9 @@ export class Run {
     if (!this.plan.lacksRestart) this.doubt = await this.#operator.recover();
     if (!this.#operator.session.hasStalled) this.#endOfRestart = this.history.length;
     this.doubt ??= await this.#operator.restoreMarks();
+    if (this.#operator.hasRestored) {
+      this.exercised = [...new Set([...this.exercised, "backtrack" as const])];
+    }
     this.commits = clients.commits.values().reduce((sum, count) => sum + count, 0);
     this.lacksLargeValues = !connection.can("tick") && !clients.workload.values.isPadded;
     if (this.#options.wantsEvents) this.protocol = await monitored(connection);

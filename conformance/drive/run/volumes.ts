@@ -4,12 +4,12 @@
  * @module
  */
 import { FIRST_VOLUME } from "../../../spec/history/mod.ts";
+import { canRestore, kindsFor, RESTORES } from "../protocol/kinds.ts";
 import type { OnConnection, Reply } from "../protocol/protocol.ts";
 import type { VolumeOperation } from "../schedule/step.ts";
-import { kindsFor } from "../schedule/variety.ts";
 import type { Clients } from "./clients.ts";
 import { compareNodes, readAll } from "./final_reads.ts";
-import { impossible, isRefusal, type Miss, missOf, unsupported } from "./miss.ts";
+import { impossible, isRefusal, type Miss, missOf } from "./miss.ts";
 import type { Nodes } from "./nodes.ts";
 import type { Session } from "./session.ts";
 
@@ -61,33 +61,34 @@ export class Volumes {
     return await this.#conclude(operation, reply, reply.outcome === "failed");
   }
 
-  /** The marks that were requested, the oldest first. */
-  get marks(): string[] {
-    return [...this.#marks.keys()];
+  /**
+   * The operations that restore every mark that should still exist, the newest first, by each of its
+   * kinds: backtracks, or else clones. Carry each out by {@link restore} before the next is taken.
+   */
+  *restores(): Iterable<Of<"backtrack" | "clone">> {
+    const { store } = this.#session.connection;
+    for (const [mark, made] of [...this.#marks].reverse()) {
+      const verb = RESTORES.find((one) => canRestore(one, made?.kind, store));
+      if (verb === undefined) continue;
+      const kinds = kindsFor(verb, made?.kind, store);
+      for (const kind of kinds.length > 0 ? kinds : [undefined]) {
+        const volume = this.#clients.volumes.find((one) => this.#has(one, mark));
+        if (volume === undefined) break;
+        const fields = { volume, mark, ...kind && { kind } };
+        yield verb === "clone"
+          ? { do: verb, as: `v${this.#newNumber()}`, ...fields }
+          : { do: verb, ...fields };
+      }
+    }
   }
 
-  /**
-   * Restores a mark if it should still exist: by a backtrack, or else as a clone. No transaction may be
-   * open. Returns the volume that has the mark's state.
-   */
-  async restore(mark: string): Promise<{ volume: string; miss: Miss | undefined }> {
-    const { connection } = this.#session;
-    const volume = this.#clients.volumes.find((one) => this.#has(one, mark));
-    const verb = (["backtrack", "clone"] as const).find((one) => connection.can(one));
-    if (volume === undefined || verb === undefined) {
-      return { volume: "", miss: unsupported(`nothing can restore ${mark}`) };
-    }
-    const kinds = kindsFor(verb, this.#marks.get(mark)!.kind, connection.store);
-    const kind = kinds[this.#clients.history.length % kinds.length];
-    const fields = { volume, mark, ...kind && { kind } };
-    if (verb === "clone") {
-      const as = `v${this.#newNumber()}`;
-      return { volume: as, miss: await this.perform({ do: verb, as, ...fields }) };
-    }
-    this.#clients.suspend(volume);
-    const miss = await this.repeat({ do: verb, ...fields });
-    if (miss?.kind === "unsupported") this.#clients.resume(volume);
-    return { volume, miss };
+  /** Carries out one of the {@link restores}. No transaction may be open. */
+  async restore(operation: Of<"backtrack" | "clone">): Promise<Miss | undefined> {
+    if (operation.do === "clone") return await this.perform(operation);
+    this.#clients.suspend(operation.volume);
+    const miss = await this.repeat(operation);
+    if (miss?.kind === "unsupported") this.#clients.resume(operation.volume);
+    return miss;
   }
 
   #newNumber(): number {
@@ -151,7 +152,12 @@ export class Volumes {
     if (operation.do === "clone" && this.#pasts.has(operation.as)) {
       return `the name ${operation.as} is taken`;
     }
-    return mark && !this.#has(volume, mark) ? `${volume} has no mark ${mark}` : undefined;
+    if (mark === undefined) return undefined;
+    if (!this.#has(volume, mark)) return `${volume} has no mark ${mark}`;
+    const { kind } = this.#marks.get(mark)!;
+    const { store } = this.#session.connection;
+    if (operation.do === "expire" || canRestore(operation.do, kind, store)) return undefined;
+    return `no ${operation.do} restores a mark of the kind ${kind}`;
   }
 
   /** Can a volume be restored to a mark: one of its own, or one that it has inherited? */

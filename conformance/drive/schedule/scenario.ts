@@ -46,7 +46,7 @@ export interface Scenario {
   readonly involves?: readonly string[];
   /** True if the budget decides how many runs the scenario has. */
   readonly isRandom?: boolean;
-  /** True if each plan runs often enough to try every variant of the store, and every kind. */
+  /** True if each plan runs often enough to try every kind with every variant of the store. */
   readonly triesEachVariant?: boolean;
   /** True if all runs have one plan, and a failure does not end them. */
   readonly isReplay?: boolean;

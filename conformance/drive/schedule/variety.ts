@@ -7,28 +7,21 @@
 import { crc32 } from "node:zlib";
 import { Random } from "../../../checker/mod.ts";
 import { unknownName, UsageError } from "../../cli/command.ts";
+import { canRestore, kindsFor } from "../protocol/kinds.ts";
 import type { Store, Variant } from "../protocol/protocol.ts";
 import type { Plan } from "./plan.ts";
 import type { Scenario } from "./scenario.ts";
-import { hasKinds, type KindedOperation, partsOf, type Schedule, type Step } from "./step.ts";
+import { hasKinds, partsOf, type Schedule, type Step } from "./step.ts";
 
 /** Chooses one of some names. `subject` tells the choices of one run apart. */
 type Chooser = (subject: string, names: readonly string[]) => string;
 
-/**
- * The kinds that an operation can have. One that goes back to a mark has the kind of the same name as
- * the mark's, if there is one, and otherwise a kind that belongs to no other kind of mark.
- */
-export function kindsFor(
-  verb: KindedOperation["do"],
-  markKind: string | undefined,
-  { kinds }: Store,
-): readonly string[] {
-  const all = kinds[verb] ?? [];
-  if (verb === "mark" || markKind === undefined) return all;
-  if (all.includes(markKind)) return [markKind];
-  const general = all.filter((kind) => !kinds.mark?.includes(kind));
-  return general.length > 0 ? general : all;
+/** The kinds of a mark that all steps which use the mark can restore, or else all kinds. */
+function kindsOfMark(mark: string | undefined, steps: Schedule, store: Store): readonly string[] {
+  const all = store.kinds.mark ?? [];
+  const uses = steps.flatMap(partsOf).filter(hasKinds).filter((step) => step.mark === mark);
+  const fitting = all.filter((kind) => uses.every((step) => canRestore(step.do, kind, store)));
+  return fitting.length > 0 ? fitting : all;
 }
 
 function withKinds(steps: Schedule, store: Store, choose: Chooser): Schedule {
@@ -39,7 +32,9 @@ function withKinds(steps: Schedule, store: Store, choose: Chooser): Schedule {
       return { ...step, operation: named(step.operation), ...rival } as Step;
     }
     if (!hasKinds(step)) return step;
-    const kinds = kindsFor(step.do, markKinds.get(step.mark), store);
+    const kinds = step.do === "mark"
+      ? kindsOfMark(step.mark, steps, store)
+      : kindsFor(step.do, markKinds.get(step.mark), store);
     const kind = step.kind ?? (kinds.length > 0 ? choose(step.do, kinds) : undefined);
     if (step.do === "mark") markKinds.set(step.mark, kind);
     return kind === undefined ? step : { ...step, kind };
@@ -47,12 +42,34 @@ function withKinds(steps: Schedule, store: Store, choose: Chooser): Schedule {
   return steps.map(named);
 }
 
-/** How many runs of a schedule try every variant, and every kind of its operations. */
-function turnsFor({ steps }: Plan, { variants, kinds }: Store, fixed: Variant): number {
-  const verbs = steps.flatMap(partsOf).filter(hasKinds).map((step) => step.do);
+/** How many runs try every value of every variant that is not fixed. */
+function turnsOfVariants({ variants }: Store, fixed: Variant): number {
   const free = Object.entries(variants).filter(([name]) => !(name in fixed));
-  const lists = [...free.map(([, values]) => values), ...verbs.map((verb) => kinds[verb] ?? [])];
-  return Math.max(1, ...lists.map(({ length }) => length));
+  return Math.max(1, ...free.map(([, values]) => values.length));
+}
+
+/** How many runs of a schedule try every kind of its operations. */
+function turnsOfKinds({ steps }: Plan, { kinds }: Store): number {
+  const operations = steps.flatMap(partsOf).filter(hasKinds);
+  return Math.max(1, ...operations.map((step) => kinds[step.do]?.length ?? 0));
+}
+
+/**
+ * Copies of a plan whose first mark has the store's first kind, and whose later marks have one of the
+ * other kinds: a full backup, and then increments.
+ */
+function withMixedMarks(plan: Plan, store: Store): Plan[] {
+  const [base, ...others] = store.kinds.mark ?? [];
+  const [first, ...later] = plan.steps.filter((step) => step.do === "mark");
+  if (later.length === 0) return [];
+  return others.map((other) => ({
+    ...plan,
+    steps: plan.steps.map((step) => {
+      if (step.do !== "mark") return step;
+      const kind = step === first ? base! : other;
+      return kindsOfMark(step.mark, plan.steps, store).includes(kind) ? { ...step, kind } : step;
+    }),
+  }));
 }
 
 /**
@@ -66,20 +83,31 @@ export function varied(
   store: Store,
   { seed, variant: fixed = {} }: { readonly seed: number; readonly variant?: Variant | undefined },
 ): Plan[] {
-  const all = plans.flatMap((plan) =>
-    Array<Plan>(scenario.triesEachVariant ? turnsFor(plan, store, fixed) : 1).fill(plan)
-  );
-  return all.map((plan, nth) => {
+  const { triesEachVariant } = scenario;
+  // Each kind stays for so many runs, and thus meets every value of every variant.
+  const period = triesEachVariant ? turnsOfVariants(store, fixed) : 1;
+  const turnsOf = (plan: Plan) => [
+    ...Array<Plan>(period * turnsOfKinds(plan, store)).fill(plan),
+    ...withMixedMarks(plan, store),
+  ];
+  const inTurn = (turn: number): Chooser => (subject, names) => {
+    const start = new Random(seed + crc32(`${scenario.name} ${subject}`)).next();
+    return names[(start + turn) % names.length]!;
+  };
+  return (triesEachVariant ? plans.flatMap(turnsOf) : plans).map((plan, nth) => {
     // The plans of a family differ only by their fault.
     const turn = plan.family === undefined ? nth : 0;
-    const inTurn: Chooser = (subject, names) =>
-      names[
-        (new Random(seed + crc32(`${scenario.name} ${subject}`)).next() + turn) % names.length
-      ]!;
     const random = new Random(plan.seed + nth);
     const atRandom: Chooser = (_, names) => names[random.next() % names.length]!;
-    const steps = withKinds(plan.steps, store, scenario.isRandom ? atRandom : inTurn);
-    const drawn = Object.entries(store.variants).map(([name, all]) => [name, inTurn(name, all)]);
+    const isDrawn = scenario.isRandom || plan.seconds !== undefined;
+    const steps = withKinds(
+      plan.steps,
+      store,
+      isDrawn ? atRandom : inTurn(Math.floor(turn / period)),
+    );
+    const drawn = Object.entries(store.variants).map((
+      [name, all],
+    ) => [name, inTurn(turn)(name, all)]);
     const variant = { ...Object.fromEntries(drawn), ...plan.variant, ...fixed };
     return { ...plan, steps, ...Object.keys(variant).length > 0 && { variant } };
   });

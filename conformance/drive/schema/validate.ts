@@ -5,6 +5,7 @@
  */
 import { inspect } from "node:util";
 import type * as z from "zod";
+import { mistakeInKinds } from "../protocol/kinds.ts";
 import type { ListOperation, StorageNode, Store, Tolerance } from "../protocol/protocol.ts";
 import { Hello } from "./hello.ts";
 import { Call, ReplyOnTestbed, TESTBED_REQUESTS } from "./on_testbed.ts";
@@ -115,6 +116,8 @@ function mistakeInStore(store: Store): string | undefined {
   }
   const unkinded = Object.keys(store.kinds).find((name) => !capabilities.includes(name));
   if (unkinded !== undefined) return `"kinds.${unkinded}" needs the capability ${unkinded}`;
+  const ofKinds = mistakeInKinds(store);
+  if (ofKinds !== undefined) return ofKinds;
   for (const name of capabilities) {
     const missing = KINDS[name]!.needs?.find((other) => !capabilities.includes(other));
     if (missing !== undefined) return `"${name}" needs "${missing}"`;

@@ -21,6 +21,14 @@ const WRONG_HELLOS: Record<string, [object, string]> = {
   "a node without an AZ": [{ nodes: [{ name: "a" }] }, '"nodes[0].az" is missing'],
   "an instance with the name of a node": [{ instances: [nodes[0]] }, "the same name"],
   "a backtrack without marks": [{ capabilities: ["backtrack"] }, '"backtrack" needs "mark"'],
+  "a kind of mark that nothing restores": [
+    { capabilities: ["mark", "backtrack"], kinds: { mark: ["full", "dump"], backtrack: ["full"] } },
+    "nothing restores a mark of the kind dump",
+  ],
+  "a kind of backtrack that fits no mark": [
+    { capabilities: ["mark", "backtrack"], kinds: { mark: ["full"], backtrack: ["full", "pitr"] } },
+    "the backtrack pitr would never run",
+  ],
   "a crash without a restart": [{ capabilities: ["crash"] }, '"crash" needs "restart"'],
   "a pause that cannot end": [{ capabilities: ["pause"] }, '"pause" needs "heal"'],
   "a fixed leader that is no node": [{ fixedLeader: "n1" }, "the nodes are a1, a2, b1"],

@@ -79,6 +79,9 @@ export function defineSqlStore(store: EmbeddedSqlStore | ServerSqlStore): StoreD
     throw new TypeError("defineSqlStore: `connect` is missing");
   }
   const { layout = Object.keys(LAYOUTS) } = store.variants ?? {};
+  if (!Array.isArray(layout)) {
+    throw new TypeError("defineSqlStore: `variants.layout` must be a list");
+  }
   const wrong = layout.find((name) => !(name in LAYOUTS));
   if (wrong !== undefined) {
     throw new TypeError(

@@ -133,7 +133,10 @@ describe("runs draw among the variants of a store", () => {
   it("the report says that a variant has had no run if another one is fixed", async () => {
     const result = await resultOf(store, scenario, { variant: { mode: "careful" } });
     const report = driveReport(SCENARIOS, { results: [result] }, "");
-    assertEquals(variantsText(report), ["mode=careful in 1 run, mode=fast in 0 runs"]);
+    assertEquals(variantsText(report), [
+      "mode: careful (1 run), fast (0 runs)",
+      "mark: full (0 runs), incremental (0 runs)",
+    ]);
   });
 
   it("a variant that the store does not list is rejected", async () => {

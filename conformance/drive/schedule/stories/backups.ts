@@ -1,6 +1,6 @@
 /**
- * The stories of backups, and of work that must change nothing. Each runs once for every variant and
- * every kind. Every run ends by restoring all marks, so the schedules omit that.
+ * The stories of backups, and of work that must change nothing. Each tries every kind with every
+ * variant. Every run ends by restoring all marks, so the schedules omit that.
  *
  * @module
  */

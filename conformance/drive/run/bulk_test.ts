@@ -1,0 +1,41 @@
+import { assertEquals, assertStringIncludes } from "@std/assert";
+import { describe, it } from "@std/testing/bdd";
+import { majorityStore, resultOfSchedule } from "../../testing/stores.ts";
+import type { Adapter } from "../protocol/protocol.ts";
+
+/** A store that rejects the bulk inserts with some numbers. `sizes` gets the size of each other one. */
+function rejectingStore(rejects: (nth: number) => boolean, sizes: number[] = []): Adapter {
+  const store = majorityStore();
+  let count = 0;
+  return {
+    ...store,
+    reset(request) {
+      count = 0;
+      return store.reset(request);
+    },
+    transact(request) {
+      const { length } = request.operations.filter(([kind]) => kind === "append");
+      if (length <= 4) return store.transact(request);
+      count++;
+      if (rejects(count)) return { outcome: "failed", error: "too large" };
+      sizes.push(length);
+      return store.transact(request);
+    },
+  };
+}
+
+describe("a scenario passes only if its bulk work has happened", () => {
+  const schedule = "clients 0; bulk-insert 96";
+
+  it("the rest of a bulk insert is sent again after one transaction has failed", async () => {
+    const sizes: number[] = [];
+    const { verdict } = await resultOfSchedule(rejectingStore((nth) => nth === 2, sizes), schedule);
+    assertEquals([verdict, sizes], ["passed", [32, 32, 32]]);
+  });
+
+  it("a bulk insert that keeps failing leaves the verdict unknown, with the store's error", async () => {
+    const { verdict, reason } = await resultOfSchedule(rejectingStore((nth) => nth > 1), schedule);
+    assertEquals(verdict, "unknown");
+    assertStringIncludes(reason!, "fails even alone (too large)");
+  });
+});
