@@ -28,6 +28,7 @@ import type { InvariantSelection } from "./selection.ts";
 
 /** The size of a piece of text. The garbage collector frees small strings sooner. */
 const PIECE_BYTES = 16_384;
+const NEWLINE = "\n".charCodeAt(0);
 
 /**
  * Checks a history in JSON or EDN, optionally gzipped. If a line cannot be read, the report says
@@ -133,8 +134,12 @@ async function* textOf(bytes: ReadableStream<Uint8Array>, reader: EventReader) {
   const decoder = new TextDecoder();
   try {
     for await (const chunk of inflated(bytes)) {
-      for (let at = 0; at < chunk.length; at += PIECE_BYTES) {
-        yield decoder.decode(chunk.subarray(at, at + PIECE_BYTES), { stream: true });
+      let rest = chunk;
+      while (rest.length > 0) {
+        // An event that is cut in two is parsed twice, so a piece ends with a line if it can.
+        const end = rest.lastIndexOf(NEWLINE, PIECE_BYTES) + 1 || PIECE_BYTES;
+        yield decoder.decode(rest.subarray(0, end), { stream: true });
+        rest = rest.subarray(end);
       }
     }
   } catch (error) {

@@ -15,7 +15,7 @@ import { allowsStaleReads, DEFAULT_LEVEL, type Level, LEVELS } from "./levels.ts
 import type { List } from "./list.ts";
 import type { Operation } from "./operations.ts";
 import { CLAIMED_RULES, RULE_OF_LEVEL, type RuleName, rulesAt } from "./rules.ts";
-import { orderedLists } from "./values.ts";
+import { isOrdered, orderedLists } from "./values.ts";
 import {
   type Attempt,
   type Conjecture,
@@ -81,7 +81,7 @@ export function checkHistory(
   const strongest = levels.findIndex(passes);
   const verdicts = [...check.verdicts(outcome), ...verdictsOnClaims(history)];
   const passesAt = strongest >= 0 ? levels.slice(strongest) : [];
-  const lost = outcome === "refuted" ? check.lost : 0;
+  const lost = outcome === "refuted" ? check.lost.size : 0;
   return { verdicts, level, passesAt, unread: check.unread(), lost };
 }
 
@@ -123,11 +123,15 @@ class Check implements Attempt {
   /** The anomalies that another order of versions might not have. */
   readonly conjectures: (Conjecture & { readonly finding: Finding; readonly weight: number })[] =
     [];
+  /** The ids of the acknowledged transactions that have lost a value. */
+  readonly lost = new Set<number>();
   readonly #versions: Versions;
   readonly #history: History;
   readonly #level: Level;
   readonly #findings = new Map<RuleName, { best: Finding; count: number }>();
   readonly #checks = new Map<RuleName, number>();
+  /** The keys of which some list alone shows an anomaly. */
+  readonly #invalidKeys = new Set<Scalar>();
   #doubt: Doubt | undefined;
   readonly #durability: Durability;
   readonly #graph = new Graph();
@@ -149,10 +153,6 @@ class Check implements Attempt {
 
   get isRefuted(): boolean {
     return this.#findings.size > 0;
-  }
-
-  get lost(): number {
-    return this.#durability.lost.size;
   }
 
   /** Could the unread rest of a history that is cut off make a finding void? */
@@ -193,17 +193,27 @@ class Check implements Attempt {
   /** Checks each list alone. */
   #checkValues(): void {
     const { operations, sessions } = this.#history;
+    const doubtful = [];
     for (const key of operations.steps.keys.keys()) {
       const lists = this.#versions.listsOf(key);
+      const fates = this.#durability.fatesIn(lists);
+      if (fates.every((fate) => fate === "kept")) this.#count("commit-is-never-lost", fates.length);
+      else doubtful.push(key);
       // Stale reads matter only to the order, so any level finds the same invalid values.
-      orderedLists(operations, lists, DEFAULT_LEVEL, (finding) => this.#report(finding, [key]));
+      const report = (finding: Finding) => {
+        this.#invalidKeys.add(key);
+        this.#report(finding, [key]);
+      };
+      orderedLists(lists, DEFAULT_LEVEL, (list) => isOrdered(operations, list, report));
       for (const list of lists.values()) {
         this.#tally(list);
         this.#durability.note(list);
       }
     }
-    for (const key of operations.steps.keys.keys()) {
-      this.#durability.check(this.#versions.listsOf(key), (fate) => this.#takeFate(fate, key));
+    for (const key of doubtful) {
+      for (const fate of this.#durability.fatesIn(this.#versions.listsOf(key))) {
+        this.#takeFate(fate, key);
+      }
     }
     for (const { reads } of sessions.values()) {
       this.#count("replica-never-goes-back", reads.length - 1);
@@ -214,8 +224,10 @@ class Check implements Attempt {
     const rule = "commit-is-never-lost";
     if (fate === "kept" || "lost" in fate && fate.lost.rule === rule) this.#count(rule, 1);
     if (fate === "kept") return;
-    if ("lost" in fate) this.#report(fate.lost, [key]);
-    else if (fate.doubt.line < (this.#doubt?.line ?? Infinity)) this.#doubt = fate.doubt;
+    if ("lost" in fate) {
+      this.lost.add(fate.commit.id);
+      this.#report(fate.lost, [key]);
+    } else if (fate.doubt.line < (this.#doubt?.line ?? Infinity)) this.#doubt = fate.doubt;
   }
 
   /** Counts the checks that a list triggers. */
@@ -250,9 +262,10 @@ class Check implements Attempt {
     const isCommitted = (one: Operation) =>
       one.outcome === "ok" || one.outcome === "unknown" && this.#durability.isShown(one);
     const dependencies = new Dependencies(history, level, this.#graph, isCommitted);
+    const isValid = (list: List) => !this.#invalidKeys.has(list.key) || isOrdered(operations, list);
     for (const key of operations.steps.keys.keys()) {
       const lists = this.#versions.listsOf(key);
-      for (const list of orderedLists(operations, lists, level)) dependencies.add(list);
+      for (const list of orderedLists(lists, level, isValid)) dependencies.add(list);
     }
     const cycles = dependencies.cycles();
     // A weaker level mostly finds the same anomalies again.

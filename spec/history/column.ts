@@ -9,43 +9,30 @@ const PAGE_SIZE = 2 ** PAGE_BITS;
 /** The first page begins small, because a search through versions makes thousands of short columns. */
 const FIRST_SIZE = 16;
 
-/**
- * A list of 32-bit integers in pages outside the heap, which the garbage collector does not scan.
- * Neighbours are mostly close, as line numbers are, so a page stores 16-bit differences from its first
- * integer until one does not fit.
- */
+/** A list of 32-bit integers in pages outside the heap, which the garbage collector does not scan. */
 export class Column {
-  readonly #pages: (Int16Array | Int32Array)[] = [new Int32Array(FIRST_SIZE)];
-  /** For each page, the integer that its entries are added to. */
-  readonly #bases = [0];
+  readonly #pages = [new Int32Array(FIRST_SIZE)];
   #capacity = FIRST_SIZE;
   length = 0;
 
   get(index: number): number {
-    const page = index >>> PAGE_BITS;
-    return this.#bases[page]! + this.#pages[page]![index & (PAGE_SIZE - 1)]!;
+    return this.#pages[index >>> PAGE_BITS]![index & (PAGE_SIZE - 1)]!;
   }
 
   set(index: number, item: number): void {
-    const page = index >>> PAGE_BITS;
-    this.#pages[page]![index & (PAGE_SIZE - 1)] = item - this.#bases[page]!;
-    if (this.get(index) === item) return;
-    const base = this.#bases[page]!;
-    this.#pages[page] = new Int32Array(this.#pages[page]!).map((entry) => base + entry);
-    this.#bases[page] = 0;
-    this.#pages[page][index & (PAGE_SIZE - 1)] = item;
+    this.#pages[index >>> PAGE_BITS]![index & (PAGE_SIZE - 1)] = item;
   }
 
   /** Appends an integer, and returns its index. */
   push(item: number): number {
     const index = this.length;
-    if (index === this.#capacity) this.#grow(item);
+    if (index === this.#capacity) this.#grow();
     this.set(index, item);
     this.length++;
     return index;
   }
 
-  #grow(next: number): void {
+  #grow(): void {
     if (this.#capacity < PAGE_SIZE) {
       this.#capacity *= 4;
       const larger = new Int32Array(this.#capacity);
@@ -53,8 +40,7 @@ export class Column {
       this.#pages[0] = larger;
     } else {
       this.#capacity += PAGE_SIZE;
-      this.#pages.push(new Int16Array(PAGE_SIZE));
-      this.#bases.push(next);
+      this.#pages.push(new Int32Array(PAGE_SIZE));
     }
   }
 

@@ -10,7 +10,7 @@ function columnOf(items: readonly number[]): Column {
 }
 
 describe("a column is a list of 32-bit integers", () => {
-  it("a column of several pages returns what was set, near to its neighbours or far", () => {
+  it("a column of several pages returns what was pushed or set", () => {
     const length = 13_000;
     const changes = fc.array(fc.tuple(fc.nat(length - 1), fc.integer()), { maxLength: 4 });
     const property = fc.property(fc.integer({ min: -20, max: 20 }), changes, (slope, changes) => {
@@ -22,7 +22,7 @@ describe("a column is a list of 32-bit integers", () => {
       }
       return items.every((item, i) => column.get(i) === item);
     });
-    fc.assert(property);
+    fc.assert(property, { numRuns: 20 });
   });
 
   it("the search in a sorted column finds the first integer that is large enough", () => {

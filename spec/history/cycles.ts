@@ -18,7 +18,7 @@ import { isWrite, type Scalar } from "./event.ts";
 import { type Level, LEVELS } from "./levels.ts";
 import type { List } from "./list.ts";
 import { isTombstone, type Operation } from "./operations.ts";
-import { orderedLists } from "./values.ts";
+import { isOrdered, orderedLists } from "./values.ts";
 import type { Versions } from "./versions.ts";
 
 /** The longest cycle that is told in full, and how many edges at each end of a longer one are. */
@@ -46,7 +46,9 @@ function* listsOfWriter(
   for (const key of keys) {
     const lists = versions.listsOf(key);
     const values = appendsOf(lists.get(writer.branch)!, writer);
-    for (const list of orderedLists(versions.history.operations, lists, level)) {
+    for (
+      const list of orderedLists(lists, level, (one) => isOrdered(versions.history.operations, one))
+    ) {
       yield [list, values];
     }
   }

@@ -93,7 +93,7 @@ export class Dependencies {
       const { index, origin } = operation.branch;
       members[index]!.push(id);
       const start = this.#start(operation);
-      if (start !== this.#commit(operation)) this.#graph.link(start, start + 1, FREE);
+      if (start !== this.#commit(operation)) this.#graph.linkToNext(start);
       if (origin !== undefined && operation.kind !== "replica read") {
         this.#graph.link(this.#commit(origin.fork), this.#commit(operation), labelOf("realtime"));
       }
@@ -129,23 +129,24 @@ export class Dependencies {
   ): void {
     const graph = this.#graph;
     const begins = new Column();
-    let lastJunction = 0;
     for (let i = 0; i < ids.length; i++) {
       const operation = this.#operations.get(ids.get(i));
       const target = targetOf(operation);
       if (target === undefined || operation.began < 0) continue;
-      lastJunction = graph.add();
-      graph.link(lastJunction, target, FREE);
-      if (begins.length > 0) graph.link(lastJunction - 1, lastJunction, FREE);
+      const junction = graph.add();
+      graph.linkToNext(junction);
+      graph.link(junction, target, FREE);
       begins.push(operation.began);
     }
+    // The last junction leads to this node, which leads nowhere.
+    const end = graph.add();
     let next = 0;
     for (let i = 0; i < ids.length; i++) {
       const operation = this.#operations.get(ids.get(i));
       if (!isSource(operation)) continue;
       next = begins.firstAtLeast(operation.id, next);
       const later = begins.length - begins.firstAtLeast(operation.ended, next);
-      if (later > 0) graph.link(this.#commit(operation), lastJunction + 1 - later, labelOf(kind));
+      if (later > 0) graph.link(this.#commit(operation), end - later, labelOf(kind));
     }
   }
 

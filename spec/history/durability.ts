@@ -24,7 +24,9 @@ export interface Doubt {
 }
 
 /** What a history shows of the survival of one value, or of all values of a list. */
-export type Fate = "kept" | { readonly lost: Finding } | { readonly doubt: Doubt };
+export type Fate = "kept" | { readonly lost: Finding; readonly commit: Operation } | {
+  readonly doubt: Doubt;
+};
 
 /** The lists of one key. */
 type Lists = ReadonlyMap<Branch, List>;
@@ -109,10 +111,8 @@ function* inheritance({ branch }: List, lists: Lists): Iterable<Append> {
   }
 }
 
-/** The survival of the commits of a history. Pass all lists to `note`, and then to `check`. */
+/** The survival of the commits of a history. */
 export class Durability {
-  /** The ids of the acknowledged transactions that have lost a value. */
-  readonly lost: Set<number> = new Set();
   readonly #faults: Faults;
   readonly #level: Level;
   readonly #awaitedValues: ReadonlyMap<Branch, number>;
@@ -140,24 +140,27 @@ export class Durability {
   }
 
   /**
-   * Calls `take` with the fate of each acknowledged value that a later read of a key should show.
-   * An inherited value gets a fate only if the last read of a branch lacks it.
+   * The fate of each acknowledged value that a later read of a key should show. An inherited value gets
+   * a fate only if the last read of a branch lacks it. Unless all are kept, the result is valid only
+   * once the lists of all keys have been passed to `note`.
    */
-  check(lists: Lists, take: (fate: Fate) => void): void {
+  fatesIn(lists: Lists): Fate[] {
+    const fates: Fate[] = [];
     for (const list of lists.values()) {
       const last = list.reads.findLast(({ by }) => by.kind === "transaction");
       const doubt = this.#failedLastRead(list, last);
-      if (doubt !== undefined) take({ doubt });
-      if (last !== undefined) this.#checkLastRead(list, last, lists, take);
+      if (doubt !== undefined) fates.push({ doubt });
+      if (last !== undefined) this.#checkLastRead(list, last, lists, fates);
     }
+    return fates;
   }
 
-  #checkLastRead(list: List, last: Read, lists: Lists, take: (fate: Fate) => void): void {
+  #checkLastRead(list: List, last: Read, lists: Lists, fates: Fate[]): void {
     const present = new Set(list.valuesOf(last));
     const missing = [];
     for (const append of list.appends) {
       if (!append.by.precedes(last.by)) continue;
-      if (present.has(append.value)) take("kept");
+      if (present.has(append.value)) fates.push("kept");
       else missing.push(append);
     }
     for (const append of inheritance(list, lists)) {
@@ -165,11 +168,7 @@ export class Durability {
     }
     if (missing.length === 0) return;
     const evidence = evidenceOf(list, last, lists);
-    for (const append of missing) {
-      const fate = this.#fateOf(append, evidence);
-      if (fate !== "kept" && "lost" in fate) this.lost.add(append.by.id);
-      take(fate);
-    }
+    for (const append of missing) fates.push(this.#fateOf(append, evidence));
   }
 
   /**
@@ -202,7 +201,7 @@ export class Durability {
     const { list, last, order, shown, newest, sightings, shownMeanwhile, isRepeated } = evidence;
     const isInherited = by.branch !== list.branch;
     if (!order.has(value) && newest !== undefined && by.precedes(newest.by)) {
-      return { lost: anomalies.lost([list, last, value], { successor: newest.value }) };
+      return { lost: anomalies.lost([list, last, value], { successor: newest.value }), commit: by };
     }
     const isSeen = shown.has(value) || sightings.has(value);
     const wasAtRisk = this.#wasAtRisk(append, evidence);
@@ -217,7 +216,7 @@ export class Durability {
     const isConclusive = wasAtRisk || wasAwaited ||
       !isSeen && (isRepeated || isFresh || neverArrived);
     if (isFinal(last.by) && isConclusive && !shownMeanwhile.has(value)) {
-      return { lost: anomalies.lost([list, last, value], { wasAwaited }) };
+      return { lost: anomalies.lost([list, last, value], { wasAwaited }), commit: by };
     }
     const found =
       `the last read of key ${list.key} lacks ${value}: it is stale, or the value is lost`;

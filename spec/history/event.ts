@@ -22,11 +22,14 @@ export type Step =
   | readonly [kind: "overwrite", key: Scalar, value: Scalar, list?: Found]
   | readonly [kind: "read" | "r" | "delete", key: Scalar, list?: Found];
 
-const STEP_KINDS: readonly unknown[] = ["append", "read", "r", "overwrite", "delete"];
+function isStepKind(kind: unknown): boolean {
+  return kind === "append" || kind === "r" || kind === "read" || kind === "overwrite" ||
+    kind === "delete";
+}
 
 /** Does a step change its key? */
-export function isWrite([kind]: readonly [kind: string, ...rest: unknown[]]): boolean {
-  return kind !== "read" && kind !== "r";
+export function isWrite(step: readonly [kind: string, ...rest: unknown[]]): boolean {
+  return step[0] !== "read" && step[0] !== "r";
 }
 
 /** The new value of an append or an overwrite. */
@@ -160,7 +163,7 @@ export function verbOf({ f, value }: HistoryEvent): string {
   if (!Array.isArray(value)) return f ?? "txn";
   if (value.length === 0 && !OPERATOR_VERBS.includes(f!)) return "txn";
   const kind = Array.isArray(value[0]) && value[0][0];
-  return STEP_KINDS.includes(kind) ? "txn" : f ?? "txn";
+  return isStepKind(kind) ? "txn" : f ?? "txn";
 }
 
 /** The error for a malformed or ambiguous history. */
@@ -200,7 +203,7 @@ export function stepsOf({ value, type }: HistoryEvent, line: number): readonly S
       const expected = "the fourth element is the list that is replaced, without the new value";
       throw new HistoryError(line, `in ${JSON.stringify(step)}: ${expected}`);
     }
-    if (!STEP_KINDS.includes(kind) || !isList) {
+    if (!isStepKind(kind) || !isList) {
       const found = `${JSON.stringify(step)} is no append and no read of a list`;
       throw new HistoryError(line, `${found}: ${OTHER_WORKLOADS}`);
     }

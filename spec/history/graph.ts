@@ -14,8 +14,10 @@ export interface Link {
 /** The label of an edge that adds nothing to the length of a cycle. Other labels are 1 to 7. */
 export const FREE = 0;
 
-const LABELS = 8;
+const LABEL_BITS = 3;
 const NONE = -1;
+/** The free edge from a node to the next node. All nodes share it, because it is very common. */
+const TO_NEXT = 0;
 
 /** Limits on the search for short cycles. They decide which cycles are shown, not whether any is. */
 const MAX_COMPONENTS = 40;
@@ -35,7 +37,7 @@ export class Graph {
   /** Adjacency lists: each node's latest edge, and for each edge the node's previous edge. */
   readonly #latest = new Column();
   readonly #previous = new Column();
-  /** For each edge: its target times `LABELS`, plus its label. */
+  /** For each edge: its target, and in the lowest bits its label. */
   readonly #targets = new Column();
   /** Tarjan's low link of each node, and then the mark of its component. */
   readonly #lowest = new Column();
@@ -50,8 +52,8 @@ export class Graph {
   /** Replaces the graph by one without edges. */
   reset(nodes: number): void {
     this.#latest.reset(nodes, NONE);
-    this.#previous.reset();
-    this.#targets.reset();
+    this.#previous.reset(TO_NEXT + 1, NONE);
+    this.#targets.reset(TO_NEXT + 1, FREE);
   }
 
   /** Adds a node, and returns its number. */
@@ -62,7 +64,12 @@ export class Graph {
   /** Adds an edge. Of two cycles of one length, the search prefers that with later edges. */
   link(from: number, to: number, label: number): void {
     this.#previous.push(this.#latest.get(from));
-    this.#latest.set(from, this.#targets.push(to * LABELS + label));
+    this.#latest.set(from, this.#targets.push((to << LABEL_BITS) + label));
+  }
+
+  /** Adds a free edge from a node to the node with the next number. It must be the node's first edge. */
+  linkToNext(from: number): void {
+    this.#latest.set(from, TO_NEXT);
   }
 
   /** One short cycle from each of the first strongly connected components. */
@@ -74,12 +81,12 @@ export class Graph {
     return components.slice(0, MAX_COMPONENTS).map((component) => this.#shortCycle(component));
   }
 
-  #target(edge: number): number {
-    return Math.floor(this.#targets.get(edge) / LABELS);
+  #target(from: number, edge: number): number {
+    return edge === TO_NEXT ? from + 1 : this.#targets.get(edge) >>> LABEL_BITS;
   }
 
   #label(edge: number): number {
-    return this.#targets.get(edge) % LABELS;
+    return this.#targets.get(edge) & (2 ** LABEL_BITS - 1);
   }
 
   /** Tarjan's algorithm. The stack has each node of the path, its index, and its next edge. */
@@ -120,7 +127,7 @@ export class Graph {
     const stack = this.#stack;
     const node = stack.get(stack.length - 3);
     for (let edge = stack.pop(); edge !== NONE; edge = this.#previous.get(edge)) {
-      const target = this.#target(edge);
+      const target = this.#target(node, edge);
       const lowest = this.#lowest.get(target);
       if (lowest === 0) {
         stack.push(edge);
@@ -176,7 +183,7 @@ export class Graph {
     do {
       const from = this.#parents.get(to);
       let edge = this.#latest.get(from);
-      while (this.#target(edge) !== to) edge = this.#previous.get(edge);
+      while (this.#target(from, edge) !== to) edge = this.#previous.get(edge);
       cycle.push({ from, label: this.#label(edge) });
       to = from;
     } while (to !== start);
@@ -190,7 +197,7 @@ export class Graph {
     for (let wantsFree = isFree; stack.length > 0; wantsFree = true) {
       const node = stack.pop();
       for (let edge = this.#latest.get(node); edge !== NONE; edge = this.#previous.get(edge)) {
-        const target = this.#target(edge);
+        const target = this.#target(node, edge);
         if ((this.#label(edge) === FREE) !== wantsFree || !isNew(target)) continue;
         this.#visits++;
         this.#reached.set(target, this.#visits);

@@ -18,6 +18,8 @@ const KIND = 3;
 const INVOKED = 4;
 const OK = 8;
 const FAILED = 16;
+/** The bits above the flags are the index of the operation's branch. */
+const FLAG_BITS = 5;
 
 /** The end of an operation that is not acknowledged. */
 const NEVER = 2 ** 31 - 1;
@@ -239,9 +241,8 @@ export class Operations {
   readonly branches: Branch[] = [];
   readonly steps: Steps = new Steps();
   readonly labels: Map<number, string> = new Map();
-  /** For each operation, the sum of its flags. */
+  /** For each operation, its flags and its branch. */
   readonly flags: Column = new Column();
-  readonly branchIndices: Column = new Column();
   readonly firstSteps: Column = new Column();
   readonly ends: Column = new Column();
   readonly lines: Column = new Column();
@@ -263,8 +264,8 @@ export class Operations {
       & Pick<Operation, "kind" | "branch" | "steps" | "label" | "line">
       & { readonly isInvoked: boolean },
   ): Operation {
-    const id = this.flags.push(KINDS.indexOf(kind) + (isInvoked ? INVOKED : 0));
-    this.branchIndices.push(branch.index);
+    const flags = KINDS.indexOf(kind) + (isInvoked ? INVOKED : 0);
+    const id = this.flags.push((branch.index << FLAG_BITS) + flags);
     this.firstSteps.push(this.steps.size);
     this.ends.push(NEVER);
     this.lines.push(line);
@@ -306,7 +307,7 @@ export class Operation {
 
   /** The branch that the operation runs on. */
   get branch(): Branch {
-    return this.#table.branches[this.#table.branchIndices.get(this.id)]!;
+    return this.#table.branches[this.#flags >>> FLAG_BITS]!;
   }
 
   /** The name of a mark, or of the volume that a clone makes. */

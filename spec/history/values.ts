@@ -15,18 +15,17 @@ import type { Branch, Operation, Operations } from "./operations.ts";
 export type Report = (finding: Finding) => void;
 
 /**
- * Checks the lists of one key, and returns those whose values are valid and in one order. What a
+ * Returns the lists of one key that have reads, and that `isValid` accepts. What a
  * branch inherits is added to the list of its parent, so the lists must come children first.
  */
 export function orderedLists(
-  operations: Operations,
   lists: ReadonlyMap<Branch, List>,
   level: Level,
-  report: Report = () => {},
+  isValid: (list: List) => boolean,
 ): List[] {
   const ordered = [];
   for (const list of lists.values()) {
-    if (list.reads.length === 0 || !isOrdered(operations, list, report)) continue;
+    if (list.reads.length === 0 || !isValid(list)) continue;
     ordered.push(list);
     const { parent } = list.branch;
     if (parent !== undefined) passInheritedValuesUp(list, lists.get(parent)!, level);
@@ -34,7 +33,8 @@ export function orderedLists(
   return ordered;
 }
 
-function isOrdered(operations: Operations, list: List, report: Report): boolean {
+/** Checks that the values of a list are valid and in one order. */
+export function isOrdered(operations: Operations, list: List, report: Report = () => {}): boolean {
   const diverging = list.reads.filter((read) => read.diverging);
   const longest = list.reads.find((read) => !read.diverging && read.length === list.longest.length);
   const invalid = [longest!, ...diverging].flatMap((read) =>
