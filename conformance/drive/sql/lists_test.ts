@@ -1,10 +1,9 @@
-import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
+import { assert, assertEquals, assertRejects } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { DatabaseSync } from "node:sqlite";
 import { Rejected } from "../store/define.ts";
 import { type Layout, LAYOUTS } from "./layouts.ts";
 import { Lists, undoneWorkOf } from "./lists.ts";
-import { defineSqlStore } from "./mod.ts";
 
 /** A table in SQLite's memory with three keys. `rewritten` changes each later statement. */
 async function filled(layout: Layout, rewritten = (sql: string) => sql): Promise<Lists> {
@@ -68,9 +67,4 @@ Deno.test("a SQL transaction is rejected after a rollback, and unknown after an 
   };
   assert(await errorAt("INSERT") instanceof Rejected);
   assert(!(await errorAt("COMMIT") instanceof Rejected));
-});
-
-Deno.test("a SQL store with an unknown layout is rejected with the names of the layouts", () => {
-  const store = { name: "", connect: () => Promise.reject(), variants: { layout: ["row"] } };
-  assertThrows(() => defineSqlStore(store), TypeError, "rows,value,index");
 });

@@ -1,0 +1,67 @@
+import { assertEquals, assertRejects, assertThrows } from "@std/assert";
+import { describe, it } from "@std/testing/bdd";
+import { type Cluster, type Node, Rejected, type ServerStore } from "../store/define.ts";
+import { defineSqlStore } from "./mod.ts";
+
+/** A SQL server of one node that answers every statement with no rows. A restart breaks its sessions. */
+function server() {
+  const state = { isUp: true, restarts: 0, sessions: 0 };
+  const store = defineSqlStore({
+    name: "server",
+    start: () => ["true"],
+    connect() {
+      if (!state.isUp) throw new Error("connection refused");
+      const { restarts } = state;
+      state.sessions++;
+      const query = () =>
+        state.restarts === restarts ? [] : Promise.reject(new Error("broken pipe"));
+      return { query, close() {} };
+    },
+  }) as unknown as ServerStore;
+  const node = { name: "n1" } as Node;
+  const findSpare = () => Promise.resolve(undefined);
+  const cluster = { nodes: [node], variant: { layout: "rows" }, findSpare } as unknown as Cluster;
+  const request = { cluster, volume: "v1" } as never;
+  const read = async () => await store.transact(node, [["read", 0]], request);
+  const rollBack = async () => await store.maintenance!.rollback!(cluster, request);
+  return { state, read, rollBack };
+}
+
+describe("the sessions on a SQL server are used again until they break", () => {
+  it("a transaction that gets no session is rejected, and not unknown", async () => {
+    const { state, read } = server();
+    state.isUp = false;
+    await assertRejects(read, Rejected, "connection refused");
+  });
+
+  it("one broken session closes the other idle sessions", async () => {
+    const { state, read } = server();
+    await Promise.all([read(), read()]);
+    await read();
+    assertEquals(state.sessions, 2);
+    state.restarts++;
+    await assertRejects(read, Error, "broken pipe");
+    assertEquals(await read(), [[]]);
+  });
+
+  it("maintenance after a restart gets a new session", async () => {
+    const { state, read, rollBack } = server();
+    await read();
+    state.restarts++;
+    await rollBack();
+    assertEquals(state.sessions, 2);
+  });
+});
+
+describe("a SQL store with wrong layouts is rejected", () => {
+  const withLayout = (layout: unknown) => () =>
+    defineSqlStore({ name: "", connect: () => Promise.reject(), variants: { layout } as never });
+
+  it("a SQL store with an unknown layout is given the names of the layouts", () => {
+    assertThrows(withLayout(["row"]), TypeError, "rows,value,index");
+  });
+
+  it("a SQL store with one layout in place of a list is told so", () => {
+    assertThrows(withLayout("rows"), TypeError, "must be a list");
+  });
+});
