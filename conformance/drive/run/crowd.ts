@@ -8,14 +8,16 @@
 /** One run's share of the machine. */
 export interface Seat extends Disposable {
   /**
-   * Keeps further runs from starting until this run ends. Returns the last time at which another
+   * Keeps further runs from starting until this run ends or releases its claim. Returns the last time at which another
    * run was at work: now, if one still is. Unit: milliseconds.
    */
   claim(): number;
+  /** Ends a claim, because the store has answered after all. */
+  release(): void;
 }
 
 /** The seat of a run that has the machine to itself. */
-export const ALONE: Seat = { claim: () => -Infinity, [Symbol.dispose]() {} };
+export const ALONE: Seat = { claim: () => -Infinity, release() {}, [Symbol.dispose]() {} };
 
 interface Occupant {
   /** True if the run only waits for its store, which takes no processor time from the others. */
@@ -27,7 +29,7 @@ interface Occupant {
 export class Crowd {
   readonly #now: () => number;
   readonly #occupants = new Set<Occupant>();
-  #departure = Promise.withResolvers<void>();
+  #change = Promise.withResolvers<void>();
 
   /** @param now The clock of the runs. Unit: milliseconds. */
   constructor(now = () => performance.now()) {
@@ -37,11 +39,15 @@ export class Crowd {
   /** Waits until no run claims the machine, and returns the seat of a new run. */
   async enter(): Promise<Seat> {
     while (this.#occupants.values().some(({ isClaiming }) => isClaiming)) {
-      await this.#departure.promise;
+      await this.#change.promise;
     }
     const self = { isClaiming: false, crowdedUntil: -Infinity };
     this.#occupants.add(self);
-    return { claim: () => this.#claim(self), [Symbol.dispose]: () => this.#leave(self) };
+    return {
+      claim: () => this.#claim(self),
+      release: () => this.#release(self),
+      [Symbol.dispose]: () => this.#leave(self),
+    };
   }
 
   #claim(self: Occupant): number {
@@ -53,8 +59,17 @@ export class Crowd {
   #leave(self: Occupant): void {
     this.#stopWorking(self);
     this.#occupants.delete(self);
-    this.#departure.resolve();
-    this.#departure = Promise.withResolvers();
+    this.#wakeWaiting();
+  }
+
+  #release(self: Occupant): void {
+    self.isClaiming = false;
+    this.#wakeWaiting();
+  }
+
+  #wakeWaiting(): void {
+    this.#change.resolve();
+    this.#change = Promise.withResolvers();
   }
 
   #stopWorking(self: Occupant): void {

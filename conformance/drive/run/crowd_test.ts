@@ -48,6 +48,15 @@ describe("a database that is slowed down by parallel test runs is not reported a
     assertEquals(await next, "started");
   });
 
+  it("a test run that has waited for its database lets new runs start once it takes another step", async () => {
+    const crowd = new Crowd();
+    using seat = await crowd.enter();
+    seat.claim();
+    const next = crowd.enter().then(() => "started");
+    await runOf(majorityStore(), "commit 1", seat);
+    assertEquals(await Promise.race([next, setImmediate("held back")]), "started");
+  });
+
   it("two parallel test runs that both wait for a slow database do not deadlock on each other", async () => {
     let now = 1;
     const crowd = new Crowd(() => now);

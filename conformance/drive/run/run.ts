@@ -186,6 +186,7 @@ export class Run {
     for (const [i, step] of plan.steps.entries()) {
       const passed = (session.connection.now - began) / 1000;
       if (passed >= (seconds ?? Infinity) || session.hasStalled) break;
+      this.#options.seat?.release();
       this.#options.onStep?.(i, passed);
       taken.push(step);
       await this.#operator.take(step, plan.steps.slice(i + 1));
