@@ -6,7 +6,7 @@
 
 const PAGE_BITS = 12;
 const PAGE_SIZE = 2 ** PAGE_BITS;
-/** The first page begins small, because a search through versions makes thousands of short columns. */
+/** The first page begins small, because a history with deletes may be checked thousands of times. */
 const FIRST_SIZE = 16;
 
 /** A list of 32-bit integers in pages outside the heap, which the garbage collector does not scan. */

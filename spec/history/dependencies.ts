@@ -138,7 +138,7 @@ export class Dependencies {
       graph.link(junction, target, FREE);
       begins.push(operation.began);
     }
-    // The last junction leads to this node, which leads nowhere.
+    // Each junction has an edge to the next node, so the chain must end with a node without edges.
     const end = graph.add();
     let next = 0;
     for (let i = 0; i < ids.length; i++) {

@@ -40,7 +40,7 @@ interface Evidence {
   readonly last: Read;
   /** The values in the order of the list. */
   readonly order: ReadonlySet<Scalar>;
-  /** The values that another transaction than their own has read. */
+  /** The values that some transaction other than their writer has read. */
   readonly shown: ReadonlySet<Scalar>;
   /** The last append of the branch that is in `order`. */
   readonly newest: Append | undefined;
@@ -52,7 +52,7 @@ interface Evidence {
   readonly isRepeated: boolean;
 }
 
-/** How many values of a read others have written. A transaction's own show nothing of its commit. */
+/** The length of a read without the reader's own appends, which do not show that it has committed. */
 function foreignLength({ length, own }: Read): number {
   let owned = 0;
   for (let append = own; append !== undefined; append = append.previous) owned++;

@@ -8,8 +8,8 @@
 /** One run's share of the machine. */
 export interface Seat extends Disposable {
   /**
-   * Keeps further runs from starting until this run ends or releases its claim. Returns the last time at which another
-   * run was at work: now, if one still is. Unit: milliseconds.
+   * Keeps further runs from starting until this run ends or releases its claim. Returns the
+   * last time at which another run was at work: now, if one still is. Unit: milliseconds.
    */
   claim(): number;
   /** Ends a claim, because the store has answered after all. */

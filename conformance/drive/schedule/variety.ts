@@ -84,7 +84,7 @@ export function varied(
   { seed, variant: fixed = {} }: { readonly seed: number; readonly variant?: Variant | undefined },
 ): Plan[] {
   const { triesEachVariant } = scenario;
-  // Each kind stays for so many runs, and thus meets every value of every variant.
+  // A kind of backup is kept for `period` runs, so that it meets every value of every variant.
   const period = triesEachVariant ? turnsOfVariants(store, fixed) : 1;
   const turnsOf = (plan: Plan) => [
     ...Array<Plan>(period * turnsOfKinds(plan, store)).fill(plan),
@@ -105,9 +105,8 @@ export function varied(
       store,
       isDrawn ? atRandom : inTurn(Math.floor(turn / period)),
     );
-    const drawn = Object.entries(store.variants).map((
-      [name, all],
-    ) => [name, inTurn(turn)(name, all)]);
+    const choose = inTurn(turn);
+    const drawn = Object.entries(store.variants).map(([name, all]) => [name, choose(name, all)]);
     const variant = { ...Object.fromEntries(drawn), ...plan.variant, ...fixed };
     return { ...plan, steps, ...Object.keys(variant).length > 0 && { variant } };
   });
