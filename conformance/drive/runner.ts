@@ -11,7 +11,7 @@ import { AdapterError } from "./protocol/protocol.ts";
 import { ALONE, type Crowd } from "./run/crowd.ts";
 import { DISKS, keepRun, type KeptRun } from "./run/folder.ts";
 import { Journal } from "./run/journal.ts";
-import { keepsPadding } from "./run/padding.ts";
+import { tryPadding } from "./run/padding.ts";
 import { Run } from "./run/run.ts";
 import { inWaves } from "./run/waves.ts";
 import { MAX_VALUE_SIZE, type Plan } from "./schedule/plan.ts";
@@ -162,15 +162,15 @@ export class Runner implements AsyncDisposable {
 
   async #takesPadding(): Promise<boolean> {
     try {
-      const isKept = await this.seated(() => keepsPadding(this.connection, this.newFolder()));
-      if (isKept !== undefined) return isKept;
+      const padding = await this.seated(() => tryPadding(this.connection, this.newFolder()));
+      if (padding === "confused") await this.#restartAdapter();
+      return padding === "kept";
     } catch (error) {
-      // Any error that is not about the padding recurs in the run.
       if (!(error instanceof AdapterError)) throw error;
+      // The error is not about the padding. It recurs in the run, which names its scenario.
+      await this.#restartAdapter();
+      return true;
     }
-    // The padding may have confused the adapter.
-    await this.#restartAdapter();
-    return false;
   }
 
   /** Carries out plans of several scenarios in batches, before their scenarios ask for them. */

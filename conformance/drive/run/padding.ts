@@ -3,31 +3,61 @@
  *
  * @module
  */
+import { setTimeout as sleep } from "node:timers/promises";
 import { FIRST_VOLUME } from "../../../spec/history/mod.ts";
+import { AdapterError, type ListOperation } from "../protocol/protocol.ts";
 import { MAX_VALUE_SIZE } from "../schedule/plan.ts";
 import type { Connection } from "../store/connection.ts";
 import { SIZE_COUNT, Values } from "../workload/values.ts";
 
+/** What a store does with padding. An adapter that is `confused` by it must be started again. */
+export type Padding = "kept" | "ignored" | "rejected" | "confused";
+
+const ATTEMPTS = 10;
+/** How many large writes in a row must fail, each followed by a small one that commits. */
+const REJECTIONS = 3;
+/** The pause after a small write has failed. */
+const PAUSE_MS = 200;
+
 /**
- * Resets a store, and writes a padded value. Returns undefined if the store takes no such value, and
- * false if it gives back a number. A value that is acknowledged and then missing, cut short or
- * unreadable counts as kept, so that the runs report the loss.
+ * Resets a store, and writes a padded value. Runs lose their large values only on evidence, so the
+ * padding counts as kept if the store commits nothing, and if an acknowledged value is missing, cut
+ * short or unreadable. The runs then report that.
  *
- * @throws {AdapterError} If the adapter is at fault, which may be for the padding alone.
+ * @throws {AdapterError} If the adapter is at fault before it has seen any padding.
  */
-export async function keepsPadding(
-  connection: Connection,
-  logs: string,
-): Promise<boolean | undefined> {
-  const volume = FIRST_VOLUME;
-  const values = new Values({ maxValueSize: MAX_VALUE_SIZE });
-  const write = values.write(0, SIZE_COUNT - 1, connection.store.overwrites ? [] : undefined);
+export async function tryPadding(connection: Connection, logs: string): Promise<Padding> {
   // In a slot, the run needs no disk of its own, which would take longer than the run.
   const cheap = connection.store.batches ? connection.inSlot(0) : connection;
-  const reset = await cheap.call("reset", { volume, seed: 1, logs, events: false, faults: [] });
-  if (reset.outcome !== "ok") return undefined;
-  const { outcome } = await cheap.call("transact", { volume, operations: [write] });
-  if (outcome !== "ok") return undefined;
-  const { reads } = await cheap.call("transact", { volume, operations: [["read", 0]] });
-  return typeof reads?.[0]?.[0] !== "number";
+  const fields = { volume: FIRST_VOLUME, seed: 1, logs, events: false, faults: [] };
+  if ((await cheap.call("reset", fields)).outcome !== "ok") return "kept";
+  try {
+    return await writeLargeValue(cheap);
+  } catch (error) {
+    if (error instanceof AdapterError) return "confused";
+    throw error;
+  }
+}
+
+/** A slow or starting store fails writes of any size, so each failure is compared with a small write. */
+async function writeLargeValue(connection: Connection): Promise<Padding> {
+  const transact = (operation: ListOperation) =>
+    connection.call("transact", { volume: FIRST_VOLUME, operations: [operation] });
+  const large = new Values({ maxValueSize: MAX_VALUE_SIZE });
+  const plain = new Values({});
+  const commits = async (key: number, values: Values) => {
+    const write = values.write(key, SIZE_COUNT - 1, connection.store.overwrites ? [] : undefined);
+    return (await transact(write)).outcome === "ok";
+  };
+  let rejections = 0;
+  for (let attempt = 0; attempt < ATTEMPTS; attempt++) {
+    if (await commits(0, large)) {
+      const { reads } = await transact(["read", 0]);
+      return typeof reads?.[0]?.[0] === "number" ? "ignored" : "kept";
+    }
+    rejections = await commits(1, plain) ? rejections + 1 : 0;
+    if (rejections === REJECTIONS) return "rejected";
+    if (rejections === 0) await sleep(PAUSE_MS);
+  }
+  return "kept";
 }

@@ -43,6 +43,19 @@ describe("a trial run finds out whether a store takes large values", () => {
     assertStringIncludes(omissionsIn(result), "large values");
   });
 
+  for (const failures of [2, 5, 20]) {
+    it(`a store that fails its first ${failures} writes of any size gets large values`, async () => {
+      const store = storeWithBytes();
+      let calls = 0;
+      const transact: Adapter["transact"] = (request) => {
+        calls++;
+        return calls <= failures ? { outcome: "unknown", error: "slow" } : store.transact(request);
+      };
+      const result = await resultOn({ ...store, transact });
+      assertEquals([result.verdict, omissionsIn(result)], ["passed", ""]);
+    });
+  }
+
   it("a store that cuts large values short fails", async () => {
     const store = storeWithBytes();
     const transact: Adapter["transact"] = async (request) => {
