@@ -8,7 +8,6 @@ from deltalake import DeltaTable, Field, QueryBuilder, Schema, write_deltalake
 from deltalake.exceptions import CommitFailedError
 
 REJECTIONS = (CommitFailedError,)
-COLUMNS = ("key", "value", "time")
 
 # The default is a week, in which a vacuum would delete nothing. No call overlaps with a vacuum.
 RETENTION = {"delta.deletedFileRetentionDuration": "interval 0 seconds"}
@@ -20,12 +19,15 @@ class Connection:
     def __init__(self, folder):
         self.marks = Path(folder, "marks")
         self.marks.mkdir(exist_ok=True)
-        schema = Schema([Field(name, "long") for name in COLUMNS])
+        schema = Schema([Field("key", "long"), Field("value", "string"), Field("time", "long")])
         self.table = DeltaTable.create(f"{folder}/lists", schema, "ignore", configuration=RETENTION)
 
     def append(self, volume, key, value):
-        row = zip(COLUMNS, (key, value, time.monotonic_ns()))
-        columns = {name: Array([cell], DataType.int64()) for name, cell in row}
+        columns = {
+            "key": Array([key], DataType.int64()),
+            "value": Array([value], DataType.string()),
+            "time": Array([time.monotonic_ns()], DataType.int64()),
+        }
         write_deltalake(self.table, Table.from_pydict(columns), mode="append")
 
     def read(self, volume, key):

@@ -7,7 +7,6 @@ from deltalake import DeltaTable, Field, QueryBuilder, Schema, write_deltalake
 
 # After a lost answer, even a CommitFailedError leaves the outcome unknown.
 REJECTIONS = ()
-COLUMNS = ("key", "value", "place")
 
 
 class Connection:
@@ -15,7 +14,7 @@ class Connection:
 
     def __init__(self, folder, bucket):
         self.marks = Path(folder)
-        schema = Schema([Field(name, "long") for name in COLUMNS])
+        schema = Schema([Field("key", "long"), Field("value", "string"), Field("place", "long")])
         options = bucket["variables"]
         self.table = DeltaTable.create(f"{bucket['url']}/lists", schema, "ignore", storage_options=options)
 
@@ -28,8 +27,11 @@ class Connection:
     def append(self, volume, key, value):
         """Replaces the rows of the key, so that two appends to one key conflict."""
         values = [*self.read(volume, key), value]
-        cells = ([key] * len(values), values, list(range(len(values))))
-        columns = {name: Array(column, DataType.int64()) for name, column in zip(COLUMNS, cells)}
+        columns = {
+            "key": Array([key] * len(values), DataType.int64()),
+            "value": Array(values, DataType.string()),
+            "place": Array(list(range(len(values))), DataType.int64()),
+        }
         write_deltalake(self.table, Table.from_pydict(columns), mode="overwrite", predicate=f"key = {key}")
 
     def mark(self, volume, mark):

@@ -10,7 +10,7 @@ from pyiceberg.exceptions import CommitFailedException
 
 # A ValueError comes before the commit, as when another handle has expired the same snapshot.
 REJECTIONS = (CommitFailedException, ValueError)
-SCHEMA = pyarrow.schema([(name, pyarrow.int64()) for name in ("key", "value", "time")])
+SCHEMA = pyarrow.schema([("key", "int64"), ("value", "string"), ("time", "int64")])
 
 
 class Connection:
@@ -22,7 +22,7 @@ class Connection:
         catalog.create_namespace_if_not_exists("db")
         self.table = catalog.create_table_if_not_exists("db.lists", SCHEMA)
         if self.table.refs().keys() <= {"main"}:
-            self.append("main", -1, 0)
+            self.append("main", -1, "")
             self.set_branch("v1", self.head("main"))
 
     def head(self, volume):

@@ -14,11 +14,13 @@ export const lanceOnS3 = (version: string, connect: typeof Connect) =>
       const storageOptions = { ...variables, newTableEnableStableRowIds: "true" };
       const db = await connect(url, { storageOptions, readConsistencyInterval: 0 });
       const isNew = (await db.tableNames()).length === 0;
-      return await (isNew ? db.createTable("v1", [{ key: -1, value: 0 }]) : db.openTable("v1"));
+      return await (isNew ? db.createTable("v1", [{ key: -1, value: "" }]) : db.openTable("v1"));
     },
     async transact(table, [operation]) {
-      const [kind, key, value] = operation!;
-      if (kind === "append") return await table.add([{ key, value }]).then(() => []);
+      const [kind, key, value, padded] = operation!;
+      if (kind === "append") {
+        return await table.add([{ key, value: padded ?? value }]).then(() => []);
+      }
       const rows = await table.query().where(`key = ${key}`).withRowId().toArray();
       return [rows.sort((a, b) => Number(a._rowid - b._rowid)).map((row) => row.value)];
     },

@@ -25,10 +25,11 @@ export const ON_TABLES: Omit<EmbeddedStore<Handles>, "name" | "open"> = {
   transactionSize: 1,
   reusesNames: true,
   async transact({ table }, [operation], { volume }) {
-    const [kind, key, value] = operation!;
+    const [kind, key, value, padded] = operation!;
     const lists = await table(volume);
     if (kind === "append") {
-      await lists.add([{ key, value, time: performance.timeOrigin + performance.now() }]);
+      const time = performance.timeOrigin + performance.now();
+      await lists.add([{ key, value: padded ?? value, time }]);
       return [];
     }
     await lists.checkoutLatest();
@@ -58,7 +59,7 @@ async function open(dir: string) {
   // An interval of 0 is LanceDB's strong consistency: every request looks for the latest version.
   const db = await connect(dir, { readConsistencyInterval: 0 });
   if ((await db.tableNames()).length === 0) {
-    await db.createTable("v1", [{ key: -1, value: 0, time: 0 }]);
+    await db.createTable("v1", [{ key: -1, value: "", time: 0 }]);
   }
   const tables = new Map<string, Table>();
   const table = async (name: string) => {

@@ -17,10 +17,10 @@ export default defineStore({
     return db;
   },
   async transact(db, [operation]) {
-    const [kind, key, value] = operation!;
-    const rows: { value: number; place: number }[] = await promisify(db.find).call(db, { key });
+    const [kind, key, value, padded] = operation!;
+    const rows: { value: string; place: number }[] = await promisify(db.find).call(db, { key });
     if (kind === "read") return [rows.sort((a, b) => a.place - b.place).map((row) => row.value)];
-    await promisify(db.insert).call(db, { key, value, place: rows.length });
+    await promisify(db.insert).call(db, { key, value: padded ?? value, place: rows.length });
     return [];
   },
 });

@@ -3,6 +3,7 @@
  * constructor takes the data folder, and the `bucket` if the store has one.
  * Its methods have the names and the fields of the requests,
  * and `append(volume, key, value)` and `read(volume, key)` stand for transactions.
+ * A value is a text of up to 20,000 bytes.
  */
 import { spawn } from "node:child_process";
 import { createInterface } from "node:readline";
@@ -74,9 +75,9 @@ export function python(file: URL) {
       [operation]: readonly ListOperation[],
       { volume }: { volume: string },
     ) {
-      const [kind, key, value] = operation!;
-      const list = await call(kind, { volume, key, value });
-      return kind === "read" ? [list as number[]] : [];
+      const [kind, key, value, padded] = operation!;
+      const list = await call(kind, { volume, key, value: padded ?? value });
+      return kind === "read" ? [list as string[]] : [];
     },
   };
 }

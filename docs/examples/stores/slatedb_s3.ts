@@ -4,11 +4,11 @@ import { defineStore, type ListOperation } from "@redoubt/redoubt/drive";
 
 /** Each list is one value. A write returns once it is in the bucket. */
 async function transact(db: Db, [operation]: readonly ListOperation[]) {
-  const [kind, key, value] = operation!;
+  const [kind, key, , list] = operation!;
   const name = Buffer.from(`${key}`);
-  const list: number[] = JSON.parse(Buffer.from(await db.get(name) ?? "[]").toString());
-  if (kind === "read") return [list];
-  await db.put(name, Buffer.from(JSON.stringify([...list, value])));
+  if (kind === "read") return [JSON.parse(Buffer.from(await db.get(name) ?? "[]").toString())];
+  if (kind === "delete") await db.delete(name);
+  else await db.put(name, Buffer.from(list!));
   return [];
 }
 
@@ -17,6 +17,8 @@ export default defineStore({
   name: "SlateDB 0.12.1 on S3",
   bucket: true,
   transactionSize: 1,
+  overwrites: true,
+  deletes: true,
   timeoutSeconds: 5,
   open: (_dir, { url }) => new DbBuilder("lists", ObjectStore.resolve(url)).build(),
   transact,
