@@ -13,6 +13,8 @@ const CHUNK_BYTES = 65_536;
 /** Opens a file or pipe as a stream. The file is closed when the stream ends or is cancelled. */
 export async function openStream(path: string | URL): Promise<ReadableStream<Uint8Array>> {
   const file = await open(path);
+  // A file is read ahead while the caller works. A read of a pipe could block its closing for ever.
+  const highWaterMark = (await file.stat()).isFile() ? 2 : 0;
   return new ReadableStream({
     async pull(stream) {
       const bytes = new Uint8Array(4 * CHUNK_BYTES);
@@ -25,7 +27,7 @@ export async function openStream(path: string | URL): Promise<ReadableStream<Uin
       stream.close();
     },
     cancel: () => file.close(),
-  }, { highWaterMark: 0 });
+  }, { highWaterMark });
 }
 
 /** Reads up to `length` bytes from `offset`. Returns no bytes if the file is missing. */
