@@ -7,11 +7,11 @@
  *
  * @module
  */
-import { columnOf, type SqlSession } from "./session.ts";
+import { attempt, columnOf, type SqlSession } from "./session.ts";
 
 /** One way to store lists. A value is given as JSON. */
 export interface Layout {
-  /** The statements that complete the schema. Each can be repeated. */
+  /** The secondary indexes, each as it follows `CREATE INDEX`. */
   readonly indexes: readonly string[];
   /** The condition that selects the rows of some keys. */
   rowsOf(keys: readonly number[]): string;
@@ -58,7 +58,7 @@ export const LAYOUTS = {
   },
   /** A row for each value, found by a secondary index. */
   index: {
-    indexes: ["CREATE INDEX IF NOT EXISTS lists_by_key ON lists (k)"],
+    indexes: ["lists_by_key ON lists (k)"],
     rowsOf: (keys) => among("k", keys),
     firstRows: "k <= 0",
     append: appendRow,
@@ -68,10 +68,22 @@ export const LAYOUTS = {
 /** The name of a layout. */
 export type LayoutName = keyof typeof LAYOUTS;
 
-/** The statements that create the table of a layout. Each can be repeated. */
-export function schemaOf({ indexes }: Layout, text: string): string[] {
+/** Creates the table of a layout and its indexes, unless they exist. `text` is the type of a value. */
+export async function createTable(
+  session: SqlSession,
+  layout: Layout,
+  text: string,
+): Promise<void> {
   const columns = `id INTEGER PRIMARY KEY, k INTEGER NOT NULL, v ${text} NOT NULL`;
-  return [`CREATE TABLE IF NOT EXISTS lists (${columns})`, ...indexes];
+  await session.query(`CREATE TABLE IF NOT EXISTS lists (${columns})`);
+  for (const index of layout.indexes) {
+    try {
+      await session.query(`CREATE INDEX IF NOT EXISTS ${index}`);
+    } catch (error) {
+      // MySQL has no `IF NOT EXISTS` for an index.
+      if (!await attempt(session, `CREATE INDEX ${index}`)) throw error;
+    }
+  }
 }
 
 /** Reads a list. A row that is no longer JSON is returned as it is, and then counts as corrupt. */

@@ -8,7 +8,7 @@
  */
 import type { ListOperation } from "../protocol/protocol.ts";
 import { type Reads, Rejected } from "../store/define.ts";
-import { type Layout, readList, schemaOf } from "./layouts.ts";
+import { createTable, type Layout, readList } from "./layouts.ts";
 import { attempt, columnOf, type SqlDialect, type SqlSession } from "./session.ts";
 
 /** An expression that spoils nearly every value, and keeps its size. */
@@ -35,7 +35,7 @@ export class Lists {
 
   /** Creates the table, unless it exists. */
   async create(): Promise<void> {
-    await this.#runAll(schemaOf(this.#layout, this.#dialect.text ?? "TEXT"));
+    await createTable(this.session, this.#layout, this.#dialect.text ?? "TEXT");
   }
 
   async #runAll(statements: readonly string[]): Promise<void> {

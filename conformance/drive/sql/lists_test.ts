@@ -68,3 +68,21 @@ Deno.test("a SQL transaction is rejected after a rollback, and unknown after an 
   assert(await errorAt("INSERT") instanceof Rejected);
   assert(!(await errorAt("COMMIT") instanceof Rejected));
 });
+
+describe("the SQL layout with an index creates that index", () => {
+  /** Creates the table in a store that rejects some statements, and returns its indexes. */
+  async function indexesWithout(rejected: RegExp) {
+    const database = new DatabaseSync(":memory:");
+    const query = (sql: string) => database.prepare(sql.replace(rejected, "unsupported")).all();
+    await new Lists({ query, close() {} }, LAYOUTS.index, {}).create();
+    return query("PRAGMA index_list(lists)").map(({ name }) => name);
+  }
+
+  it("a store without CREATE INDEX IF NOT EXISTS gets the index", async () => {
+    assertEquals(await indexesWithout(/INDEX IF NOT EXISTS/), ["lists_by_key"]);
+  });
+
+  it("a store without CREATE INDEX reports its error", async () => {
+    await assertRejects(() => indexesWithout(/CREATE INDEX/), Error, "unsupported");
+  });
+});
