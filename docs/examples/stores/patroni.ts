@@ -51,6 +51,17 @@ const nodeThatIs = (role: string, { nodes }: Cluster) =>
 const allRun = (nodes: readonly Node[]) =>
   Promise.all(nodes.map((node) => call(`${url(node, "patroni")}/health`)));
 
+/** Throws unless the primary waits for the standby that Patroni would promote. */
+async function assertCanFailOver(cluster: Cluster) {
+  const [primary, next] = [await nodeThatIs("primary", cluster), await nodeThatIs("sync", cluster)];
+  const { replication = [] } = JSON.parse(await call(`${url(primary, "patroni")}/patroni`));
+  const isAwaited = (one: Record<string, string>) =>
+    one.application_name === next.name && one.sync_state === "sync";
+  if (!replication.some(isAwaited)) {
+    throw new Error(`${primary.name} does not wait for ${next.name}`);
+  }
+}
+
 export default defineSqlStore({
   name: "Patroni 3.0.2",
   nodes: 3,
@@ -94,6 +105,10 @@ export default defineSqlStore({
     const next = await nodeThatIs("sync", cluster).catch(() => undefined);
     if (next === undefined) return await nodeThatIs("primary", cluster);
     await call(`${url(next, "patroni")}/failover`, { candidate: next.name });
+  },
+  // It takes seconds to name another synchronous standby. Until then Patroni promotes none, by design.
+  async rejoin(_, cluster) {
+    if (cluster.nodes.every((node) => node.isHealthy)) await assertCanFailOver(cluster);
   },
   async repair(node, { nodes }) {
     if (!node.isRunning) {
