@@ -13,12 +13,14 @@ const CHUNK_BYTES = 65_536;
 /** Opens a file or pipe as a stream. The file is closed when the stream ends or is cancelled. */
 export async function openStream(path: string | URL): Promise<ReadableStream<Uint8Array>> {
   const file = await open(path);
-  // A file is read ahead while the caller works. A read of a pipe could block its closing for ever.
-  const highWaterMark = (await file.stat()).isFile() ? 2 : 0;
+  const isFile = (await file.stat()).isFile();
+  // A synchronous read is faster, but on a pipe it could block everything else for long.
+  const read = async (bytes: Uint8Array) =>
+    isFile ? readSync(file.fd, bytes) : (await file.read(bytes, 0, bytes.length)).bytesRead;
   return new ReadableStream({
     async pull(stream) {
       const bytes = new Uint8Array(4 * CHUNK_BYTES);
-      const { bytesRead } = await file.read(bytes, 0, bytes.length).catch(async (error) => {
+      const bytesRead = await read(bytes).catch(async (error) => {
         await file.close();
         throw error;
       });
@@ -27,7 +29,7 @@ export async function openStream(path: string | URL): Promise<ReadableStream<Uin
       stream.close();
     },
     cancel: () => file.close(),
-  }, { highWaterMark });
+  }, { highWaterMark: 0 });
 }
 
 /** Reads up to `length` bytes from `offset`. Returns no bytes if the file is missing. */
