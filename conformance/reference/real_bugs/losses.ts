@@ -378,6 +378,20 @@ export const LOSSES: readonly Loss[] = [
     rules: LOST,
   },
   {
+    system: "NeDB",
+    version: "0.8.9",
+    title: "the insert after a full disk is lost",
+    claim: "data is kept when the process ends",
+    breaks: "expectation",
+    cause:
+      "A failed insert leaves a line without an end, and the next insert continues it. Loading " +
+      "skips that line without an error. The maintained fork, `@seald-io/nedb` 4.1.2, does the same.",
+    store: "nedb.ts",
+    options: "--only disk-full-for-moments",
+    rules: LOST,
+    script: "nedb_shows_a_refused_insert_and_loses_the_acknowledged_one_after_it",
+  },
+  {
     system: "PGlite",
     version: "0.6.4",
     title: "commits are lost in a power cut",
