@@ -20,16 +20,18 @@ function prune(deleteUnverified: boolean) {
   };
 }
 
-/** The requests on one volume, which `lancedb_branches.ts` shares. A mark is a tag. */
+/**
+ * The requests on one volume, which `lancedb_branches.ts` shares. A mark is a tag. Values are numbers,
+ * so that a data file takes a single write. `lancedb_upserts.ts` has large values.
+ */
 export const ON_TABLES: Omit<EmbeddedStore<Handles>, "name" | "open"> = {
   transactionSize: 1,
   reusesNames: true,
   async transact({ table }, [operation], { volume }) {
-    const [kind, key, value, padded] = operation!;
+    const [kind, key, value] = operation!;
     const lists = await table(volume);
     if (kind === "append") {
-      const time = performance.timeOrigin + performance.now();
-      await lists.add([{ key, value: padded ?? value, time }]);
+      await lists.add([{ key, value, time: performance.timeOrigin + performance.now() }]);
       return [];
     }
     await lists.checkoutLatest();
@@ -59,7 +61,7 @@ async function open(dir: string) {
   // An interval of 0 is LanceDB's strong consistency: every request looks for the latest version.
   const db = await connect(dir, { readConsistencyInterval: 0 });
   if ((await db.tableNames()).length === 0) {
-    await db.createTable("v1", [{ key: -1, value: "", time: 0 }]);
+    await db.createTable("v1", [{ key: -1, value: 0, time: 0 }]);
   }
   const tables = new Map<string, Table>();
   const table = async (name: string) => {

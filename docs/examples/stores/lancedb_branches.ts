@@ -6,7 +6,7 @@ import { takingTurns } from "./turns.ts";
 /** A volume is a branch of one table. By default, a handle is refreshed only on request. */
 async function open(dir: string) {
   const db = await connect(dir);
-  const main = await db.createTable("lists", [{ key: -1, value: "", time: 0 }], { existOk: true });
+  const main = await db.createTable("lists", [{ key: -1, value: 0, time: 0 }], { existOk: true });
   const branches = await main.branches();
   if (Object.keys(await branches.list()).length === 0) await branches.create("v1");
   const tables = new Map<string, Table>();
