@@ -12,6 +12,9 @@ import type { Session } from "./session.ts";
 /** Returns the transactions that a volume still needs, once `done` operations have committed. */
 type Draw = (volume: string, done: number) => ListOperation[][];
 
+/** One failure shows little: a node that has just returned may fail what the others commit. */
+const MAX_FAILURES = 8;
+
 /**
  * Sends transactions to each volume that is not idle, as many at once as there are clients. After a
  * failure, the rest is drawn again and sent alone on a new connection, because transactions may conflict,
@@ -35,19 +38,39 @@ export async function sendInBulk(
     if (session.hasStalled) return undefined;
     using _ = clients.resting();
     await session.drain();
-    const connection = clients.connections.fresh();
-    const alone = draw(volume, first.done).map((operations) => ({
-      volume,
-      operations,
-      ...connection,
-    }));
-    if ((await sendUntilFailure(session, alone, 1)).hasFailed) {
-      const error = clients.answers.errorOf("write") ?? "no error is given";
-      const reason = `a large transaction fails even alone (${error}); declare a smaller ` +
-        "`transactionSize`";
-      return { kind: "failed", reason };
+    if (await sendAlone(session, volume, (done) => draw(volume, first.done + done))) continue;
+    const error = clients.answers.errorOf("write") ?? "no error is given";
+    const reason = session.connection.store.transactionSize > 1
+      ? `a large transaction fails even alone (${error}); declare a smaller \`transactionSize\``
+      : `a write fails even alone (${error})`;
+    return { kind: "failed", reason };
+  }
+}
+
+/**
+ * Sends transactions one at a time on a new connection, and then others in place of those that have
+ * failed. Returns false after `MAX_FAILURES` in a row.
+ */
+async function sendAlone(
+  session: Session,
+  volume: string,
+  draw: (done: number) => ListOperation[][],
+): Promise<boolean> {
+  const connection = session.clients.connections.fresh();
+  let done = 0;
+  let failures = 0;
+  let isComplete = false;
+  while (!isComplete) {
+    isComplete = true;
+    for (const operations of draw(done)) {
+      const sent = await sendUntilFailure(session, [{ volume, operations, ...connection }], 1);
+      done += sent.done;
+      failures = sent.hasFailed ? failures + 1 : 0;
+      if (failures === MAX_FAILURES) return false;
+      if (sent.hasFailed) isComplete = false;
     }
   }
+  return true;
 }
 
 /** Sends `width` transactions at once. Returns the number of operations that have committed. */

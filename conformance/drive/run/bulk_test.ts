@@ -33,6 +33,13 @@ describe("a scenario passes only if its bulk work has happened", () => {
     assertEquals([verdict, sizes], ["passed", [32, 32, 32]]);
   });
 
+  it("a bulk insert is completed although two of three of its transactions fail", async () => {
+    const sizes: number[] = [];
+    const store = rejectingStore((nth) => nth % 3 !== 0, sizes);
+    const { verdict } = await resultOfSchedule(store, schedule);
+    assertEquals([verdict, sizes], ["passed", [32, 32, 32]]);
+  });
+
   it("a bulk insert that keeps failing leaves the verdict unknown, with the store's error", async () => {
     const { verdict, reason } = await resultOfSchedule(rejectingStore((nth) => nth > 1), schedule);
     assertEquals(verdict, "unknown");
