@@ -73,6 +73,19 @@ export const LOSSES: readonly Loss[] = [
     script: "doltlite_idle_connection_erases_rows_that_another_committed",
   },
   {
+    system: "DoltLite",
+    version: "0.50.12",
+    title: "the database is malformed after a full disk",
+    claim: "SQLite's transactions, with `synchronous = FULL`",
+    breaks: "promise",
+    cause: "A commit that fails leaves a part of its record in the file, and the next commit is " +
+      "appended after that part. No crash is needed.",
+    store: "doltlite.ts",
+    options: "--only disk-full-for-moments,random-disk-faults",
+    rules: UNREADABLE,
+    script: "doltlite_database_is_malformed_after_one_insert_has_met_a_full_disk",
+  },
+  {
     system: "DuckDB",
     version: "1.5.6",
     title: "an index lacks committed rows",
@@ -134,6 +147,19 @@ export const LOSSES: readonly Loss[] = [
     options: "--only power-cut-under-load",
     rules: LOST,
     script: "garage_loses_acknowledged_writes_in_a_power_cut_despite_fsync",
+  },
+  {
+    system: "Garage",
+    version: "2.2.0",
+    title: "a write to a full disk succeeds, and the object is unreadable",
+    claim: "a read sees every acknowledged write, here with `data_fsync`",
+    breaks: "promise",
+    cause: "The error of the write to a block's file is ignored, and the short file takes the " +
+      "block's name. The object is lost if that happens on all nodes that have the block.",
+    store: "garage.ts",
+    options: "--only disk-full-for-moments",
+    rules: UNREADABLE,
+    script: "garage_acknowledges_an_object_that_a_full_disk_has_cut_short",
   },
   {
     system: "LanceDB",
