@@ -179,6 +179,21 @@ function asRejected({ message }: Error): never {
   throw new Rejected(message);
 }
 
+/** How often undone work is tried. It changes every row, so it often conflicts with a client. */
+const ATTEMPTS = 20;
+
+/** Repeats work that a server has rejected and rolled back. */
+async function despiteConflicts(work: () => unknown): Promise<unknown> {
+  for (let attempt = 1; attempt < ATTEMPTS; attempt++) {
+    try {
+      return await work();
+    } catch (error) {
+      if (!(error instanceof Rejected)) throw error;
+    }
+  }
+  return await work();
+}
+
 /** The sessions of one run on a SQL server. */
 class Sessions {
   /** The node that has last committed a write to each volume. */
@@ -245,7 +260,7 @@ function asServer({ connect, dialect = {}, maintenance, ...store }: ServerSqlSto
       const node = spare ?? sessions.writers.get(volume) ?? cluster.nodes[0]!;
       // A restart may have broken the idle sessions, and maintenance that throws is not repeated.
       sessions.closeIdle(node, volume);
-      return await sessions.use(node, volume, work);
+      return await sessions.use(node, volume, (lists) => despiteConflicts(() => work(lists)));
     }),
   };
 }

@@ -5,7 +5,7 @@ import { defineSqlStore } from "./mod.ts";
 
 /** A SQL server of one node that answers every statement with no rows. A restart breaks its sessions. */
 function server() {
-  const state = { isUp: true, restarts: 0, sessions: 0 };
+  const state = { isUp: true, restarts: 0, sessions: 0, conflicts: 0 };
   const store = defineSqlStore({
     name: "server",
     start: () => ["true"],
@@ -13,8 +13,12 @@ function server() {
       if (!state.isUp) throw new Error("connection refused");
       const { restarts } = state;
       state.sessions++;
-      const query = () =>
-        state.restarts === restarts ? [] : Promise.reject(new Error("broken pipe"));
+      const query = (sql: string) => {
+        if (state.restarts !== restarts) throw new Error("broken pipe");
+        if (state.conflicts === 0 || !sql.startsWith("UPDATE")) return [];
+        state.conflicts--;
+        throw new Error("could not serialize access");
+      };
       return { query, close() {} };
     },
   }) as unknown as ServerStore;
@@ -50,6 +54,21 @@ describe("the sessions on a SQL server are used again until they break", () => {
     state.restarts++;
     await rollBack();
     assertEquals(state.sessions, 2);
+  });
+});
+
+describe("undone work on a SQL server is repeated after a conflict", () => {
+  it("a large rollback succeeds after five conflicts", async () => {
+    const { state, rollBack } = server();
+    state.conflicts = 5;
+    await rollBack();
+    assertEquals(state.conflicts, 0);
+  });
+
+  it("a large rollback that always conflicts is rejected with the server's error", async () => {
+    const { state, rollBack } = server();
+    state.conflicts = Infinity;
+    await assertRejects(rollBack, Rejected, "could not serialize");
   });
 });
 
