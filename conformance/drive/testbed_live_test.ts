@@ -47,6 +47,14 @@ for (const fileSystem of ["ext4", "xfs"] as const) {
     }
     assertEquals((await bed.read(PROBES.write)).outcome, "ok");
   });
+
+  Deno.test(`on ${fileSystem}, a power cut does not bring back a full disk that was healed`, async () => {
+    await using bed = await openProbe(await probeCommand(fileSystem));
+    await bed.ask("fill-disk", { node: "n1" });
+    await bed.read(PROBES.sync);
+    for (const op of ["heal", "cut-power", "restart"] as const) await bed.ask(op, { node: "n1" });
+    assertEquals((await bed.read(PROBES.write)).error, undefined);
+  });
 }
 
 Deno.test("a file system that stops long after a failed sync is mounted again when its node restarts", async () => {

@@ -7,7 +7,7 @@ import { chmodSync, existsSync, mkdirSync, rmSync, statfsSync, writeFileSync } f
 import process from "node:process";
 import { removeEntries } from "./files.ts";
 import { LoopFileSystem, type MountSite } from "./loop_file_system.ts";
-import { attempt, run } from "./system.ts";
+import { attempt, run, shell } from "./system.ts";
 
 export { DISK_GIB, FILE_SYSTEMS, type FileSystem } from "./loop_file_system.ts";
 
@@ -20,6 +20,12 @@ export type DiskKind = "folder" | "loop" | "strict";
 
 /** A disk with a smaller share of free blocks counts as full. */
 const MIN_FREE = 0.01;
+
+/**
+ * Takes all free space. The last of it goes block by block, because a larger write that fails leaves
+ * room for dozens of commits.
+ */
+const FILL = '{ fallocate -l "$2" "$1"; dd if=/dev/zero bs="$3" >>"$1"; } || true';
 
 /** Only the owner has access, and new files get the folder's group. */
 const DATA_MODE = 0o2700;
@@ -37,7 +43,9 @@ export class Disk {
   /** Undefined for a plain folder. */
   fileSystem: LoopFileSystem | undefined;
   /** True if a fault has taken the free space since the last load. XFS frees it with a delay. */
-  wasFilled = false;
+  #wasFilled = false;
+  /** True from {@link fill} until {@link free}. */
+  #isFilled = false;
   readonly #site: MountSite;
 
   constructor(site: MountSite) {
@@ -71,14 +79,37 @@ export class Disk {
   async close(): Promise<void> {
     const { fileSystem } = this;
     this.fileSystem = undefined;
-    this.wasFilled = false;
+    this.#wasFilled = false;
+    this.#isFilled = false;
     await fileSystem?.remove();
     removeEntries(this.root);
   }
 
+  /** Takes all free space with one file. */
+  async fill(): Promise<void> {
+    this.#wasFilled = true;
+    this.#isFilled = true;
+    const { bavail, bsize } = statfsSync(this.root);
+    const most = Math.max(1, bavail * bsize - 2 ** 20);
+    await shell(FILL, `${this.root}/ballast`, `${most}`, `${bsize}`);
+  }
+
+  /** Gives back the space that {@link fill} took. A sync would also save the store's unsynced files. */
+  free(): void {
+    this.#isFilled = false;
+    rmSync(`${this.root}/ballast`, { force: true });
+  }
+
+  /** Loses all that was not synced. No process may be using the files. */
+  async cutPower(): Promise<void> {
+    await this.fileSystem?.cutPower();
+    // The cut may have undone `free`.
+    if (!this.#isFilled) this.free();
+  }
+
   /** Has the store's own data taken all the space? */
   get isOutgrown(): boolean {
-    return this.fileSystem !== undefined && !this.wasFilled && isFull(this.root);
+    return this.fileSystem !== undefined && !this.#wasFilled && isFull(this.root);
   }
 
   /**

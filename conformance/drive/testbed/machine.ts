@@ -154,7 +154,7 @@ export class Machine {
   /** Makes a machine without processes lose all that it has not synced, and boots it. */
   async cutPower(): Promise<void> {
     const before = this.#sizes();
-    await Promise.all([this.disk.fileSystem?.cutPower(), this.#loseMemory()]);
+    await Promise.all([this.disk.cutPower(), this.#loseMemory()]);
     const after = this.#sizes();
     const paths = [...new Set([...before.keys(), ...after.keys()])].sort();
     const changed = paths.filter((path) => before.get(path) !== after.get(path));

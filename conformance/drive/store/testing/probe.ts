@@ -11,7 +11,7 @@ import { sleep } from "../../../runtime/processes.ts";
 import { type Cluster, defineStore, type Node, type StoreDefinition } from "../define.ts";
 
 /** The keys that select a probe. */
-export const PROBES = { packets: 2, write: 3, files: 4, flood: 5, stop: 6 } as const;
+export const PROBES = { packets: 2, write: 3, files: 4, flood: 5, stop: 6, sync: 7 } as const;
 
 /** Notes the digit in each UDP packet, and accepts TCP connections so that the start is quick. */
 const SERVER = `
@@ -65,6 +65,7 @@ export const probe: StoreDefinition = defineStore({
       [PROBES.write]: WRITE,
       [PROBES.files]: FILES,
       [PROBES.flood]: "fallocate -l 2G flood",
+      [PROBES.sync]: "sync -f .",
     };
     return [await numbersFrom(node, scripts[key] ?? ":")];
   },
