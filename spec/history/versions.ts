@@ -38,6 +38,7 @@ export class Versions {
   readonly #logs = new Map<Scalar, KeyLog>();
 
   readonly #mayReplaceUnread = new Map<Scalar, boolean>();
+  #lastInherited: Map<number, number> | undefined;
 
   /** @param isInRealTime True if only the orders that real time allows are of interest. */
   constructor(
@@ -63,6 +64,17 @@ export class Versions {
       this.#mayReplaceUnread.set(key, this.listsOf(key).values().some(hasBlindReplacement));
     }
     return this.#mayReplaceUnread.get(key)!;
+  }
+
+  /**
+   * Has a write probably missed the fork point on the way to a reader's branch? A slow backup overlaps
+   * many writes, and has about those up to the last one that a read of the backup shows.
+   */
+  seemsAfterFork(write: Operation, reader: Operation): boolean {
+    const fork = reader.branch.departureFrom(write.branch)?.fork;
+    if (fork === undefined || write.precedes(fork)) return false;
+    this.#lastInherited ??= lastInheritedIn(this.history.operations);
+    return write.id > (this.#lastInherited.get(fork.id) ?? -1);
   }
 
   /** The choices on which an anomaly may depend that some operations show on some keys. */
@@ -225,7 +237,10 @@ class KeyLog {
     );
     const overtakes = ({ by: { id, outcome } }: Entry) =>
       outcome === "ok" && by.outcome === "ok" && id > by.id && id < by.ended;
-    const isEarlier = (one: Entry) => one.step < step || overtakes(one);
+    // A fork point that has the first value of a list is empty only after the delete of that list.
+    const isOfLaterList = (one: Entry) =>
+      this.#versions.seemsAfterFork((this.#writers.get(one.found?.[0]) ?? one).by, by);
+    const isEarlier = (one: Entry) => (one.step < step || overtakes(one)) && !isOfLaterList(one);
     const all = [
       ...deletes.filter(isEarlier),
       undefined,
@@ -256,6 +271,22 @@ class KeyLog {
     });
     return [...unread, ...shown, undefined, ...unlikely];
   }
+}
+
+/** For the id of each fork point, the id of the last transaction whose value is read beyond it. */
+function lastInheritedIn(operations: Operations): Map<number, number> {
+  const last = new Map<number, number>();
+  for (const lists of operations.steps.keys.values()) {
+    const entries = lists.flatMap((stored) => entriesOf(operations, stored));
+    const writers = new Map(entries.map(({ value, by }) => [value, by]));
+    for (const { by: { branch }, found = [] } of entries) {
+      for (const writer of found.flatMap((value) => writers.get(value) ?? [])) {
+        const fork = branch.departureFrom(writer.branch)?.fork;
+        if (fork !== undefined) last.set(fork.id, Math.max(writer.id, last.get(fork.id) ?? -1));
+      }
+    }
+  }
+  return last;
 }
 
 /** The steps on a list. A tombstone and the read that is stored after it become one entry. */

@@ -102,6 +102,13 @@ describe("the history checker follows keys through deletes and overwrites", () =
     });
   }
 
+  it("a slow clone is correct although many keys are deleted while it is made", () => {
+    const keys = Array.from({ length: 300 }, (_, key) => key);
+    const writes = keys.map((key) => `${key}+1; w${key}+1; ${key}-1`);
+    const reads = keys.map((key) => `v2 ${key}=; v2 ${key}=; v2 w${key}=${key < 20 ? 1 : ""}`);
+    assertEquals(flawsOf(["A< clone v1 v2", ...writes, "A>", ...reads].join("; ")), []);
+  });
+
   it("two overwrites of one version are unknown at read committed, and violated above it", () => {
     const text = "x!1; A< x!1,2; x!1,3; A>; x=1,2";
     const [first] = flawsOf(text, "read-committed");
