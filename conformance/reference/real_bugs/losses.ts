@@ -326,6 +326,20 @@ export const LOSSES: readonly Loss[] = [
     script: "mariadb_finished_backup_is_lost_in_a_power_cut",
   },
   {
+    system: "MariaDB",
+    version: "10.11.19",
+    title: "a table is unreadable after a change of its schema and a power cut",
+    claim: "[a crash-safe `ALTER TABLE`](https://jira.mariadb.org/browse/MDEV-25180), with InnoDB",
+    breaks: "promise",
+    cause:
+      "The rename of the table's new `.frm` file is not synced, so the old file returns, and " +
+      "disagrees with InnoDB. The new file is still there under its temporary name.",
+    store: "mariadb.ts",
+    options: "--only power-cut-after-maintenance",
+    rules: UNREADABLE,
+    script: "mariadb_table_is_unreadable_after_an_alter_and_a_power_cut",
+  },
+  {
     system: "MinIO",
     version: "2025-01-20",
     title: "a write that is rejected or abandoned destroys the old object",
