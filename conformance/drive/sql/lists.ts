@@ -89,10 +89,15 @@ export class Lists {
     return this.#inTransaction(true, () => this.#runAll(CHANGES), "ROLLBACK");
   }
 
-  /** Changes the whole table after a savepoint, goes back to that, and commits. */
-  rollBackToSavepoint(): Promise<void> {
+  /**
+   * Changes the whole table after a savepoint, goes back to that, and commits.
+   *
+   * @throws {Rejected} After any error, because even a commit that fails has nothing to change.
+   */
+  async rollBackToSavepoint(): Promise<void> {
     const statements = ["SAVEPOINT undone", ...CHANGES, "ROLLBACK TO SAVEPOINT undone"];
-    return this.#inTransaction(true, () => this.#runAll(statements), "COMMIT");
+    await this.#inTransaction(true, () => this.#runAll(statements), "COMMIT")
+      .catch(({ message }) => Promise.reject(new Rejected(message)));
   }
 
   /** Runs an update and an insert that each fail at their last row, and commits what is left. */

@@ -5,7 +5,7 @@ import { defineSqlStore } from "./mod.ts";
 
 /** A SQL server of one node that answers every statement with no rows. A restart breaks its sessions. */
 function server() {
-  const state = { isUp: true, restarts: 0, sessions: 0, conflicts: 0 };
+  const state = { isUp: true, restarts: 0, sessions: 0, conflicts: 0, conflictAt: "UPDATE" };
   const store = defineSqlStore({
     name: "server",
     start: () => ["true"],
@@ -15,7 +15,7 @@ function server() {
       state.sessions++;
       const query = (sql: string) => {
         if (state.restarts !== restarts) throw new Error("broken pipe");
-        if (state.conflicts === 0 || !sql.startsWith("UPDATE")) return [];
+        if (state.conflicts === 0 || !sql.startsWith(state.conflictAt)) return [];
         state.conflicts--;
         throw new Error("could not serialize access");
       };
@@ -28,7 +28,8 @@ function server() {
   const request = { cluster, volume: "v1" } as never;
   const read = async () => await store.transact(node, [["read", 0]], request);
   const rollBack = async () => await store.maintenance!.rollback!(cluster, request);
-  return { state, read, rollBack };
+  const savepoint = async () => await store.maintenance!.savepoint!(cluster, request);
+  return { state, read, rollBack, savepoint };
 }
 
 describe("the sessions on a SQL server are used again until they break", () => {
@@ -62,6 +63,13 @@ describe("undone work on a SQL server is repeated after a conflict", () => {
     const { state, rollBack } = server();
     state.conflicts = 5;
     await rollBack();
+    assertEquals(state.conflicts, 0);
+  });
+
+  it("work with a savepoint succeeds after its commit has conflicted", async () => {
+    const { state, savepoint } = server();
+    Object.assign(state, { conflicts: 2, conflictAt: "COMMIT" });
+    await savepoint();
     assertEquals(state.conflicts, 0);
   });
 
