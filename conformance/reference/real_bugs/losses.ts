@@ -149,19 +149,6 @@ export const LOSSES: readonly Loss[] = [
     script: "garage_loses_acknowledged_writes_in_a_power_cut_despite_fsync",
   },
   {
-    system: "Garage",
-    version: "2.2.0",
-    title: "a write to a full disk succeeds, and the object is unreadable",
-    claim: "a read sees every acknowledged write, here with `data_fsync`",
-    breaks: "promise",
-    cause: "The error of the write to a block's file is ignored, and the short file takes the " +
-      "block's name. The object is lost if that happens on all nodes that have the block.",
-    store: "garage.ts",
-    options: "--only disk-full-for-moments",
-    rules: UNREADABLE,
-    script: "garage_acknowledges_an_object_that_a_full_disk_has_cut_short",
-  },
-  {
     system: "LanceDB",
     version: "0.40.0",
     title: "a failed write is committed, and the table is unreadable",
