@@ -49,7 +49,7 @@ export async function sendInBulk(
 
 /**
  * Sends transactions one at a time on a new connection, and then others in place of those that have
- * failed. Returns false after `MAX_FAILURES` in a row.
+ * failed. Returns false after `MAX_FAILURES` failures in a row, or if all have failed.
  */
 async function sendAlone(
   session: Session,
@@ -70,7 +70,8 @@ async function sendAlone(
       if (sent.hasFailed) isComplete = false;
     }
   }
-  return true;
+  // A key is not drawn again after a delete of unknown outcome, so the work can run out undone.
+  return failures === 0 || done > 0;
 }
 
 /** Sends `width` transactions at once. Returns the number of operations that have committed. */

@@ -1,5 +1,6 @@
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
+import { applicationStore } from "../../testing/application_store.ts";
 import { majorityStore, resultOfSchedule } from "../../testing/stores.ts";
 import type { Adapter } from "../protocol/protocol.ts";
 
@@ -38,6 +39,22 @@ describe("a scenario passes only if its bulk work has happened", () => {
     const store = rejectingStore((nth) => nth % 3 !== 0, sizes);
     const { verdict } = await resultOfSchedule(store, schedule);
     assertEquals([verdict, sizes], ["passed", [32, 32, 32]]);
+  });
+
+  it("a bulk delete of which no transaction is acknowledged leaves the verdict unknown", async () => {
+    const store = applicationStore();
+    let deletes = 0;
+    const reset: Adapter["reset"] = (request) => {
+      deletes = 0;
+      return store.reset(request);
+    };
+    const transact: Adapter["transact"] = (request) => {
+      const isDelete = request.operations.some(([kind]) => kind === "delete");
+      if (isDelete) deletes++;
+      return isDelete && deletes <= 2 ? { outcome: "unknown" } : store.transact(request);
+    };
+    const steps = "clients 0; bulk-insert 56; bulk-delete";
+    assertEquals((await resultOfSchedule({ ...store, reset, transact }, steps)).verdict, "unknown");
   });
 
   it("a bulk insert that keeps failing leaves the verdict unknown, with the store's error", async () => {
