@@ -67,8 +67,9 @@ export class Versions {
   }
 
   /**
-   * Has a write probably missed the fork point on the way to a reader's branch? A slow backup overlaps
-   * many writes, and has about those up to the last one that a read of the backup shows.
+   * Is a write probably absent from the backup that a reader's branch began with? A slow backup
+   * overlaps many writes. It probably lacks those after the last one that is read from it. The answer
+   * only orders the search, and rules out no order of versions.
    */
   seemsAfterFork(write: Operation, reader: Operation): boolean {
     const fork = reader.branch.departureFrom(write.branch)?.fork;
@@ -237,7 +238,7 @@ class KeyLog {
     );
     const overtakes = ({ by: { id, outcome } }: Entry) =>
       outcome === "ok" && by.outcome === "ok" && id > by.id && id < by.ended;
-    // A fork point that has the first value of a list is empty only after the delete of that list.
+    // If a backup has the first value of a deleted list, an empty read of it must follow that delete.
     const isOfLaterList = (one: Entry) =>
       this.#versions.seemsAfterFork((this.#writers.get(one.found?.[0]) ?? one).by, by);
     const isEarlier = (one: Entry) => (one.step < step || overtakes(one)) && !isOfLaterList(one);

@@ -12,7 +12,7 @@ import type { Session } from "./session.ts";
 /** Returns the transactions that a volume still needs, once `done` operations have committed. */
 type Draw = (volume: string, done: number) => ListOperation[][];
 
-/** One failure shows little: a node that has just returned may fail what the others commit. */
+/** Bulk work ends after this many failures in a row. A node that has just returned may cause a few. */
 const MAX_FAILURES = 8;
 
 /**

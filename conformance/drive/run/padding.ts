@@ -13,8 +13,9 @@ import { SIZE_COUNT, Values } from "../workload/values.ts";
 /** What a store does with padding. An adapter that is `confused` by it must be started again. */
 export type Padding = "kept" | "ignored" | "rejected" | "confused";
 
+/** The most large writes of one trial. */
 const ATTEMPTS = 10;
-/** How many large writes in a row must fail, each followed by a small one that commits. */
+/** A store rejects padding if this many large writes fail in a row while small ones commit. */
 const REJECTIONS = 3;
 /** The pause after a small write has failed. */
 const PAUSE_MS = 200;

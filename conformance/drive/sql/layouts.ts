@@ -11,7 +11,7 @@ import { attempt, columnOf, type SqlSession } from "./session.ts";
 
 /** One way to store lists. A value is given as JSON. */
 export interface Layout {
-  /** The secondary indexes, each as it follows `CREATE INDEX`. */
+  /** The secondary indexes, each in the form `NAME ON lists (COLUMNS)`. */
   readonly indexes: readonly string[];
   /** The condition that selects the rows of some keys. */
   rowsOf(keys: readonly number[]): string;
@@ -68,7 +68,7 @@ export const LAYOUTS = {
 /** The name of a layout. */
 export type LayoutName = keyof typeof LAYOUTS;
 
-/** Creates the table of a layout and its indexes, unless they exist. `text` is the type of a value. */
+/** Creates the table of a layout and its indexes, unless they exist. `text` is the SQL type of `v`. */
 export async function createTable(
   session: SqlSession,
   layout: Layout,

@@ -92,7 +92,7 @@ export class Lists {
   /**
    * Changes the whole table after a savepoint, goes back to that, and commits.
    *
-   * @throws {Rejected} After any error, because even a commit that fails has nothing to change.
+   * @throws {Rejected} After any error, because the transaction changes nothing even if it commits.
    */
   async rollBackToSavepoint(): Promise<void> {
     const statements = ["SAVEPOINT undone", ...CHANGES, "ROLLBACK TO SAVEPOINT undone"];

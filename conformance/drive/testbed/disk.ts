@@ -94,7 +94,10 @@ export class Disk {
     await shell(FILL, `${this.root}/ballast`, `${most}`, `${bsize}`);
   }
 
-  /** Gives back the space that {@link fill} took. A sync would also save the store's unsynced files. */
+  /**
+   * Gives back the space that {@link fill} took. The removal is not synced, because a sync would also
+   * save what the store has not synced.
+   */
   free(): void {
     this.#isFilled = false;
     rmSync(`${this.root}/ballast`, { force: true });
@@ -103,7 +106,7 @@ export class Disk {
   /** Loses all that was not synced. No process may be using the files. */
   async cutPower(): Promise<void> {
     await this.fileSystem?.cutPower();
-    // The cut may have undone `free`.
+    // A power cut can undo the unsynced removal of the file that filled the disk.
     if (!this.#isFilled) this.free();
   }
 

@@ -106,7 +106,7 @@ export default defineSqlStore({
     if (next === undefined) return await nodeThatIs("primary", cluster);
     await call(`${url(next, "patroni")}/failover`, { candidate: next.name });
   },
-  // It takes seconds to name another synchronous standby. Until then Patroni promotes none, by design.
+  // Patroni takes seconds to name a new synchronous standby, and by design cannot fail over until then.
   async rejoin(_, cluster) {
     if (cluster.nodes.every((node) => node.isHealthy)) await assertCanFailOver(cluster);
   },
