@@ -163,7 +163,7 @@ export class Runner implements AsyncDisposable {
   async #takesPadding(): Promise<boolean> {
     try {
       const padding = await this.seated(() => tryPadding(this.connection, this.newFolder()));
-      if (padding === "confused") await this.#restartAdapter();
+      if (padding === "rejected") await this.#restartAdapter();
       return padding === "kept";
     } catch (error) {
       if (!(error instanceof AdapterError)) throw error;

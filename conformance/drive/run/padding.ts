@@ -10,12 +10,12 @@ import { MAX_VALUE_SIZE } from "../schedule/plan.ts";
 import type { Connection } from "../store/connection.ts";
 import { SIZE_COUNT, Values } from "../workload/values.ts";
 
-/** What a store does with padding. An adapter that is `confused` by it must be started again. */
-export type Padding = "kept" | "ignored" | "rejected" | "confused";
+/** What a store does with padding. `rejected` padding may have broken the adapter. */
+export type Padding = "kept" | "ignored" | "rejected";
 
-/** The most large writes of one trial. */
+/** The most small writes of one trial. */
 const ATTEMPTS = 10;
-/** A store rejects padding if this many large writes fail in a row while small ones commit. */
+/** The trial ends once this many large writes have failed. */
 const REJECTIONS = 3;
 /** The pause after a small write has failed. */
 const PAUSE_MS = 200;
@@ -35,12 +35,12 @@ export async function tryPadding(connection: Connection, logs: string): Promise<
   try {
     return await writeLargeValue(cheap);
   } catch (error) {
-    if (error instanceof AdapterError) return "confused";
+    if (error instanceof AdapterError) return "rejected";
     throw error;
   }
 }
 
-/** A slow or starting store fails writes of any size, so each failure is compared with a small write. */
+/** A slow or starting store fails writes of any size, so each large write follows a small commit. */
 async function writeLargeValue(connection: Connection): Promise<Padding> {
   const transact = (operation: ListOperation) =>
     connection.call("transact", { volume: FIRST_VOLUME, operations: [operation] });
@@ -51,14 +51,15 @@ async function writeLargeValue(connection: Connection): Promise<Padding> {
     return (await transact(write)).outcome === "ok";
   };
   let rejections = 0;
-  for (let attempt = 0; attempt < ATTEMPTS; attempt++) {
-    if (await commits(0, large)) {
+  for (let attempt = 0; attempt < ATTEMPTS && rejections < REJECTIONS; attempt++) {
+    if (!await commits(1, plain)) {
+      await sleep(PAUSE_MS);
+    } else if (await commits(0, large)) {
       const { reads } = await transact(["read", 0]);
       return typeof reads?.[0]?.[0] === "number" ? "ignored" : "kept";
+    } else {
+      rejections++;
     }
-    rejections = await commits(1, plain) ? rejections + 1 : 0;
-    if (rejections === REJECTIONS) return "rejected";
-    if (rejections === 0) await sleep(PAUSE_MS);
   }
-  return "kept";
+  return rejections > 0 ? "rejected" : "kept";
 }

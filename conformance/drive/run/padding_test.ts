@@ -56,6 +56,18 @@ describe("a trial run finds out whether a store takes large values", () => {
     });
   }
 
+  it("a store whose first large write fails gets large values", async () => {
+    const store = storeWithBytes();
+    let hasFailed = false;
+    const transact: Adapter["transact"] = (request) => {
+      if (hasFailed || JSON.stringify(request).length < 10_000) return store.transact(request);
+      hasFailed = true;
+      return { outcome: "unknown", error: "slow" };
+    };
+    const result = await resultOn({ ...store, transact });
+    assertEquals([result.verdict, omissionsIn(result)], ["passed", ""]);
+  });
+
   it("a store that cuts large values short fails", async () => {
     const store = storeWithBytes();
     const transact: Adapter["transact"] = async (request) => {
