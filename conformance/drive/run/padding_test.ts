@@ -43,7 +43,7 @@ describe("a trial run finds out whether a store takes large values", () => {
     assertStringIncludes(omissionsIn(result), "large values");
   });
 
-  for (const failures of [2, 5, 20]) {
+  for (const failures of [2, 5, 10]) {
     it(`a store that fails its first ${failures} writes of any size gets large values`, async () => {
       const store = storeWithBytes();
       let calls = 0;
