@@ -1,10 +1,13 @@
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
+import { temporaryFolder } from "../../runtime/file_system.ts";
 import { applied, majorityStore, resultOfSchedule } from "../../testing/stores.ts";
 import type { Adapter, Reply } from "../protocol/protocol.ts";
 import { driveReport } from "../report/report.ts";
 import { omissionsText } from "../report/text.ts";
 import type { ScenarioResult } from "../result.ts";
+import { Connection } from "../store/connection.ts";
+import { tryPadding } from "./padding.ts";
 
 /** A store in real time, which keeps the padding, unless it answers a large value with `onLarge`. */
 function storeWithBytes(onLarge?: Reply): Adapter {
@@ -41,6 +44,13 @@ describe("a trial run finds out whether a store takes large values", () => {
     const result = await resultOn(storeWithBytes({ outcome: "failed", error: "too large" }));
     assertEquals(result.verdict, "passed");
     assertStringIncludes(omissionsIn(result), "large values");
+  });
+
+  it("a malformed reply to a large value counts as a rejection of padding", async () => {
+    const store = storeWithBytes({ outcome: "too large" } as unknown as Reply);
+    await using connection = await Connection.open(store);
+    await using logs = await temporaryFolder();
+    assertEquals(await tryPadding(connection, logs.path), "rejected");
   });
 
   for (const failures of [2, 5, 10]) {
