@@ -95,6 +95,32 @@ describe("a fault inside an operation finds the bugs that a fault between operat
     assertEquals(rulesOf(await runOf({ ...store, backtrack }, steps)), ["store-makes-progress"]);
   });
 
+  /** A store whose nodes do not start after its first backtrack. Its second backtrack needs no node. */
+  function restoredOffline({ startsAgain }: { startsAgain: boolean }): Adapter {
+    const store = slowStore();
+    let backtracks = 0;
+    return {
+      ...store,
+      backtrack(request) {
+        backtracks++;
+        return backtracks === 2 ? { outcome: "ok" } : store.backtrack!(request);
+      },
+      restart: (request) =>
+        backtracks > 1 && startsAgain ? store.restart!(request) : { outcome: "failed" },
+    };
+  }
+  const HALF_DONE = "commit 1; mark v1 m1; commit 1; during backtrack v1 m1 at 50% crash all";
+
+  it("a store passes if its nodes start only once an interrupted backtrack is repeated", async () => {
+    const run = await runOf(restoredOffline({ startsAgain: true }), HALF_DONE);
+    assertEquals([rulesOf(run), run.misses], [[], []]);
+  });
+
+  it("a store has stalled if its nodes do not start even after a repeated backtrack", async () => {
+    const run = await runOf(restoredOffline({ startsAgain: false }), HALF_DONE);
+    assertEquals(rulesOf(run), ["store-makes-progress"]);
+  });
+
   it("a fault that comes after its operation has ended counts as no interruption", async () => {
     const { happened } = await runOf(
       diskStore(),

@@ -32,11 +32,17 @@ export class Nodes {
   readonly #session: Session;
   readonly #health: Health;
   readonly #seed: number;
+  readonly #finishBacktracks: () => Promise<boolean>;
 
-  constructor(session: Session, seed: number) {
+  /**
+   * @param finishBacktracks Repeats the backtracks that may be half done, and returns whether one has
+   * succeeded. A server that is restored offline does not start before that.
+   */
+  constructor(session: Session, seed: number, finishBacktracks: () => Promise<boolean>) {
     this.#session = session;
     this.#health = session.health;
     this.#seed = seed;
+    this.#finishBacktracks = finishBacktracks;
     this.layout = new Layout(session.connection.store);
   }
 
@@ -185,9 +191,11 @@ export class Nodes {
       miss = await this.#tryToHeal(left());
       return miss === undefined;
     };
-    // A node cannot be repaired from nodes that have given up.
     const rescue = async (since: number) => {
-      const killed = isComplete() ? await this.#killSuspects(since, session.recovery) : [];
+      if (!isComplete() || !this.#isStuck(since, session.recovery)) return false;
+      if (await this.#finishBacktracks()) return true;
+      // A node cannot be repaired from nodes that have given up.
+      const killed = await this.#killSuspects();
       for (const node of killed) nodes.add(node);
       return killed.length > 0;
     };
@@ -241,18 +249,23 @@ export class Nodes {
    */
   async revive(since: number): Promise<boolean> {
     // Without a quorum a store need not answer, so its silence shows nothing about any node.
-    if (!this.#health.hasQuorum) return false;
-    const killed = await this.#killSuspects(since, this.#session.patience);
+    if (!this.#health.hasQuorum || !this.#isStuck(since, this.#session.patience)) return false;
+    const killed = await this.#killSuspects();
     if (killed.length === 0) return false;
     await this.heal(killed);
     return true;
   }
 
-  /** Kills the running nodes that may have given up, once the wait is long. Returns those killed. */
-  async #killSuspects(since: number, patience: number): Promise<string[]> {
+  /** Has a wait that began at a time lasted long enough for the operator to step in? */
+  #isStuck(since: number, patience: number): boolean {
     const { connection, timeout } = this.#session;
+    return connection.now - since >= Math.min(TIMEOUTS_BEFORE_REVIVAL * timeout, patience);
+  }
+
+  /** Kills the running nodes that may have given up. Returns those killed. */
+  async #killSuspects(): Promise<string[]> {
+    const { connection } = this.#session;
     const { faulty, shaken, impaired } = this.#health;
-    if (connection.now - since < Math.min(TIMEOUTS_BEFORE_REVIVAL * timeout, patience)) return [];
     const suspects = [...shaken.union(impaired)].filter((node) => !faulty.has(node));
     const toCrash = suspects.filter((node) => !impaired.has(node));
     if (connection.can("crash")) await this.#inject(crash, toCrash);

@@ -52,7 +52,7 @@ export class Operator {
     const onCommit = (line: number) => this.#interruptions.noteCommit(line);
     this.#clients = new Clients(connection, history, plan, onCommit);
     this.session = new Session(connection, this.#clients, seat);
-    this.nodes = new Nodes(this.session, plan.seed);
+    this.nodes = new Nodes(this.session, plan.seed, () => this.#volumes.finishBacktracks());
     this.#volumes = new Volumes(this.session, this.nodes);
     this.#members = new Members(this.session, this.nodes);
     this.#interruptions = new Interruptions(this.session, this.nodes);

@@ -36,6 +36,8 @@ export class Volumes {
   readonly #marks = new Map<string, Mark | undefined>();
   /** For each volume whose name is taken, the marks on the way to its state. */
   readonly #pasts = new Map<string, readonly string[]>([[FIRST_VOLUME, []]]);
+  /** For each volume, the backtrack that may be half done, unless an attempt at it is under way. */
+  readonly #halfDone = new Map<string, VolumeOperation>();
   #spareNames = 0;
 
   constructor(session: Session, nodes: Nodes) {
@@ -129,6 +131,18 @@ export class Volumes {
     return await this.#conclude(operation, reply, isLost);
   }
 
+  /**
+   * Makes one more attempt at each backtrack that may be half done. Returns whether one has succeeded.
+   * Its volume stays out of use until {@link repeat}.
+   */
+  async finishBacktracks(): Promise<boolean> {
+    const outcomes = [];
+    for (const operation of [...this.#halfDone.values()]) {
+      outcomes.push((await this.#attempt(operation)).outcome);
+    }
+    return outcomes.includes("ok");
+  }
+
   /** Makes a mark or a clone under a name that no step has. The clone is only read. */
   async #performUnderNewName(operation: VolumeOperation): Promise<Miss | undefined> {
     const number = this.#newNumber();
@@ -168,10 +182,15 @@ export class Volumes {
   }
 
   /** Sends one request. After a failure, replaces a faulty writer, or else the connection. */
-  async #attempt({ do: f, ...fields }: VolumeOperation): Promise<Reply> {
+  async #attempt(operation: VolumeOperation): Promise<Reply> {
+    const { do: f, ...fields } = operation;
     const { connections } = this.#clients;
+    const wasHalfDone = f === "backtrack" && this.#halfDone.delete(fields.volume);
     const reply = await this.#session.act(f, { ...fields, ...connections.next() });
     if (reply.outcome === "ok" || reply.outcome === "unsupported") return reply;
+    if (wasHalfDone || f === "backtrack" && reply.outcome === "unknown") {
+      this.#halfDone.set(fields.volume, operation);
+    }
     await this.#nodes.replaceFaultyWriter();
     if (this.#session.health.faulty.size === 0) connections.renew();
     return reply;
