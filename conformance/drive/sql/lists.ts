@@ -33,8 +33,14 @@ export class Lists {
     this.#dialect = dialect;
   }
 
-  /** Creates the table, unless it exists. */
+  /**
+   * Creates the table, unless it exists.
+   *
+   * @throws {TypeError} If the session returns rows in another form. In a transaction, that mistake
+   * would look like a failure of the store.
+   */
   async create(): Promise<void> {
+    await columnOf(this.session, "SELECT 1 AS v");
     await createTable(this.session, this.#layout, this.#dialect.text ?? "TEXT");
   }
 

@@ -69,6 +69,11 @@ Deno.test("a SQL transaction is rejected after a rollback, and unknown after an 
   assert(!(await errorAt("COMMIT") instanceof Rejected));
 });
 
+Deno.test("a SQL session that returns its rows as arrays is refused before the first transaction", async () => {
+  const lists = new Lists({ query: () => [[1]], close() {} }, LAYOUTS.rows, {});
+  await assertRejects(() => lists.create(), TypeError, "an object for each row");
+});
+
 describe("the SQL layout with an index creates that index", () => {
   /** Creates the table in a store that rejects some statements, and returns its indexes. */
   async function indexesWithout(rejected: RegExp) {
