@@ -72,6 +72,8 @@ export default defineSqlStore({
   name: "PostgreSQL 15 with pgBackRest 2.45",
   consistency: "serializable",
   scratch: ["postmaster.pid"],
+  // A restore copies and syncs some thousand files, which takes long on a busy machine.
+  recoverySeconds: 60,
   async install(node) {
     await node.run(["initdb", "-D", "db", "-U", "redoubt", "--wal-segsize=1", "--no-sync"]);
     await node.run(["sh", "-c", "echo host all all all trust >> db/pg_hba.conf"]);
