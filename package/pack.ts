@@ -116,7 +116,8 @@ run("npx", [
   ...["--declaration", "--emitDeclarationOnly", "--outDir", join(folder, "traces")],
 ]);
 // Remove the files that the bundles replace, including sources that `deno pack` copied unchanged.
-for (const pattern of ["**/*.js", "spec/**/*.json", "conformance/explorer"]) {
+const REPLACED = ["**/*.js", "spec/**/*.json", "conformance/explorer", "conformance/**/!(*.d).ts"];
+for (const pattern of REPLACED) {
   for (const file of filesLike(pattern)) rmSync(file, { recursive: true });
 }
 for (const file of filesLike("**/*.md")) {

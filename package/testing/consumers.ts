@@ -90,10 +90,13 @@ Deno.test("the npm package works when it is installed in a fresh project", async
   );
   await sh(`npm install --save-dev --no-audit ${TOOLS}`);
 
-  await t.step("the npm package is under 1.8 MB, without tests or TSX sources", async () => {
-    assert(Number(await sh("wc -c < *.tgz")) < 1_800_000);
+  await t.step("the npm package is under 1.8 MB, without tests or bundled sources", async () => {
+    const bytes = Number(await sh("wc -c < *.tgz"));
+    assert(bytes < 1_800_000, `the package has ${bytes} bytes`);
     assertEquals(
-      (await sh("tar -tzf *.tgz")).match(/.*(_test\.|\/(testing|testdata|exhaustive)\/|\.tsx).*/g),
+      (await sh("tar -tzf *.tgz")).match(
+        /.*(_test\.|\/(testing|testdata|exhaustive)\/|\.tsx|\/conformance\/.*(?<!\.d)\.ts$).*/gm,
+      ),
       null,
     );
   });
