@@ -95,24 +95,34 @@ describe("a fault inside an operation finds the bugs that a fault between operat
     assertEquals(rulesOf(await runOf({ ...store, backtrack }, steps)), ["store-makes-progress"]);
   });
 
-  /** A store whose nodes do not start after its first backtrack. Its second backtrack needs no node. */
-  function restoredOffline({ startsAgain }: { startsAgain: boolean }): Adapter {
+  /**
+   * A store whose nodes do not start after its first backtrack. It rejects some repetitions of that
+   * backtrack, and the next one needs no node.
+   */
+  function restoredOffline({ startsAgain = true, rejections = 0 }): Adapter {
     const store = slowStore();
+    const finishing = 2 + rejections;
     let backtracks = 0;
     return {
       ...store,
       backtrack(request) {
         backtracks++;
-        return backtracks === 2 ? { outcome: "ok" } : store.backtrack!(request);
+        if (backtracks === 1 || backtracks > finishing) return store.backtrack!(request);
+        return { outcome: backtracks === finishing ? "ok" : "failed" };
       },
       restart: (request) =>
-        backtracks > 1 && startsAgain ? store.restart!(request) : { outcome: "failed" },
+        backtracks >= finishing && startsAgain ? store.restart!(request) : { outcome: "failed" },
     };
   }
   const HALF_DONE = "commit 1; mark v1 m1; commit 1; during backtrack v1 m1 at 50% crash all";
 
   it("a store passes if its nodes start only once an interrupted backtrack is repeated", async () => {
-    const run = await runOf(restoredOffline({ startsAgain: true }), HALF_DONE);
+    const run = await runOf(restoredOffline({}), HALF_DONE);
+    assertEquals([rulesOf(run), run.misses], [[], []]);
+  });
+
+  it("an interrupted backtrack is repeated again after the store has rejected it", async () => {
+    const run = await runOf(restoredOffline({ rejections: 1 }), HALF_DONE);
     assertEquals([rulesOf(run), run.misses], [[], []]);
   });
 

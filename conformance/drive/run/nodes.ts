@@ -256,7 +256,7 @@ export class Nodes {
     return true;
   }
 
-  /** Has a wait that began at a time lasted long enough for the operator to step in? */
+  /** Has a wait that began at `since` lasted long enough for the operator to step in? Unit: ms. */
   #isStuck(since: number, patience: number): boolean {
     const { connection, timeout } = this.#session;
     return connection.now - since >= Math.min(TIMEOUTS_BEFORE_REVIVAL * timeout, patience);

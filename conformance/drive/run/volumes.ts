@@ -133,7 +133,7 @@ export class Volumes {
 
   /**
    * Makes one more attempt at each backtrack that may be half done. Returns whether one has succeeded.
-   * Its volume stays out of use until {@link repeat}.
+   * The volume of each stays out of use until {@link repeat} has ended the backtrack.
    */
   async finishBacktracks(): Promise<boolean> {
     const outcomes = [];

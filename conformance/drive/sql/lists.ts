@@ -36,8 +36,8 @@ export class Lists {
   /**
    * Creates the table, unless it exists.
    *
-   * @throws {TypeError} If the session returns rows in another form. In a transaction, that mistake
-   * would look like a failure of the store.
+   * @throws {TypeError} If the session's rows are not objects with a property for each column. In a
+   * transaction, that mistake would look like a failure of the store.
    */
   async create(): Promise<void> {
     await columnOf(this.session, "SELECT 1 AS v");
