@@ -28,6 +28,10 @@ const ENDING = /\) += (?<result>[^=]+?)(?: <(?<duration>[\d.]+)>)?$/;
 const UNFINISHED = " <unfinished ...>";
 const RESUMED = /^<\.\.\. \w+ resumed>/;
 
+const ESCAPE_LENGTH = "\\x00".length;
+const DIGIT_0 = "0".charCodeAt(0);
+const LETTER_A = "a".charCodeAt(0);
+
 /** The calls in the output for one program, in the order of their ends. */
 export function parseCalls(output: Buffer, program: number): SystemCall[] {
   const calls: SystemCall[] = [];
@@ -92,8 +96,20 @@ function argumentsOf(list: string): string[] {
   return [...args, list.slice(start).trim()];
 }
 
-function decode(hex: string): Buffer {
-  return Buffer.from(hex.replaceAll("\\x", ""), "hex");
+/** The bytes of a text such as `\x0a\xff`. A loop is much faster than removing each `\x` first. */
+function decode(escapes: string): Buffer {
+  const bytes = Buffer.allocUnsafe(Math.floor(escapes.length / ESCAPE_LENGTH));
+  for (let i = 0; i < bytes.length; i++) {
+    const at = ESCAPE_LENGTH * i;
+    bytes[i] = 16 * digitAt(escapes, at + 2) + digitAt(escapes, at + 3);
+  }
+  return bytes;
+}
+
+/** The value of a hexadecimal digit in lower case. */
+function digitAt(text: string, index: number): number {
+  const code = text.charCodeAt(index);
+  return code < LETTER_A ? code - DIGIT_0 : code - LETTER_A + 10;
 }
 
 /** The bytes of all strings in an argument, such as the buffers of `writev`. */

@@ -5,16 +5,23 @@
  * @module
  */
 
-/** Returns a function that passes on all the text of one turn of the event loop in one call. */
-export function gathering(write: (text: string) => void): (text: string) => void {
+/**
+ * Returns a function that collects text, and passes all of it on in one call of `write`.
+ *
+ * @param schedule Chooses the moment of that call. Default: the end of this turn of the event loop.
+ */
+export function gathering(
+  write: (text: string) => unknown,
+  schedule: (flush: () => unknown) => unknown = setImmediate,
+): (text: string) => void {
   let unsent = "";
   const flush = () => {
     const text = unsent;
     unsent = "";
-    write(text);
+    return write(text);
   };
   return (text) => {
-    if (unsent === "") setImmediate(flush);
+    if (unsent === "") schedule(flush);
     unsent += text;
   };
 }

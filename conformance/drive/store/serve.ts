@@ -4,10 +4,10 @@
  * @module
  */
 import process from "node:process";
-import { createInterface } from "node:readline";
 import type { Adapter } from "../protocol/protocol.ts";
 import { gathering } from "./gathering.ts";
 import { asNumbers } from "./json.ts";
+import { splitLines } from "./lines.ts";
 
 /**
  * Answers requests until standard input ends. The adapter is not closed.
@@ -23,8 +23,6 @@ export function serve(adapter: Adapter, write: (text: string) => void): Promise<
     send(`${JSON.stringify({ id, ...await handlers[op]!(fields) }, asNumbers)}\n`);
   };
   return new Promise((resolve, reject) => {
-    createInterface({ input: process.stdin })
-      .on("line", (line) => answer(line).catch(reject))
-      .on("close", resolve);
+    process.stdin.on("data", splitLines((line) => answer(line).catch(reject))).on("end", resolve);
   });
 }

@@ -13,6 +13,7 @@ import type { Adapter, Reply } from "../protocol/protocol.ts";
 import { OPTIONAL_REQUESTS } from "../schema/requests.ts";
 import type { Request } from "../schema/validate.ts";
 import { gathering } from "./gathering.ts";
+import { splitLines } from "./lines.ts";
 
 /** Receives the replies and failures of an adapter. */
 export interface Listener {
@@ -66,7 +67,6 @@ export function programTransport(command: readonly string[], listener: Listener)
   const env = { ...process.env, REDOUBT_RUN: marker };
   const child = spawn(command[0]!, command.slice(1), { detached: true, env });
   let stderr = "";
-  let rest = "";
   const exited = new Promise<string>((resolve) => {
     child.on("error", (error) => resolve(`cannot be started: ${command[0]}: ${startError(error)}`));
     child.on("exit", (code, signal) => resolve(`ended with ${signal ?? `exit code ${code}`}`));
@@ -78,11 +78,9 @@ export function programTransport(command: readonly string[], listener: Listener)
     stderr += text;
     if (stderr.length > 2 * STDERR_KEPT) stderr = stderr.slice(-STDERR_KEPT);
   });
-  child.stdout?.setEncoding("utf8").on("data", (text: string) => {
-    const lines = text.split("\n");
-    lines[0] = rest + lines[0];
-    rest = lines.pop()!;
-    for (const line of lines) takeLine(line, listener);
+  const take = splitLines((line) => takeLine(line, listener));
+  child.stdout?.on("data", (bytes: Uint8Array) => {
+    const rest = take(bytes);
     if (rest.length <= MAX_LINE) return;
     listener.onFault(`floods its output: a line has more than ${MAX_LINE} characters`, rest);
     child.stdout.destroy();

@@ -24,9 +24,6 @@ const KNOWN_FAILURES = [
   { kind: "loss", after: ["fail-sync", "crash", "cut-power"], cause: AFTER_FAILED_SYNC },
 ] as const;
 
-/** Most processes make no backup, and loading this module would double the time of their start. */
-const fileSystem = () => import("node:fs");
-
 /** How long a connection waits for a lock of the other process. */
 const BUSY_MS = 1000;
 
@@ -105,6 +102,12 @@ async function copy({ dir, on }: SqlDatabases, volume: string, name: string): Pr
 }
 
 async function removeAll(dir: string, prefix: string): Promise<void> {
-  const { readdirSync, rmSync } = await fileSystem();
+  const { readdirSync, rmSync } = "Deno" in globalThis ? FILES_OF_DENO : await import("node:fs");
   for (const file of readdirSync(dir)) if (file.startsWith(prefix)) rmSync(`${dir}/${file}`);
 }
+
+/** On Deno, loading `node:fs` takes longer than all the rest of a process's start. */
+const FILES_OF_DENO = {
+  readdirSync: (dir: string) => Array.from(Deno.readDirSync(dir), ({ name }) => name),
+  rmSync: (path: string) => Deno.removeSync(path),
+};

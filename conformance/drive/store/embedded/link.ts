@@ -7,8 +7,8 @@ import { once } from "node:events";
 import { connect, type Socket } from "node:net";
 import { type Reads, Rejected } from "../define.ts";
 import { gathering } from "../gathering.ts";
+import { splitLines } from "../lines.ts";
 import type { Answer, Place, Question, Site } from "./calls.ts";
-import { splitLines } from "./lines.ts";
 
 /** A connection that ends with its process, so that no call reaches a later process. */
 export class Link {
@@ -23,7 +23,7 @@ export class Link {
     this.#socket = socket;
     this.#write = gathering((text) => socket.write(text));
     socket.on("error", () => socket.destroy());
-    socket.setEncoding("utf8").on("data", splitLines((line) => this.#settle(JSON.parse(line))));
+    socket.on("data", splitLines((line) => this.#settle(JSON.parse(line))));
     this.closed = new Promise((resolve) => socket.on("close", () => resolve()));
     socket.on("close", () => {
       for (const { reject } of this.#open.values()) reject(new Error(ENDED));

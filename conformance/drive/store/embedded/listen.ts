@@ -4,10 +4,10 @@
  *
  * @module
  */
-import type { Place } from "./calls.ts";
-import { splitLines } from "./lines.ts";
 import { gathering } from "../gathering.ts";
+import { splitLines } from "../lines.ts";
 import { Turns } from "../turns.ts";
+import type { Place } from "./calls.ts";
 
 /** Returns the answer to a line. Calls overlap, and never throw. */
 type Answerer = (line: string) => Promise<string>;
@@ -23,8 +23,7 @@ async function listenOnNode({ host, port }: Place, answer: Answerer): Promise<vo
   const { createServer } = await import("node:net");
   const server = createServer({ noDelay: true }, (socket) => {
     socket.on("error", () => socket.destroy());
-    const take = splitLines(async (line) => socket.write(`${await answer(line)}\n`));
-    socket.setEncoding("utf8").on("data", take);
+    socket.on("data", splitLines(async (line) => socket.write(`${await answer(line)}\n`)));
   });
   await new Promise<void>((resolve, reject) =>
     server.on("error", reject).listen(port, host, resolve)
@@ -40,16 +39,17 @@ async function serveOnDeno(connection: Deno.TcpConn, answer: Answerer): Promise<
   socket.setNoDelay(true);
   const writes = new Turns();
   const encoder = new TextEncoder();
-  const write = gathering((text) => {
-    writes.take(() => writeAll(socket, encoder.encode(text))).catch(ignoreReset);
-  });
+  // Answers wait for the previous write, not for a timer: the first timer adds a quarter to a start.
+  const write = gathering(
+    (text) => writeAll(socket, encoder.encode(text)),
+    (flush) => writes.take(flush).catch(ignoreReset),
+  );
   const take = splitLines(async (line) => write(`${await answer(line)}\n`));
-  const decoder = new TextDecoder();
   const buffer = new Uint8Array(2 ** 16);
   for (;;) {
     const length = await socket.read(buffer);
     if (length === null) return;
-    take(decoder.decode(buffer.subarray(0, length), { stream: true }));
+    take(buffer.subarray(0, length));
   }
 }
 
