@@ -4,7 +4,12 @@
  * @module
  */
 
-/** A replacer for `JSON.stringify`. Database drivers often return integers as `bigint`, which JSON lacks. */
-export function asNumbers(_key: string, value: unknown): unknown {
-  return typeof value === "bigint" ? Number(value) : value;
+/** Like `JSON.stringify`, but a `bigint` becomes a number. Database drivers often return integers so. */
+export function toJson(value: object): string {
+  try {
+    return JSON.stringify(value);
+  } catch {
+    // A replacer is only the fallback, because it makes long texts four times as slow.
+    return JSON.stringify(value, (_, one) => typeof one === "bigint" ? Number(one) : one);
+  }
 }

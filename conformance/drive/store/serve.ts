@@ -6,7 +6,7 @@
 import process from "node:process";
 import type { Adapter } from "../protocol/protocol.ts";
 import { gathering } from "./gathering.ts";
-import { asNumbers } from "./json.ts";
+import { toJson } from "./json.ts";
 import { splitLines } from "./lines.ts";
 
 /**
@@ -20,7 +20,7 @@ export function serve(adapter: Adapter, write: (text: string) => void): Promise<
   const send = gathering(write);
   const answer = async (line: string) => {
     const { id, op, ...fields } = JSON.parse(line);
-    send(`${JSON.stringify({ id, ...await handlers[op]!(fields) }, asNumbers)}\n`);
+    send(`${toJson({ id, ...await handlers[op]!(fields) })}\n`);
   };
   return new Promise((resolve, reject) => {
     process.stdin.on("data", splitLines((line) => answer(line).catch(reject))).on("end", resolve);

@@ -5,7 +5,7 @@
  */
 import { type EmbeddedStore, Rejected } from "../define.ts";
 import { messageOf } from "../errors.ts";
-import { asNumbers } from "../json.ts";
+import { toJson } from "../json.ts";
 import { performOn } from "../operations.ts";
 import { Turns } from "../turns.ts";
 import {
@@ -55,7 +55,7 @@ class Connections {
         : await this.#queueOf(connection).take(async () =>
           await perform(this.#store, await this.open(site, connection), call)
         );
-      return JSON.stringify({ id, reads }, asNumbers);
+      return toJson({ id, reads });
     } catch (error) {
       const { name = "Error" } = Object(error);
       const message = messageOf(error);

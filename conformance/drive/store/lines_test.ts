@@ -1,0 +1,12 @@
+import { assertEquals } from "@std/assert";
+import { splitLines } from "./lines.ts";
+
+Deno.test("the lines of an adapter are whole even if each byte arrives alone", () => {
+  const lines: string[] = [];
+  const take = splitLines((line) => lines.push(line));
+  const rests = Array.from(
+    new TextEncoder().encode("größe\n\nlast"),
+    (byte) => take(Uint8Array.of(byte)),
+  );
+  assertEquals([lines, rests.at(-1)], [["größe", ""], "last"]);
+});
