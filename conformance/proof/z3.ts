@@ -50,9 +50,9 @@ export class Solver implements Disposable {
     return new Solver(loaded);
   }
 
-  /** The solver's name and version. */
+  /** The solver's name and version, without the commit that some builds add. */
   get version(): string {
-    return this.#z3.get_full_version().replace(/^(Z3 )?/, "Z3 ");
+    return `Z3 ${/[\d.]{3,}/.exec(this.#z3.get_full_version())?.[0]}`;
   }
 
   /** Is an SMT-LIB script satisfiable? */
