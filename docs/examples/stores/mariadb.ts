@@ -118,6 +118,8 @@ function mariaDb(kinds: string[]) {
     start: (node) => [
       ...["mariadbd", ...options(node), `--port=${node.port}`, "--skip-grant-tables"],
       ...["--innodb-flush-log-at-trx-commit=1", "--transaction-isolation=serializable"],
+      // Only a timeout ends a deadlock of row locks and metadata locks. The default is 50 s.
+      "--innodb-lock-wait-timeout=5",
     ],
     connect,
     close: (node) => node.signal("SIGTERM"),
