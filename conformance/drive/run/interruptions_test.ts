@@ -2,7 +2,7 @@ import { assert, assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { DURATION, SLOW_OPERATIONS, slowStore } from "../../testing/losing_stores.ts";
 import { diskStore, resultOf, rulesOf, runOf, withOneRun } from "../../testing/stores.ts";
-import type { Adapter } from "../protocol/protocol.ts";
+import { type Adapter, HELLO_DEFAULTS } from "../protocol/protocol.ts";
 import { selectScenarios } from "../schedule/select.ts";
 import { Suite } from "../suite.ts";
 import type { Run } from "./run.ts";
@@ -124,6 +124,29 @@ describe("a fault inside an operation finds the bugs that a fault between operat
   it("an interrupted backtrack is repeated again after the store has rejected it", async () => {
     const run = await runOf(restoredOffline({ rejections: 1 }), HALF_DONE);
     assertEquals([rulesOf(run), run.misses], [[], []]);
+  });
+
+  it("a slow node is started again after a repeated backtrack has used up its time", async () => {
+    const store = slowStore();
+    const { recoverySeconds } = { ...HELLO_DEFAULTS, ...await store.hello() };
+    const clock = { now: 0, alarm: Infinity, ring: () => {} };
+    let backtracks = 0;
+    const adapter: Adapter = {
+      ...store,
+      tick(request) {
+        clock.now += request.ms;
+        if (clock.now >= clock.alarm) clock.ring();
+        return store.tick!(request);
+      },
+      backtrack(request) {
+        backtracks++;
+        if (backtracks !== 2) return store.backtrack!(request);
+        clock.alarm = clock.now + 1000 * recoverySeconds;
+        return new Promise((resolve) => clock.ring = () => resolve({ outcome: "unknown" }));
+      },
+      restart: (request) => backtracks > 1 ? store.restart!(request) : { outcome: "failed" },
+    };
+    assertEquals(rulesOf(await runOf(adapter, HALF_DONE)), []);
   });
 
   it("a store has stalled if its nodes do not start even after a repeated backtrack", async () => {

@@ -127,8 +127,10 @@ export class Session {
       // A store whose quorum has just returned gets its whole time to recover.
       if (patience() > allowed) since = this.connection.now;
       allowed = patience();
+      // A rescue that fails may take long, and the store may have recovered by itself meanwhile.
+      const isLate = this.connection.now - since >= allowed;
       if (await rescue?.(since)) since = this.connection.now;
-      else if (this.isOverdue(since, allowed)) return undefined;
+      else if (isLate && this.isOverdue(since, allowed)) return undefined;
       await this.work(Math.min(RETRY * this.timeout, allowed));
     }
   }
