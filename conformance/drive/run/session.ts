@@ -127,7 +127,7 @@ export class Session {
       // A store whose quorum has just returned gets its whole time to recover.
       if (patience() > allowed) since = this.connection.now;
       allowed = patience();
-      // A rescue that fails may take long, and the store may have recovered by itself meanwhile.
+      // If the time runs out during `rescue`, try once more: the store may have recovered meanwhile.
       const isLate = this.connection.now - since >= allowed;
       if (await rescue?.(since)) since = this.connection.now;
       else if (isLate && this.isOverdue(since, allowed)) return undefined;

@@ -4,12 +4,16 @@
  * @module
  */
 
-/** Like `JSON.stringify`, but a `bigint` becomes a number. Database drivers often return integers so. */
+/**
+ * Like `JSON.stringify`, but a `bigint`, which database drivers often return, becomes a number.
+ *
+ * @throws {TypeError} If the value is circular.
+ */
 export function toJson(value: object): string {
   try {
     return JSON.stringify(value);
   } catch {
-    // A replacer is only the fallback, because it makes long texts four times as slow.
+    // With a replacer, `JSON.stringify` takes four times as long on large values.
     return JSON.stringify(value, (_, one) => typeof one === "bigint" ? Number(one) : one);
   }
 }

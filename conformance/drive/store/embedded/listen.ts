@@ -39,7 +39,8 @@ async function serveOnDeno(connection: Deno.TcpConn, answer: Answerer): Promise<
   socket.setNoDelay(true);
   const writes = new Turns();
   const encoder = new TextEncoder();
-  // Answers wait for the previous write, not for a timer: the first timer adds a quarter to a start.
+  // Answers are gathered until the previous write has ended. A timer would make Deno load the timers
+  // of Node.js, which slows the start of the process.
   const write = gathering(
     (text) => writeAll(socket, encoder.encode(text)),
     (flush) => writes.take(flush).catch(ignoreReset),
