@@ -34,7 +34,7 @@ import {
   routed,
   type System,
 } from "../system/system.ts";
-import { memoizedStepper, type Stepper } from "../system/transition_system.ts";
+import { memoizedActorSteps } from "../system/transition_system.ts";
 
 /** One step of a replay. */
 export interface ReplayedTransition extends Transition {
@@ -314,28 +314,25 @@ export function statesPassedBy(state: LocalState, event: Event): LocalState[] {
 
 /** The actors' steps within a transition, in order. Reads only the states of those actors. */
 export function actorStepsOf({ move, before }: Transition): ActorStep[] {
-  const take = memoizedStepper(before) ?? plainStepper(before);
-  const steps: ActorStep[] = [];
-  const waiting = [...move.plan(before) ?? []];
-  while (waiting.length > 0) {
-    const delivery = waiting.shift()!;
-    const step = take(delivery);
-    if (step === undefined) continue;
-    steps.push(step);
-    waiting.unshift(...step.sent.flatMap((message) => routed(delivery, message)));
-  }
-  return steps;
+  return memoizedActorSteps(move, before) ?? plainActorSteps(move, before);
 }
 
-function plainStepper(state: GlobalState): Stepper {
+function plainActorSteps(move: Move, state: GlobalState): ActorStep[] {
   const reached = new Map<string, LocalState>();
-  return ({ to: actor, event }) => {
+  const steps: ActorStep[] = [];
+  const waiting = [...move.plan(state) ?? []];
+  while (waiting.length > 0) {
+    const delivery = waiting.shift()!;
+    const { to: actor, event } = delivery;
     const before = reached.get(actor) ?? state.local(actor);
     const [after, actions] = respond(before as AnyMachineSnapshot, event) ?? [];
-    if (after === undefined) return undefined;
+    if (after === undefined) continue;
     reached.set(actor, after);
-    return { actor, machine: after.machine.id, event, before, after, sent: emittedIn(actions!) };
-  };
+    const sent = emittedIn(actions!);
+    steps.push({ actor, machine: after.machine.id, event, before, after, sent });
+    waiting.unshift(...sent.flatMap((message) => routed(delivery, message)));
+  }
+  return steps;
 }
 
 function* possibleSteps(

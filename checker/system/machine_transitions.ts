@@ -115,7 +115,8 @@ export class MachineTransitions {
     const known = this.#eventIds.get(number);
     if (known !== undefined) return known;
     this.#eventIds.set(number, this.#events.length);
-    this.#events.push(this.#values.at(number) as AnyEventObject);
+    // `deepFreeze` caches the event's key, which properties use to look up their results.
+    this.#events.push(deepFreeze(this.#values.at(number) as AnyEventObject));
     return this.#events.length - 1;
   }
 
@@ -152,6 +153,14 @@ export class MachineTransitions {
 
   outputs(state: number, event: number): readonly Output[] {
     return this.#answer(state, event).outputs;
+  }
+
+  /** The emitted events among the outputs of a transition. */
+  emitted(state: number, event: number): readonly AnyEventObject[] {
+    const known = this.#answer(state, event);
+    known.emitted ??= known.outputs.filter(({ type }) => type === EMIT)
+      .map(({ params }) => params as AnyEventObject);
+    return known.emitted;
   }
 
   /** Records that a transition was taken as part of a move that every actor accepted. */
@@ -195,7 +204,7 @@ export class MachineTransitions {
   #transition({ after, outputs, marks }: XStateStep): MachineTransition {
     const next = this.#intern(after);
     const frozen = outputs.length > 0 ? deepFreeze(outputs) : NO_OUTPUTS;
-    return { next, outputs: frozen, marks, isTaken: false };
+    return { next, outputs: frozen, emitted: undefined, marks, isTaken: false };
   }
 
   #intern(snapshot: AnyMachineSnapshot): number {
@@ -213,6 +222,8 @@ interface MachineTransition {
   /** The id of the next state, or `REFUSED`. */
   readonly next: number;
   readonly outputs: readonly Output[];
+  /** The emitted events among the outputs, found on first use. */
+  emitted: readonly AnyEventObject[] | undefined;
   readonly marks: readonly CoverageMark[];
   /** True once this transition was part of a transition of the whole system. */
   isTaken: boolean;
@@ -226,6 +237,7 @@ const NO_OUTPUTS: readonly Output[] = [];
 const REFUSED_TRANSITION: MachineTransition = {
   next: REFUSED,
   outputs: NO_OUTPUTS,
+  emitted: undefined,
   marks: [],
   isTaken: false,
 };

@@ -7,7 +7,7 @@
 import type { AnyStateMachine } from "xstate";
 import type { ActorStep } from "./actor_network.ts";
 import { StateNames } from "./state_names.ts";
-import { EMIT, MachineTransitions, type Output, REFUSED } from "./machine_transitions.ts";
+import { MachineTransitions, type Output, REFUSED } from "./machine_transitions.ts";
 import { MemoizedRule, ReadSets, type ReadVariable } from "./memoized_rule.ts";
 import { MessageSets } from "./message_set.ts";
 import { asModelError, ModelError, modelErrorOf, withActorName } from "./model_error.ts";
@@ -91,6 +91,8 @@ export class TransitionSystem {
   readonly readSets: ReadSets = new ReadSets();
   readonly #variables: ReadonlyMap<string, number>;
   readonly #plans: PlannedMove[] = [];
+  readonly #deliveries = new WeakMap<Move, MemoizedRule<NumberedDelivery[] | undefined>>();
+  readonly #routes = new Map<string, Route>();
   readonly #moveNames = new Set<string>();
   /** The number of the delivery move of each message. */
   readonly #arrivals: number[] = [];
@@ -195,12 +197,24 @@ export class TransitionSystem {
     );
   }
 
+  /**
+   * What a move delivers in a state, or undefined if it is disabled. A plan is memoized apart from
+   * its transitions, because it reads less than they do, and properties need it again.
+   */
+  numberedDeliveries(move: Move, read: ReadVariable): readonly NumberedDelivery[] | undefined {
+    const plan = () =>
+      new MemoizedRule((read) =>
+        deliveriesOf(move, this.globalStateThrough(read))?.map((one) => this.#numbered(one))
+      );
+    if (!this.#deliveries.has(move)) this.#deliveries.set(move, plan());
+    return this.#deliveries.get(move)!.askThrough(read);
+  }
+
   #plan(move: Move): PlannedMove {
     const index = this.#plans.length;
     const rule = new MemoizedRule((vector) => {
       const { read, readings } = this.#noting(vector);
-      const deliveries = deliveriesOf(move, this.globalStateThrough(read))
-        ?.map((delivery) => this.#numbered(delivery));
+      const deliveries = this.numberedDeliveries(move, read);
       return deliveries && this.transitions.of(index, deliveries, read, readings);
     });
     return { move, rule };
@@ -208,9 +222,23 @@ export class TransitionSystem {
 
   #numbered(delivery: Delivery, mayBeLost = false): NumberedDelivery {
     const variable = this.variable(delivery.to);
-    const route = delivery.routes &&
-      ((sent: Event) => routed(delivery, sent).map((next) => this.#numbered(next, next.lossy)));
+    const route = delivery.routes && this.#routeOf(delivery);
     return { variable, event: this.#eventId(variable, delivery.event), mayBeLost, route };
+  }
+
+  /** Routes the events that a delivery makes its receiver emit. Equal routes share one function. */
+  #routeOf(delivery: Delivery): Route {
+    const key = keyOf([delivery.to, delivery.routes, delivery.lossy]);
+    const known = new Map<string, NumberedDelivery[]>();
+    const route: Route = this.#routes.get(key) ?? ((sent) => {
+      const event = keyOf(sent);
+      const next = known.get(event) ??
+        routed(delivery, sent).map((one) => this.#numbered(one, one.lossy));
+      known.set(event, next);
+      return next;
+    });
+    this.#routes.set(key, route);
+    return route;
   }
 
   /** Wraps a variable reader so that it records its read set. */
@@ -284,40 +312,44 @@ class StateVectorView implements GlobalState {
   }
 }
 
-/** Gives an event to an actor, after the earlier events of one move. Undefined if it is rejected. */
-export type Stepper = (delivery: Delivery) => ActorStep | undefined;
-
-/** A stepper that looks steps up instead of running XState. Undefined outside of a search. */
-export function memoizedStepper(state: GlobalState): Stepper | undefined {
+/** The actors' steps in a move, looked up without running XState. Undefined outside of a search. */
+export function memoizedActorSteps(move: Move, state: GlobalState): ActorStep[] | undefined {
   if (!(state instanceof StateVectorView)) return undefined;
   const { model, read } = state;
-  const reached = new Map<string, number>();
-  return ({ to: actor, event, routes }) => {
-    const variable = model.variable(actor);
+  const reached = new Map<number, number>();
+  const steps: ActorStep[] = [];
+  const waiting = [...model.numberedDeliveries(move, read) ?? []];
+  while (waiting.length > 0) {
+    const { variable, event, route } = waiting.shift()!;
     const table = model.machines[variable]!;
-    const id = table.eventId(event);
-    const reply = routes && !reached.has(actor) ? table.reply(id) : undefined;
+    const reply = route && !reached.has(variable) ? table.reply(event) : undefined;
     const asked = reply?.stateWith(read(variable, reply));
-    const local = asked ?? reached.get(actor) ?? read(variable);
-    const next = table.next(local, id);
-    if (next === REFUSED) return undefined;
-    const sent = table.outputs(local, id).filter(({ type }) => type === EMIT)
-      .map(({ params }) => params as Event);
-    const step = { actor, machine: table.id, event, sent };
+    const local = asked ?? reached.get(variable) ?? read(variable);
+    const next = table.next(local, event);
+    if (next === REFUSED) continue;
+    const actor = model.actors[variable]!;
+    const sent = table.emitted(local, event);
+    const step = { actor, machine: table.id, event: table.event(event), sent };
     if (asked === undefined) {
-      reached.set(actor, next);
-      return { ...step, before: table.snapshot(local), after: table.snapshot(next) };
-    }
-    return {
-      ...step,
-      isQuery: true,
-      get before() {
-        return state.local(actor);
-      },
-      get after() {
-        return state.local(actor);
-      },
-    };
+      reached.set(variable, next);
+      steps.push({ ...step, before: table.snapshot(local), after: table.snapshot(next) });
+    } else steps.push(queryStep(step, state));
+    if (route) waiting.unshift(...sent.flatMap(route));
+  }
+  return steps;
+}
+
+/** A step that changes nothing. Its actor's state is read only if a rule asks for it. */
+function queryStep(step: Omit<ActorStep, "before" | "after">, state: GlobalState): ActorStep {
+  return {
+    ...step,
+    isQuery: true,
+    get before() {
+      return state.local(step.actor);
+    },
+    get after() {
+      return state.local(step.actor);
+    },
   };
 }
 
@@ -429,9 +461,11 @@ interface NumberedDelivery {
   readonly variable: number;
   readonly event: number;
   readonly mayBeLost: boolean;
-  /** The deliveries of an event that the actor emits. */
-  readonly route: ((sent: Event) => NumberedDelivery[]) | undefined;
+  readonly route: Route | undefined;
 }
+
+/** The deliveries of an event that an actor emits. */
+type Route = (sent: Event) => readonly NumberedDelivery[];
 
 const NO_MESSAGES: readonly number[] = [];
 
@@ -512,12 +546,10 @@ export class TransitionTable {
       }
       if (at >= 0) after[at] = next;
       taken.push({ ...step, local });
-      const outputs = this.#machines[variable]!.outputs(local, event);
-      const sent = this.sent(variable, outputs);
+      const machine = this.#machines[variable]!;
+      const sent = this.sent(variable, machine.outputs(local, event));
       if (sent.length > 0) sends = [...sends, ...sent];
-      if (route === undefined) continue;
-      const emitted = outputs.filter(({ type }) => type === EMIT);
-      waiting.unshift(...emitted.flatMap(({ params }) => route(params as Event)));
+      if (route) waiting.unshift(...machine.emitted(local, event).flatMap(route));
     }
     if (!isHeard && sends.length === 0 && variables.every((_, at) => after[at] === before[at])) {
       return undefined;

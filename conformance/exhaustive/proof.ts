@@ -4,7 +4,6 @@
  */
 import { assert, assertEquals, assertGreater } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import { explore } from "../../checker/mod.ts";
 import { storageScopes } from "../../model/basics.ts";
 import { groupOf, layoutOf } from "../../model/mod.ts";
 import { FULL } from "../../model/simulation/mod.ts";
@@ -19,11 +18,11 @@ import {
   runIn,
   runScript,
   THEOREMS,
-  tieOfScope,
   WORLDS,
 } from "../../spec/proof/mod.ts";
 import { quorumObligation } from "../../spec/proof/real_quorums.ts";
 import { runPlan, runSeed } from "../../spec/simulation/mod.ts";
+import { isCoveredByProof, searchProofRules } from "../../spec/testing/searches.ts";
 import { mutants, smallScopes } from "../../spec/verification.ts";
 import { sumOfChecks } from "../reports/rules.ts";
 import { CATCHES } from "../drive/adapters/model/catches.ts";
@@ -115,11 +114,6 @@ Deno.test("`prove --out` proves every lemma of the durability proof, and exports
     }
   }));
 
-function search(scope: string, mutant?: Mutant) {
-  const { system, properties } = tieOfScope(scope, mutant);
-  return explore(system, { properties });
-}
-
 const swarm = (seeds: number, mutant?: Mutant) =>
   Array(seeds).keys().flatMap((nth) => {
     const outcome = runSeed(nth + 1, { mutant, invariants: [] });
@@ -133,9 +127,11 @@ const RULES_OF_TAILS = ["share-the-fork-point", "skip-only-when-allowed", "full-
 const RARE_RULES = ["return-through-a-later-epoch", ...RULES_OF_TAILS];
 
 describe("the model obeys the protocol rules that the durability proof assumes", () => {
-  for (const scope of smallScopes.filter((name) => name in storageScopes)) {
-    it(`every step of the model configuration ${scope} obeys the rules that the proof assumes`, () => {
-      const { violation, complete } = search(scope);
+  // Scopes that the proof covers in full are checked together with their invariants.
+  const partly = smallScopes.filter((name) => name in storageScopes && !isCoveredByProof(name));
+  for (const scope of partly) {
+    it(`apart from forward backtracks, every step of the model configuration ${scope} obeys the rules that the proof assumes`, () => {
+      const { violation, complete } = searchProofRules(scope);
       assertEquals([violation, complete], [undefined, true]);
     });
   }
@@ -149,7 +145,10 @@ describe("the model obeys the protocol rules that the durability proof assumes",
   });
 
   it("a search takes back a released segment, and so exercises the proof's rule for its return", () => {
-    assertGreater(search("az-taken-back-late").checks["return-through-a-later-epoch"]!, 0);
+    assertGreater(
+      searchProofRules("az-taken-back-late").checks["return-through-a-later-epoch"]!,
+      0,
+    );
   });
 
   it("a simulation clones a tail that has skipped records, and so exercises the proof's rules for tails", () => {
@@ -172,9 +171,8 @@ const LOSSES = ["D1a", "D1b", "D1c", "D1e", "D2", "G6"];
 const UNSAFE_CHANGES = ["M1", "M2", "M3", "M5", "Q3", "R4", "R5", "R9"];
 
 describe("every planted bug that loses commits violates a rule that the durability proof assumes", () => {
-  // The proof does not cover forward backtracks.
   const losing = mutants.filter(({ name, scope, caughtBy }) =>
-    scope in storageScopes && storageScopes[scope]!.bounds.recovery?.forwardTo === undefined && (
+    isCoveredByProof(scope) && (
       LOSSES.includes(caughtBy) || CATCHES[name]?.rule === "commit-is-never-lost" ||
       storageScopes[scope]!.bounds.membership && UNSAFE_CHANGES.includes(caughtBy)
     )
@@ -184,7 +182,7 @@ describe("every planted bug that loses commits violates a rule that the durabili
       const isRule = (failure?: { property: string }) =>
         CHECKED.some(({ name }) => name === failure?.property);
       assert(
-        isRule(search(mutant.scope, mutant).violation) ||
+        isRule(searchProofRules(mutant.scope, mutant).violation) ||
           swarm(20, mutant).some(({ failure }) => isRule(failure)),
       );
     });

@@ -21,8 +21,8 @@ import {
 describe("an exhaustive search of the storage model finds no violation, and covers its state machines", () => {
   const charts: (readonly ChartCoverage[])[] = [];
   for (const scope of smallScopes.filter((scope) => !quickScopes.has(scope))) {
-    it(`the model checker finds no violation in any state of the bounded model ${scope}`, () => {
-      charts.push(assertScopeHolds(scope).exploration.charts);
+    it(`the model checker finds no violation of an invariant or of a rule of the proof in the bounded model ${scope}`, () => {
+      charts.push(assertScopeHolds(scope).charts);
     });
   }
 

@@ -5,17 +5,25 @@
  * @module
  */
 import { assert, assertEquals } from "@std/assert";
-import { type Exploration, explore } from "../../checker/mod.ts";
+import {
+  type Exploration,
+  explore,
+  memoizeTransitionRule,
+  type Properties,
+  type PropertyResults,
+} from "../../checker/mod.ts";
+import { storageScopes } from "../../model/basics.ts";
 import { print } from "../../traces/mod.ts";
-import { allInvariants } from "../invariants/catalogue.ts";
+import { allInvariants, invariantsFor } from "../invariants/catalogue.ts";
 import { livenessRequirements } from "../search/liveness_requirements.ts";
 import { counterexampleLengths, mutants } from "../mutants/catalogue.ts";
 import type { Mutant } from "../mutants/mutant.ts";
 import { tieOfScope } from "../proof/tie_of_scopes.ts";
 import { stateFactsOf } from "../refinement/observable_system.ts";
-import { refutedClaims } from "../witnesses/catalogue.ts";
+import { refutedClaims, witnessesOf } from "../witnesses/catalogue.ts";
+import { modelProperties } from "../search/properties.ts";
 import { recordedSmallRuns, systemOfScope } from "../search/scopes.ts";
-import { type Verification, verify, verifyLiveness, verifyPath } from "../search/verify.ts";
+import { verify, verifyLiveness, verifyPath } from "../search/verify.ts";
 import type { RefutedClaim } from "../witnesses/witness.ts";
 import { verdictsOn } from "./verdicts.ts";
 
@@ -58,19 +66,62 @@ function lengthOf({ name }: Mutant): number {
 const RECORD_COUNTS =
   "new counts are recorded by deno task verify --ledger spec/search/ledger.json";
 
-/** Asserts that no invariant is violated in a scope, and that its counts are as recorded. */
-export function assertScopeHolds(scope: string): Verification {
-  const run = verify(scope);
-  const { violation, complete, states, depth } = run.exploration;
-  const { statesWithoutSymmetry, transitions: steps } = run.exploration;
-  assertEquals([violation, complete, run.missing], [undefined, true, []]);
+/** Whether the proof covers every move of a scope. It does not cover forward backtracks. */
+export function isCoveredByProof(scope: string): boolean {
+  return scope in storageScopes && storageScopes[scope]!.bounds.recovery?.forwardTo === undefined;
+}
+
+/** Adds the rules of the proof to the invariants, so that one search checks both. */
+function withRules(invariants: Properties, rules: Properties): Properties {
+  const all = () => true;
+  const numbered = ({ violation }: PropertyResults) =>
+    violation && { ...violation, property: invariants.always.length + violation.property };
+  // The rules are memoized apart, because the invariants read much more of a state.
+  const brokenRuleIn = memoizeTransitionRule((step) =>
+    numbered(rules.onTransition(step, all, all))
+  );
+  return {
+    ...invariants,
+    always: [...invariants.always, ...rules.always],
+    onInitialState(state) {
+      const violation = numbered(rules.onInitialState!(state, all));
+      return { checks: [], witnessed: [], ...violation && { violation } };
+    },
+    onTransition(step, isSought, isChecked) {
+      const violation = brokenRuleIn(step);
+      const results = invariants.onTransition(step, isSought, isChecked);
+      return violation ? { ...results, violation } : results;
+    },
+  };
+}
+
+/** Checks every step of a scope against the invariants, and against the rules of the proof. */
+export function searchInvariantsAndRules(scope: string, mutant?: Mutant): Exploration {
+  const system = systemOfScope(scope, mutant);
+  const invariants = modelProperties(system, invariantsFor(system), witnessesOf(scope));
+  const properties = isCoveredByProof(scope)
+    ? withRules(invariants, tieOfScope(scope, mutant).properties)
+    : invariants;
+  return explore(system, { properties });
+}
+
+/**
+ * Asserts that a scope violates no invariant and no rule of the proof, that it reaches its
+ * witnesses, and that its counts are as recorded.
+ */
+export function assertScopeHolds(scope: string): Exploration {
+  const exploration = searchInvariantsAndRules(scope);
+  const { violation, complete, states, depth, witnesses } = exploration;
+  const { statesWithoutSymmetry, transitions: steps } = exploration;
+  const missing = witnessesOf(scope).filter(({ id }) => witnesses[id] === undefined);
+  assertEquals([violation, complete, missing], [undefined, true, []]);
   const recorded = recordedSmallRuns.find((entry) => entry.scope === scope)!;
   assertEquals(
     { ...recorded, states, statesWithoutSymmetry, steps, depth },
     recorded,
     RECORD_COUNTS,
   );
-  return run;
+  return exploration;
 }
 
 /** The name and the code of the invariant that catches a mutant, for the title of a test. */
