@@ -161,9 +161,9 @@ export class TransitionSystem {
   *successors(
     vector: Int32Array,
   ): Generator<{ readonly move: number; readonly after: Int32Array<ArrayBuffer> }> {
+    const after = new Int32Array(vector.length);
     for (let move = 0; move < this.moves; move++) {
-      const after = new Int32Array(vector.length);
-      if (this.step(vector, move, after)) yield { move, after };
+      if (this.step(vector, move, after)) yield { move, after: after.slice() };
     }
   }
 

@@ -108,7 +108,7 @@ Deno.test("`prove --out` proves every lemma of the durability proof, and exports
     const files = [...Deno.readDirSync(folder)].map(({ name }) => `${folder}/${name}`);
     assertEquals([files.length, proved.length], [obligations().length, obligations().length]);
     for (const file of files) {
-      const args = ["--finite-model-find", "--strict-parsing", "--tlimit=120000", file];
+      const args = ["--mbqi", "--strict-parsing", "--tlimit=120000", file];
       const { stdout } = await new Deno.Command("cvc5", { args }).output();
       assertEquals(new TextDecoder().decode(stdout), "unsat\n", file);
     }

@@ -8,13 +8,17 @@ const address = ({ host, port }: Node) => `${host}:${port}`;
 const clients = new Map<string, MongoClient>();
 
 function clientOf(node: Node): MongoClient {
-  const client = clients.get(address(node)) ?? new MongoClient(`mongodb://${address(node)}`, {
+  const known = clients.get(address(node));
+  if (known) return known;
+  const client = new MongoClient(`mongodb://${address(node)}`, {
     directConnection: true,
     serverSelectionTimeoutMS: 1000,
     minHeartbeatFrequencyMS: 100,
     retryWrites: false,
     writeConcern: { w: "majority", journal: true },
   });
+  // A client whose first connection fails closes itself, and rejects every later command.
+  client.once("topologyClosed", () => clients.delete(address(node)));
   clients.set(address(node), client);
   return client;
 }
