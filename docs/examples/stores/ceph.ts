@@ -93,7 +93,7 @@ function ceph(minSize: number) {
       await Promise.all(inRole("monitor", cluster).map((node) => node.start()));
       await Promise.all(inRole("server", cluster).map(addOsd));
       const pool = `ceph osd pool create rbd 1 --size 6; ceph osd pool set rbd min_size ${minSize}`;
-      await shell(writerOf(cluster), `${pool}; rbd create v1 --size 512K --object-size 4K`);
+      await shell(writerOf(cluster), `${pool}; rbd create v1 --size 4M --object-size 4K`);
     },
     create: (_, cluster) => promote(cluster),
     transact: (node, [operation], { volume, signal }) =>
