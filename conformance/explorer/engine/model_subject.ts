@@ -6,6 +6,7 @@
  */
 import type { AnyMachineSnapshot } from "xstate";
 import {
+  type ActorStep,
   actorStepsOf,
   explore,
   type GlobalState,
@@ -26,6 +27,7 @@ import {
   systemOfScope,
   witnessesOf,
 } from "../../../spec/verification.ts";
+import type { TraceEvent } from "../../../traces/mod.ts";
 import { type Chart, chartOf } from "../../chart/chart.ts";
 import type { ActorFrame, Choice, Finding, Frame, Lamp, SearchStatus } from "../frame.ts";
 import type { Beat } from "../stage.ts";
@@ -44,9 +46,18 @@ export interface SubjectSearch extends Pick<Search, "pathTo" | "neighbours"> {
 /** The maximum number of states to search for a state that satisfies a condition. */
 const MAX_STATES = 1_000_000;
 
+/** What has happened in one step of a path. */
+interface PastStep {
+  readonly name: string;
+  readonly events: readonly TraceEvent[];
+  readonly actorSteps: readonly ActorStep[];
+}
+
 export class ModelSubject {
   readonly #system: ObservableSystem;
   readonly #replay: (path: readonly string[]) => Replay;
+  /** The steps of the path that was shown last. The next path usually begins with most of them. */
+  #past: readonly PastStep[] = [];
 
   constructor(scope: string, mutant?: Mutant) {
     this.#system = systemOfScope(scope, mutant);
@@ -68,7 +79,8 @@ export class ModelSubject {
       system.eventsOf(step).some(({ kind }) => kind === "read")
     );
     const last = transitions.at(-1);
-    const taken = last ? actorStepsOf(last) : [];
+    const past = this.#follow(transitions);
+    const taken = past.at(-1)?.actorSteps ?? [];
     const actors = shownActors(system).map((name) => {
       const refused = refusals.filter(({ to }) => to === name).map(({ state, event, move }) => ({
         state: state as AnyMachineSnapshot,
@@ -80,14 +92,25 @@ export class ModelSubject {
     });
     const isStorage = scopes[system.name]!.kind === "storage";
     return {
-      beats: isStorage ? beatsOf(system as unknown as StorageSystem, played) : undefined,
+      beats: isStorage ? beatsOf(system as unknown as StorageSystem, played, past) : undefined,
       steps: path.map(sentenceOf),
       changes: last ? changesOf(system, last, actors) : [],
       choices: [...steps, ...reads].map(choiceOf),
       actors,
-      lamps: lampsOf(system, transitions, steps.every(({ move }) => move.fault)),
+      lamps: lampsOf(system, past, steps.every(({ move }) => move.fault)),
       example: exampleOf(shownActors(system).map((name) => [name, start.local(name)])),
     };
+  }
+
+  #follow(transitions: readonly ReplayedTransition[]): readonly PastStep[] {
+    let isKnown = true;
+    this.#past = transitions.map((step, nth) => {
+      const { name } = step.move;
+      isKnown &&= this.#past[nth]?.name === name;
+      if (isKnown) return this.#past[nth]!;
+      return { name, events: this.#system.eventsOf(step), actorSteps: actorStepsOf(step) };
+    });
+    return this.#past;
   }
 
   chart(key: string): Chart {
@@ -144,11 +167,11 @@ export class ModelSubject {
 /** The invariants that the steps of a path have triggered. */
 function lampsOf(
   system: ObservableSystem,
-  transitions: readonly ReplayedTransition[],
+  past: readonly PastStep[],
   isOver: boolean,
 ): Lamp[] {
   const monitor = new Monitor(invariantsFor(system));
-  const events = [headerOf(system), ...transitions.map((step) => system.eventsOf(step))];
+  const events = [headerOf(system), ...past.map((step) => [...step.events])];
   if (isOver) events.at(-1)!.push({ kind: "end" });
   const stepOfLine = events.flatMap((own, step) => own.map(() => step));
   events.flat().forEach((event, line) => monitor.take({ event, line, text: "" }));
@@ -197,11 +220,15 @@ function castOf({ actors, locations }: StorageSystem, state: GlobalState): Cast 
 }
 
 /** The picture before the last step, and after it. */
-function beatsOf(system: StorageSystem, { start, transitions }: Replay): Beat[] {
+function beatsOf(
+  system: StorageSystem,
+  { start, transitions }: Replay,
+  past: readonly PastStep[],
+): Beat[] {
   const picture = new ActorStage();
   const beats: Beat[] = [];
   for (const [nth, transition] of [undefined, ...transitions].entries()) {
-    for (const step of transition ? actorStepsOf(transition) : []) picture.follow("", step);
+    for (const step of past[nth - 1]?.actorSteps ?? []) picture.follow("", step);
     const messages = picture.takeMessages();
     const taken = picture.charts.takeTransitions();
     if (nth < transitions.length - 1) continue;
