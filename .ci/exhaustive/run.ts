@@ -7,7 +7,7 @@ import { inTempFolder } from "../../conformance/testing/commands.ts";
 const STAND_IN = `#!/bin/sh
 case "$(basename "$0") $*" in
   *"$BROKEN") eval "$HOW" ;;
-  *"task test"* | *" test --no-check") echo "ok | 2 passed (3 steps) | 0 failed (1s)" ;;
+  *"task test"* | *" --no-check") echo "ok | 2 passed (3 steps) | 0 failed (1s)" ;;
 esac`;
 
 async function assertEnds(broken: string, how: string, lastLine: string, shown = "") {
@@ -29,22 +29,29 @@ async function assertEnds(broken: string, how: string, lastLine: string, shown =
 
 if (Deno.build.os === "linux") {
   Deno.test("the CI script reports the total number of passed tests over all its test commands", () =>
-    assertEnds("nothing", "", "25 passed, 0 failed"));
+    assertEnds("nothing", "", "30 passed, 0 failed"));
 
-  for (const task of ["test --no-check", "task test", "task test:exhaustive"]) {
+  for (
+    const task of [
+      "test --filter Figure 3 --no-check",
+      "task test",
+      "task test:package",
+      "task test:exhaustive",
+    ]
+  ) {
     Deno.test(`the CI script fails if \`deno ${task}\` fails, is killed or runs no test`, async () => {
       const call = `deno@2.9.6 ${task}`;
       const summary = "FAILED | 1 passed | 1 failed (2 steps)";
-      await assertEnds(call, `echo "${summary}"; exit 1`, "21 passed, 3 failed", summary);
-      await assertEnds(call, 'echo "ok | 5 passed | 0 failed"; kill $$', "25 passed, 1 failed");
-      await assertEnds(call, "", "20 passed, 1 failed");
+      await assertEnds(call, `echo "${summary}"; exit 1`, "26 passed, 3 failed", summary);
+      await assertEnds(call, 'echo "ok | 5 passed | 0 failed"; kill $$', "30 passed, 1 failed");
+      await assertEnds(call, "", "25 passed, 1 failed");
     });
   }
 
   Deno.test("the CI script fails if a check or a background installation fails", async () => {
     const gates = ["task lint", "apt-get update -qq", "14.49.07", "github_campaign.yml"];
     for (const gate of gates) {
-      await assertEnds(gate, "echo no luck; exit 1", "25 passed, 1 failed", "no luck");
+      await assertEnds(gate, "echo no luck; exit 1", "30 passed, 1 failed", "no luck");
     }
   });
 }
