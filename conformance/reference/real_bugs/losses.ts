@@ -369,6 +369,21 @@ export const LOSSES: readonly Loss[] = [
     script: "minio_loses_acknowledged_writes_in_a_power_cut",
   },
   {
+    system: "MongoDB",
+    version: "8.3.7",
+    title: "a majority write is rolled back after one disk is lost",
+    claim: "`w: majority` with the journal; the manual warns that a resync can lose data",
+    breaks: "expectation",
+    cause:
+      "A member that restarts with an empty folder votes before it has copied any data. While " +
+      "the primary is down, it elects the member that lacks the write.",
+    known: "[documented](https://www.mongodb.com/docs/manual/tutorial/resync-replica-set-member/)",
+    store: "mongodb.ts",
+    options: "--only recovered-tail-is-wiped",
+    rules: LOST,
+    script: "mongodb_emptied_member_votes_and_a_majority_write_is_rolled_back",
+  },
+  {
     ...AFTER_A_FAILED_SYNC,
     system: "NATS",
     version: "2.15.1",
