@@ -1,4 +1,4 @@
-import { type Document, MongoClient } from "npm:mongodb@8.0.0";
+import { type Document, MongoClient, MongoServerSelectionError } from "npm:mongodb@8.0.0";
 import { type Cluster, defineStore, type Node, Rejected } from "@redoubt/redoubt/drive";
 
 type List = { _id: number; values: (number | string)[] };
@@ -63,7 +63,10 @@ const onHealthyNodes = (database: string, command: Document) => ({ nodes }: Clus
   Promise.all(
     nodes.filter((node) => node.isHealthy)
       .map((node) => clientOf(node).db(database).command(command)),
-  );
+  ).catch((error) => {
+    // A node that has just restarted does not listen yet. `drive` repeats a rejected request.
+    throw error instanceof MongoServerSelectionError ? new Rejected(error.message) : error;
+  });
 
 /** A replica set of three. Its timeouts are shorter than the defaults, to shorten the waits. */
 export default defineStore({
