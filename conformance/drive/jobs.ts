@@ -107,7 +107,7 @@ export async function runScenarios(
   const work = async (opening: Suite | Promise<Suite>) => {
     await using suite = await opening;
     for (const group of queue) {
-      if (group.length > 1) await suite.runAhead(group.flatMap(({ plans }) => plans as Plan[]));
+      if (group.length > 1) await suite.runAhead(group.map(({ plans }) => plans as Plan[]));
       for (const { scenario, index, plans } of group) {
         results.add(index, await suite.test(scenario, plans));
         if (!options.failFast || !results.hasFailure) continue;

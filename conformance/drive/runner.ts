@@ -44,6 +44,9 @@ export interface Group {
 /** Receives the index of each step of a run, and the seconds that have passed. */
 type OnStep = (index: number, seconds: number) => void;
 
+/** Receives the place that a batch has reached, such as "run 3, step 5". */
+type OnPlace = (place: string) => void;
+
 /** The most runs that share one start of the store's processes. */
 const BATCH = 256;
 
@@ -174,25 +177,25 @@ export class Runner implements AsyncDisposable {
   }
 
   /** Carries out plans of several scenarios in batches, before their scenarios ask for them. */
-  async runAhead(plans: readonly Plan[]): Promise<void> {
-    const count = await this.#runBatch(plans);
-    if (count > 0) await this.runAhead(plans.slice(count));
+  async runAhead(plans: readonly Plan[], onPlace: OnPlace): Promise<void> {
+    const count = await this.#runBatch(plans, onPlace);
+    if (count > 0) await this.runAhead(plans.slice(count), onPlace);
   }
 
   /**
    * Returns the run of the first of some plans, from a batch with the plans after it. Returns
    * undefined if the plan must be run on its own.
    */
-  async takeFromBatch(plans: readonly Plan[]): Promise<Run | undefined> {
+  async takeFromBatch(plans: readonly Plan[], onPlace: OnPlace): Promise<Run | undefined> {
     const plan = plans[0]!;
-    if (!this.#ahead.has(plan)) await this.#runBatch(plans);
+    if (!this.#ahead.has(plan)) await this.#runBatch(plans, onPlace);
     const run = this.#ahead.get(plan);
     this.#ahead.delete(plan);
     return run;
   }
 
   /** Carries out the first of some plans together, as far as they fit. Returns how many did. */
-  async #runBatch(plans: readonly Plan[]): Promise<number> {
+  async #runBatch(plans: readonly Plan[], onPlace: OnPlace): Promise<number> {
     const some = plans.slice(0, this.#mayBatch ? BATCH : 0);
     const end = some.findIndex((plan) => !fitsInBatch(plan));
     const batch = end < 0 ? some : some.slice(0, end);
@@ -206,9 +209,13 @@ export class Runner implements AsyncDisposable {
       const isOver = () => performance.now() > deadline;
       await inWaves(fitted, { timeoutSeconds, isOver }, (plan, slot) => {
         runs[slot] = this.#newRun(plan);
-        return runs[slot].record(this.connection.inSlot(slot), { seat });
+        const onStep = (index: number) => onPlace(`run ${slot + 1}, step ${index + 1}`);
+        return runs[slot].record(this.connection.inSlot(slot), { seat, onStep });
       });
-      await inWaves(runs, { timeoutSeconds }, (run) => run.recover());
+      await inWaves(runs, { timeoutSeconds }, (run, slot) => {
+        onPlace(`run ${slot + 1}, final reads`);
+        return run.recover();
+      });
       for (const run of runs) run.check();
       for (const [i, run] of runs.entries()) this.#ahead.set(batch[i]!, run);
       return runs.length;

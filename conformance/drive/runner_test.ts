@@ -50,6 +50,15 @@ describe("runs without faults share one start of the store, in batches", () => {
     assertEquals(slots, [0, 1, 2, -1]);
   });
 
+  it("a batch reports its progress before any scenario has a verdict", async () => {
+    const lines: string[] = [];
+    const scenarios = selectScenarios(["concurrent-commits", "backtrack-to-a-mark"]);
+    const onProgress = (text: string) => lines.push(text);
+    await runScenarios(batchingStore([], () => undefined), scenarios, { seed: 1, onProgress });
+    assertEquals(lines[0], "2 scenarios in batches, run 1, step 1");
+    assert(lines.includes("2 scenarios in batches, run 2, final reads"), `${lines}`);
+  });
+
   it("a run that fails in a batch is repeated alone before the store is accused", async () => {
     const slots: number[] = [];
     const { verdict } = await sequencesOn(

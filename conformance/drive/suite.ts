@@ -136,8 +136,10 @@ export class Suite implements AsyncDisposable {
   }
 
   /** Carries out the plans of several scenarios together. {@link test} then finds their runs. */
-  runAhead(plans: readonly Plan[]): Promise<void> {
-    return this.#runner.runAhead(plans);
+  runAhead(plansOfScenarios: readonly (readonly Plan[])[]): Promise<void> {
+    const subject = `${plansOfScenarios.length} scenarios in batches`;
+    const onPlace = (place: string) => this.#options.onProgress?.(`${subject}, ${place}`);
+    return this.#runner.runAhead(plansOfScenarios.flat(), onPlace);
   }
 
   /**
@@ -200,7 +202,10 @@ export class Suite implements AsyncDisposable {
       const count = plans.length > 1 ? `run ${i + 1} of ${plans.length}` : "";
       const place = plan.family === undefined ? count : stepText(plan.steps.at(-1)!);
       this.#report(scenario, place);
-      const run = scenario.isReplay ? undefined : await this.#runner.takeFromBatch(plans.slice(i));
+      const onPlace = (place: string) => this.#report(scenario, "in batches", place);
+      const run = scenario.isReplay
+        ? undefined
+        : await this.#runner.takeFromBatch(plans.slice(i), onPlace);
       const inBatch = run && this.#trialOf(scenario, run);
       if (inBatch?.verdict !== undefined && inBatch.verdict.verdict !== "unknown") {
         yield inBatch;
