@@ -73,3 +73,14 @@ Deno.test("the web explorer replays a bug's counterexample on the bug-free model
   assertEquals(engine.frame({ system, path: kept }).steps.length, kept.length);
   assertThrows(() => engine.frame({ system, path: path.slice(0, kept.length + 1) }));
 });
+
+Deno.test("the web explorer shows the same frame for a path, whichever path it has shown before", () => {
+  const engine = new Engine();
+  const start = ["volume.creates", "writer.allocates"];
+  const { choices } = engine.frame({ system: "tiny", path: start });
+  assert(choices.length > 1);
+  for (const { move } of choices) {
+    const trail = { system: "tiny", path: [...start, move] };
+    assertEquals(engine.frame(trail), new Engine().frame(trail), move);
+  }
+});
