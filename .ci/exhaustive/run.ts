@@ -10,8 +10,9 @@ case "$(basename "$0") $*" in
   *"task test"* | *" --no-check") echo "ok | 2 passed (3 steps) | 0 failed (1s)" ;;
 esac`;
 
-async function assertEnds(broken: string, how: string, lastLine: string, shown = "") {
-  await inTempFolder(async (folder) => {
+/** Runs the script, asserts its last line and a part of its output, and returns the output. */
+function assertEnds(broken: string, how: string, lastLine: string, shown = ""): Promise<string> {
+  return inTempFolder(async (folder) => {
     await Deno.mkdir(`${folder}/.ci`);
     await Deno.copyFile(new URL("../run", import.meta.url), `${folder}/.ci/run`);
     await Deno.writeTextFile(`${folder}/.ci/nats_server`, '#!/bin/sh\nmkdir "$1"', { mode: 0o755 });
@@ -24,12 +25,24 @@ async function assertEnds(broken: string, how: string, lastLine: string, shown =
     assertEquals(out.trimEnd().split("\n").at(-1), lastLine, out);
     assertEquals(code, lastLine.endsWith(" 0 failed") ? 0 : 1);
     assertStringIncludes(out, shown);
+    return out;
   });
 }
 
 if (Deno.build.os === "linux") {
-  Deno.test("the CI script reports the total number of passed tests over all its test commands", () =>
-    assertEnds("nothing", "", "30 passed, 0 failed"));
+  Deno.test("the CI script reports the total number of passed tests over all its test commands", async () => {
+    await assertEnds("nothing", "", "30 passed, 0 failed");
+  });
+
+  Deno.test("the CI script repeats the title and the error of a failed test at the end of its log", async () => {
+    const how = `echo 'Deno.test("a sum", () => { throw Error("off by one"); })' >sum_test.js
+      "${Deno.execPath()}" test sum_test.js`;
+    const out = await assertEnds("task test:live", how, "25 passed, 1 failed");
+    const end = out.slice(out.indexOf("== what has failed"));
+    for (const part of ["FAILED: real servers", "a sum", "error: Error: off by one"]) {
+      assertStringIncludes(end, part);
+    }
+  });
 
   for (
     const task of [

@@ -14,10 +14,10 @@ export async function runCli(...args: string[]): Promise<CapturedOutput & { code
 }
 
 /** Gives a test a folder of its own, and removes it afterwards. */
-export async function inTempFolder(use: (folder: string) => void | Promise<void>): Promise<void> {
+export async function inTempFolder<T>(use: (folder: string) => T | Promise<T>): Promise<T> {
   const folder = await Deno.makeTempDir();
   try {
-    await use(folder);
+    return await use(folder);
   } finally {
     await Deno.remove(folder, { recursive: true });
   }
