@@ -249,6 +249,24 @@ describe("an event that an actor emits is delivered to its configured receiver w
     assertEquals(explore(office({})).states, 4);
   });
 
+  it("the model checker tells apart the senders of equal events on equal routes", () => {
+    const moves = ["first", "second"].map((to) => ({
+      name: to,
+      plan: () => [{ to, event: { type: "ask" }, routes: { answer: "client" } }],
+    }));
+    const system = { name: "office", actors: { first: clerk, second: clerk, client }, moves };
+    const properties = stateProperties({
+      "only the first answers": (at) => !heard(at).includes("1 from second"),
+    });
+    assertEquals(explore(system, { properties }).violation?.path, ["second"]);
+  });
+
+  it("the model checker drops an event on a lossy link, although a reliable link has the same route", () => {
+    const [reliable] = office({ routes: { answer: "client" } }).moves;
+    const moves = [{ ...reliable!, name: "asks reliably" }, ...asked.moves];
+    assertEquals(explore({ ...asked, moves }).states, 4);
+  });
+
   it("the model checker finds and reproduces a violation that depends on events passed between actors", () => {
     const properties = stateProperties({ "two answers are enough": (at) => heard(at).length < 2 });
     assertEquals(explore(asked, { properties }).violation?.path, ["asks", "asks"]);
