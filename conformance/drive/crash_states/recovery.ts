@@ -46,6 +46,8 @@ class Stall extends Error {}
 
 type Awaited = Pick<HistoryEvent, "awaited" | "volume" | "mark" | "nodes" | "operation">;
 
+type Backtrack = Requests["backtrack"];
+
 /** One recovery. Its parts do nothing once the store has stalled. */
 export class Recovery {
   /** What has happened since the crash. */
@@ -81,11 +83,10 @@ export class Recovery {
    */
   async resume(load: Loader | undefined, reads = true): Promise<void> {
     const { interrupted } = this.#situation;
+    const halfDone = interrupted?.f === "backtrack" ? backtrackOf(interrupted) : undefined;
     await this.#untilStall(async () => {
-      await this.#start(load);
-      if (interrupted?.f === "backtrack") {
-        await this.#restore(interrupted.volume!, interrupted.mark!);
-      }
+      await this.#start(load, halfDone);
+      if (halfDone !== undefined) await this.#restore(halfDone);
       if (reads) await this.#readAll();
       for (const volume of this.#volumes) await this.#commit(volume);
       if (interrupted !== undefined) await this.#repeat(interrupted);
@@ -101,7 +102,8 @@ export class Recovery {
       if (!this.#connection.can("backtrack")) return;
       for (const [volume, marks] of Object.entries(this.#situation.volumes)) {
         for (const mark of marks.toReversed()) {
-          if (await this.#restore(volume, mark)) await this.#read(volume);
+          const [kind] = kindsFor("backtrack", this.#situation.kinds[mark], this.#connection.store);
+          if (await this.#restore({ volume, mark, ...kind && { kind } })) await this.#read(volume);
         }
       }
     });
@@ -129,11 +131,16 @@ export class Recovery {
     return reply;
   }
 
-  async #start(load?: Loader): Promise<void> {
+  /**
+   * @param halfDone An interrupted backtrack, which is repeated after a failed start. A server that is
+   * restored offline does not start before that.
+   */
+  async #start(load?: Loader, halfDone?: Backtrack): Promise<void> {
     const node = this.#node;
     this.#starts = 0;
     await this.#insist({ awaited: "return", nodes: [node] }, async () => {
       this.#starts++;
+      if (halfDone !== undefined && this.#starts > 1) await this.#send("backtrack", halfDone);
       if (load === undefined || this.#starts > 1) return await this.#send("restart", { node });
       const request = { process: "recovery", f: "restart", node };
       this.#record({ type: "invoke", ...request });
@@ -261,10 +268,9 @@ export class Recovery {
   }
 
   /** Returns false if the store does not support that backtrack. */
-  async #restore(volume: string, mark: string): Promise<boolean> {
-    const [kind] = kindsFor("backtrack", this.#situation.kinds[mark], this.#connection.store);
-    const backtrack = () => this.#send("backtrack", { volume, mark, ...kind && { kind } });
-    return (await this.#insist({ awaited: "restore", mark }, backtrack)).outcome === "ok";
+  async #restore(backtrack: Backtrack): Promise<boolean> {
+    const what = { awaited: "restore", mark: backtrack.mark } as const;
+    return (await this.#insist(what, () => this.#send("backtrack", backtrack))).outcome === "ok";
   }
 
   /**
@@ -286,6 +292,10 @@ export class Recovery {
     }
     if (f === "clone" && outcome === "ok") this.#volumes.push(request.as!);
   }
+}
+
+function backtrackOf({ volume, mark, kind }: HistoryEvent): Backtrack {
+  return { volume: volume!, mark: mark!, ...kind && { kind } };
 }
 
 function endOf({ outcome, error }: Reply): Pick<HistoryEvent, "type" | "error"> {

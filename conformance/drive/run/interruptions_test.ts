@@ -121,6 +121,19 @@ describe("a fault inside an operation finds the bugs that a fault between operat
     assertEquals([rulesOf(run), run.misses], [[], []]);
   });
 
+  it("a store passes if its nodes start only once a backtrack that died at a request is repeated", async () => {
+    const store = restoredOffline({});
+    const onBucket: Adapter = {
+      ...store,
+      hello: async () => ({ ...await store.hello(), bucket: true }),
+      intercept: () => ({ outcome: "ok" }),
+      release: () => ({ outcome: "ok" }),
+    };
+    const steps = "commit 1; mark v1 m1; commit 1; during backtrack v1 m1 at write 1 die";
+    const run = await runOf(onBucket, steps);
+    assertEquals([rulesOf(run), run.misses], [[], []]);
+  });
+
   it("an interrupted backtrack is repeated again after the store has rejected it", async () => {
     const run = await runOf(restoredOffline({ rejections: 1 }), HALF_DONE);
     assertEquals([rulesOf(run), run.misses], [[], []]);

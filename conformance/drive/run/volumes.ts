@@ -104,7 +104,10 @@ export class Volumes {
     if (reason !== undefined) return impossible(reason);
     const { do: f, ...fields } = operation;
     const reply = await this.#session.act(f, { ...fields, ...where } as never);
-    if (f === "backtrack" && reply.outcome === "unknown") this.#clients.suspend(operation.volume);
+    if (f === "backtrack" && reply.outcome === "unknown") {
+      this.#clients.suspend(operation.volume);
+      this.#halfDone.set(operation.volume, operation);
+    }
     return await this.#conclude(operation, reply, false);
   }
 
