@@ -221,23 +221,36 @@ export class Search {
    * fails. What has just happened at that point is what the store did too early.
    */
   async #rootOf(trial: Trial): Promise<Trial> {
-    const { point, damage } = trial.state;
-    const milder = point.states.slice(0, point.states.indexOf(trial.state)).filter(isCandidate);
-    const earlier = point.previous?.states.filter(({ damage: { act, manner } }) =>
-      act === undefined || act === damage.act && manner === damage.manner
-    );
-    for (const state of [...milder, ...earlier ?? []]) {
+    const mildest = await this.#follow(trial, milderThan);
+    const first = await this.#follow(mildest, earlierThan);
+    return first === mildest ? first : await this.#rootOf(first);
+  }
+
+  /** Goes from a trial to its first neighbour that fails too, and on from there until none does. */
+  async #follow(trial: Trial, neighboursOf: (state: CrashState) => CrashState[]): Promise<Trial> {
+    for (const state of neighboursOf(trial.state)) {
+      const folders = this.#laboratory.folders.size;
+      this.#options.onProgress(`looking for the cause of state ${this.checked}, folder ${folders}`);
       const other = await this.#laboratory.check(state);
       const isWeaker = this.#isNote(other) && !this.#isNote(trial);
-      if (other.rules.length > 0 && !isWeaker) return await this.#rootOf(other);
+      if (other.rules.length > 0 && !isWeaker) return await this.#follow(other, neighboursOf);
     }
     return trial;
   }
 }
 
-/** A tear is a cause of its own, unless a kill or a plain loss does the same harm. */
-function isCandidate({ damage: { tier } }: CrashState): boolean {
-  return tier === "kill" || tier === "lost";
+/** The milder states at a state's point. A tear is a cause of its own, so none of them is torn. */
+function milderThan(state: CrashState): CrashState[] {
+  const { states } = state.point;
+  return states.slice(0, states.indexOf(state))
+    .filter(({ damage: { tier } }) => tier === "kill" || tier === "lost");
+}
+
+/** The states at the point before a state's own, after a kill or with the same damage. */
+function earlierThan({ point, damage }: CrashState): CrashState[] {
+  return (point.previous?.states ?? []).filter(({ damage: { act, manner } }) =>
+    act === undefined || act === damage.act && manner === damage.manner
+  );
 }
 
 /** The first item of each list, then the second of each, and so on. */
