@@ -194,8 +194,8 @@ export class Nodes {
     const rescue = async (since: number) => {
       if (!isComplete() || !this.#isStuck(since, session.recovery)) return false;
       if (await this.#finishBacktracks()) return true;
-      // A node cannot be repaired from nodes that have given up.
-      const killed = await this.#killSuspects();
+      // A node that has given up does not return by itself, and no other node can be repaired from it.
+      const killed = await this.#killSuspects(left());
       for (const node of killed) nodes.add(node);
       return killed.length > 0;
     };
@@ -262,14 +262,19 @@ export class Nodes {
     return connection.now - since >= Math.min(TIMEOUTS_BEFORE_REVIVAL * timeout, patience);
   }
 
-  /** Kills the running nodes that may have given up. Returns those killed. */
-  async #killSuspects(): Promise<string[]> {
+  /**
+   * Kills the running nodes that may have given up. Returns those killed.
+   *
+   * @param awaited The nodes that still count as faulty only because they have not returned.
+   */
+  async #killSuspects(awaited: readonly string[] = []): Promise<string[]> {
     const { connection } = this.#session;
     const { faulty, shaken, impaired } = this.#health;
-    const suspects = [...shaken.union(impaired)].filter((node) => !faulty.has(node));
+    const inService = [...shaken.union(impaired)].filter((node) => !faulty.has(node));
+    const suspects = [...inService, ...awaited.filter((node) => shaken.has(node))];
     const toCrash = suspects.filter((node) => !impaired.has(node));
     if (connection.can("crash")) await this.#inject(crash, toCrash);
     await this.#wipeIfClaimed(suspects.filter((node) => impaired.has(node)));
-    return suspects.filter((node) => faulty.has(node));
+    return suspects.filter((node) => faulty.has(node) && !shaken.has(node));
   }
 }

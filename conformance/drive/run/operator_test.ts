@@ -179,3 +179,21 @@ describe("the fault injector reports a stall only under faults that the database
     assertStringIncludes(violated[0]!.violation!.why, "b did not return");
   });
 });
+
+describe("the operator restarts a node that keeps running after a disk fault, but does not rejoin", () => {
+  const SCHEDULE = "commit 1; fill-disk node2; heal all; commit 1";
+  const reject = () => ({ outcome: "failed" } as const);
+
+  it("a store passes if a node rejoins after a full disk only once it is restarted", async () => {
+    const run = await runOf({ ...diskStore(), heal: reject }, SCHEDULE);
+    assertEquals([rulesOf(run), run.misses], [[], []]);
+    assertEquals(requestsOf(run).slice(-2), ["crash b", "restart b"]);
+  });
+
+  for (const request of ["crash", "restart"]) {
+    it(`a store has stalled if a node does not rejoin after a full disk, and its ${request} fails`, async () => {
+      const run = await runOf({ ...diskStore(), heal: reject, [request]: reject }, SCHEDULE);
+      assertEquals(rulesOf(run), ["store-makes-progress"]);
+    });
+  }
+});
