@@ -51,13 +51,16 @@ const nodeThatIs = (role: string, { nodes }: Cluster) =>
 const allRun = (nodes: readonly Node[]) =>
   Promise.all(nodes.map((node) => call(`${url(node, "patroni")}/health`)));
 
-/** Throws unless the primary waits for the standby that Patroni would promote. */
+/** Throws unless all standbys stream, and the primary waits for the one that Patroni would promote. */
 async function assertCanFailOver(cluster: Cluster) {
   const [primary, next] = [await nodeThatIs("primary", cluster), await nodeThatIs("sync", cluster)];
   const { replication = [] } = JSON.parse(await call(`${url(primary, "patroni")}/patroni`));
+  // A former primary is unusable if its source fails while it is being rewound.
+  const streams = replication.filter(({ state }: Record<string, string>) => state === "streaming");
+  if (streams.length < cluster.nodes.length - 1) throw new Error("a standby does not stream");
   const isAwaited = (one: Record<string, string>) =>
     one.application_name === next.name && one.sync_state === "sync";
-  if (!replication.some(isAwaited)) {
+  if (!streams.some(isAwaited)) {
     throw new Error(`${primary.name} does not wait for ${next.name}`);
   }
 }
@@ -67,7 +70,9 @@ export default defineSqlStore({
   nodes: 3,
   tolerates: { down: "node", wiped: "node" },
   consistency: "serializable",
+  timeoutSeconds: 4,
   recoverySeconds: 60,
+  state: () => ({ isRejoining: false }),
   install: (node, cluster) =>
     writeFileSync(`${node.dir}/patroni.yml`, JSON.stringify(settingsOf(node, cluster))),
   async setUp(cluster) {
@@ -100,15 +105,23 @@ export default defineSqlStore({
     return session;
   },
   writer: async (_, cluster) => (await nodeThatIs("primary", cluster)).name,
-  // Only the synchronous standby is eligible.
+  // Patroni replaces a failed primary by itself. Its manual `/failover` may lose commits, because it
+  // also takes a standby that only believes that it is synchronous. `/switchover` checks that.
   async failover(cluster) {
+    const leader = await nodeThatIs("primary", cluster);
     const next = await nodeThatIs("sync", cluster).catch(() => undefined);
-    if (next === undefined) return await nodeThatIs("primary", cluster);
-    await call(`${url(next, "patroni")}/failover`, { candidate: next.name });
+    // A switchover would make a rejoining cluster begin its wait for a synchronous standby anew.
+    if (next === undefined || cluster.state.isRejoining) return;
+    await call(`${url(leader, "patroni")}/switchover`, {
+      leader: leader.name,
+      candidate: next.name,
+    });
   },
   // Patroni takes seconds to name a new synchronous standby, and by design cannot fail over until then.
   async rejoin(_, cluster) {
-    if (cluster.nodes.every((node) => node.isHealthy)) await assertCanFailOver(cluster);
+    cluster.state.isRejoining = cluster.nodes.every((node) => node.isHealthy);
+    if (cluster.state.isRejoining) await assertCanFailOver(cluster);
+    cluster.state.isRejoining = false;
   },
   async repair(node, { nodes }) {
     if (!node.isRunning) {
