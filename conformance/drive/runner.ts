@@ -41,10 +41,7 @@ export interface Group {
   takesPadding?: Promise<boolean>;
 }
 
-/** Receives the index of each step of a run, and the seconds that have passed. */
-type OnStep = (index: number, seconds: number) => void;
-
-/** Receives the place that a batch has reached, such as "run 3, step 5". */
+/** Receives the place that a run or a batch has reached, such as "run 3, step 5". */
 type OnPlace = (place: string) => void;
 
 /** The most runs that share one start of the store's processes. */
@@ -138,8 +135,8 @@ export class Runner implements AsyncDisposable {
    *
    * @throws {AdapterError} If the adapter is at fault. The history so far is saved.
    */
-  async run(scenario: string, plan: Plan, onStep?: OnStep): Promise<Run> {
-    const run = await this.#execute(scenario, plan, onStep);
+  async run(scenario: string, plan: Plan, onPlace?: OnPlace): Promise<Run> {
+    const run = await this.#execute(scenario, plan, onPlace);
     if (run.violated.length > 0 && this.#options.out && this.connection.can("inspect")) {
       await this.connection.call("inspect", { keep: join(dirname(run.logs), DISKS) });
     }
@@ -209,13 +206,12 @@ export class Runner implements AsyncDisposable {
       const isOver = () => performance.now() > deadline;
       await inWaves(fitted, { timeoutSeconds, isOver }, (plan, slot) => {
         runs[slot] = this.#newRun(plan);
-        const onStep = (index: number) => onPlace(`run ${slot + 1}, step ${index + 1}`);
-        return runs[slot].record(this.connection.inSlot(slot), { seat, onStep });
+        return runs[slot].record(this.connection.inSlot(slot), {
+          seat,
+          onPlace: (place) => onPlace(`run ${slot + 1}, ${place}`),
+        });
       });
-      await inWaves(runs, { timeoutSeconds }, (run, slot) => {
-        onPlace(`run ${slot + 1}, final reads`);
-        return run.recover();
-      });
+      await inWaves(runs, { timeoutSeconds }, (run) => run.recover());
       for (const run of runs) run.check();
       for (const [i, run] of runs.entries()) this.#ahead.set(batch[i]!, run);
       return runs.length;
@@ -243,12 +239,12 @@ export class Runner implements AsyncDisposable {
     this.connection = await Connection.open(target, this.#options.signal);
   }
 
-  async #execute(scenario: string, plan: Plan, onStep: OnStep = () => {}): Promise<Run> {
+  async #execute(scenario: string, plan: Plan, onPlace?: OnPlace): Promise<Run> {
     const run = this.#newRun(await this.#fitted(plan));
     try {
       // Load on the machine does not slow down virtual time.
       using seat = this.connection.can("tick") ? ALONE : await this.#group.crowd.enter();
-      await run.execute(this.connection, { wantsEvents: !this.#options.valuesOnly, seat, onStep });
+      await run.execute(this.connection, { wantsEvents: !this.#options.valuesOnly, seat, onPlace });
       return run;
     } catch (error) {
       // A run that is limited by time may have hours of history, which `check` can still read.

@@ -1,7 +1,7 @@
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { sleep } from "../runtime/processes.ts";
-import { resultOf } from "../testing/stores.ts";
+import { diskStore, resultOf } from "../testing/stores.ts";
 import { versionedStore, type VersionQuirk } from "../testing/versioned_stores.ts";
 import { runScenarios } from "./jobs.ts";
 import type { Adapter } from "./protocol/protocol.ts";
@@ -57,6 +57,13 @@ describe("runs without faults share one start of the store, in batches", () => {
     await runScenarios(batchingStore([], () => undefined), scenarios, { seed: 1, onProgress });
     assertEquals(lines[0], "2 scenarios in batches, run 1, step 1");
     assert(lines.includes("2 scenarios in batches, run 2, final reads"), `${lines}`);
+  });
+
+  it("a run outside a batch reports its final reads and its final restart as progress", async () => {
+    const lines: string[] = [];
+    const onProgress = (text: string) => lines.push(text);
+    await runScenarios(diskStore(), selectScenarios(["node-down"]), { seed: 1, onProgress });
+    assertEquals(lines.slice(-2), ["node-down, final reads", "node-down, final restart"]);
   });
 
   it("a run that fails in a batch is repeated alone before the store is accused", async () => {

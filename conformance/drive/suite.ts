@@ -244,12 +244,7 @@ export class Suite implements AsyncDisposable {
   }
 
   #run(scenario: Scenario, plan: Plan, place: string): Promise<Run> {
-    return this.#runner.run(scenario.name, plan, (index, seconds) => {
-      const step = plan.seconds === undefined
-        ? `step ${index + 1}`
-        : `${Math.floor(seconds)} of ${plan.seconds} s`;
-      this.#report(scenario, place, step);
-    });
+    return this.#runner.run(scenario.name, plan, (step) => this.#report(scenario, place, step));
   }
 
   async #conclude(scenario: Scenario, tally: Tally, shown?: Cause): Promise<ScenarioResult> {

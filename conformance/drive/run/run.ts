@@ -38,8 +38,8 @@ export interface RunOptions {
   readonly wantsEvents?: boolean;
   /** The run's share of the machine, if other runs are beside it. */
   readonly seat?: Seat | undefined;
-  /** Called before each step, with its index and the seconds that have passed. */
-  readonly onStep?: (index: number, seconds: number) => void;
+  /** Receives each place that the run reaches, such as "step 5" or "final reads". */
+  readonly onPlace?: ((place: string) => void) | undefined;
 }
 
 /** A run of a plan. Its history can be read even if one of its parts throws. */
@@ -187,11 +187,15 @@ export class Run {
       const passed = (session.connection.now - began) / 1000;
       if (passed >= (seconds ?? Infinity) || session.hasStalled) break;
       this.#options.seat?.release();
-      this.#options.onStep?.(i, passed);
+      const place = seconds === undefined
+        ? `step ${i + 1}`
+        : `${Math.floor(passed)} of ${seconds} s`;
+      this.#options.onPlace?.(place);
       taken.push(step);
       await this.#operator.take(step, plan.steps.slice(i + 1));
       if (seconds !== undefined && await this.#hasFailedSoFar()) break;
     }
+    this.#options.onPlace?.("final reads");
     return taken;
   }
 
@@ -218,6 +222,7 @@ export class Run {
 
   /** Restarts every node, reads everything again, restores the marks, and asks the adapter what else it knows. */
   async recover(): Promise<void> {
+    this.#options.onPlace?.("final restart");
     const { connection, clients } = this.#operator.session;
     if (!this.plan.lacksRestart) this.doubt = await this.#operator.recover();
     if (!this.#operator.session.hasStalled) this.#endOfRestart = this.history.length;
