@@ -124,6 +124,19 @@ export const LOSSES: readonly Loss[] = [
   {
     system: "Galera",
     version: "for MariaDB 10.11.19",
+    title: "the other nodes apply a statement that has failed",
+    claim: "atomic statements and equal nodes, without a binary log, which is the default",
+    breaks: "promise",
+    cause: "A large statement fails inside a transaction, which is then committed. Only its own " +
+      "node undoes all of the statement. No fault is needed, and `log_bin` prevents it.",
+    store: "galera.ts",
+    options: "--only maintenance-of-much-data --variant binlog=off",
+    rules: ["values-appear-once"],
+    script: "galera_replicates_the_rows_of_a_failed_statement",
+  },
+  {
+    system: "Galera",
+    version: "for MariaDB 10.11.19",
     title: "a node is corrupt after a state transfer and a power cut",
     claim: "the log is synced at each commit, and `rsync` is the default transfer",
     breaks: "expectation",

@@ -11,7 +11,7 @@ const options = ({ dir }: Node) => [
   ...["--innodb-log-file-size=16M", "--innodb-buffer-pool-size=32M", "--skip-name-resolve"],
 ];
 
-const server = (node: Node, { nodes }: Cluster) => [
+const server = (node: Node, { nodes, variant }: Cluster) => [
   ...["env", `BASH_ENV=${node.dir}/bashrc`],
   ...["mariadbd", ...options(node), `--port=${node.port}`, "--skip-grant-tables"],
   ...["--innodb-flush-log-at-trx-commit=1", "--innodb-snapshot-isolation", "--wsrep-sync-wait=1"],
@@ -19,6 +19,7 @@ const server = (node: Node, { nodes }: Cluster) => [
   ...["--wsrep-on", "--wsrep-provider=/usr/lib/galera/libgalera_smm.so"],
   ...["--wsrep-provider-options=gcache.size=16M", `--wsrep-node-address=${node.host}`],
   `--wsrep-cluster-address=gcomm://${nodes.map(({ host }) => host)}`,
+  ...variant.binlog === "on" ? ["--log-bin=binlog", "--log-slave-updates", "--sync-binlog=1"] : [],
 ];
 
 /** Finds the last commit on a node's disk, as MariaDB's service does before each start. */
@@ -87,6 +88,7 @@ export default defineSqlStore({
   consistency: "snapshot-isolation",
   recoverySeconds: 90,
   dialect: { text: "LONGTEXT" },
+  variants: { binlog: ["off", "on"] },
   state: () => ({ isCreated: false }),
   async install(node) {
     // The script of a state transfer runs `sync`, which would also sync the disks of other nodes.
