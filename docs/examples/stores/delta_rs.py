@@ -9,8 +9,12 @@ from deltalake.exceptions import CommitFailedError
 
 REJECTIONS = (CommitFailedError,)
 
-# The default is a week, in which a vacuum would delete nothing. No call overlaps with a vacuum.
-RETENTION = {"delta.deletedFileRetentionDuration": "interval 0 seconds"}
+SETTINGS = {
+    # The default is a week, in which a vacuum would delete nothing. No call overlaps with a vacuum.
+    "delta.deletedFileRetentionDuration": "interval 0 seconds",
+    # Few runs reach the default of 100 commits, and each read replays the log since the checkpoint.
+    "delta.checkpointInterval": "10",
+}
 
 
 class Connection:
@@ -20,7 +24,7 @@ class Connection:
         self.marks = Path(folder, "marks")
         self.marks.mkdir(exist_ok=True)
         schema = Schema([Field("key", "long"), Field("value", "string"), Field("time", "long")])
-        self.table = DeltaTable.create(f"{folder}/lists", schema, "ignore", configuration=RETENTION)
+        self.table = DeltaTable.create(f"{folder}/lists", schema, "ignore", configuration=SETTINGS)
 
     def append(self, volume, key, value):
         columns = {

@@ -1,5 +1,5 @@
 import { connect, type Table } from "npm:@lancedb/lancedb@0.40.0";
-import { defineStore } from "@redoubt/redoubt/drive";
+import { defineStore, Unsupported } from "@redoubt/redoubt/drive";
 import { ON_TABLES, rejected } from "./lancedb.ts";
 import { takingTurns } from "./turns.ts";
 
@@ -14,7 +14,10 @@ async function open(dir: string) {
     if (!tables.has(name)) tables.set(name, await branches.checkout(name));
     return tables.get(name)!;
   };
-  return { branches, tables, table };
+  // LanceDB cannot delete a branch from which another was made, so such a branch stays unused.
+  const isParent = async (name: string) =>
+    Object.values(await branches.list()).some(({ parentBranch }) => parentBranch === name);
+  return { branches, tables, table, isParent };
 }
 
 export default takingTurns(defineStore<Awaited<ReturnType<typeof open>>>({
@@ -23,17 +26,14 @@ export default takingTurns(defineStore<Awaited<ReturnType<typeof open>>>({
   // `lancedb.ts` shows what a power cut does.
   survivesPowerCuts: false,
   open,
-  async clone({ branches, tables, table }, { volume, as, mark }) {
+  async clone({ branches, tables, table, isParent }, { volume, as, mark }) {
+    if (await isParent(as)) throw new Unsupported("the parent of a branch keeps its name");
     const tags = await (await table(volume)).tags();
     const version = mark === undefined ? undefined : await tags.getVersion(mark);
     tables.set(as, await branches.create(as, volume, version).catch(rejected));
   },
-  async delete({ branches, tables }, { volume }) {
-    // LanceDB cannot delete a branch from which another was made, so such a branch stays unused.
-    const isParent = Object.values(await branches.list()).some((one) =>
-      one.parentBranch === volume
-    );
-    if (!isParent) await branches.delete(volume);
+  async delete({ branches, tables, isParent }, { volume }) {
+    if (!await isParent(volume)) await branches.delete(volume);
     tables.delete(volume);
   },
 }));

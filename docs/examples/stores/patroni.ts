@@ -42,27 +42,35 @@ async function call(target: string, body?: object) {
 }
 
 /** Finds the node whose Patroni reports a role, such as `primary` or `synchronous`. */
-const nodeThatIs = (role: string, { nodes }: Cluster) =>
-  Promise.any(
-    nodes.filter((node) => node.isHealthy)
-      .map((node) => call(`${url(node, "patroni")}/${role}`).then(() => node)),
-  ).catch(() => Promise.reject(new Error(`no node is ${role}`)));
+const nodeThatIs = (role: string, nodes: readonly Node[]) =>
+  Promise.any(nodes.map((node) => call(`${url(node, "patroni")}/${role}`).then(() => node)))
+    .catch(() => Promise.reject(new Error(`no node is ${role}`)));
+
+const healthyIn = ({ nodes }: Cluster) => nodes.filter((node) => node.isHealthy);
 
 const allRun = (nodes: readonly Node[]) =>
   Promise.all(nodes.map((node) => call(`${url(node, "patroni")}/health`)));
 
 /** Throws unless all standbys stream, and the primary waits for the one that Patroni would promote. */
-async function assertCanFailOver(cluster: Cluster) {
-  const [primary, next] = [await nodeThatIs("primary", cluster), await nodeThatIs("sync", cluster)];
+async function assertCanFailOver({ nodes }: Cluster) {
+  const primary = await nodeThatIs("primary", nodes);
+  const next = await nodeThatIs("sync", nodes);
   const { replication = [] } = JSON.parse(await call(`${url(primary, "patroni")}/patroni`));
   // A former primary is unusable if its source fails while it is being rewound.
   const streams = replication.filter(({ state }: Record<string, string>) => state === "streaming");
-  if (streams.length < cluster.nodes.length - 1) throw new Error("a standby does not stream");
+  if (streams.length < nodes.length - 1) throw new Error("a standby does not stream");
   const isAwaited = (one: Record<string, string>) =>
     one.application_name === next.name && one.sync_state === "sync";
   if (!streams.some(isAwaited)) {
     throw new Error(`${primary.name} does not wait for ${next.name}`);
   }
+}
+
+/** Patroni takes seconds to name a new synchronous standby, and by design cannot fail over until then. */
+async function rejoin(node: Node, cluster: Cluster<{ isRejoining: boolean }>) {
+  cluster.state.isRejoining = cluster.nodes.every((one) => one === node || one.isHealthy);
+  if (cluster.state.isRejoining) await assertCanFailOver(cluster);
+  cluster.state.isRejoining = false;
 }
 
 export default defineSqlStore({
@@ -98,18 +106,18 @@ export default defineSqlStore({
       ],
     },
   },
-  create: (_, cluster) => Promise.all([allRun(cluster.nodes), nodeThatIs("sync", cluster)]),
+  create: (_, { nodes }) => Promise.all([allRun(nodes), nodeThatIs("sync", nodes)]),
   async connect(node) {
     const session = await connect(node);
     await session.query("SET default_transaction_isolation = serializable");
     return session;
   },
-  writer: async (_, cluster) => (await nodeThatIs("primary", cluster)).name,
+  writer: async (_, cluster) => (await nodeThatIs("primary", healthyIn(cluster))).name,
   // Patroni replaces a failed primary by itself. Its manual `/failover` may lose commits, because it
   // also takes a standby that only believes that it is synchronous. `/switchover` checks that.
   async failover(cluster) {
-    const leader = await nodeThatIs("primary", cluster);
-    const next = await nodeThatIs("sync", cluster).catch(() => undefined);
+    const leader = await nodeThatIs("primary", healthyIn(cluster));
+    const next = await nodeThatIs("sync", healthyIn(cluster)).catch(() => undefined);
     // A switchover would make a rejoining cluster begin its wait for a synchronous standby anew.
     if (next === undefined || cluster.state.isRejoining) return;
     await call(`${url(leader, "patroni")}/switchover`, {
@@ -117,15 +125,10 @@ export default defineSqlStore({
       candidate: next.name,
     });
   },
-  // Patroni takes seconds to name a new synchronous standby, and by design cannot fail over until then.
-  async rejoin(_, cluster) {
-    cluster.state.isRejoining = cluster.nodes.every((node) => node.isHealthy);
-    if (cluster.state.isRejoining) await assertCanFailOver(cluster);
-    cluster.state.isRejoining = false;
-  },
-  async repair(node, { nodes }) {
+  rejoin,
+  async repair(node, cluster) {
     if (!node.isRunning) {
-      const api = `${url(nodes.find((one) => one.isHealthy)!, "etcd")}/v3/cluster/member`;
+      const api = `${url(healthyIn(cluster)[0]!, "etcd")}/v3/cluster/member`;
       const peerURLs = [url(node, "peers")];
       for (const member of JSON.parse(await call(`${api}/list`, {})).members) {
         if (member.peerURLs[0] === peerURLs[0]) await call(`${api}/remove`, { ID: member.ID });
@@ -135,5 +138,6 @@ export default defineSqlStore({
       await node.start();
     }
     await call(`${url(node, "patroni")}/replica`);
+    await rejoin(node, cluster);
   },
 });
