@@ -153,11 +153,13 @@ Deno.test("the testbed reports what has become of the files of each node", async
   });
 });
 
-Deno.test("a store that fills the memory of its testbed ends the run with an error", async () => {
-  await using bed = await openProbe(["env", "REDOUBT_MEMORY_MIB=32", ...COMMAND]);
-  const flood = () => bed.script("dd if=/dev/zero of=flood bs=1M count=64 conv=fsync");
-  await assertRejects(flood, AdapterError, "the 32 MiB of memory");
-});
+for (const file of ["./flood", "/tmp/flood"]) {
+  Deno.test(`a store that fills the memory of its testbed with ${file} ends the run with an error`, async () => {
+    await using bed = await openProbe(["env", "REDOUBT_MEMORY_MIB=32", ...COMMAND]);
+    const flood = () => bed.script(`dd if=/dev/zero of=${file} bs=1M count=64 conv=fsync`);
+    await assertRejects(flood, AdapterError, "the 32 MiB of memory");
+  });
+}
 
 Deno.test("root without namespaces runs a server as another user, and declares the same faults", async () => {
   await using bed = await openProbe(withoutNamespaces(COMMAND));
@@ -205,4 +207,11 @@ Deno.test("an embedded store in a folder that only root can read runs, but not a
       assert(!existsSync(`${temp.folder}/data`));
     },
   );
+});
+
+Deno.test("a node's data is not on the device of its /dev/shm, even in a batch, where its disk is a folder", async () => {
+  await using bed = await openProbe(COMMAND);
+  await bed.reset(0);
+  const [ofData, ofSharedMemory] = await bed.script("stat -c %d . /dev/shm");
+  assertNotEquals(ofData, ofSharedMemory);
 });

@@ -27,7 +27,7 @@ import { attempt, PATH, run, shell } from "./system.ts";
 export interface MachineFolders {
   /** The testbed's folder. */
   readonly home: string;
-  /** The folder that holds the other folders of the machine. */
+  /** The folder that holds the machine's disk and its logs. */
   readonly own: string;
   readonly disk: string;
   readonly data: string;

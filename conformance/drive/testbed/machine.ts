@@ -54,7 +54,7 @@ export interface MachineParts {
 export function makeFolders(home: string, number: number, user?: number): MachineFolders {
   const own = `${home}/machines/${number}`;
   const disk = `${own}/disk`;
-  const temporary = `${own}/temporary`;
+  const temporary = `${home}/temporary/${number}`;
   const logs = `${own}/logs`;
   for (const folder of [own, disk, temporary, `${temporary}/var`, `${temporary}/dev`]) {
     mkdirSync(folder);

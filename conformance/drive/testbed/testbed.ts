@@ -105,14 +105,15 @@ export class Testbed {
     this.#home = realpathSync(mkdtempSync(`${parentFor(options)}/redoubt-testbed-`));
   }
 
-  /** @param memoryMib The limit on all disks, their copies, temporary folders and logs together. */
+  /** @param memoryMib The limit on all disks, their copies and logs, and again on all temporary folders. */
   static async create(options: TestbedOptions, memoryMib: number): Promise<Testbed> {
     // What a store's file makes in a data folder has the node's group, and so the node can write to it.
     if (options.isRoot) process.umask(0o002);
     const testbed = new Testbed(options, memoryMib);
     if (options.isolation === "none") {
-      mkdirSync(`${testbed.#home}/machines`);
-      for (const name of [".", "machines"]) chmodSync(`${testbed.#home}/${name}`, 0o711);
+      const folders = ["machines", "temporary"];
+      for (const name of folders) mkdirSync(`${testbed.#home}/${name}`);
+      for (const name of [".", ...folders]) chmodSync(`${testbed.#home}/${name}`, 0o711);
     } else await testbed.#isolate();
     return testbed;
   }
@@ -120,9 +121,11 @@ export class Testbed {
   async #isolate(): Promise<void> {
     const home = this.#home;
     // Only `devices` is shared, with the namespaces that nbdfuse runs in. An unbindable mount stays
-    // out of the nodes' views, with all that is mounted below it.
+    // out of the nodes' views, with all that is mounted below it. The temporary folders have a device
+    // of their own: MariaDB takes a file on the device of /dev/shm for persistent memory.
     const script = `mount -n -t tmpfs -o "size=$2m,mode=700" testbed "$1"; cd "$1"
-      mkdir -m 700 machines devices; mount -n --bind machines machines
+      mkdir -m 700 machines temporary devices; mount -n --bind machines machines
+      mount -n -t tmpfs -o "size=$2m,mode=700" testbed temporary
       mount -n -t tmpfs --make-shared testbed devices; mount -n --make-unbindable "$1"`;
     await shell(script, home, `${this.#memoryMib}`);
     // Killed servers leave their shared memory behind.
@@ -178,9 +181,10 @@ export class Testbed {
 
   /** Throws an {@link AdapterError} if the machines have used up their memory, so that writes fail. */
   assertMemorySuffices(): void {
-    if (this.#network === undefined || !isFull(this.#home)) return;
+    const mounts = [this.#home, `${this.#home}/temporary`];
+    if (this.#network === undefined || !mounts.some(isFull)) return;
     throw new AdapterError(
-      `the store's disks, their copies, its temporary files and its logs have filled the ` +
+      `the store's disks, their copies, its temporary files or its logs have filled the ` +
         `${this.#memoryMib} MiB of memory that one run may use; let the store allocate less, ` +
         "or set REDOUBT_MEMORY_MIB to more, with fewer --jobs",
     );
