@@ -154,6 +154,9 @@ Deno.test("a cluster with a backtrack window of an hour", LIVE, async (t) => {
   await using folder = await temporaryFolder();
   await using cluster = await started(folder.path);
   const count = async () => (await query(cluster.writer, "select count(*) from t"))[0]![0];
+  const traceOf = (node: string) => readFileSync(`${folder.path}/${node}/${node}.trace`, "utf8");
+  const haveAllRecorded = (status: LocalStatus) =>
+    segmentsOf(status).every(({ node, segment }) => traceOf(node).includes(`seg=${segment} `));
   await query(cluster.writer, "create table t (v)");
 
   await t.step("a mark that the control plane's crash has lost is set again", async () => {
@@ -184,12 +187,15 @@ Deno.test("a cluster with a backtrack window of an hour", LIVE, async (t) => {
   await t.step(
     "the traces pass if the cluster stops during a repair, and show the faults",
     async () => {
-      await cluster.kill(["c2"]);
       await cluster.destroy(["A", "b1"]);
-      const hasNewcomer = () =>
-        /seg=a5/.test(readFileSync(`${folder.path}/control/control.trace`, "utf8"));
-      await until(cluster, "a newcomer", hasNewcomer);
+      await until(cluster, "a newcomer", () => /seg=[ab]5/.test(traceOf("control")));
+      // The read quorum goes only now, because no repair begins without one.
+      await cluster.kill(["c2"]);
       await sleep(500);
+      // A member that has recorded nothing yet would leave the verdict unknown.
+      await until(cluster, "a line from each member", haveAllRecorded);
+      const { groups } = (await cluster.status()).volumes[0]!;
+      assert(groups.some(({ isStable }) => !isStable), "no repair is under way");
       await cluster.stop();
       await assertTracesPass(folder.path);
       assertMatch(readFileSync(`${folder.path}/operator.trace`, "utf8"), /^disk-loss node=b1 /m);
