@@ -215,3 +215,15 @@ Deno.test("a node's data is not on the device of its /dev/shm, even in a batch, 
   const [ofData, ofSharedMemory] = await bed.script("stat -c %d . /dev/shm");
   assertNotEquals(ofData, ofSharedMemory);
 });
+
+Deno.test("the error about a missing file gets advice on `dir` only if the file is outside `dir`", async () => {
+  await using bed = await openProbe(COMMAND);
+  const isAdvised = async (script: string) => {
+    const request = { ...n1, volume: script, operations: [["read", 1]] } as const;
+    return (await bed.connection.call("transact", request)).error!.includes("data in `dir`");
+  };
+  assertEquals([await isAdvised("cat /missing"), await isAdvised("cat $PWD/missing")], [
+    true,
+    false,
+  ]);
+});

@@ -332,7 +332,9 @@ class Driver {
     });
     if (reply.outcome === "ok") return { ...reply, reads: reads ?? [], node: node.name };
     if (name === undefined && !replica) this.#findWriter();
-    const error = node.faults.count === 0 ? withAdviceOnFiles(reply.error!) : reply.error;
+    // A file that is missing from the node's own folder is no mistake about where data belongs.
+    const mayBeMisplaced = node.faults.count === 0 && !reply.error!.includes(node.dir);
+    const error = mayBeMisplaced ? withAdviceOnFiles(reply.error!) : reply.error;
     const outcome = this.#mayTakeEffect(operations) ? "unknown" : reply.outcome;
     return { outcome, error: `${node.name}: ${error}` };
   }
