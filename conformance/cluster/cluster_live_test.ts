@@ -189,7 +189,7 @@ Deno.test("a cluster with a backtrack window of an hour", LIVE, async (t) => {
     async () => {
       await cluster.destroy(["A", "b1"]);
       await until(cluster, "a newcomer", () => /seg=[ab]5/.test(traceOf("control")));
-      // The read quorum goes only now, because no repair begins without one.
+      // No repair begins without a read quorum, so c2 is killed only after the repair has begun.
       await cluster.kill(["c2"]);
       await sleep(500);
       // A member that has recorded nothing yet would leave the verdict unknown.

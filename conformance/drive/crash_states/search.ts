@@ -226,7 +226,7 @@ export class Search {
     return first === mildest ? first : await this.#rootOf(first);
   }
 
-  /** Goes from a trial to its first neighbour that fails too, and on from there until none does. */
+  /** Follows a chain of neighbouring crash states that all fail, and returns the trial of the last. */
   async #follow(trial: Trial, neighboursOf: (state: CrashState) => CrashState[]): Promise<Trial> {
     for (const state of neighboursOf(trial.state)) {
       const folders = this.#laboratory.folders.size;
@@ -239,14 +239,14 @@ export class Search {
   }
 }
 
-/** The milder states at a state's point. A tear is a cause of its own, so none of them is torn. */
+/** The milder crash states at the same point, except torn writes, which are causes of their own. */
 function milderThan(state: CrashState): CrashState[] {
   const { states } = state.point;
   return states.slice(0, states.indexOf(state))
     .filter(({ damage: { tier } }) => tier === "kill" || tier === "lost");
 }
 
-/** The states at the point before a state's own, after a kill or with the same damage. */
+/** The crash states at the previous point that are a plain kill, or have the same damage. */
 function earlierThan({ point, damage }: CrashState): CrashState[] {
   return (point.previous?.states ?? []).filter(({ damage: { act, manner } }) =>
     act === undefined || act === damage.act && manner === damage.manner

@@ -332,7 +332,7 @@ class Driver {
     });
     if (reply.outcome === "ok") return { ...reply, reads: reads ?? [], node: node.name };
     if (name === undefined && !replica) this.#findWriter();
-    // A file that is missing from the node's own folder is no mistake about where data belongs.
+    // The advice to keep data in `dir` would mislead if the error is about a file in `dir`.
     const mayBeMisplaced = node.faults.count === 0 && !reply.error!.includes(node.dir);
     const error = mayBeMisplaced ? withAdviceOnFiles(reply.error!) : reply.error;
     const outcome = this.#mayTakeEffect(operations) ? "unknown" : reply.outcome;

@@ -105,7 +105,7 @@ export class Testbed {
     this.#home = realpathSync(mkdtempSync(`${parentFor(options)}/redoubt-testbed-`));
   }
 
-  /** @param memoryMib The limit on all disks, their copies and logs, and again on all temporary folders. */
+  /** @param memoryMib The limit on all disks, their copies and logs. Temporary folders get a second, equal limit. */
   static async create(options: TestbedOptions, memoryMib: number): Promise<Testbed> {
     // What a store's file makes in a data folder has the node's group, and so the node can write to it.
     if (options.isRoot) process.umask(0o002);
