@@ -107,9 +107,9 @@ export async function runScenarios(
   const work = async (opening: Suite | Promise<Suite>) => {
     await using suite = await opening;
     for (const group of queue) {
-      if (group.length > 1) await suite.runAhead(group.map(({ plans }) => plans as Plan[]));
-      for (const { scenario, index, plans } of group) {
-        results.add(index, await suite.test(scenario, plans));
+      for (const [i, { scenario, index, plans }] of group.entries()) {
+        const later = group.slice(i + 1).flatMap((task) => task.plans as Plan[]);
+        results.add(index, await suite.test(scenario, plans, later));
         if (!options.failFast || !results.hasFailure) continue;
         if (!results.isShrinking) stop.abort(FAILED_FAST);
         return;

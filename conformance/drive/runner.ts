@@ -66,7 +66,7 @@ export class Runner implements AsyncDisposable {
   readonly #scratch: Awaited<ReturnType<typeof temporaryFolder>>;
   /** The runs whose files are not removed yet. */
   #runs: Run[] = [];
-  /** The runs that {@link runAhead} has made, until {@link takeFromBatch} hands them over. */
+  /** The runs that a batch has made, until {@link takeFromBatch} hands them over. */
   readonly #ahead = new Map<Plan, Run>();
   #count = 0;
   #mayBatch: boolean;
@@ -173,12 +173,6 @@ export class Runner implements AsyncDisposable {
     }
   }
 
-  /** Carries out plans of several scenarios in batches, before their scenarios ask for them. */
-  async runAhead(plans: readonly Plan[], onPlace: OnPlace): Promise<void> {
-    const count = await this.#runBatch(plans, onPlace);
-    if (count > 0) await this.runAhead(plans.slice(count), onPlace);
-  }
-
   /**
    * Returns the run of the first of some plans, from a batch with the plans after it. Returns
    * undefined if the plan must be run on its own.
@@ -191,12 +185,12 @@ export class Runner implements AsyncDisposable {
     return run;
   }
 
-  /** Carries out the first of some plans together, as far as they fit. Returns how many did. */
-  async #runBatch(plans: readonly Plan[], onPlace: OnPlace): Promise<number> {
+  /** Carries out the first of some plans together, as far as they fit. */
+  async #runBatch(plans: readonly Plan[], onPlace: OnPlace): Promise<void> {
     const some = plans.slice(0, this.#mayBatch ? BATCH : 0);
     const end = some.findIndex((plan) => !fitsInBatch(plan));
     const batch = end < 0 ? some : some.slice(0, end);
-    if (batch.length < 2) return 0;
+    if (batch.length < 2) return;
     const fitted = await Promise.all(batch.map((plan) => this.#fitted(plan)));
     using seat = await this.#group.crowd.enter();
     const runs: Run[] = [];
@@ -214,14 +208,12 @@ export class Runner implements AsyncDisposable {
       await inWaves(runs, { timeoutSeconds }, (run) => run.recover());
       for (const run of runs) run.check();
       for (const [i, run] of runs.entries()) this.#ahead.set(batch[i]!, run);
-      return runs.length;
     } catch (error) {
       if (!(error instanceof AdapterError)) throw error;
       // The store may keep state in its process, or need too much memory for a batch. Any other error
       // recurs in a run of its own.
       this.endBatches();
       await this.#restartAdapter();
-      return 0;
     }
   }
 

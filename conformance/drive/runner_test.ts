@@ -5,6 +5,7 @@ import { diskStore, resultOf } from "../testing/stores.ts";
 import { versionedStore, type VersionQuirk } from "../testing/versioned_stores.ts";
 import { runScenarios } from "./jobs.ts";
 import type { Adapter } from "./protocol/protocol.ts";
+import { type Scenario, story } from "./schedule/scenario.ts";
 import { selectScenarios } from "./schedule/select.ts";
 
 /**
@@ -55,8 +56,22 @@ describe("runs without faults share one start of the store, in batches", () => {
     const scenarios = selectScenarios(["concurrent-commits", "backtrack-to-a-mark"]);
     const onProgress = (text: string) => lines.push(text);
     await runScenarios(batchingStore([], () => undefined), scenarios, { seed: 1, onProgress });
-    assertEquals(lines[0], "2 scenarios in batches, run 1, step 1");
-    assert(lines.includes("2 scenarios in batches, run 2, final reads"), `${lines}`);
+    assert(lines.includes("concurrent-commits, in batches, run 2, final reads"), `${lines}`);
+  });
+
+  it("a scenario has its verdict when its batch ends, before the next batch begins", async () => {
+    const slots: number[] = [];
+    const one = story("one", [], "", "commit 1");
+    const steps = [{ do: "commit", count: 1 }] as const;
+    const many: Scenario = {
+      ...one,
+      name: "many",
+      plans: () => Array.from({ length: 257 }, (_, seed) => ({ seed, steps })),
+    };
+    const runsAtVerdicts: number[] = [];
+    const onResult = () => runsAtVerdicts.push(slots.length);
+    await runScenarios(batchingStore(slots, () => undefined), [one, many], { seed: 1, onResult });
+    assertEquals(runsAtVerdicts, [256, 258]);
   });
 
   it("a run outside a batch reports its final reads and its final restart as progress", async () => {

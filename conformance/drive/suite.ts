@@ -135,20 +135,18 @@ export class Suite implements AsyncDisposable {
     });
   }
 
-  /** Carries out the plans of several scenarios together. {@link test} then finds their runs. */
-  runAhead(plansOfScenarios: readonly (readonly Plan[])[]): Promise<void> {
-    const subject = `${plansOfScenarios.length} scenarios in batches`;
-    const onPlace = (place: string) => this.#options.onProgress?.(`${subject}, ${place}`);
-    return this.#runner.runAhead(plansOfScenarios.flat(), onPlace);
-  }
-
   /**
    * Runs a scenario until a run fails. It goes on after a known failure, which could otherwise hide
    * another one, and a replay goes on to count its failures.
    *
+   * @param later The plans of the scenarios that are tested next, which may share a batch with these.
    * @throws {AdapterError} If the adapter is at fault. The history so far is kept.
    */
-  async test(scenario: Scenario, plans = this.plansOf(scenario)): Promise<ScenarioResult> {
+  async test(
+    scenario: Scenario,
+    plans = this.plansOf(scenario),
+    later: readonly Plan[] = [],
+  ): Promise<ScenarioResult> {
     const tally = new Tally(scenario, this.store);
     if (typeof plans === "string") {
       return {
@@ -163,14 +161,18 @@ export class Suite implements AsyncDisposable {
     const runnable = plans.filter((plan) => !untestable.includes(plan));
     const result = scenario.opens !== undefined && runnable.length > 0
       ? await openSaved(tally.result, scenario.opens, runnable[0]!, this.#crashOptions(scenario))
-      : await this.#runAll(scenario, runnable, tally);
+      : await this.#runAll(scenario, this.#trials(scenario, runnable, later), tally);
     this.#runner.forgetAllBut();
     return result;
   }
 
-  async #runAll(scenario: Scenario, plans: readonly Plan[], tally: Tally): Promise<ScenarioResult> {
+  async #runAll(
+    scenario: Scenario,
+    trials: AsyncIterable<Trial>,
+    tally: Tally,
+  ): Promise<ScenarioResult> {
     let shown: Cause | undefined;
-    for await (const { run, verdict } of this.#trials(scenario, plans)) {
+    for await (const { run, verdict } of trials) {
       tally.add(run, verdict);
       if (verdict === undefined && !shown?.unexpected.length) {
         const cause = await causeOf(
@@ -195,7 +197,11 @@ export class Suite implements AsyncDisposable {
   }
 
   /** Carries out plans, in batches where the store allows that. */
-  async *#trials(scenario: Scenario, plans: readonly Plan[]): AsyncGenerator<Trial> {
+  async *#trials(
+    scenario: Scenario,
+    plans: readonly Plan[],
+    later: readonly Plan[],
+  ): AsyncGenerator<Trial> {
     const exhausted = new Set<string | undefined>();
     for (const [i, plan] of plans.entries()) {
       if (exhausted.has(plan.family)) continue;
@@ -205,7 +211,7 @@ export class Suite implements AsyncDisposable {
       const onPlace = (place: string) => this.#report(scenario, "in batches", place);
       const run = scenario.isReplay
         ? undefined
-        : await this.#runner.takeFromBatch(plans.slice(i), onPlace);
+        : await this.#runner.takeFromBatch([...plans.slice(i), ...later], onPlace);
       const inBatch = run && this.#trialOf(scenario, run);
       if (inBatch?.verdict !== undefined && inBatch.verdict.verdict !== "unknown") {
         yield inBatch;
