@@ -37,6 +37,7 @@ describe("fault scenarios check a database at the consistency level that it decl
       ["bulk-delete-then-crash", "the store has no `deletes`"],
       ["close-after-recovery", "the adapter has no shut-down"],
       ["close-then-power-cut", "the adapter has no shut-down"],
+      ["disk-full-then-close", "the adapter has no shut-down"],
       ["older-disk-returns-at-once", NO_OLDER_DISKS],
       ["older-disk-meets-a-lagging-node", NO_OLDER_DISKS],
       ["random-older-disks", NO_OLDER_DISKS],

@@ -14,6 +14,7 @@ import type { Lists } from "./stores.ts";
  * - `increment-goes-by-size`: an incremental mark takes each list of unchanged length from the last mark.
  * - `expiry-takes-later-marks`: the expiry of a mark empties the next one.
  * - `close-drops-recovered`: a close directly after a recovery drops a key.
+ * - `close-saves-failed-commit`: a close that directly follows a full disk loses the next append.
  */
 export type Bug =
   | "deleted-keys-return"
@@ -21,7 +22,8 @@ export type Bug =
   | "stale-upsert-doubles"
   | "increment-goes-by-size"
   | "expiry-takes-later-marks"
-  | "close-drops-recovered";
+  | "close-drops-recovered"
+  | "close-saves-failed-commit";
 
 const OK: Reply = { outcome: "ok" };
 
@@ -34,7 +36,10 @@ class Application {
   /** The keys that each connection has seen. */
   readonly #seen = new Map<string | undefined, Set<number>>();
   readonly #down = new Set<string>();
+  readonly #full = new Set<string>();
   #hasJustRecovered = false;
+  #hasJustFoundNoSpace = false;
+  #losesNextAppend = false;
 
   constructor(bug: Bug | undefined) {
     this.#bug = bug;
@@ -48,6 +53,8 @@ class Application {
       }
       return { outcome: "failed", error: "no quorum" };
     }
+    this.#hasJustFoundNoSpace = this.#full.union(this.#down).size > 1;
+    if (this.#hasJustFoundNoSpace) return { outcome: "failed", error: "no space" };
     this.#hasJustRecovered = false;
     const reads = [];
     for (const [kind, key, value, text] of operations) {
@@ -55,7 +62,10 @@ class Application {
       const isUnseen = this.#seen.get(connection)?.has(key) === false;
       const kept = isUnseen && this.#bug === "stale-upsert-doubles" ? old : [];
       if (kind === "read") reads.push(old);
-      if (kind === "append") this.#lists.set(key, [...old, value]);
+      if (kind === "append") {
+        if (!this.#losesNextAppend) this.#lists.set(key, [...old, value]);
+        this.#losesNextAppend = false;
+      }
       if (kind === "overwrite") this.#lists.set(key, [...kept, ...JSON.parse(text)]);
       if (kind === "delete") {
         this.#deleted.set(key, old);
@@ -78,12 +88,23 @@ class Application {
   close(node: string): Reply {
     this.#down.add(node);
     if (this.#bug === "close-drops-recovered" && this.#hasJustRecovered) this.#lists.delete(0);
+    this.#losesNextAppend = this.#bug === "close-saves-failed-commit" && this.#hasJustFoundNoSpace;
+    return OK;
+  }
+
+  fillDisk(node: string): Reply {
+    this.#full.add(node);
+    return OK;
+  }
+
+  heal(node: string): Reply {
+    this.#full.delete(node);
     return OK;
   }
 
   restart(node: string): Reply {
     this.#down.delete(node);
-    return OK;
+    return this.heal(node);
   }
 
   mark({ mark, kind }: Requests["mark"]): Reply {
@@ -135,6 +156,8 @@ export function applicationStore(bug?: Bug, hello: Partial<Hello> = {}): Adapter
     transact: (request) => store.transact(request),
     crash: ({ node }) => store.crash(node),
     "shut-down": ({ node }) => store.close(node),
+    "fill-disk": ({ node }) => store.fillDisk(node),
+    heal: ({ node }) => store.heal(node),
     restart: ({ node }) => store.restart(node),
     mark: (request) => store.mark(request),
     expire: (request) => store.expire(request),

@@ -83,6 +83,7 @@ describe("the suite finds the bugs that need deletes, overwrites, backups or a c
     ["increment-goes-by-size", "marks-across-a-backtrack"],
     ["expiry-takes-later-marks", "marks-outlive-expiry"],
     ["close-drops-recovered", "close-after-recovery"],
+    ["close-saves-failed-commit", "disk-full-then-close"],
   ];
   for (const [bug, scenario, hello] of CATCHES) {
     it(`the scenario ${scenario} finds the bug ${bug} with each of three seeds`, async () => {

@@ -36,6 +36,9 @@ function chains(name: string, fault: string, what: string): Scenario[] {
   ];
 }
 
+/** The clients stop while the disks are full, because a later commit may overwrite a failed one. */
+const CLOSE_AFTER_FULL_DISK = "fill-disk all; commit 100; clients 0; heal all; close all; heal all";
+
 /** The scenarios with a fixed schedule that need real disks. */
 export const ON_DISKS: readonly Scenario[] = [
   story(
@@ -59,6 +62,12 @@ export const ON_DISKS: readonly Scenario[] = [
     { down: "az" },
   ),
   ...chains("disk-full", "fill-disk", "all disks are full"),
+  story(
+    "disk-full-then-close",
+    [ORDER],
+    "A store is closed directly after commits have failed. What it saves then harms no later commit.",
+    `${times(2, `commit 20; ${CLOSE_AFTER_FULL_DISK}; clients 4`)}; commit 10`,
+  ),
   story(
     "disk-full-for-moments",
     [ORDER],
