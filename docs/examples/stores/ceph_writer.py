@@ -32,6 +32,8 @@ class Term:
         kind, key, *value = operation
         values = json.loads(image.read(key * BLOCK, BLOCK).rstrip(b"\0") or "[]")
         if kind == "read":
+            # RBD reads a block that it takes for unwritten without asking Ceph, even when fenced.
+            self.pool.stat("rbd_directory")
             return [values]
         block = json.dumps(values + value[-1:]).encode().ljust(BLOCK, b"\0")
         assert len(block) == BLOCK, "the list is too long"

@@ -15,8 +15,14 @@ class Connection:
     def __init__(self, folder, bucket):
         self.marks = Path(folder)
         schema = Schema([Field("key", "long"), Field("value", "string"), Field("place", "long")])
-        options = bucket["variables"]
-        self.table = DeltaTable.create(f"{bucket['url']}/lists", schema, "ignore", storage_options=options)
+        self.table = DeltaTable.create(
+            f"{bucket['url']}/lists",
+            schema,
+            "ignore",
+            # Few runs reach the default of 100 commits, and a long log makes every call slow.
+            configuration={"delta.checkpointInterval": "10"},
+            storage_options=bucket["variables"],
+        )
 
     def read(self, volume, key):
         self.table.update_incremental()

@@ -11,6 +11,8 @@ from pyiceberg.exceptions import CommitFailedException
 # A ValueError comes before the commit, as when another handle has expired the same snapshot.
 REJECTIONS = (CommitFailedException, ValueError)
 SCHEMA = pyarrow.schema([("key", "int64"), ("value", "string"), ("time", "int64")])
+# Without merging, a read opens one manifest for each earlier append.
+PROPERTIES = {"commit.manifest-merge.enabled": "true", "commit.manifest.min-count-to-merge": "10"}
 
 
 class Connection:
@@ -20,7 +22,7 @@ class Connection:
         self.marks = Path(folder, "marks")
         catalog = SqlCatalog("db", uri=f"sqlite:///{folder}/catalog", warehouse=f"file://{folder}")
         catalog.create_namespace_if_not_exists("db")
-        self.table = catalog.create_table_if_not_exists("db.lists", SCHEMA)
+        self.table = catalog.create_table_if_not_exists("db.lists", SCHEMA, properties=PROPERTIES)
         if self.table.refs().keys() <= {"main"}:
             self.append("main", -1, "")
             self.set_branch("v1", self.head("main"))

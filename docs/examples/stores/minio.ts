@@ -7,7 +7,8 @@ export default defineStore({
   name: "MinIO 2025-01-20",
   nodes: ["a1", "a2", "b1", "b2", "c1", "c2"].map((name) => ({ name, az: name[0]! })),
   tolerates: { down: "az", wiped: "none" },
-  recoverySeconds: 40,
+  // The lock that a dead node holds on an object expires after one to two minutes.
+  recoverySeconds: 130,
   start: ({ host, port }, { nodes }) => [
     ...["env", `MINIO_ROOT_USER=${KEYS[0]}`, `MINIO_ROOT_PASSWORD=${KEYS[1]}`],
     ...["MINIO_BROWSER=off", "MINIO_UPDATE=off"],
