@@ -28,6 +28,17 @@ export function missOf({ outcome, error }: Reply): Miss | undefined {
   return { kind: outcome, reason: `the adapter answered "${outcome}"${error ? `: ${error}` : ""}` };
 }
 
+/** The miss of requests to several nodes, with one reply each. Different reasons get a line each. */
+export function missOfNodes(nodes: readonly string[], replies: readonly Reply[]): Miss | undefined {
+  const misses = replies.map(missOf);
+  const first = misses.find(Boolean);
+  const byReason = Map.groupBy(nodes, (_, i) => misses[i]?.reason);
+  byReason.delete(undefined);
+  if (byReason.size < 2) return first;
+  const lines = [...byReason].map(([reason, some]) => `${some.join(", ")}: ${reason}`);
+  return { ...first!, reason: lines.join("\n") };
+}
+
 /** Was the store asked for a step, and did not carry it out? */
 export function isRefusal(miss: Miss | undefined): boolean {
   return miss?.kind === "failed" || miss?.kind === "unknown";

@@ -10,7 +10,7 @@ import { wipe } from "../faults/wipe.ts";
 import type { Reply } from "../protocol/protocol.ts";
 import { Layout, type NodeSet } from "../schedule/node_sets.ts";
 import { admits } from "../schedule/world.ts";
-import { impossible, type Miss, missOf, unsupported } from "./miss.ts";
+import { impossible, type Miss, missOf, missOfNodes, unsupported } from "./miss.ts";
 import type { Session } from "./session.ts";
 
 /** The number of timeouts without progress after which nodes that may have given up are revived. */
@@ -225,7 +225,7 @@ export class Nodes {
     const replies = await this.#session.actAtOnce(
       free.map((node) => ({ f: this.#remedyOf(node), fields: { node } })),
     );
-    const miss = replies.map(missOf).find(Boolean);
+    const miss = missOfNodes(free, replies);
     const left = nodes.filter((node) => health.faulty.has(node));
     if (miss === undefined && left.some((node) => health.isBusy(node))) {
       return impossible("another request for the node has not ended");

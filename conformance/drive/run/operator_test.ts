@@ -1,4 +1,4 @@
-import { assert, assertEquals, assertStringIncludes } from "@std/assert";
+import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { diskStore, rulesOf, runOf, scheduledActions } from "../../testing/stores.ts";
 import type { Adapter, Requests } from "../protocol/protocol.ts";
@@ -177,6 +177,17 @@ describe("the fault injector reports a stall only under faults that the database
     const store: Adapter = { ...diskStore(), restart: () => ({ outcome: "failed" }) };
     const { violated } = await runOf(store, "cut-power node2");
     assertStringIncludes(violated[0]!.violation!.why, "b did not return");
+  });
+
+  it("a stall of several nodes shows the error of each, because the others may only wait for one", async () => {
+    const restart: Adapter["restart"] = ({ node }) => ({
+      outcome: "failed",
+      error: node === "b" ? "corrupt log" : "no quorum",
+    });
+    const { violated } = await runOf({ ...diskStore(), restart }, "cut-power all");
+    const given = JSON.stringify(violated[0]!.violation);
+    assertMatch(given, /a, c: the adapter answered [^,]*no quorum/);
+    assertMatch(given, /b: the adapter answered [^,]*corrupt log/);
   });
 });
 
