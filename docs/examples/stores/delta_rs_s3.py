@@ -4,9 +4,15 @@ from pathlib import Path
 
 from arro3.core import Array, DataType, Table
 from deltalake import DeltaTable, Field, QueryBuilder, Schema, write_deltalake
+from deltalake.exceptions import CommitFailedError
 
-# After a lost answer, even a CommitFailedError leaves the outcome unknown.
-REJECTIONS = ()
+
+class CompactionConflict(Exception):
+    """A compaction has met another commit. Whatever became of it, the lists are unchanged."""
+
+
+# After a lost answer, even a CommitFailedError leaves the outcome of an append unknown.
+REJECTIONS = (CompactionConflict,)
 
 
 class Connection:
@@ -50,7 +56,10 @@ class Connection:
         self.table.restore(int((self.marks / mark).readlink().name))
 
     def compact(self, volume):
-        self.table.optimize.compact()
+        try:
+            self.table.optimize.compact()
+        except CommitFailedError as error:
+            raise CompactionConflict(error) from error
 
     def checkpoint(self, volume):
         self.table.create_checkpoint()
