@@ -1,11 +1,12 @@
 #!/usr/bin/env bash
 # MinIO 2025-01-20, three nodes with two drives each: while one node is down, a GET of an acknowledged
-# object answers 404, and a PUT with `If-None-Match: *` then replaces that object for good.
+# object answers 404, and a PUT with `If-None-Match: *` then replaces that object for good. A DELETE
+# succeeds without deleting anything.
 # Guess: the GET answers 404 where 503 is due, and the conditional PUT believes it.
 # An object is overwritten while node 3 is down. Node 3 returns, and node 1 goes down before anything
 # has healed the object. Two drives now have each version, and a read needs three. MinIO takes metadata
 # without a quorum for an object that cannot be recovered, although the drives of node 1 are only away.
-# Seen: "one node down: GET NoSuchKey, conditional PUT 200; all up: second, third".
+# Seen: "one node down: GET NoSuchKey, conditional PUT 200, DELETE 204; all up: second, third, second".
 # The script uses none of Redoubt. It needs root, for a network namespace of its own.
 set -eu
 if [ $$ != 1 ]; then
@@ -44,17 +45,18 @@ until_whole() {
 start 1; start 2; start 3
 until_whole
 s3 1 "" -f -X PUT >/dev/null
-for key in read guarded; do s3 1 /$key -f -X PUT -d first >/dev/null; done
+for key in read guarded deleted; do s3 1 /$key -f -X PUT -d first >/dev/null; done
 stop 3
-for key in read guarded; do s3 1 /$key -f -X PUT -d second >/dev/null; done
+for key in read guarded deleted; do s3 1 /$key -f -X PUT -d second >/dev/null; done
 # Node 1 has a list of the objects to heal, in memory.
 stop 1; start 1; start 3
 until_whole
 stop 1
 seen="one node down: GET $(get read), conditional PUT $(s3 2 /guarded -X PUT -H 'If-None-Match: *' -d third)"
+seen="$seen, DELETE $(s3 2 /deleted -X DELETE)"
 start 1
 until_whole
-seen="$seen; all up: $(get read), $(get guarded)"
+seen="$seen; all up: $(get read), $(get guarded), $(get deleted)"
 echo "$seen"
-expected="one node down: GET NoSuchKey, conditional PUT 200; all up: second, third"
+expected="one node down: GET NoSuchKey, conditional PUT 200, DELETE 204; all up: second, third, second"
 [ "$seen" = "$expected" ] || { echo "this has changed"; exit 1; }

@@ -58,6 +58,20 @@ export const LOSSES: readonly Loss[] = [
     rules: WRONG_BACKUP,
   },
   {
+    system: "Ceph RBD",
+    version: "16.2.15",
+    title: "a flushed write is lost in a failover",
+    claim: "a flush writes all cached data to the cluster, with the default cache",
+    breaks: "promise",
+    cause: "The cluster rejects the write of a fenced client. The cache keeps that error for a " +
+      "flush, but a flush that finds no write in flight ignores it. Few runs show this, " +
+      "and `rbd_cache_policy = writethrough` prevents it.",
+    store: "ceph.ts",
+    options: "--only healthy-writer-replaced,failovers-overtake-each-other",
+    rules: LOST,
+    script: "ceph_rbd_flush_succeeds_after_a_rejected_write",
+  },
+  {
     system: "DoltLite",
     version: "0.50.12",
     title: "an idle connection erases the commits of another",
@@ -105,11 +119,39 @@ export const LOSSES: readonly Loss[] = [
     claim: "ACID transactions, with the defaults",
     breaks: "promise",
     cause: "A checkpoint rewrites a block of 256 KiB in place, although the header on the disk " +
-      "still needs that block.",
+      "still needs that block. Version 2.0.0 does the same.",
     store: "duckdb.ts",
     options: "--only crash-states-of-maintenance",
     rules: UNREADABLE,
     script: "duckdb_checkpoint_overwrites_a_block_that_the_old_header_needs",
+  },
+  {
+    system: "DuckDB",
+    version: "1.5.6",
+    title: "a torn commit leaves a log that recovery refuses",
+    claim: "the defaults; recovery drops a last entry that is only cut short",
+    breaks: "expectation",
+    cause: "A last entry that ends in zeros fails its checksum, and the database does not open. " +
+      "The acknowledged commits are still in the log. Version 2.0.0 does the same.",
+    store: "duckdb.ts",
+    options: "--only crash-states-of-commits",
+    rules: UNREADABLE,
+    script: "duckdb_does_not_open_after_a_torn_append_to_its_log",
+  },
+  {
+    system: "DuckDB",
+    version: "1.5.6",
+    title: "new rows are invisible after a failed commit and a restart",
+    claim: "ACID transactions, with the defaults",
+    breaks: "promise",
+    cause: "A commit fails in a table with a deleted row. The next checkpoint probably saves the " +
+      "places of its rows as deleted, for as many later rows are lost. A full disk can make the " +
+      "commit fail, and so can a conflict, without any fault.",
+    known: "fixed by 2.0.0",
+    store: "duckdb.ts",
+    options: "--only disk-full-then-close --variant layout=rows",
+    rules: LOST,
+    script: "duckdb_hides_rows_inserted_after_a_failed_commit_and_a_restart",
   },
   {
     ...AFTER_A_FAILED_SYNC,
@@ -162,6 +204,20 @@ export const LOSSES: readonly Loss[] = [
     script: "garage_loses_acknowledged_writes_in_a_power_cut_despite_fsync",
   },
   {
+    system: "Icechunk",
+    version: "2.2.2",
+    title: "a reset on S3 is applied twice, and drops a commit",
+    claim: "`resetBranch` without its optional condition, `fromSnapshotId`",
+    breaks: "expectation",
+    cause:
+      "After a lost answer, the retry meets a conflict and resets the branch again. A commit " +
+      "that another client has built on the first reset is then no longer on the branch.",
+    store: "icechunk_s3.ts",
+    options: "--only requests-of-backtracks",
+    rules: LOST,
+    script: "icechunk_repeats_a_reset_after_a_lost_answer_and_drops_a_commit",
+  },
+  {
     system: "LanceDB",
     version: "0.40.0",
     title: "a failed write is committed, and the table is unreadable",
@@ -180,7 +236,8 @@ export const LOSSES: readonly Loss[] = [
     title: "pruning a table breaks its shallow clone",
     claim: "a clone evolves independently of its source",
     breaks: "expectation",
-    cause: "Pruning the old versions of the source deletes files that the clone needs.",
+    cause: "Pruning the old versions of the source deletes files that the clone needs, and so " +
+      "does dropping the source.",
     known: "[reported](https://github.com/lance-format/lance/issues/7514)",
     store: "lancedb.ts",
     options: "--only maintenance-of-a-source",
@@ -238,6 +295,7 @@ export const LOSSES: readonly Loss[] = [
     store: "lancedb_s3_0_37.ts",
     options: "--only requests-of-commits",
     rules: ["values-appear-once"],
+    script: "lancedb_appends_twice_after_a_lost_answer_from_s3",
   },
   {
     system: "LevelDB",
@@ -361,7 +419,9 @@ export const LOSSES: readonly Loss[] = [
     claim: "strict read-after-write consistency, on six drives with XFS",
     breaks: "promise",
     cause: "Metadata without a quorum is answered with 404 on purpose, although the other drives " +
-      "are only away. A conditional write believes that answer, and replaces the object.",
+      "are only away. A conditional write believes that answer, and replaces the object. A " +
+      "delete succeeds without an effect. The first seconds after a restart of all nodes are " +
+      "enough, so most scenarios can fail in this way.",
     known: "[reported](https://github.com/minio/minio/pull/20522)",
     store: "minio.ts",
     options: "--only node-is-used-right-after-crash --disk xfs",

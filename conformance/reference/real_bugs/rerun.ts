@@ -11,8 +11,8 @@ import type { DriveReport } from "../../drive/report/report.ts";
 import { temporaryFolder } from "../../runtime/file_system.ts";
 import { argumentsOf, headingOf, type Loss, LOSSES } from "./losses.ts";
 
-/** The most seeds for one loss. The rarest is seen in about one run of five. */
-const SEEDS = 10;
+/** The most seeds for one loss. The rarest is seen in about one run of seven. */
+const SEEDS = 20;
 
 /** Runs a loss's command. Returns the rules that it has violated, or else what went wrong. */
 async function drive(loss: Loss, seed: number): Promise<readonly string[] | string> {
