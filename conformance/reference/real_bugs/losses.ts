@@ -183,9 +183,9 @@ export const LOSSES: readonly Loss[] = [
     claim: "the log is synced at each commit, and `rsync` is the default transfer",
     breaks: "expectation",
     cause: "A node reports that it is synced before its new files are on disk. The other nodes " +
-      "keep their data.",
+      "keep their data. Few runs show this, because few need a state transfer after their first cut.",
     store: "galera.ts",
-    options: "--only power-cut-under-load",
+    options: "--only power-cut-under-load --variant binlog=off",
     rules: UNREADABLE,
     script: "galera_node_does_not_start_after_a_state_transfer_and_a_power_cut",
   },
