@@ -28,7 +28,12 @@ export function missOf({ outcome, error }: Reply): Miss | undefined {
   return { kind: outcome, reason: `the adapter answered "${outcome}"${error ? `: ${error}` : ""}` };
 }
 
-/** The miss of requests to several nodes, with one reply each. Different reasons get a line each. */
+/**
+ * Says why requests to several nodes did not all succeed, or returns undefined if they did. If the
+ * reasons differ, each gets a line with the names of its nodes.
+ *
+ * @param replies The reply of each node, in the order of `nodes`.
+ */
 export function missOfNodes(nodes: readonly string[], replies: readonly Reply[]): Miss | undefined {
   const misses = replies.map(missOf);
   const first = misses.find(Boolean);

@@ -144,9 +144,10 @@ export const LOSSES: readonly Loss[] = [
     title: "new rows are invisible after a failed commit and a restart",
     claim: "ACID transactions, with the defaults",
     breaks: "promise",
-    cause: "A commit fails in a table with a deleted row. The next checkpoint probably saves the " +
-      "places of its rows as deleted, for as many later rows are lost. A full disk can make the " +
-      "commit fail, and so can a conflict, without any fault.",
+    cause:
+      "A commit of N rows fails in a table that has a deleted row. After a restart, the next " +
+      "N rows are invisible, so a checkpoint has probably saved their row ids as deleted. A full " +
+      "disk can make the commit fail, and so can a conflict, without any fault.",
     known: "fixed by 2.0.0",
     store: "duckdb.ts",
     options: "--only disk-full-then-close --variant layout=rows",
@@ -420,8 +421,8 @@ export const LOSSES: readonly Loss[] = [
     breaks: "promise",
     cause: "Metadata without a quorum is answered with 404 on purpose, although the other drives " +
       "are only away. A conditional write believes that answer, and replaces the object. A " +
-      "delete succeeds without an effect. The first seconds after a restart of all nodes are " +
-      "enough, so most scenarios can fail in this way.",
+      "delete succeeds without an effect. This also happens in the first seconds after all " +
+      "nodes restart, so most scenarios can fail in this way.",
     known: "[reported](https://github.com/minio/minio/pull/20522)",
     store: "minio.ts",
     options: "--only node-is-used-right-after-crash --disk xfs",

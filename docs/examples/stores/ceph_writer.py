@@ -32,7 +32,7 @@ class Term:
         kind, key, *value = operation
         values = json.loads(image.read(key * BLOCK, BLOCK).rstrip(b"\0") or "[]")
         if kind == "read":
-            # RBD reads a block that it takes for unwritten without asking Ceph, even when fenced.
+            # RBD answers reads of unallocated blocks locally. This request fails if the writer is fenced.
             self.pool.stat("rbd_directory")
             return [values]
         block = json.dumps(values + value[-1:]).encode().ljust(BLOCK, b"\0")

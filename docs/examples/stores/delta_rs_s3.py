@@ -25,7 +25,7 @@ class Connection:
             f"{bucket['url']}/lists",
             schema,
             "ignore",
-            # Few runs reach the default of 100 commits, and a long log makes every call slow.
+            # With the default of a checkpoint every 100 commits, each call replays a long log.
             configuration={"delta.checkpointInterval": "10"},
             storage_options=bucket["variables"],
         )

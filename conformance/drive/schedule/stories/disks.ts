@@ -36,7 +36,10 @@ function chains(name: string, fault: string, what: string): Scenario[] {
   ];
 }
 
-/** The clients stop while the disks are full, because a later commit may overwrite a failed one. */
+/**
+ * A clean close that directly follows failed commits. The clients stop before the disks have space
+ * again, because a successful commit may overwrite what a failed one has left behind.
+ */
 const CLOSE_AFTER_FULL_DISK = "fill-disk all; commit 100; clients 0; heal all; close all; heal all";
 
 /** The scenarios with a fixed schedule that need real disks. */
