@@ -17,6 +17,7 @@ import { openProbe } from "../testing/open_probe.ts";
 import { PROBES } from "./store/testing/probe.ts";
 
 const probe = new URL("store/testing/probe.ts#probe", import.meta.url);
+const scripted = new URL("#scripted", probe);
 const lingering = new URL("#lingering", probe);
 const checked = new URL("store/testing/mirrors.ts#checked", import.meta.url);
 const unchecked = new URL("#unchecked", checked);
@@ -46,6 +47,18 @@ for (const fileSystem of ["ext4", "xfs"] as const) {
       await bed.ask("heal", { node: "n1" });
     }
     assertEquals((await bed.read(PROBES.write)).outcome, "ok");
+  });
+
+  Deno.test(`on ${fileSystem}, a direct read does not return data that a failing disk has rejected`, async () => {
+    const command = await testbedCommand(sourceOf(scripted), fileSystem);
+    await using bed = await openProbe(command, ["fail-sync"]);
+    const write = (value: number) =>
+      `yes ${value} | dd of=log bs=4096 count=1 iflag=fullblock oflag=direct conv=notrunc`;
+    await bed.script(`${write(1)}; sync log`);
+    await bed.ask("fail-sync", { node: "n1" });
+    await bed.script(`! ${write(2)}`);
+    await bed.ask("heal", { node: "n1" });
+    assertEquals(await bed.script("dd if=log bs=4096 iflag=direct | uniq"), [1]);
   });
 
   Deno.test(`on ${fileSystem}, a power cut does not bring back a full disk that was healed`, async () => {

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { existsSync, rmSync } from "node:fs";
+import { existsSync, readlinkSync, rmSync } from "node:fs";
 import { basename, dirname } from "node:path";
 import { mountsHere } from "./mounts.ts";
 import { backingFileOf, shutDown } from "./shutdown.ts";
@@ -90,7 +90,17 @@ export class LoopFileSystem {
     const options = `loop,nosuid,nodev,${OPTIONS[fileSystem]}`;
     await run("mount", "-n", "-t", fileSystem, "-o", options, file, mountPoint);
     this.#loop = mountsHere().findLast((one) => one.path === mountPoint)!.device;
+    if (this.#isStrict) await this.#bypassPageCache();
     if (mirror !== undefined) await run("mount", "-n", "--bind", mountPoint, mirror);
+  }
+
+  /**
+   * The page cache of a strict device keeps the data of a failed write, and never saves it. A store
+   * that reads with `O_DIRECT` would take that data for what is on its disk.
+   */
+  async #bypassPageCache(): Promise<void> {
+    const name = basename(readlinkSync(`/sys/dev/block/${this.#loop}`));
+    await run("losetup", "--direct-io=on", `/dev/${name}`);
   }
 
   async #unmount(): Promise<void> {

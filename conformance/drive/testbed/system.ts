@@ -27,6 +27,7 @@ const PACKAGES = {
   setpriv: "util-linux",
   ipcrm: "util-linux",
   mount: "mount",
+  losetup: "mount",
   ip: "iproute2",
   nft: "nftables",
   "mkfs.ext4": "e2fsprogs",

@@ -68,7 +68,7 @@ export function missingFeatures(options: TestbedOptions): Record<Feature, string
   const loop = namespaces ??
     (hasLoops ? missingTools([`mkfs.${fileSystem}`, "xfs_io"]) : lacking("loop devices"));
   const strict = loop ??
-    (existsSync("/dev/fuse") ? missingTools(["nbdkit", "nbdfuse"]) : "needs /dev/fuse");
+    (existsSync("/dev/fuse") ? missingTools(["nbdkit", "nbdfuse", "losetup"]) : "needs /dev/fuse");
   return { network: namespaces ?? missingTools(["nft"]), loop, strict };
 }
 
