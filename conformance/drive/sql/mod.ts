@@ -234,6 +234,16 @@ function discard({ session }: Lists): void {
   Promise.resolve(session).then((one) => one.close()).catch(() => {});
 }
 
+/** Asks the last known writer who the writer is now. Without an answer, assumes no change. */
+async function writerAfter(last: Node, store: Pick<ServerStore, "writer">, cluster: Cluster) {
+  try {
+    const name = await store.writer?.(last, cluster);
+    return cluster.nodes.find((one) => one.name === name) ?? last;
+  } catch {
+    return last;
+  }
+}
+
 function asServer({ connect, dialect = {}, maintenance, ...store }: ServerSqlStore): ServerStore {
   const runs = new WeakMap<Cluster, Sessions>();
   const sessionsOf = (cluster: Cluster) => {
@@ -256,8 +266,8 @@ function asServer({ connect, dialect = {}, maintenance, ...store }: ServerSqlSto
     },
     maintenance: maintenanceOf<Cluster>(maintenance, dialect, async (cluster, volume, work) => {
       const sessions = sessionsOf(cluster);
-      const spare = await cluster.findSpare(volume);
-      const node = spare ?? sessions.writers.get(volume) ?? cluster.nodes[0]!;
+      const last = sessions.writers.get(volume) ?? cluster.nodes[0]!;
+      const node = await cluster.findSpare(volume) ?? await writerAfter(last, store, cluster);
       // A restart may have broken the idle sessions, and maintenance that throws is not repeated.
       sessions.closeIdle(node, volume);
       return await sessions.use(node, volume, (lists) => despiteConflicts(() => work(lists)));

@@ -58,6 +58,27 @@ describe("the sessions on a SQL server are used again until they break", () => {
   });
 });
 
+it("maintenance on a SQL server follows a failover, although nothing was committed since", async () => {
+  const nodes = ["n1", "n2"].map((name) => ({ name } as Node));
+  let writer = "n1";
+  const connected: string[] = [];
+  const store = defineSqlStore({
+    name: "primary and standby",
+    start: () => ["true"],
+    writer: () => writer,
+    connect({ name }) {
+      connected.push(name);
+      return { query: () => [], close() {} };
+    },
+  }) as unknown as ServerStore;
+  const cluster = { nodes, variant: { layout: "rows" }, findSpare() {} } as unknown as Cluster;
+  const request = { cluster, volume: "v1" } as never;
+  await store.transact(nodes[0]!, [["delete", 0]], request);
+  writer = "n2";
+  await store.maintenance!.rollback!(cluster, request);
+  assertEquals(connected, ["n1", "n2"]);
+});
+
 describe("undone work on a SQL server is repeated after a conflict", () => {
   it("a large rollback succeeds after five conflicts", async () => {
     const { state, rollBack } = server();
