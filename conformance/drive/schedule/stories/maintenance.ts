@@ -5,6 +5,9 @@
  * @module
  */
 import { type Mechanism, MECHANISMS, type Scenario, story, times } from "../scenario.ts";
+import { actionsIn } from "../step.ts";
+import { parseSchedule } from "../step_grammar.ts";
+import { whyUnsupported } from "../support.ts";
 
 const [QUORUM, ORDER, FAILOVER, BACKTRACK, CLONES] = MECHANISMS;
 
@@ -57,6 +60,29 @@ const MAINTENANCE: readonly Scenario[] = [
   ),
 ];
 
+/** The events that leave a volume in a state which no transaction has used yet. */
+const UNUSED: readonly (readonly [event: string, Mechanism, steps: string, volume: string])[] = [
+  ["a-backtrack", BACKTRACK, "mark v1 m1; commit 5; backtrack v1 m1", "v1"],
+  ["a-clone", CLONES, "clone v1 v2", "v2"],
+  ["recovery", ORDER, "crash all; heal all", "v1"],
+];
+
+/** Any use can refresh what a store has cached, so each operation has a run of its own, without clients. */
+const AS_FIRST_USE: readonly Scenario[] = UNUSED.map(([event, mechanism, steps, volume]) => {
+  const stepsWith = (operation: string) =>
+    parseSchedule(`clients 0; commit 10; ${steps}; maintain ${volume} ${operation}; commit 2`);
+  return {
+    name: `maintenance-right-after-${event}`,
+    summary: `Maintenance as the first use after ${event.replace("-", " ")} changes nothing.`,
+    mechanisms: [mechanism],
+    about: ["maintain"],
+    involves: actionsIn(parseSchedule(steps)),
+    plans: (store, { seed }) =>
+      whyUnsupported(stepsWith("all"), store) ??
+        store.maintenance.map((operation) => ({ seed, steps: stepsWith(operation) })),
+  };
+});
+
 /** What one connection does while the other is idle. `NEW` is the name of a new volume. */
 const MISSED: readonly (readonly [name: string, mechanism: Mechanism, steps: string])[] = [
   ["commits", ORDER, "commit 5"],
@@ -96,6 +122,7 @@ const STALE_CONNECTIONS: readonly Scenario[] = MISSED.flatMap(([missed, mechanis
 /** The scenarios with a fixed schedule that need maintenance or named connections. */
 export const WITH_MAINTENANCE: readonly Scenario[] = [
   ...MAINTENANCE,
+  ...AS_FIRST_USE,
   story(
     "two-connections",
     [ORDER],

@@ -61,6 +61,45 @@ describe("the fault injector finds data loss by maintenance and by stale client 
   });
 });
 
+/** A store that loses all data if the second of its maintenance operations directly follows `op`. */
+function storeThatNeedsUseAfter(op: "backtrack" | "clone" | "restart"): Adapter {
+  const correct = diskStore({}, { maintenance: ["compact", "gc"] });
+  let isUnused = false;
+  let isEmptied = false;
+  return {
+    ...correct,
+    [op](request: never) {
+      isUnused = true;
+      return correct[op]!(request);
+    },
+    maintain({ operation }) {
+      isEmptied ||= isUnused && operation === "gc";
+      isUnused = false;
+      return { outcome: "ok" };
+    },
+    async transact(request) {
+      isUnused = false;
+      const reply = await correct.transact(request);
+      return isEmptied && reply.reads ? { ...reply, reads: reply.reads.map(() => []) } : reply;
+    },
+  };
+}
+
+for (
+  const [op, scenario] of [
+    ["backtrack", "maintenance-right-after-a-backtrack"],
+    ["clone", "maintenance-right-after-a-clone"],
+    ["restart", "maintenance-right-after-recovery"],
+  ] as const
+) {
+  it(`a store fails if it loses data when maintenance is its first use after a ${op}`, async () => {
+    const verdictOf = async (name: string) =>
+      (await resultOf(storeThatNeedsUseAfter(op), name)).verdict;
+    assertEquals(await verdictOf(scenario), "failed");
+    assertEquals(await verdictOf("maintenance-under-load"), "passed");
+  });
+}
+
 describe("the fault injector tests inherited marks and reused volume names if a store claims them", () => {
   const CLAIMS = { inheritsMarks: true, reusesNames: true };
   const NAMES = ["backtrack-to-an-inherited-mark", "name-of-a-deleted-volume"];
