@@ -38,6 +38,7 @@ keys() { for _ in 1 2 3; do ctl "$1" get "$2" --prefix --keys-only 2>/dev/null &
 id() { ctl 3 member list | grep ", m$1," | cut -d, -f1; }
 
 mkdir m1 && mount -o loop,commit=600 fuse/device m1
+losetup --direct-io=on "$(findmnt -no SOURCE m1)"
 start 1; start 2; start 3
 put 3 first
 leader=$(for m in 1 2 3; do ctl $m endpoint status; done | grep ', true, false,' | cut -d: -f1)

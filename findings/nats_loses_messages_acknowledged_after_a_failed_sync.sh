@@ -68,6 +68,7 @@ def raft_log():
     return b"".join(open(f, "rb").read() for f in glob.glob("n1/jetstream/$SYS/_js_/S-*/msgs/*.blk"))
 
 sh("mkdir n1 && mount -o loop,commit=600 fuse/device n1")
+sh("losetup --direct-io=on $(findmnt -no SOURCE n1)")
 for n in 1, 2, 3: start(n)
 ask("$JS.API.STREAM.CREATE.s", '{"name":"s","num_replicas":3}')
 while ask("$JS.API.STREAM.INFO.s")["cluster"].get("leader") != "n3":

@@ -28,6 +28,7 @@ power_on() {
   nbdfuse fuse/device --unix socket 2>/dev/null &
   until [ -e fuse/device ]; do sleep 0.01; done
   mount -o loop fuse/device disk
+  losetup --direct-io=on "$(findmnt -no SOURCE disk)"
 }
 cut_power() {
   kill -9 "$kit" || true
