@@ -100,6 +100,20 @@ export const LOSSES: readonly Loss[] = [
     script: "doltlite_database_is_malformed_after_one_insert_has_met_a_full_disk",
   },
   {
+    system: "DoltLite",
+    version: "0.50.12",
+    title: "a rollback undoes the reset before it",
+    claim: "SQLite's transactions, in which a rollback undoes only its own transaction",
+    breaks: "promise",
+    cause: "If the first write after a hard reset is rolled back, the state before the reset " +
+      "returns. If garbage was collected in between, that state lacks its chunks, " +
+      "and the table is unreadable. No fault is needed.",
+    store: "doltlite.ts",
+    options: "--only maintenance-right-after-a-backtrack",
+    rules: WRONG_BACKUP,
+    script: "doltlite_rollback_undoes_the_hard_reset_before_it",
+  },
+  {
     system: "DuckDB",
     version: "1.5.6",
     title: "an index lacks committed rows",
