@@ -51,6 +51,16 @@ describe("runs without faults share one start of the store, in batches", () => {
     assertEquals(slots, [0, 1, 2, -1]);
   });
 
+  it("the progress of a later batch says how many runs of its scenario are done", async () => {
+    let last = "";
+    const onProgress = (text: string) => last = text.includes("in batches") ? text : last;
+    await resultOf(batchingStore([], () => undefined), "short-sequences", {
+      runs: 260,
+      onProgress,
+    });
+    assertStringIncludes(last, " of 260 done, in batches");
+  });
+
   it("a batch reports its progress before any scenario has a verdict", async () => {
     const lines: string[] = [];
     const scenarios = selectScenarios(["concurrent-commits", "backtrack-to-a-mark"]);

@@ -208,7 +208,8 @@ export class Suite implements AsyncDisposable {
       const count = plans.length > 1 ? `run ${i + 1} of ${plans.length}` : "";
       const place = plan.family === undefined ? count : stepText(plan.steps.at(-1)!);
       this.#report(scenario, place);
-      const onPlace = (place: string) => this.#report(scenario, "in batches", place);
+      const done = i > 0 ? `${i} of ${plans.length} done` : "";
+      const onPlace = (place: string) => this.#report(scenario, done, "in batches", place);
       const run = scenario.isReplay
         ? undefined
         : await this.#runner.takeFromBatch([...plans.slice(i), ...later], onPlace);
@@ -234,13 +235,15 @@ export class Suite implements AsyncDisposable {
 
   /**
    * Runs a plan on its own, with further seeds while its verdict is unknown. A run that may have lost a
-   * commit stands, because another seed says nothing about that commit.
+   * commit stands, because another seed says nothing about that commit. So does a run whose duration
+   * the user has chosen.
    */
   async #settle(scenario: Scenario, plan: Plan, place: string): Promise<Trial> {
     for (let attempt = 1;; attempt++) {
       const seed = plan.seed + (scenario.isReplay ? 0 : ATTEMPT_STRIDE * (attempt - 1));
       const trial = this.#trialOf(scenario, await this.#run(scenario, { ...plan, seed }, place));
-      const isFinal = trial.verdict?.verdict !== "unknown" || mayHaveLost(trial.run);
+      const isFinal = trial.verdict?.verdict !== "unknown" || mayHaveLost(trial.run) ||
+        plan.seconds !== undefined;
       if (isFinal || attempt === ATTEMPTS) return trial;
     }
   }

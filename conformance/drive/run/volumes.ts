@@ -50,17 +50,35 @@ export class Volumes {
   async perform(operation: VolumeOperation): Promise<Miss | undefined> {
     const reason = this.#whyImpossible(operation);
     if (reason !== undefined) return impossible(reason);
+    if (operation.do === "maintain") return await this.#maintain(operation);
     if (operation.do === "backtrack" || operation.do === "delete") {
       this.#clients.suspend(operation.volume);
       await this.#read(operation.volume);
     }
-    // No store claims that maintenance works during a fault.
-    const isTriedOnce = operation.do === "maintain" && this.#session.health.outOfService.size > 0;
-    const attempt = () => this.#attempt(operation);
-    const reply = await (isTriedOnce ? attempt() : this.#nodes.insist(attempt));
+    const reply = await this.#nodes.insist(() => this.#attempt(operation));
     const isUnchanged = reply.outcome === "failed" || reply.outcome === "unsupported";
     if (isUnchanged) this.#clients.resume(operation.volume);
     return await this.#conclude(operation, reply, reply.outcome === "failed");
+  }
+
+  /** Tries maintenance among the transactions, and without them if the store rejects it. */
+  async #maintain(operation: VolumeOperation): Promise<Miss | undefined> {
+    // No store claims that maintenance works during a fault.
+    const isTriedOnce = this.#session.health.outOfService.size > 0;
+    const reply = await this.#attempt(operation);
+    if (isTriedOnce || reply.outcome !== "failed") {
+      return await this.#conclude(operation, reply, false);
+    }
+    return await this.#maintainAlone(operation);
+  }
+
+  /** Retries maintenance while its clients wait, because it may lose every conflict with them. */
+  #maintainAlone(operation: VolumeOperation, patience?: () => number): Promise<Miss | undefined> {
+    return this.#withoutClients([operation.volume], async () => {
+      await this.#session.drain(operation.volume);
+      const reply = await this.#nodes.insist(() => this.#attempt(operation), ["failed"], patience);
+      return await this.#conclude(operation, reply, false);
+    });
   }
 
   /**
@@ -118,6 +136,9 @@ export class Volumes {
    */
   async repeat(operation: VolumeOperation): Promise<Miss | undefined> {
     const session = this.#session;
+    if (operation.do === "maintain") {
+      return await this.#maintainAlone(operation, () => session.timeout);
+    }
     const attempt = () => this.#attempt(operation);
     if (operation.do !== "backtrack") {
       const reply = await this.#nodes.insist(attempt, ["failed"], () => session.timeout);
@@ -247,11 +268,18 @@ export class Volumes {
    * Reads those of the named volumes that exist, and then runs `action`. Their clients wait until it
    * has ended, so that no commit falls between the reads and the action.
    */
-  async readBefore<T>(named: readonly string[], action: () => Promise<T>): Promise<T> {
+  readBefore<T>(named: readonly string[], action: () => Promise<T>): Promise<T> {
     const volumes = this.#clients.volumes.filter((volume) => named.includes(volume));
+    return this.#withoutClients(volumes, async () => {
+      for (const volume of volumes) await this.#read(volume);
+      return await action();
+    });
+  }
+
+  /** Runs `action` while the clients of the named volumes begin no transaction. */
+  async #withoutClients<T>(named: readonly string[], action: () => Promise<T>): Promise<T> {
     const busy = this.#clients.busyVolumes.filter((volume) => named.includes(volume));
     for (const volume of busy) this.#clients.leaveIdle(volume);
-    for (const volume of volumes) await this.#read(volume);
     const result = await action();
     for (const volume of busy) this.#clients.connect(volume);
     return result;

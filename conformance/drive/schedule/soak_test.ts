@@ -3,10 +3,33 @@ import { describe, it } from "@std/testing/bdd";
 import { temporaryFolder } from "../../runtime/file_system.ts";
 import { Interrupted } from "../../runtime/processes.ts";
 import { diskStore, majorityStore, resultOf } from "../../testing/stores.ts";
-import { type Adapter, AdapterError } from "../protocol/protocol.ts";
+import { type Adapter, AdapterError, type Reply } from "../protocol/protocol.ts";
 import { readPlan } from "../run/folder.ts";
 import { Suite } from "../suite.ts";
 import { soak } from "./soak.ts";
+
+/** A store whose maintenance lasts ten ticks, and ends with `onConflict` if a transaction comes. */
+function contendedStore(onConflict: Reply["outcome"]): Adapter {
+  const store = diskStore({}, { maintenance: ["rewrite"] });
+  let ticksLeft = 0;
+  let end: ((reply: Reply) => void) | undefined;
+  return {
+    ...store,
+    maintain() {
+      ticksLeft = 10;
+      return new Promise<Reply>((resolve) => end = resolve);
+    },
+    transact(request) {
+      end?.({ outcome: onConflict });
+      return store.transact(request);
+    },
+    tick(request) {
+      ticksLeft--;
+      if (ticksLeft === 0) end?.({ outcome: "ok" });
+      return store.tick!(request);
+    },
+  };
+}
 
 describe("a soak is one long run of a store under full load and repeated faults", () => {
   it("a soak lasts as long as asked, has many faults, and saves its whole history and its steps", async () => {
@@ -43,6 +66,31 @@ describe("a soak is one long run of a store under full load and repeated faults"
       ["fill-disk", "fail-sync", "backtrack", "clone"].filter((one) => !faults[one]),
       [],
     );
+  });
+
+  for (const outcome of ["failed", "unknown"] as const) {
+    it(`a soak passes on a store whose maintenance ends as ${outcome} while clients work`, async () => {
+      await using suite = await Suite.open(contendedStore(outcome), { seed: 1 });
+      const { verdict, faults } = await suite.test(soak(30));
+      assertEquals(verdict, "passed");
+      assert(faults.maintain! > 0);
+    });
+  }
+
+  it("a soak with an unknown verdict is not repeated, which would take longer than asked", async () => {
+    const store = diskStore({}, { maintenance: ["rewrite"] });
+    let runs = 0;
+    const refusing: Adapter = {
+      ...store,
+      maintain: () => ({ outcome: "failed" }),
+      reset(request) {
+        runs++;
+        return store.reset(request);
+      },
+    };
+    await using suite = await Suite.open(refusing, { seed: 1 });
+    assertEquals((await suite.test(soak(30))).verdict, "unknown");
+    assertEquals(runs, 1);
   });
 
   it("a soak of two seconds finds a store that does not sync its commits", async () => {
