@@ -105,7 +105,8 @@ export const LOSSES: readonly Loss[] = [
     title: "a rollback undoes the reset before it",
     claim: "SQLite's transactions, in which a rollback undoes only its own transaction",
     breaks: "promise",
-    cause: "If the first write after a hard reset is rolled back, the state before the reset " +
+    cause:
+      "If the first write after a hard reset fails or is rolled back, the state before the reset " +
       "returns. If garbage was collected in between, that state lacks its chunks, " +
       "and the table is unreadable. No fault is needed.",
     store: "doltlite.ts",
@@ -411,6 +412,20 @@ export const LOSSES: readonly Loss[] = [
     options: "--only power-cut-after-maintenance",
     rules: UNREADABLE,
     script: "mariadb_table_is_unreadable_after_an_alter_and_a_power_cut",
+  },
+  {
+    system: "MariaDB",
+    version: "10.11.19",
+    title: "the server does not start after a power cut during the rebuild of a table",
+    claim:
+      "[a crash-safe `ALTER TABLE`](https://jira.mariadb.org/browse/MDEV-25180), which `OPTIMIZE TABLE` runs",
+    breaks: "promise",
+    cause: "InnoDB logs the renames of the old and the new `.ibd` file, and does not sync their " +
+      "folder. If the disk has neither rename, recovery rejects the log. Both files are still there.",
+    store: "mariadb.ts",
+    options: "--only crash-states-of-clients --states 150",
+    rules: UNREADABLE,
+    script: "mariadb_does_not_start_after_a_power_cut_during_a_rebuild",
   },
   {
     system: "MinIO",
