@@ -1,6 +1,4 @@
 // One server of Debian's MariaDB, with mariadb-backup. A clone is a server on a spare node.
-// Without a binary log, InnoDB shows a commit before it is durable, so a run with a fault can report a
-// value that was read and then lost. That is a known trade-off: https://bugs.mysql.com/bug.php?id=74303
 import { cpSync } from "node:fs";
 import mysql from "npm:mysql2@3.27.0/promise";
 import {
