@@ -235,8 +235,8 @@ export class Suite implements AsyncDisposable {
 
   /**
    * Runs a plan on its own, with further seeds while its verdict is unknown. A run that may have lost a
-   * commit stands, because another seed says nothing about that commit. So does a run whose duration
-   * the user has chosen.
+   * commit stands, because another seed says nothing about that commit. A soak is not repeated either,
+   * because the user has chosen its duration.
    */
   async #settle(scenario: Scenario, plan: Plan, place: string): Promise<Trial> {
     for (let attempt = 1;; attempt++) {

@@ -72,7 +72,12 @@ export class Volumes {
     return await this.#maintainAlone(operation);
   }
 
-  /** Retries maintenance while its clients wait, because it may lose every conflict with them. */
+  /**
+   * Retries maintenance while the clients of its volume wait, because it may lose every conflict with
+   * their transactions.
+   *
+   * @param patience How long to retry. Unit: milliseconds.
+   */
   #maintainAlone(operation: VolumeOperation, patience?: () => number): Promise<Miss | undefined> {
     return this.#withoutClients([operation.volume], async () => {
       await this.#session.drain(operation.volume);

@@ -67,7 +67,10 @@ const UNUSED: readonly (readonly [event: string, Mechanism, steps: string, volum
   ["recovery", ORDER, "crash all; heal all", "v1"],
 ];
 
-/** Any use can refresh what a store has cached, so each operation has a run of its own, without clients. */
+/**
+ * The scenarios in which maintenance is the first use of a volume. Any other use can refresh what a
+ * store has cached, so each maintenance operation has a run of its own, without clients.
+ */
 const AS_FIRST_USE: readonly Scenario[] = UNUSED.map(([event, mechanism, steps, volume]) => {
   const stepsWith = (operation: string) =>
     parseSchedule(`clients 0; commit 10; ${steps}; maintain ${volume} ${operation}; commit 2`);
