@@ -4,7 +4,7 @@
  * record into an empty folder instead of `recordings/`.
  */
 import { assertEquals } from "@std/assert";
-import { inTempFolder } from "../conformance/testing/commands.ts";
+import { inTempFolder } from "../conformance/cli/testing/commands.ts";
 import {
   assertRunsAsShown,
   codeBlocks,

@@ -6,9 +6,9 @@
  *
  * @module
  */
-import { run as check } from "../conformance/commands/check.ts";
+import { run as check } from "../conformance/check/command.ts";
 import { capturedIo, formatCount } from "../conformance/cli/terminal.ts";
-import { quorumLog } from "../conformance/testing/quorum_log.ts";
+import { quorumLog } from "../conformance/check/testing/quorum_log.ts";
 import { print, printJson, readTrace, type TraceEvent } from "../traces/mod.ts";
 import { formatUsages, HERE, measureCheck } from "./revisions.ts";
 

@@ -17,9 +17,9 @@ import {
   LocalCluster,
 } from "../conformance/cluster/local/local_cluster.ts";
 import { query } from "../conformance/cluster/local/query.ts";
-import { findBinaries } from "../conformance/postgres/binaries.ts";
-import { temporaryFolder } from "../conformance/runtime/file_system.ts";
-import { runToEnd, sleep } from "../conformance/runtime/processes.ts";
+import { findBinaries } from "../conformance/drive/stores/postgres/binaries.ts";
+import { temporaryFolder } from "../conformance/cli/file_system.ts";
+import { runToEnd, sleep } from "../conformance/cli/processes.ts";
 import { startQuorum } from "./postgres_quorum.ts";
 
 const CLIENTS = 16;

@@ -7,7 +7,7 @@
  */
 import { spawn } from "node:child_process";
 import { createInterface } from "node:readline";
-import { Connection } from "../conformance/drive/store/connection.ts";
+import { Connection } from "../conformance/drive/protocol/connection.ts";
 import { Run } from "../conformance/drive/run/run.ts";
 
 const ROUNDS = 5;

@@ -4,11 +4,11 @@
  *
  * @module
  */
-import { leaderOf, transact } from "../conformance/drive/adapters/etcd/client.ts";
-import { open } from "../conformance/drive/adapters/etcd/mod.ts";
+import { leaderOf, transact } from "../conformance/drive/stores/etcd/client.ts";
+import { open } from "../conformance/drive/stores/etcd/mod.ts";
 import { MAX_VALUE_SIZE } from "../conformance/drive/schedule/plan.ts";
-import { Workload } from "../conformance/drive/workload/workload.ts";
-import type { Cluster } from "../conformance/drive/store/define.ts";
+import { Workload } from "../conformance/drive/run/workload/workload.ts";
+import type { Cluster } from "../conformance/drive/api/define_store.ts";
 
 /** The lengths of the runs. Unit: seconds. */
 export const LENGTHS = { short: 40, long: 200 };

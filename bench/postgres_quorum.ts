@@ -8,8 +8,8 @@ import { once } from "node:events";
 import { chownSync } from "node:fs";
 import process from "node:process";
 import { query } from "../conformance/cluster/local/query.ts";
-import type { Binaries } from "../conformance/postgres/binaries.ts";
-import { sleep } from "../conformance/runtime/processes.ts";
+import type { Binaries } from "../conformance/drive/stores/postgres/binaries.ts";
+import { sleep } from "../conformance/cli/processes.ts";
 
 const FIRST_PORT = 25_432;
 const STANDBYS = 5;

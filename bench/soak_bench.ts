@@ -6,10 +6,10 @@
  *
  * @module
  */
-import { testbedCommand } from "../conformance/drive/launch.ts";
-import { Connection } from "../conformance/drive/store/connection.ts";
-import { temporaryFolder } from "../conformance/runtime/file_system.ts";
-import { sleep } from "../conformance/runtime/processes.ts";
+import { testbedCommand } from "../conformance/drive/suite/launch.ts";
+import { Connection } from "../conformance/drive/protocol/connection.ts";
+import { temporaryFolder } from "../conformance/cli/file_system.ts";
+import { sleep } from "../conformance/cli/processes.ts";
 import { CLIENTS, KEYS, LENGTHS } from "./etcd_loop.ts";
 import { HERE } from "./revisions.ts";
 

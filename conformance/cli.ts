@@ -35,7 +35,7 @@ export const commands: readonly Command[] = [
     summary: "Runs a store through workloads and faults, and checks its reads.",
     usage: "NAME|FILE [options] | [options] -- PROGRAM...",
     example: "drive model --only az-down,writer-crashes",
-    load: () => import("./commands/drive.ts"),
+    load: () => import("./drive/suite/command.ts"),
   },
   {
     name: "check",
@@ -43,7 +43,7 @@ export const commands: readonly Command[] = [
     summary: "Checks traces and client histories, and explains each violation.",
     usage: "FILE|DIR|-... [options]",
     example: `check ${shipped("traces/conforming")}`,
-    load: () => import("./commands/check.ts"),
+    load: () => import("./check/command.ts"),
   },
   {
     name: "import",
@@ -51,7 +51,7 @@ export const commands: readonly Command[] = [
     summary: "Turns logs (JSON, CSV, Parquet, text) into a trace, with SQL.",
     usage: "MAPPING.sql LOG|DIR... [options]",
     example: `import --columns ${shipped("docs/examples/zookeeper/client.csv")}`,
-    load: () => import("./commands/import.ts"),
+    load: () => import("./check/import/command.ts"),
   },
   {
     name: "cluster",
@@ -59,7 +59,7 @@ export const commands: readonly Command[] = [
     summary: "Runs the model as a real cluster, with SQL on top.",
     usage: "VERB DIR [ARGUMENT] [options]",
     example: "cluster start data",
-    load: () => import("./commands/cluster.ts"),
+    load: () => import("./cluster/command.ts"),
   },
   {
     name: "explore",
@@ -67,7 +67,7 @@ export const commands: readonly Command[] = [
     summary: "Steps through the model, a trace or a run of drive in a browser.",
     usage: "[SCOPE|FILE|RUN|CLAIM|claims|compare] [options]",
     example: "explore --out redoubt.html",
-    load: () => import("./commands/explore.ts"),
+    load: () => import("./explorer/command.ts"),
   },
   {
     name: "verify",
@@ -75,7 +75,7 @@ export const commands: readonly Command[] = [
     summary: "Checks every invariant in every state of small models (scopes).",
     usage: "[SCOPE...] [options]",
     example: "verify tiny",
-    load: () => import("./commands/verify.ts"),
+    load: () => import("./verify/command.ts"),
   },
   {
     name: "simulate",
@@ -83,7 +83,7 @@ export const commands: readonly Command[] = [
     summary: "Runs the model at full size with random faults, and checks it.",
     usage: "[full|--swarm] [options]",
     example: "simulate full --seconds 5",
-    load: () => import("./commands/simulate.ts"),
+    load: () => import("./verify/simulate/command.ts"),
   },
   {
     name: "prove",
@@ -91,7 +91,7 @@ export const commands: readonly Command[] = [
     summary: "Proves for any size that no acknowledged commit is lost.",
     usage: "[options]",
     example: "prove --without quorums-meet",
-    load: () => import("./commands/prove.ts"),
+    load: () => import("./verify/prove/command.ts"),
   },
   {
     name: "mutants",
@@ -99,7 +99,7 @@ export const commands: readonly Command[] = [
     summary: "Injects bugs into the model, and shows what catches each.",
     usage: "[NAME...] [options]",
     example: "mutants",
-    load: () => import("./commands/mutants.ts"),
+    load: () => import("./verify/mutants/command.ts"),
   },
   {
     name: "claims",
@@ -107,7 +107,7 @@ export const commands: readonly Command[] = [
     summary: "Tests published claims about this storage design.",
     usage: "[ID...|WORD...] [options]",
     example: "claims 1-7",
-    load: () => import("./commands/claims.ts"),
+    load: () => import("./verify/claims/command.ts"),
   },
   {
     name: "compare",
@@ -115,7 +115,7 @@ export const commands: readonly Command[] = [
     summary: "Compares the costs of Aurora, PostgreSQL, MySQL, DSQL and others.",
     usage: "[options]",
     example: "compare",
-    load: () => import("./commands/compare.ts"),
+    load: () => import("./verify/compare/command.ts"),
   },
   {
     name: "chart",
@@ -123,7 +123,7 @@ export const commands: readonly Command[] = [
     summary: "Draws one of the five mechanisms, or a whole machine, as a state chart.",
     usage: "NAME [options]",
     example: "chart quorum-write --out quorum-write.svg",
-    load: () => import("./commands/chart.ts"),
+    load: () => import("./explorer/chart/command.ts"),
   },
   {
     name: "merge",
@@ -131,7 +131,7 @@ export const commands: readonly Command[] = [
     summary: "Combines the reports of a run that was split with --shard.",
     usage: "[DIR|FILE...] [options]",
     example: "merge shards",
-    load: () => import("./commands/merge.ts"),
+    load: () => import("./cli/merge.ts"),
   },
   {
     name: "demo",
@@ -139,7 +139,7 @@ export const commands: readonly Command[] = [
     summary: "Starts a cluster, breaks it, and checks the traces of the run.",
     usage: "",
     example: "demo",
-    load: () => import("./commands/demo.ts"),
+    load: () => import("./cluster/demo.ts"),
   },
 ];
 
@@ -199,7 +199,7 @@ async function runCommand([name, ...args]: readonly string[], io: Io): Promise<n
   const { options, run } = await command.load();
   if (options.shard !== undefined) {
     const { values } = readArguments(ownArguments(args), options as typeof SHARD_OPTIONS);
-    await (await import("./runtime/shards.ts")).discardReport(command.name, values);
+    await (await import("./cli/shards.ts")).discardReport(command.name, values);
   }
   return await run(args, io);
 }

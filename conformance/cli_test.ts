@@ -3,14 +3,14 @@ import { describe, it } from "@std/testing/bdd";
 import { ModelError } from "../checker/mod.ts";
 import { run } from "./cli.ts";
 import { capturedIo } from "./cli/terminal.ts";
-import { assertFileIsCurrent, inTempFolder, runCli } from "./testing/commands.ts";
+import { assertFileIsCurrent, inTempFolder, runCli } from "./cli/testing/commands.ts";
 
 /**
  * Commands and their exact output: each `testdata/*.console` holds some, which are run in this
  * process, from the root of the repository. Lines that start with `2> ` are standard error.
  */
 
-const folder = new URL("./testdata/", import.meta.url);
+const folder = new URL("./cli/testdata/", import.meta.url);
 const transcripts = (await Array.fromAsync(Deno.readDir(folder), ({ name }) => name))
   .filter((name) => name.endsWith(".console"));
 
@@ -76,7 +76,7 @@ interface ModuleGraph {
 
 describe("`check`, run as a process, copes with pipes, bad paths and missing permissions", () => {
   const root = new URL("../", import.meta.url);
-  const broken = "conformance/testdata/acked_at_three.trace";
+  const broken = "conformance/cli/testdata/acked_at_three.trace";
   const deno = (args: string[], cwd = root) => {
     // Remove INIT_CWD, which `deno task` sets when it runs these tests.
     const { INIT_CWD: _, ...env } = Deno.env.toObject();
@@ -154,7 +154,7 @@ describe("`check`, run as a process, copes with pipes, bad paths and missing per
   });
 
   it("`check` does not load XState, which would slow down its start", async () => {
-    const { stdout } = await deno(["info", "--json", "conformance/commands/check.ts"]).output();
+    const { stdout } = await deno(["info", "--json", "conformance/check/command.ts"]).output();
     const { roots, modules }: ModuleGraph = JSON.parse(text(stdout));
     const loaded = new Set(roots);
     for (const module of loaded) {

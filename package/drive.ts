@@ -22,7 +22,7 @@ export type {
   Tolerance,
   Tolerances,
   Variant,
-} from "../conformance/drive/protocol/protocol.ts";
+} from "../conformance/drive/api/adapter.ts";
 export {
   defineSqlStore,
   type EmbeddedSqlStore,
@@ -31,12 +31,12 @@ export {
   type SqlDialect,
   type SqlMaintenance,
   type SqlSession,
-} from "../conformance/drive/sql/mod.ts";
+} from "../conformance/drive/api/sql/mod.ts";
 export {
   type DriveOptions,
   type ScenarioStep,
   scenarioSteps,
-} from "../conformance/drive/test_store.ts";
+} from "../conformance/drive/suite/test_store.ts";
 export {
   type Bucket,
   type Cluster,
@@ -56,4 +56,4 @@ export {
   type StoreDefinition,
   type TransactionOptions,
   Unsupported,
-} from "../conformance/drive/store/define.ts";
+} from "../conformance/drive/api/define_store.ts";

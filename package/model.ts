@@ -4,9 +4,13 @@
  * @module
  */
 import type { System } from "../checker/mod.ts";
-import { ownRows } from "../conformance/reports/own_invariants.ts";
-import { mutantNamed, scopesNamed } from "../conformance/searches/names.ts";
-import { selectBuiltIn, selectOwn, verifyWithOwn } from "../conformance/searches/own_invariants.ts";
+import { ownRows } from "../conformance/verify/report/own_invariants.ts";
+import { mutantNamed, scopesNamed } from "../conformance/cli/model_names.ts";
+import {
+  selectBuiltIn,
+  selectOwn,
+  verifyWithOwn,
+} from "../conformance/verify/search/own_invariants.ts";
 import type { Invariant } from "../spec/mod.ts";
 import * as spec from "../spec/verification.ts";
 import type { TraceEvent } from "../traces/mod.ts";

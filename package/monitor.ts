@@ -9,7 +9,7 @@ export {
   checkTrace,
   type TraceSource,
 } from "../conformance/check/check_trace.ts";
-export type { FileReport, InvariantReport, Report } from "../conformance/check/report.ts";
+export type { FileReport, InvariantReport, Report } from "../conformance/check/report/report.ts";
 export type { Level } from "../spec/history/mod.ts";
 export type { InvariantSelection } from "../conformance/check/selection.ts";
 export {
@@ -17,7 +17,7 @@ export {
   type ConformsOptions,
   type InvariantStep,
   invariantSteps,
-} from "../conformance/conforms.ts";
+} from "../conformance/check/conforms.ts";
 export {
   all,
   and,

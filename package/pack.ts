@@ -14,8 +14,8 @@ import { brotliCompressSync } from "node:zlib";
 import { build, stop } from "esbuild";
 import { commands } from "../conformance/cli.ts";
 import { bundledParts } from "../conformance/explorer/bundle.ts";
-import { temporaryFolder } from "../conformance/runtime/file_system.ts";
-import { PROGRAMS } from "../conformance/runtime/programs.ts";
+import { temporaryFolder } from "../conformance/cli/file_system.ts";
+import { PROGRAMS } from "../conformance/cli/programs.ts";
 import manifest from "../deno.json" with { type: "json" };
 
 const { "./cli": command, ...libraries } = manifest.exports;
@@ -71,7 +71,7 @@ async function bundle(outdir: string): Promise<void> {
       ...Object.entries(libraries).map(([entry, source]) => ({ in: source, out: bundleOf(entry) })),
       { in: command, out: "redoubt" },
       ...Object.entries(PROGRAMS).map(([out, source]) => ({ in: source, out })),
-      { in: "conformance/searches/swarm_worker.ts", out: "swarm_worker" },
+      { in: "conformance/verify/simulate/swarm_worker.ts", out: "swarm_worker" },
     ],
     outdir,
     bundle: true,
@@ -116,7 +116,12 @@ run("npx", [
   ...["--declaration", "--emitDeclarationOnly", "--outDir", join(folder, "traces")],
 ]);
 // Remove the files that the bundles replace, including sources that `deno pack` copied unchanged.
-const REPLACED = ["**/*.js", "spec/**/*.json", "conformance/explorer", "conformance/**/!(*.d).ts"];
+const REPLACED = [
+  "**/*.js",
+  "spec/**/*.json",
+  "conformance/explorer/!(chart)",
+  "conformance/**/!(*.d).ts",
+];
 for (const pattern of REPLACED) {
   for (const file of filesLike(pattern)) rmSync(file, { recursive: true });
 }

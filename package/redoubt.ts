@@ -5,7 +5,7 @@
  * @module
  */
 import process from "node:process";
-import { whyNodeIsTooOld } from "../conformance/runtime/node_version.ts";
+import { whyNodeIsTooOld } from "../conformance/cli/node_version.ts";
 
 /** The exit code for input that cannot be used. The module that names it needs a newer Node.js. */
 const UNREADABLE = 3;

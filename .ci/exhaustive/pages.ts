@@ -1,6 +1,6 @@
 import { dirname } from "node:path";
 import { assert, assertEquals, assertMatch } from "@std/assert";
-import { inTempFolder } from "../../conformance/testing/commands.ts";
+import { inTempFolder } from "../../conformance/cli/testing/commands.ts";
 import { checkTrace } from "../../conformance/check/check_trace.ts";
 import {
   assertRunsAsShown,

@@ -1,5 +1,5 @@
 import { assertEquals, assertStringIncludes } from "@std/assert";
-import { inTempFolder } from "../../conformance/testing/commands.ts";
+import { inTempFolder } from "../../conformance/cli/testing/commands.ts";
 
 // Runs `.ci/run` with stub programs, to test that it counts correctly and reports every failure.
 

@@ -1,4 +1,5 @@
 import { loadTests } from "../load_tests.ts";
 
-// Skip the commands, which are a separate suite.
-await loadTests("conformance", /^conformance\/commands\//);
+// The tests of `drive` are a separate suite.
+await loadTests("conformance", /^conformance\/drive\//);
+await loadTests("docs/generator");

@@ -23,7 +23,7 @@ import {
   type InvariantReport,
   type ReportedViolation,
   worstOf,
-} from "./report.ts";
+} from "./report/report.ts";
 import type { InvariantSelection } from "./selection.ts";
 
 /** The size of a piece of text. The garbage collector frees small strings sooner. */

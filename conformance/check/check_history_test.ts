@@ -2,8 +2,8 @@ import { assertEquals, assertStringIncludes } from "@std/assert";
 import type { Level } from "../../spec/history/mod.ts";
 import { historyOf } from "../../spec/history/testing/histories.ts";
 import { PLAIN_PAGE } from "../cli/terminal.ts";
-import { fileText } from "../reports/text.ts";
-import { runCli } from "../testing/commands.ts";
+import { fileText } from "./report/text.ts";
+import { runCli } from "../cli/testing/commands.ts";
 import { checkHistoryBytes } from "./check_history.ts";
 
 function reportOn(history: string, ending = "", consistency?: Level) {

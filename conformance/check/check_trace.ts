@@ -26,7 +26,7 @@ import {
   type ReportedViolation,
   reportOf,
   worstOf,
-} from "./report.ts";
+} from "./report/report.ts";
 import { type InvariantSelection, selectInvariants } from "./selection.ts";
 import { sniffed } from "./sniff.ts";
 

@@ -9,11 +9,11 @@ import { describe, it } from "@std/testing/bdd";
 import { invariants } from "../../spec/mod.ts";
 import { type EventOf, parse, printJson } from "../../traces/mod.ts";
 import { UsageError } from "../cli/command.ts";
-import { fileText, runText } from "../reports/text.ts";
+import { fileText, runText } from "./report/text.ts";
 import { PLAIN } from "../cli/terminal.ts";
-import { quorumLog } from "../testing/quorum_log.ts";
+import { quorumLog } from "./testing/quorum_log.ts";
 import { type CheckOptions, checkTrace, hasHexLsns, type TraceSource } from "./check_trace.ts";
-import { violatedIn } from "./report.ts";
+import { violatedIn } from "./report/report.ts";
 import { type InvariantSelection, selectInvariants } from "./selection.ts";
 
 const page = { style: PLAIN, width: 80 };

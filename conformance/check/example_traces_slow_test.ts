@@ -1,6 +1,6 @@
 import { it } from "@std/testing/bdd";
 import { FullRecording } from "../../spec/testing/weakenings.ts";
-import { conforming, satisfying, violating } from "../testing/example_traces.ts";
+import { conforming, satisfying, violating } from "./testing/example_traces.ts";
 
 for (const [folder, traces] of Object.entries({ satisfying, violating, conforming })) {
   it(`omitting events or trusting clocks less never swaps pass and fail for a trace in traces/${folder}`, () => {

@@ -2,7 +2,7 @@ import { assert, assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { type EventOf, locate, parse } from "../../traces/mod.ts";
 import { allInvariants, invariantsFor } from "../../spec/invariants/catalogue.ts";
-import { examplesOf, fileNameOf, satisfying, violating } from "../testing/example_traces.ts";
+import { examplesOf, fileNameOf, satisfying, violating } from "./testing/example_traces.ts";
 import { unbreakable } from "../../spec/testing/one_line_changes.ts";
 import { verdictsOn } from "../../spec/testing/verdicts.ts";
 

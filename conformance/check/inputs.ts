@@ -8,9 +8,9 @@ import type { Located } from "../../traces/mod.ts";
 import { UsageError } from "../cli/command.ts";
 import { redoubt } from "../cli/installation.ts";
 import { type Io, printable } from "../cli/terminal.ts";
-import { openStream } from "../runtime/file_system.ts";
-import { filesIn, isOfKind, readable, STDIN, STDIN_NAMES } from "../runtime/files.ts";
-import type { FileReport } from "./report.ts";
+import { openStream } from "../cli/file_system.ts";
+import { filesIn, isOfKind, readable, STDIN, STDIN_NAMES } from "../cli/files.ts";
+import type { FileReport } from "./report/report.ts";
 
 /** A trace that can be read once. */
 export interface InputTrace {

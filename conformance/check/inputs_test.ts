@@ -8,15 +8,15 @@ const names = async (...paths: string[]) =>
   (await findTraces(paths, capturedIo().io)).map(({ name }) => name);
 
 Deno.test("the search for traces in a folder is recursive and sorted, and skips other files", async () => {
-  const found = await names(`${root}/conformance/testdata/folder`);
+  const found = await names(`${root}/conformance/cli/testdata/folder`);
   assertEquals(
-    found.map((name) => name.slice(`${root}/conformance/testdata/folder/`.length)),
+    found.map((name) => name.slice(`${root}/conformance/cli/testdata/folder/`.length)),
     ["a.trace", "deeper/b.jsonl", "z.trace"],
   );
 });
 
 Deno.test("a trace that is named on the command line may have any extension, and is checked once", async () => {
-  const readme = `${root}/conformance/testdata/folder/README.md`;
+  const readme = `${root}/conformance/cli/testdata/folder/README.md`;
   assertEquals(await names(readme, readme), [readme]);
 });
 

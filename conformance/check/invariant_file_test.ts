@@ -2,8 +2,8 @@ import { assertEquals, assertMatch, assertRejects, assertStringIncludes } from "
 import { describe, it } from "@std/testing/bdd";
 import { checkTrace } from "./check_trace.ts";
 import { loadInvariants } from "./invariant_file.ts";
-import { conforms } from "../conforms.ts";
-import { inTempFolder, runCli } from "../testing/commands.ts";
+import { conforms } from "./conforms.ts";
+import { inTempFolder, runCli } from "../cli/testing/commands.ts";
 
 const EXAMPLE = "docs/examples/own_invariants.ts";
 const GOOD = "traces/conforming/first_commit.trace";

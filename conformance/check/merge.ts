@@ -17,7 +17,7 @@ import { type InputTrace, MERGED } from "./inputs.ts";
 import { printable } from "../cli/terminal.ts";
 import { hasHexLsns } from "./check_trace.ts";
 import { type Batches, commonHeader, type Survey, surveyOf } from "./merged_header.ts";
-import type { FileReport } from "./report.ts";
+import type { FileReport } from "./report/report.ts";
 
 /**
  * Merges the logs of several nodes into one trace. Calls `warn` for each segment whose logs do not

@@ -2,7 +2,7 @@ import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { locate } from "../../traces/mod.ts";
 import { mergedTrace } from "./merge.ts";
-import { inTempFolder, runCli } from "../testing/commands.ts";
+import { inTempFolder, runCli } from "../cli/testing/commands.ts";
 
 const GROUP = "group pg=p0 members=a,b,c write=2/all read=2/all";
 const header = (

@@ -4,7 +4,7 @@ import { mutants, scopes, systemOfScope, traceOfPath, verify } from "../../spec/
 import { invariantsFor } from "../../spec/mod.ts";
 import { neighbourKindsTable, print, type TraceEvent } from "../../traces/mod.ts";
 import { checkTrace } from "./check_trace.ts";
-import { assertFileIsCurrent } from "../testing/commands.ts";
+import { assertFileIsCurrent } from "../cli/testing/commands.ts";
 
 /** The moves by which one write of mirrored MySQL passes through every disk and is confirmed. */
 const throughTheChain = `ebs1.gets.the.write mirror1.gets.the.write mirror1.is.done ebs1.is.done

@@ -4,7 +4,7 @@
  * @module
  */
 import type { Clock, Located } from "../../traces/mod.ts";
-import type { ReportedViolation, TraceLine } from "./report.ts";
+import type { ReportedViolation, TraceLine } from "./report/report.ts";
 
 const LINES_BEFORE = 2;
 

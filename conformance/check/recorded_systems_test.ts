@@ -1,7 +1,7 @@
 import { assertEquals, assertMatch } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { checkTrace } from "./check_trace.ts";
-import { inTempFolder, runCli } from "../testing/commands.ts";
+import { inTempFolder, runCli } from "../cli/testing/commands.ts";
 
 /**
  * Tests the table in `docs/recorded_systems.md`. A run is a trace, or a folder of logs with a

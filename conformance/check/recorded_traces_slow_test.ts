@@ -4,7 +4,7 @@ import { unbreakable } from "../../spec/testing/one_line_changes.ts";
 import { parse } from "../../traces/mod.ts";
 import { checkTrace } from "./check_trace.ts";
 import { selectInvariants } from "./selection.ts";
-import { conforms, invariantSteps } from "../conforms.ts";
+import { conforms, invariantSteps } from "./conforms.ts";
 
 /** `traces/conforming/` has runs that violate no invariant. */
 

@@ -2,9 +2,9 @@ import { assertEquals, assertNotEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { invariants } from "../../spec/mod.ts";
 import { locate, type Located, print } from "../../traces/mod.ts";
-import { quorumLog } from "../testing/quorum_log.ts";
+import { quorumLog } from "./testing/quorum_log.ts";
 import { checkTrace } from "./check_trace.ts";
-import { violatedIn } from "./report.ts";
+import { violatedIn } from "./report/report.ts";
 import { selectInvariants } from "./selection.ts";
 import { shrink } from "./shrink.ts";
 

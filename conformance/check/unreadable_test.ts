@@ -1,10 +1,10 @@
 import { assert, assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import { gzipSync } from "node:zlib";
-import { conforms } from "../conforms.ts";
+import { conforms } from "./conforms.ts";
 import { OpenTrace } from "../explorer/engine/open_trace.ts";
-import { inTempFolder, runCli } from "../testing/commands.ts";
+import { inTempFolder, runCli } from "../cli/testing/commands.ts";
 import { checkTrace, type TraceSource } from "./check_trace.ts";
-import { violatedIn } from "./report.ts";
+import { violatedIn } from "./report/report.ts";
 
 const LOST = `trace version=2 clock=order
 declares kinds=write,commit-acked,recovery

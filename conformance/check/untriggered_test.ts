@@ -1,12 +1,12 @@
 import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { defineInvariant } from "../../spec/mod.ts";
-import { conforms } from "../conforms.ts";
-import { inTempFolder, runCli } from "../testing/commands.ts";
+import { conforms } from "./conforms.ts";
+import { inTempFolder, runCli } from "../cli/testing/commands.ts";
 
 const ONE_GROUP = "traces/conforming/first_commit.trace";
 const TWO_GROUPS = "traces/conforming/two_groups_ordered_commit.trace";
-const VIOLATING = "conformance/testdata/acked_at_three.trace";
+const VIOLATING = "conformance/cli/testdata/acked_at_three.trace";
 
 /** Writes an invariant that only a trace with a second group triggers, into a new folder. */
 function withInvariant(use: (check: string[], folder: string) => Promise<void>) {

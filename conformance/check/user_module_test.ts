@@ -1,6 +1,6 @@
 import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import { it } from "@std/testing/bdd";
-import { inTempFolder } from "../testing/commands.ts";
+import { inTempFolder } from "../cli/testing/commands.ts";
 import { importFile } from "./user_module.ts";
 
 const CLI = new URL("../cli.ts", import.meta.url).pathname;

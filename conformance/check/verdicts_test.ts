@@ -2,7 +2,7 @@ import { assertEquals, assertStringIncludes } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { allInvariants } from "../../spec/mod.ts";
 import { checkTrace } from "./check_trace.ts";
-import cases from "../testdata/verdicts.txt" with { type: "text" };
+import cases from "../cli/testdata/verdicts.txt" with { type: "text" };
 
 /**
  * Checks short traces of real systems' behaviour against all invariants. In each case, the first

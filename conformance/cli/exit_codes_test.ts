@@ -1,8 +1,8 @@
 import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { witnesses } from "../../spec/verification.ts";
-import { allMutants, mutantNamed } from "../searches/names.ts";
-import { inTempFolder, runCli } from "../testing/commands.ts";
+import { allMutants, mutantNamed } from "./model_names.ts";
+import { inTempFolder, runCli } from "./testing/commands.ts";
 
 const RAFT = `${import.meta.dirname}/../../docs/examples/raft/`;
 

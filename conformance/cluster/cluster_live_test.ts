@@ -6,10 +6,10 @@ import { connect } from "node:net";
 import process from "node:process";
 import { DatabaseSync } from "node:sqlite";
 import { text } from "node:stream/consumers";
-import { temporaryFolder } from "../runtime/file_system.ts";
-import { sleep } from "../runtime/processes.ts";
-import { seededRandom } from "../runtime/random.ts";
-import { runCli } from "../testing/commands.ts";
+import { temporaryFolder } from "../cli/file_system.ts";
+import { sleep } from "../cli/processes.ts";
+import { seededRandom } from "../cli/random.ts";
+import { runCli } from "../cli/testing/commands.ts";
 import { LEASE_MS } from "./directory.ts";
 import { ClusterFolder } from "./local/folder.ts";
 import {

@@ -6,8 +6,8 @@
  */
 import type { Anomaly, Level } from "../../spec/history/mod.ts";
 import type { Column, Figures } from "../../spec/trial.ts";
-import type { Outcome, Verdict } from "../check/report.ts";
-import type { ReportSheet } from "../reports/report_sheet.ts";
+import type { Outcome, Verdict } from "../check/report/report.ts";
+import type { ReportSheet } from "./report_sheet.ts";
 import type { Beat, Stage } from "./stage.ts";
 
 /** The initial data that is embedded in a page. */

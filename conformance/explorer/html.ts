@@ -4,7 +4,7 @@
  * @module
  */
 import { createHash } from "node:crypto";
-import { CHART_STYLE } from "../chart/svg.ts";
+import { CHART_STYLE } from "./chart/svg.ts";
 import type { Opening } from "./frame.ts";
 
 /** The bundled sources of the page. */

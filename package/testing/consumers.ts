@@ -6,7 +6,7 @@
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { dirname, join } from "node:path";
 import { codeBlocks } from "../../.ci/console_blocks.ts";
-import { temporaryFolder } from "../../conformance/runtime/file_system.ts";
+import { temporaryFolder } from "../../conformance/cli/file_system.ts";
 import manifest from "../../deno.json" with { type: "json" };
 
 /** The test project's dependencies. Its XState is deliberately older than the package's. */

@@ -1,7 +1,7 @@
 import { assert, assertEquals, assertThrows } from "@std/assert";
 import { it } from "@std/testing/bdd";
 import { cpSync, readFileSync, writeFileSync } from "node:fs";
-import { temporaryFolder } from "../../runtime/file_system.ts";
+import { temporaryFolder } from "../../cli/file_system.ts";
 import { openDatabase } from "./testing/database.ts";
 import { isDamage } from "./database.ts";
 

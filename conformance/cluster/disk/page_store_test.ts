@@ -4,7 +4,7 @@ import fc from "fast-check";
 import { ActorNetwork } from "../../../checker/mod.ts";
 import { pages, type PagesContext, pagesInUse } from "../../../model/mod.ts";
 import { type Lsn, spansUpTo } from "../../../model/protocol/mod.ts";
-import { temporaryFolder } from "../../runtime/file_system.ts";
+import { temporaryFolder } from "../../cli/file_system.ts";
 import { redoBetween } from "../redo.ts";
 import { PAGE_SIZE } from "../sql/storage.ts";
 import { openDatabase } from "./testing/database.ts";

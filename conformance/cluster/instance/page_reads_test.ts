@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { sleep } from "../../runtime/processes.ts";
+import { sleep } from "../../cli/processes.ts";
 import { PageReads } from "./page_reads.ts";
 
 Deno.test("an instance stops asking all segments for each page once it has seen that reads are slow", async () => {

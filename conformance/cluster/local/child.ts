@@ -6,7 +6,7 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { createInterface } from "node:readline";
-import { commandOf, type Program } from "../../runtime/programs.ts";
+import { commandOf, type Program } from "../../cli/programs.ts";
 import type { ProcessTask } from "../process.ts";
 
 /** The wait before a process that has ended is started again. Unit: milliseconds. */

@@ -6,7 +6,7 @@
 import { rmSync } from "node:fs";
 import { createServer } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
-import { download } from "../../runtime/programs.ts";
+import { download } from "../../cli/programs.ts";
 import { OPERATION_MS, type OperatorRequest } from "../control/requests.ts";
 import type { ClusterStatus, VolumeStatus } from "../control/status.ts";
 import { azOf, CONTROL, FIRST_NODES, LEASE_MS } from "../directory.ts";

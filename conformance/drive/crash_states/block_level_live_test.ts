@@ -5,7 +5,7 @@
  */
 import { assertEquals, assertGreater } from "@std/assert";
 import { closeSync, mkdirSync, openSync, readFileSync, writeSync } from "node:fs";
-import { temporaryFolder } from "../../runtime/file_system.ts";
+import { temporaryFolder } from "../../cli/file_system.ts";
 import { FILE_SYSTEMS, type FileSystem } from "../testbed/disk.ts";
 import { outputOf, STRACE } from "../testbed/strace.ts";
 import { run } from "../testbed/system.ts";

@@ -2,7 +2,7 @@ import { assert, assertEquals, assertMatch } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { Buffer } from "node:buffer";
 import fc from "fast-check";
-import { open, recordingOf, sync, write } from "../../testing/recordings.ts";
+import { open, recordingOf, sync, write } from "./testing/recordings.ts";
 import { Contents } from "./contents.ts";
 import { Disk, type Tree } from "./disk.ts";
 import { treeOf } from "./laboratory.ts";

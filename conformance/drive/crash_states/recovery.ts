@@ -5,11 +5,11 @@
  * @module
  */
 import type { HistoryEvent, Scalar } from "../../../spec/history/mod.ts";
-import { sleep } from "../../runtime/processes.ts";
-import type { ListOperation, NodeReport, Reply, Requests, Variant } from "../protocol/protocol.ts";
-import type { Connection } from "../store/connection.ts";
-import { kindsFor } from "../protocol/kinds.ts";
-import { completionOf, invocationOf, type Values } from "../workload/values.ts";
+import { sleep } from "../../cli/processes.ts";
+import type { ListOperation, NodeReport, Reply, Requests, Variant } from "../api/adapter.ts";
+import type { Connection } from "../protocol/connection.ts";
+import { kindsFor } from "../api/kinds.ts";
+import { completionOf, invocationOf, type Values } from "../run/workload/values.ts";
 import { operationText } from "./recording.ts";
 import type { Situation } from "./situation.ts";
 

@@ -1,8 +1,8 @@
 import { assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import type { Adapter } from "../protocol/protocol.ts";
-import { Connection } from "../store/connection.ts";
-import { Values } from "../workload/values.ts";
+import type { Adapter } from "../api/adapter.ts";
+import { Connection } from "../protocol/connection.ts";
+import { Values } from "../run/workload/values.ts";
 import { Recovery } from "./recovery.ts";
 import { situationAfter } from "./situation.ts";
 

@@ -1,6 +1,6 @@
 import { assert, assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import { open, recordingOf, write } from "../../testing/recordings.ts";
+import { open, recordingOf, write } from "./testing/recordings.ts";
 import type { Laboratory } from "./laboratory.ts";
 import type { CrashState } from "./recording.ts";
 import { Search } from "./search.ts";

@@ -5,8 +5,8 @@
  * @module
  */
 import { isWrite } from "../../../spec/history/mod.ts";
-import type { ListOperation, Reply } from "../protocol/protocol.ts";
-import { ORDINARY_SIZE } from "../workload/workload.ts";
+import type { ListOperation, Reply } from "../api/adapter.ts";
+import { ORDINARY_SIZE } from "./workload/workload.ts";
 
 /** The last failure of a shape of transaction. */
 interface Failure {

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { ListOperation, Requests } from "../protocol/protocol.ts";
+import type { ListOperation, Requests } from "../api/adapter.ts";
 import { awaitCommits } from "./commits.ts";
 import type { Miss } from "./miss.ts";
 import type { Nodes } from "./nodes.ts";

@@ -1,8 +1,8 @@
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import { applicationStore } from "../../testing/application_store.ts";
-import { majorityStore, resultOfSchedule } from "../../testing/stores.ts";
-import type { Adapter } from "../protocol/protocol.ts";
+import { applicationStore } from "../testing/application_store.ts";
+import { majorityStore, resultOfSchedule } from "../testing/stores.ts";
+import type { Adapter } from "../api/adapter.ts";
 
 /** A store that rejects the bulk inserts with some numbers. `sizes` gets the size of each other one. */
 function rejectingStore(rejects: (nth: number) => boolean, sizes: number[] = []): Adapter {

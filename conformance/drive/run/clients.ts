@@ -11,14 +11,14 @@ import {
   type Scalar,
   type Step,
 } from "../../../spec/history/mod.ts";
-import type { Connection } from "../store/connection.ts";
-import type { Reply, Requests } from "../protocol/protocol.ts";
+import type { Connection } from "../protocol/connection.ts";
+import type { Reply, Requests } from "../api/adapter.ts";
 import type { Plan } from "../schedule/plan.ts";
 import { Answers } from "./answers.ts";
-import { ClientConnections } from "../workload/client_connections.ts";
+import { ClientConnections } from "./workload/client_connections.ts";
 import type { Journal } from "./journal.ts";
-import { completionOf, invocationOf } from "../workload/values.ts";
-import { type Begun, Workload } from "../workload/workload.ts";
+import { completionOf, invocationOf } from "./workload/values.ts";
+import { type Begun, Workload } from "./workload/workload.ts";
 
 /** The maximum number of open transactions per client, however slow the store is. */
 const MAX_OPEN = 12;

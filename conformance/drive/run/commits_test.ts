@@ -1,7 +1,7 @@
 import { assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import { majorityStore, resultOf, rulesOf, runOf } from "../../testing/stores.ts";
-import type { Adapter, Reply } from "../protocol/protocol.ts";
+import { majorityStore, resultOf, rulesOf, runOf } from "../testing/stores.ts";
+import type { Adapter, Reply } from "../api/adapter.ts";
 
 /** A store that gives up on its peers after five seconds without a quorum, and then commits alone. */
 function impatientStore(): Adapter {

@@ -1,8 +1,8 @@
 import { assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { setImmediate } from "node:timers/promises";
-import { majorityStore, runOf } from "../../testing/stores.ts";
-import type { Adapter } from "../protocol/protocol.ts";
+import { majorityStore, runOf } from "../testing/stores.ts";
+import type { Adapter } from "../api/adapter.ts";
 import { Crowd } from "./crowd.ts";
 
 /**

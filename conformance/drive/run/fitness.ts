@@ -5,8 +5,8 @@
  * @module
  */
 import { FIRST_VOLUME } from "../../../spec/history/mod.ts";
-import type { ListOperation, NodeReport } from "../protocol/protocol.ts";
-import { invocationOf } from "../workload/values.ts";
+import type { ListOperation, NodeReport } from "../api/adapter.ts";
+import { invocationOf } from "./workload/values.ts";
 import type { Completion } from "./clients.ts";
 import { awaitCommits } from "./commits.ts";
 import type { Nodes } from "./nodes.ts";

@@ -1,7 +1,7 @@
 import { assertEquals, assertRejects } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import { diskStore, majorityStore, resultOf, resultOfSchedule } from "../../testing/stores.ts";
-import { type Adapter, AdapterError, type NodeReport, type Reply } from "../protocol/protocol.ts";
+import { diskStore, majorityStore, resultOf, resultOfSchedule } from "../testing/stores.ts";
+import { type Adapter, AdapterError, type NodeReport, type Reply } from "../api/adapter.ts";
 
 const assertUnfit = (store: Adapter, scenario: string, advice: string) =>
   assertRejects(() => resultOf(store, scenario), AdapterError, advice);

@@ -8,7 +8,7 @@ import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { type HistoryEvent, toJepsen } from "../../../spec/history/mod.ts";
 import { UsageError } from "../../cli/command.ts";
-import { readable } from "../../runtime/files.ts";
+import { readable } from "../../cli/files.ts";
 import { type Plan, WORKLOAD_LIMITS, type WorkloadSettings } from "../schedule/plan.ts";
 import { type Step, stepText } from "../schedule/step.ts";
 import { parseStep } from "../schedule/step_grammar.ts";

@@ -5,8 +5,8 @@
  * @module
  */
 import { FIRST_VOLUME } from "../../../spec/history/mod.ts";
-import { crash } from "../faults/crash.ts";
-import type { OnConnection, Requests } from "../protocol/protocol.ts";
+import { crash } from "../testbed/faults/crash.ts";
+import type { OnConnection, Requests } from "../api/adapter.ts";
 import type { Act, Interception, VolumeOperation } from "../schedule/step.ts";
 import { isRefusal, type Miss, unsupported } from "./miss.ts";
 import type { Nodes } from "./nodes.ts";

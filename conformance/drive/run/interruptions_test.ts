@@ -1,10 +1,10 @@
 import { assert, assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import { DURATION, SLOW_OPERATIONS, slowStore } from "../../testing/losing_stores.ts";
-import { diskStore, resultOf, rulesOf, runOf, withOneRun } from "../../testing/stores.ts";
-import { type Adapter, HELLO_DEFAULTS } from "../protocol/protocol.ts";
+import { DURATION, SLOW_OPERATIONS, slowStore } from "../testing/losing_stores.ts";
+import { diskStore, resultOf, rulesOf, runOf, withOneRun } from "../testing/stores.ts";
+import { type Adapter, HELLO_DEFAULTS } from "../api/adapter.ts";
 import { selectScenarios } from "../schedule/select.ts";
-import { Suite } from "../suite.ts";
+import { Suite } from "../suite/suite.ts";
 import type { Run } from "./run.ts";
 
 /** The result of the first run of a scenario, which is all that a real store gets. */

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { Reply } from "../protocol/protocol.ts";
+import type { Reply } from "../api/adapter.ts";
 
 /** A step that did not happen. */
 export interface Miss {

@@ -6,7 +6,7 @@
  * @module
  */
 import type { Scalar } from "../../../spec/history/mod.ts";
-import type { Requests } from "../protocol/protocol.ts";
+import type { Requests } from "../api/adapter.ts";
 import type { Completion } from "./clients.ts";
 import { RETRY, type Session } from "./session.ts";
 

@@ -4,10 +4,10 @@
  * @module
  */
 import { FIRST_VOLUME, type Health, kills, losesData } from "../../../spec/history/mod.ts";
-import { crash } from "../faults/crash.ts";
-import { type Fault, requestOf } from "../faults/mod.ts";
-import { wipe } from "../faults/wipe.ts";
-import type { Reply } from "../protocol/protocol.ts";
+import { crash } from "../testbed/faults/crash.ts";
+import { type Fault, requestOf } from "../testbed/faults/mod.ts";
+import { wipe } from "../testbed/faults/wipe.ts";
+import type { Reply } from "../api/adapter.ts";
 import { Layout, type NodeSet } from "../schedule/node_sets.ts";
 import { admits } from "../schedule/world.ts";
 import { impossible, type Miss, missOf, missOfNodes, unsupported } from "./miss.ts";

@@ -4,11 +4,11 @@
  * @module
  */
 import { FIRST_VOLUME } from "../../../spec/history/mod.ts";
-import { crash } from "../faults/crash.ts";
+import { crash } from "../testbed/faults/crash.ts";
 import type { Plan } from "../schedule/plan.ts";
 import type { Interruption, LoadStep, Operation, Schedule, Step } from "../schedule/step.ts";
 import { whyUnsupported } from "../schedule/support.ts";
-import type { Connection } from "../store/connection.ts";
+import type { Connection } from "../protocol/connection.ts";
 import { sendInBulk } from "./bulk.ts";
 import { Clients } from "./clients.ts";
 import { awaitCommits, NO_INSTANCE, outlast } from "./commits.ts";

@@ -1,7 +1,7 @@
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import { diskStore, rulesOf, runOf, scheduledActions } from "../../testing/stores.ts";
-import type { Adapter, Requests } from "../protocol/protocol.ts";
+import { diskStore, rulesOf, runOf, scheduledActions } from "../testing/stores.ts";
+import type { Adapter, Requests } from "../api/adapter.ts";
 import { stepText } from "../schedule/step.ts";
 import type { Run } from "./run.ts";
 

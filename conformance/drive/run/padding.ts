@@ -5,10 +5,10 @@
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { FIRST_VOLUME } from "../../../spec/history/mod.ts";
-import { AdapterError, type ListOperation } from "../protocol/protocol.ts";
+import { AdapterError, type ListOperation } from "../api/adapter.ts";
 import { MAX_VALUE_SIZE } from "../schedule/plan.ts";
-import type { Connection } from "../store/connection.ts";
-import { SIZE_COUNT, Values } from "../workload/values.ts";
+import type { Connection } from "../protocol/connection.ts";
+import { SIZE_COUNT, Values } from "./workload/values.ts";
 
 /** What a store does with padding. `rejected` padding may have broken the adapter. */
 export type Padding = "kept" | "ignored" | "rejected";

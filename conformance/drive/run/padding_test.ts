@@ -1,12 +1,12 @@
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import { temporaryFolder } from "../../runtime/file_system.ts";
-import { applied, majorityStore, resultOfSchedule } from "../../testing/stores.ts";
-import type { Adapter, Reply } from "../protocol/protocol.ts";
-import { driveReport } from "../report/report.ts";
-import { omissionsText } from "../report/text.ts";
-import type { ScenarioResult } from "../result.ts";
-import { Connection } from "../store/connection.ts";
+import { temporaryFolder } from "../../cli/file_system.ts";
+import { applied, majorityStore, resultOfSchedule } from "../testing/stores.ts";
+import type { Adapter, Reply } from "../api/adapter.ts";
+import { driveReport } from "../suite/report/report.ts";
+import { omissionsText } from "../suite/report/text.ts";
+import type { ScenarioResult } from "../suite/result.ts";
+import { Connection } from "../protocol/connection.ts";
 import { tryPadding } from "./padding.ts";
 
 /** A store in real time, which keeps the padding, unless it answers a large value with `onLarge`. */

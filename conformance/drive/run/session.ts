@@ -5,8 +5,8 @@
  * @module
  */
 import { type Effect, Health, type HistoryEvent } from "../../../spec/history/mod.ts";
-import type { Reply, Requests } from "../protocol/protocol.ts";
-import type { Connection } from "../store/connection.ts";
+import type { Reply, Requests } from "../api/adapter.ts";
+import type { Connection } from "../protocol/connection.ts";
 import type { Clients } from "./clients.ts";
 import type { Seat } from "./crowd.ts";
 

@@ -4,8 +4,8 @@
  * @module
  */
 import { FIRST_VOLUME } from "../../../spec/history/mod.ts";
-import { canRestore, kindsFor, RESTORES } from "../protocol/kinds.ts";
-import type { OnConnection, Reply } from "../protocol/protocol.ts";
+import { canRestore, kindsFor, RESTORES } from "../api/kinds.ts";
+import type { OnConnection, Reply } from "../api/adapter.ts";
 import type { VolumeOperation } from "../schedule/step.ts";
 import type { Clients } from "./clients.ts";
 import { compareNodes, readAll } from "./final_reads.ts";

@@ -4,9 +4,9 @@
  *
  * @module
  */
-import { FAULTS, requestOf } from "../faults/mod.ts";
-import { REQUEST_FAULTS } from "../faults/of_requests.ts";
-import type { Store } from "../protocol/protocol.ts";
+import { FAULTS, requestOf } from "../testbed/faults/mod.ts";
+import { REQUEST_FAULTS } from "../testbed/faults/of_requests.ts";
+import type { Store } from "../api/adapter.ts";
 
 /** A fault, or an operation that must do no harm. */
 export interface Action {

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { Store } from "../protocol/protocol.ts";
+import type { Store } from "../api/adapter.ts";
 import type { Mechanism, Scenario } from "./scenario.ts";
 import type { Step } from "./step.ts";
 import { parseSchedule } from "./step_grammar.ts";

@@ -6,11 +6,11 @@
  */
 import { readFile } from "node:fs/promises";
 import { unknownName, UsageError } from "../../cli/command.ts";
-import { readable } from "../../runtime/files.ts";
-import { crash } from "../faults/crash.ts";
-import { FAULTS } from "../faults/mod.ts";
-import { REQUEST_FAULTS } from "../faults/of_requests.ts";
-import type { KnownFailure, Store } from "../protocol/protocol.ts";
+import { readable } from "../../cli/files.ts";
+import { crash } from "../testbed/faults/crash.ts";
+import { FAULTS } from "../testbed/faults/mod.ts";
+import { REQUEST_FAULTS } from "../testbed/faults/of_requests.ts";
+import type { KnownFailure, Store } from "../api/adapter.ts";
 import type { Plan } from "./plan.ts";
 import { actionOf, hasKinds, partsOf, type Schedule, type Step } from "./step.ts";
 

@@ -5,8 +5,8 @@
  * @module
  */
 import { Random } from "../../../checker/mod.ts";
-import { type Fault, FAULTS } from "../faults/mod.ts";
-import type { Store } from "../protocol/protocol.ts";
+import { type Fault, FAULTS } from "../testbed/faults/mod.ts";
+import type { Store } from "../api/adapter.ts";
 import {
   hasVirtualTime,
   type Mechanism,

@@ -1,7 +1,7 @@
 import { assert, assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { type Claims, covers, type Tolerance } from "../../../spec/history/mod.ts";
-import { diskStore, majorityStore, resultOf, runOf } from "../../testing/stores.ts";
+import { diskStore, majorityStore, resultOf, runOf } from "../testing/stores.ts";
 import { Layout, type NumberedSet } from "./node_sets.ts";
 import type { Injection } from "./step.ts";
 import { parseStep } from "./step_grammar.ts";

@@ -5,7 +5,7 @@
  */
 import { losesData } from "../../../spec/history/mod.ts";
 import type { Random } from "../../../checker/mod.ts";
-import { type Fault, FAULTS } from "../faults/mod.ts";
+import { type Fault, FAULTS } from "../testbed/faults/mod.ts";
 import { nodeSetText } from "./node_sets.ts";
 import type { World } from "./world.ts";
 

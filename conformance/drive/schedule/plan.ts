@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { Variant } from "../protocol/protocol.ts";
+import type { Variant } from "../api/adapter.ts";
 import type { Schedule } from "./step.ts";
 
 /** The inputs that fully determine a run in virtual time. */

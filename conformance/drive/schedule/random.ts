@@ -6,8 +6,8 @@
  */
 import { crc32 } from "node:zlib";
 import { Random } from "../../../checker/mod.ts";
-import { FAULTS } from "../faults/mod.ts";
-import type { Store } from "../protocol/protocol.ts";
+import { FAULTS } from "../testbed/faults/mod.ts";
+import type { Store } from "../api/adapter.ts";
 import * as phrases from "./phrases.ts";
 import { drawBlanks, type Phrase, pick } from "./phrases.ts";
 import {

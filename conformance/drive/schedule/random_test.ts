@@ -1,9 +1,9 @@
 import { assert, assertEquals, assertNotEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import { diskStore, resultOf, rulesOf, runOfPlan } from "../../testing/stores.ts";
-import { FAULTS } from "../faults/mod.ts";
-import { type Hello, NEEDS_ROOT } from "../protocol/protocol.ts";
-import { Suite, type SuiteOptions } from "../suite.ts";
+import { diskStore, resultOf, rulesOf, runOfPlan } from "../testing/stores.ts";
+import { FAULTS } from "../testbed/faults/mod.ts";
+import { type Hello, NEEDS_ROOT } from "../api/adapter.ts";
+import { Suite, type SuiteOptions } from "../suite/suite.ts";
 import { Layout } from "./node_sets.ts";
 import type { Plan } from "./plan.ts";
 import { RANDOM } from "./random.ts";

@@ -1,10 +1,10 @@
 import { assertEquals, assertMatch } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { PLAIN_PAGE } from "../../cli/terminal.ts";
-import { losingStore } from "../../testing/losing_stores.ts";
-import type { Adapter } from "../protocol/protocol.ts";
-import { scenarioLine } from "../report/text.ts";
-import { Suite, type SuiteOptions } from "../suite.ts";
+import { losingStore } from "../testing/losing_stores.ts";
+import type { Adapter } from "../api/adapter.ts";
+import { scenarioLine } from "../suite/report/text.ts";
+import { Suite, type SuiteOptions } from "../suite/suite.ts";
 import { replayScenario } from "./replay.ts";
 import { parseSchedule } from "./step_grammar.ts";
 

@@ -3,8 +3,8 @@
  *
  * @module
  */
-import { REQUEST_FAULTS } from "../faults/of_requests.ts";
-import type { Store } from "../protocol/protocol.ts";
+import { REQUEST_FAULTS } from "../testbed/faults/of_requests.ts";
+import type { Store } from "../api/adapter.ts";
 import type { Plan } from "./plan.ts";
 import type { Mechanism, Scenario } from "./scenario.ts";
 import type { Interception } from "./step.ts";

@@ -5,7 +5,7 @@
  * @module
  */
 import type { RuleName, Tolerance } from "../../../spec/history/mod.ts";
-import type { Store } from "../protocol/protocol.ts";
+import type { Store } from "../api/adapter.ts";
 import { Layout } from "./node_sets.ts";
 import type { Plan } from "./plan.ts";
 import { actionsIn, type Schedule } from "./step.ts";

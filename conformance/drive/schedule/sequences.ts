@@ -6,7 +6,7 @@
  * @module
  */
 import { Random } from "../../../checker/mod.ts";
-import type { Store } from "../protocol/protocol.ts";
+import type { Store } from "../api/adapter.ts";
 import type { Plan } from "./plan.ts";
 import { hasVirtualTime, type Scenario } from "./scenario.ts";
 import type { Schedule, Step } from "./step.ts";

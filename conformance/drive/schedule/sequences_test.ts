@@ -1,7 +1,7 @@
 import { assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import { versionedStore } from "../../testing/versioned_stores.ts";
-import { Suite } from "../suite.ts";
+import { versionedStore } from "../testing/versioned_stores.ts";
+import { Suite } from "../suite/suite.ts";
 import type { Plan } from "./plan.ts";
 import { SHORT_SEQUENCES } from "./sequences.ts";
 import { stepText } from "./step.ts";

@@ -5,8 +5,8 @@
  * @module
  */
 import { Random } from "../../../checker/mod.ts";
-import { FAULTS } from "../faults/mod.ts";
-import type { Store } from "../protocol/protocol.ts";
+import { FAULTS } from "../testbed/faults/mod.ts";
+import type { Store } from "../api/adapter.ts";
 import { chainOf } from "./known_failures.ts";
 import { Layout, nodeSetText } from "./node_sets.ts";
 import { pick } from "./phrases.ts";

@@ -1,11 +1,11 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import { temporaryFolder } from "../../runtime/file_system.ts";
-import { Interrupted } from "../../runtime/processes.ts";
-import { diskStore, majorityStore, resultOf } from "../../testing/stores.ts";
-import { type Adapter, AdapterError, type Reply } from "../protocol/protocol.ts";
+import { temporaryFolder } from "../../cli/file_system.ts";
+import { Interrupted } from "../../cli/processes.ts";
+import { diskStore, majorityStore, resultOf } from "../testing/stores.ts";
+import { type Adapter, AdapterError, type Reply } from "../api/adapter.ts";
 import { readPlan } from "../run/folder.ts";
-import { Suite } from "../suite.ts";
+import { Suite } from "../suite/suite.ts";
 import { soak } from "./soak.ts";
 
 /** A store whose maintenance lasts ten ticks, and ends with `onConflict` if a transaction comes. */

@@ -4,9 +4,9 @@
  *
  * @module
  */
-import { crash } from "../faults/crash.ts";
-import type { Fault } from "../faults/mod.ts";
-import type { RequestFault } from "../faults/of_requests.ts";
+import { crash } from "../testbed/faults/crash.ts";
+import type { Fault } from "../testbed/faults/mod.ts";
+import type { RequestFault } from "../testbed/faults/of_requests.ts";
 import { type NodeSet, nodeSetText } from "./node_sets.ts";
 
 /** A step that only the clients take. */

@@ -4,8 +4,8 @@
  * @module
  */
 import { grammar, type Node, type Semantics } from "ohm-js";
-import { faultNamed, FAULTS } from "../faults/mod.ts";
-import { REQUEST_FAULTS, requestFaultNamed } from "../faults/of_requests.ts";
+import { faultNamed, FAULTS } from "../testbed/faults/mod.ts";
+import { REQUEST_FAULTS, requestFaultNamed } from "../testbed/faults/of_requests.ts";
 import type { Schedule, Step } from "./step.ts";
 
 /** A longer name comes first, because a parsing expression takes the first alternative that fits. */

@@ -1,7 +1,7 @@
 import { assertEquals, assertThrows } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import fc from "fast-check";
-import { faultNamed, FAULTS } from "../faults/mod.ts";
+import { faultNamed, FAULTS } from "../testbed/faults/mod.ts";
 import { type Step, stepText } from "./step.ts";
 import { parseSchedule, parseStep } from "./step_grammar.ts";
 

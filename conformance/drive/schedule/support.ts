@@ -4,9 +4,9 @@
  * @module
  */
 import { Health, losesData } from "../../../spec/history/mod.ts";
-import { type Fault, faultNamed, requestOf } from "../faults/mod.ts";
-import { requestFaultNamed } from "../faults/of_requests.ts";
-import type { Store } from "../protocol/protocol.ts";
+import { type Fault, faultNamed, requestOf } from "../testbed/faults/mod.ts";
+import { requestFaultNamed } from "../testbed/faults/of_requests.ts";
+import type { Store } from "../api/adapter.ts";
 import { Layout, type NodeSet } from "./node_sets.ts";
 import type { Plan } from "./plan.ts";
 import { faultsIn, type KindedOperation, partsOf, type Schedule, type Step } from "./step.ts";

@@ -7,8 +7,8 @@
 import { crc32 } from "node:zlib";
 import { Random } from "../../../checker/mod.ts";
 import { unknownName, UsageError } from "../../cli/command.ts";
-import { canRestore, kindsFor } from "../protocol/kinds.ts";
-import type { Store, Variant } from "../protocol/protocol.ts";
+import { canRestore, kindsFor } from "../api/kinds.ts";
+import type { Store, Variant } from "../api/adapter.ts";
 import type { Plan } from "./plan.ts";
 import type { Scenario } from "./scenario.ts";
 import { hasKinds, partsOf, type Schedule, type Step } from "./step.ts";

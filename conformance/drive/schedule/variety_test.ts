@@ -1,9 +1,9 @@
 import { assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import { applicationStore } from "../../testing/application_store.ts";
-import { resultOf, resultOfSchedule } from "../../testing/stores.ts";
-import type { Adapter, Kinds } from "../protocol/protocol.ts";
-import { Suite } from "../suite.ts";
+import { applicationStore } from "../testing/application_store.ts";
+import { resultOf, resultOfSchedule } from "../testing/stores.ts";
+import type { Adapter, Kinds } from "../api/adapter.ts";
+import { Suite } from "../suite/suite.ts";
 import type { Plan } from "./plan.ts";
 import { selectScenarios } from "./select.ts";
 import { soak } from "./soak.ts";

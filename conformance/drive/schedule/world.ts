@@ -5,8 +5,8 @@
  * @module
  */
 import { FIRST_VOLUME, Health, losesData } from "../../../spec/history/mod.ts";
-import type { Fault } from "../faults/mod.ts";
-import type { Store } from "../protocol/protocol.ts";
+import type { Fault } from "../testbed/faults/mod.ts";
+import type { Store } from "../api/adapter.ts";
 import { Layout, type NodeSet } from "./node_sets.ts";
 import { type Injection, partsOf, type Step, type VolumeOperation } from "./step.ts";
 import { whyUnsupported } from "./support.ts";

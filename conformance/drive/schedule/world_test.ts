@@ -1,8 +1,8 @@
 import { assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { Health } from "../../../spec/history/mod.ts";
-import { declarationsOf, diskStore } from "../../testing/stores.ts";
-import { faultNamed, FAULTS } from "../faults/mod.ts";
+import { declarationsOf, diskStore } from "../testing/stores.ts";
+import { faultNamed, FAULTS } from "../testbed/faults/mod.ts";
 import { stepText } from "./step.ts";
 import { parseSchedule } from "./step_grammar.ts";
 import { admits, World } from "./world.ts";

@@ -15,7 +15,7 @@ import {
 } from "node:fs";
 import { dirname, resolve } from "node:path";
 import process from "node:process";
-import type { Command } from "../protocol/protocol.ts";
+import type { Command } from "../api/adapter.ts";
 import { FileView } from "./file_view.ts";
 import { giveTo } from "./files.ts";
 import { isWithin } from "./mounts.ts";

@@ -21,7 +21,7 @@ import {
   writeFileSync,
 } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
-import { AdapterError } from "../protocol/protocol.ts";
+import { AdapterError } from "../api/adapter.ts";
 import { bindLine, isWithin, mountsHere } from "./mounts.ts";
 import { attempt, SYSTEM_ENV } from "./system.ts";
 

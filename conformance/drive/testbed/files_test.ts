@@ -1,7 +1,7 @@
 import { assertEquals } from "@std/assert";
 import { it } from "@std/testing/bdd";
 import { mkdirSync, readdirSync, utimesSync, writeFileSync } from "node:fs";
-import { inTempFolder } from "../../testing/commands.ts";
+import { inTempFolder } from "../../cli/testing/commands.ts";
 import { copyFiles, filesOf } from "./files.ts";
 import { WriteWatch } from "./write_watch.ts";
 

@@ -14,7 +14,7 @@ import {
   type Stats,
   writeFileSync,
 } from "node:fs";
-import type { ChangedFile, Command } from "../protocol/protocol.ts";
+import type { ChangedFile, Command } from "../api/adapter.ts";
 import {
   CODE_CACHE,
   type Confinement,

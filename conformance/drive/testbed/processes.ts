@@ -6,8 +6,8 @@
 import { type ChildProcess, spawn, type StdioOptions } from "node:child_process";
 import { existsSync, readdirSync, readFileSync, readlinkSync, statSync } from "node:fs";
 import process from "node:process";
-import { allStopped } from "../../runtime/processes.ts";
-import type { Command } from "../protocol/protocol.ts";
+import { allStopped } from "../../cli/processes.ts";
+import type { Command } from "../api/adapter.ts";
 import { attempt, shell, until } from "./system.ts";
 
 /** The surroundings in which a program starts. */

@@ -10,7 +10,7 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { closeSync, openSync, readFileSync, readlinkSync } from "node:fs";
 import { text } from "node:stream/consumers";
-import { AdapterError } from "../protocol/protocol.ts";
+import { AdapterError } from "../api/adapter.ts";
 import { PATH } from "./system.ts";
 
 /** A disk that this run has mounted. */

@@ -7,8 +7,8 @@
 import { existsSync, fchownSync, openSync, statSync } from "node:fs";
 import { join } from "node:path";
 import process from "node:process";
-import { runToEnd } from "../../runtime/processes.ts";
-import type { Command } from "../protocol/protocol.ts";
+import { runToEnd } from "../../cli/processes.ts";
+import type { Command } from "../api/adapter.ts";
 import { attempt, missingTools, SYSTEM_ENV } from "./system.ts";
 
 /** The folder in a recording that has the node's data as it was before the first program started. */

@@ -8,7 +8,7 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { existsSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import process from "node:process";
-import { AdapterError } from "../protocol/protocol.ts";
+import { AdapterError } from "../api/adapter.ts";
 import { PATH, run, until } from "./system.ts";
 
 /**

@@ -5,8 +5,8 @@
  */
 import { existsSync } from "node:fs";
 import process from "node:process";
-import { runToEnd, sleep } from "../../runtime/processes.ts";
-import { AdapterError } from "../protocol/protocol.ts";
+import { runToEnd, sleep } from "../../cli/processes.ts";
+import { AdapterError } from "../api/adapter.ts";
 
 /**
  * The namespaces in which the testbed runs. `root` has every fault; `user` has no loop devices, and

@@ -16,7 +16,7 @@ import {
 import { tmpdir } from "node:os";
 import { dirname } from "node:path";
 import process from "node:process";
-import { AdapterError, NEEDS_ROOT } from "../protocol/protocol.ts";
+import { AdapterError, NEEDS_ROOT } from "../api/adapter.ts";
 import {
   asCaller,
   asUser,

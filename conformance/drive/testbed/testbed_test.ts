@@ -1,6 +1,6 @@
 import { assertEquals, assertMatch } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import { NEEDS_ROOT } from "../protocol/protocol.ts";
+import { NEEDS_ROOT } from "../api/adapter.ts";
 import { type MountFacts, type OwnMount, whyUnsafe } from "./shutdown.ts";
 import { missingTools } from "./system.ts";
 import { missingFeatures } from "./testbed.ts";

@@ -11,7 +11,7 @@ import {
   statesPassedBy,
 } from "../../../checker/mod.ts";
 import type { Verdict } from "../../../spec/mod.ts";
-import { transitionId } from "../../chart/chart.ts";
+import { transitionId } from "../chart/chart.ts";
 import type { ActorFrame, Lamp } from "../frame.ts";
 import { type RefusedEvent, refusingGuards } from "./guards.ts";
 

@@ -13,7 +13,7 @@ import {
   type SegmentContext,
   volumesPointingAt,
 } from "../../../model/mod.ts";
-import { arrowFor, pageView, recordView } from "../../chart/views.ts";
+import { arrowFor, pageView, recordView } from "../chart/views.ts";
 import type { Occupant, Occupants } from "../stage.ts";
 import { takenIn } from "./actor_frame.ts";
 import type { TreeRecord } from "./log_tree.ts";

@@ -20,8 +20,8 @@ import {
 } from "../../../model/simulation/mod.ts";
 import type { Mutant } from "../../../spec/mod.ts";
 import { CheckedRun } from "../../../spec/simulation/mod.ts";
-import { type Chart, chartOf } from "../../chart/chart.ts";
-import { seededRandom } from "../../runtime/random.ts";
+import { type Chart, chartOf } from "../chart/chart.ts";
+import { seededRandom } from "../../cli/random.ts";
 import { LIVE, TICK } from "../address.ts";
 import type { Frame } from "../frame.ts";
 import { type Beat, CLIENTS, type Message } from "../stage.ts";

@@ -16,9 +16,9 @@ import {
 } from "../../../spec/trial.ts";
 import { allInvariants, type Mutant } from "../../../spec/mod.ts";
 import { mutants, scopes, verify } from "../../../spec/verification.ts";
-import { mechanismCharts } from "../../chart/mechanisms.ts";
-import type { Chart } from "../../chart/mod.ts";
-import { comparisonSvg, figureText } from "../../reports/comparison_chart.ts";
+import { mechanismCharts } from "../chart/mechanisms.ts";
+import type { Chart } from "../chart/mod.ts";
+import { comparisonSvg, figureText } from "../chart/comparison.ts";
 import { CLUSTER, LIVE } from "../address.ts";
 import type {
   ComparisonSheet,

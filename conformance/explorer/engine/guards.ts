@@ -5,7 +5,7 @@
  * @module
  */
 import { and, type AnyEventObject, type AnyMachineSnapshot } from "xstate";
-import { guardText, partsOf } from "../../chart/rule_text.ts";
+import { guardText, partsOf } from "../chart/rule_text.ts";
 import type { RefusingGuard } from "../frame.ts";
 
 /** An event that a machine did not take. */

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { toSvg } from "../../chart/svg.ts";
+import { toSvg } from "../chart/svg.ts";
 import { serve } from "../remote.ts";
 
 // Without a `document`, ELK assumes that it owns this worker and answers its messages.

@@ -28,7 +28,7 @@ import {
   witnessesOf,
 } from "../../../spec/verification.ts";
 import type { TraceEvent } from "../../../traces/mod.ts";
-import { type Chart, chartOf } from "../../chart/chart.ts";
+import { type Chart, chartOf } from "../chart/chart.ts";
 import type { ActorFrame, Choice, Finding, Frame, Lamp, SearchStatus } from "../frame.ts";
 import type { Beat } from "../stage.ts";
 import { actorFrameOf, fieldsOf, lampOf } from "./actor_frame.ts";

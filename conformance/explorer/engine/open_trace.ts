@@ -16,7 +16,7 @@ import { UsageError } from "../../cli/command.ts";
 import type { InputTrace } from "../../check/inputs.ts";
 import { acceptedLines, checkBatches, hasHexLsns } from "../../check/check_trace.ts";
 import { areLogsOfOneRun, mergedTrace } from "../../check/merge.ts";
-import type { FileReport, Outcome } from "../../check/report.ts";
+import type { FileReport, Outcome } from "../../check/report/report.ts";
 import type { Lamp, TextFile, TraceOverview, TraceRow } from "../frame.ts";
 import type { Stage } from "../stage.ts";
 import { isHistory } from "./history_overview.ts";

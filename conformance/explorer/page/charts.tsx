@@ -6,7 +6,7 @@
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
 import type { Mechanism } from "../../../model/mod.ts";
-import type { ChartTransition } from "../../chart/chart.ts";
+import type { ChartTransition } from "../chart/chart.ts";
 import type { Variant } from "../engine/engine.ts";
 import type { ActorFrame, Choice } from "../frame.ts";
 import type { Occupants } from "../stage.ts";

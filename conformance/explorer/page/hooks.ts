@@ -4,7 +4,7 @@
  * @module
  */
 import { useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
-import type { toSvg } from "../../chart/svg.ts";
+import type { toSvg } from "../chart/svg.ts";
 import type { Engine } from "../engine/engine.ts";
 import type { Opening } from "../frame.ts";
 import { remote } from "../remote.ts";

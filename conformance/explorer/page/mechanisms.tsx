@@ -5,8 +5,8 @@
  */
 import { useState } from "preact/hooks";
 import type { Mechanism } from "../../../model/mod.ts";
-import { type Chart, type ChartTransition, statesWithin } from "../../chart/chart.ts";
-import { activeAfter } from "../../chart/walk.ts";
+import { type Chart, type ChartTransition, statesWithin } from "../chart/chart.ts";
+import { activeAfter } from "../chart/walk.ts";
 import { addressOf, storyPlace } from "../address.ts";
 import { stories } from "../stories.ts";
 import { engine, useAnswer, useKeptFocus } from "./hooks.ts";

@@ -5,12 +5,7 @@
  */
 import { Fragment } from "preact";
 import { addressOf } from "../address.ts";
-import type {
-  FailureSheet,
-  LabelledLines,
-  ReportSheet,
-  VerdictRow,
-} from "../../reports/report_sheet.ts";
+import type { FailureSheet, LabelledLines, ReportSheet, VerdictRow } from "../report_sheet.ts";
 import { opening } from "./hooks.ts";
 import { count, explained, Panel, Problem } from "./parts.tsx";
 

@@ -7,7 +7,7 @@
 import { select } from "d3-selection";
 import { zoom, zoomIdentity } from "d3-zoom";
 import { useLayoutEffect, useMemo, useRef } from "preact/hooks";
-import { type Chart, type ChartTransition, statesWithin } from "../../chart/chart.ts";
+import { type Chart, type ChartTransition, statesWithin } from "../chart/chart.ts";
 import type { Occupants } from "../stage.ts";
 import { layout, useAnswer } from "./hooks.ts";
 import { Button, Problem } from "./parts.tsx";

@@ -5,7 +5,7 @@
  */
 import { assert, assertEquals } from "@std/assert";
 import type { Page } from "playwright-core";
-import { mechanismCharts } from "../../chart/mechanisms.ts";
+import { mechanismCharts } from "../chart/mechanisms.ts";
 import { addressOf, storyPlace } from "../address.ts";
 import { stories } from "../stories.ts";
 import { addressIn, click, press, sees, settled, SIZES, type Tests, visit } from "./chromium.ts";

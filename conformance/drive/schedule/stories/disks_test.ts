@@ -1,9 +1,9 @@
 import { assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import { replicatedStore } from "../../../testing/replicated_stores.ts";
-import { diskStore, type Quirks, resultOf, SYNCING } from "../../../testing/stores.ts";
-import type { Adapter } from "../../protocol/protocol.ts";
-import { Suite } from "../../suite.ts";
+import { replicatedStore } from "../../testing/replicated_stores.ts";
+import { diskStore, type Quirks, resultOf, SYNCING } from "../../testing/stores.ts";
+import type { Adapter } from "../../api/adapter.ts";
+import { Suite } from "../../suite/suite.ts";
 import { selectScenarios } from "../select.ts";
 
 /** The named scenarios that some words select, if a store without `close` can take them. */

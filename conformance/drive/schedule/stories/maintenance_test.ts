@@ -1,9 +1,9 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import { diskStore, majorityStore, resultOf, runOf } from "../../../testing/stores.ts";
-import { versionedStore, type VersionQuirk } from "../../../testing/versioned_stores.ts";
-import { type Adapter, AdapterError } from "../../protocol/protocol.ts";
-import { Suite } from "../../suite.ts";
+import { diskStore, majorityStore, resultOf, runOf } from "../../testing/stores.ts";
+import { versionedStore, type VersionQuirk } from "../../testing/versioned_stores.ts";
+import { type Adapter, AdapterError } from "../../api/adapter.ts";
+import { Suite } from "../../suite/suite.ts";
 import { selectScenarios } from "../select.ts";
 
 /** The verdicts of the scenarios with maintenance or stale connections that apply to the store. */

@@ -1,0 +1,368 @@
+/**
+ * `cluster`: runs the model as real processes with SQL on top, and operates a cluster that runs.
+ *
+ * @module
+ */
+import { once } from "node:events";
+import {
+  EXIT,
+  type NamedArguments,
+  type Options,
+  type OptionValues,
+  readArguments,
+  resultsAsJson,
+  unknownName,
+  UsageError,
+} from "../cli/command.ts";
+import { redoubt } from "../cli/installation.ts";
+import { type Io, pageFor, shellQuoted, type Style, textOf } from "../cli/terminal.ts";
+import { OPERATION_MS, type OperatorRequest, type Target } from "./control/requests.ts";
+import type { Moment } from "./control/timeline.ts";
+import { ClusterFolder } from "./local/folder.ts";
+import { FIRST_VOLUME, LocalCluster, type LocalStatus, WINDOW } from "./local/local_cluster.ts";
+import { Network, Refusal } from "./net/network.ts";
+import { endpointLines, markLines, momentText, mutantLines, statusLines } from "./report.ts";
+import { untilInterrupted } from "../cli/interrupts.ts";
+
+export const options = {
+  volume: {
+    type: "string",
+    value: "NAME",
+    summary: `The volume of a verb (default: ${FIRST_VOLUME})`,
+  },
+  at: { type: "string", value: "MARK|TIME", summary: "For clone: an earlier state to start from" },
+  window: {
+    type: "number",
+    value: "SECONDS",
+    summary: `For start: how far back a backtrack can go (default: ${WINDOW})`,
+  },
+  port: {
+    type: "number",
+    value: "N",
+    to: 65534,
+    summary: "For start: the writer endpoint's port; the reader's is the next",
+  },
+  host: {
+    type: "string",
+    value: "ADDRESS",
+    summary: "For start: where the endpoints listen (default: 127.0.0.1)",
+  },
+  mutant: {
+    type: "string",
+    value: "NAME",
+    summary: "For start: injects this bug, which may lose the data",
+  },
+  json: { type: "boolean", summary: "Prints the result as JSON" },
+} as const satisfies Options;
+
+type Values = OptionValues<typeof options>;
+
+/** What a verb can use. */
+interface Call {
+  readonly words: readonly string[];
+  readonly volume: string;
+  readonly values: Values;
+  readonly style: Style;
+  /** Calls a method of the {@link LocalCluster}. */
+  tell<Result>(method: string, request?: unknown): Promise<Result>;
+  ask<Result>(request: OperatorRequest): Promise<Result>;
+}
+
+/** The result of a verb, and its text. */
+type Outcome = readonly [result: unknown, ...lines: string[]];
+
+interface Verb {
+  /** The arguments after the folder. One in brackets is optional, and `...` allows more. */
+  readonly takes: string;
+  readonly options: readonly (keyof Values)[];
+  readonly summary: string;
+  run(call: Call): Promise<Outcome>;
+}
+
+function onNodes(method: string, summary: string, done: string): Verb {
+  const run = async ({ tell, words }: Call): Promise<Outcome> => {
+    const nodes = await tell<string[]>(method, words);
+    return [{ nodes }, `${nodes.join(", ")}: ${done}`];
+  };
+  return { takes: "NODE|AZ...", options: [], summary, run };
+}
+
+const START = {
+  takes: "",
+  options: ["window", "port", "host", "mutant"],
+  summary: "Starts a cluster in DIR, with the data that it had, until Ctrl-C",
+} as const;
+
+const VERBS: Readonly<Record<string, Verb>> = {
+  status: {
+    takes: "",
+    options: ["volume"],
+    summary: "Shows the endpoints, and each node with its log points and its lag",
+    async run({ tell, values: { volume }, style }) {
+      const all = await tell<LocalStatus>("status");
+      const volumes = all.volumes.filter(({ name }) => volume === undefined || name === volume);
+      if (volume !== undefined && volumes.length === 0) {
+        throw unknownName("volume", volume, all.volumes.map(({ name }) => name));
+      }
+      const status = { ...all, volumes };
+      return [status, ...statusLines(status, style)];
+    },
+  },
+  failover: {
+    takes: "",
+    options: ["volume"],
+    summary: "Replaces the writer, by a replica if there is one",
+    async run({ ask, volume }) {
+      const writer = await ask<string>({ verb: "failOver", volume });
+      return [{ writer }, `${writer} now writes ${volume}`];
+    },
+  },
+  mark: {
+    takes: "NAME",
+    options: ["volume"],
+    summary: "Names the present state, for as long as it is in the window",
+    async run({ ask, volume, words: [name] }) {
+      const moments = await ask<Moment[]>({ verb: "marks", volume });
+      const older = moments.find((one) => one.name === name);
+      if (older) throw new UsageError(`${name} is already ${volume} at ${momentText(older)}`);
+      const moment = await ask<Moment>({ verb: "mark", volume, mark: checkedName("mark", name!) });
+      return [moment, `${name} is ${volume} at ${momentText(moment)}`];
+    },
+  },
+  marks: {
+    takes: "",
+    options: ["volume"],
+    summary: "Lists the marks, and how far back the volume can go",
+    async run({ ask, volume, style }) {
+      const moments = await ask<Parameters<typeof markLines>[0]>({ verb: "marks", volume });
+      return [moments, ...markLines(moments, style)];
+    },
+  },
+  backtrack: {
+    takes: "MARK|TIME",
+    options: ["volume"],
+    summary: "Goes back, or forward again. TIME is an age (90s, 5m, 1h), 14:30:05, or ISO 8601",
+    async run({ ask, volume, words: [to] }) {
+      const moment = await ask<Moment>({ verb: "backtrack", volume, to: targetOf(to!) });
+      return [moment, `${volume} is as it was at ${momentText(moment)}`];
+    },
+  },
+  clone: {
+    takes: "NAME",
+    options: ["volume", "at"],
+    summary: "Makes a volume that shares its source's pages, with endpoints of its own",
+    async run({ ask, tell, volume, values: { at }, words: [name], style }) {
+      await ask({
+        verb: "clone",
+        volume,
+        as: checkedName("volume", name!),
+        ...at !== undefined && { at: targetOf(at) },
+      });
+      const clone = (await tell<LocalStatus>("status")).volumes.find((one) => one.name === name)!;
+      return [clone, ...endpointLines(clone, style)];
+    },
+  },
+  delete: {
+    takes: "NAME",
+    options: [],
+    summary: "Deletes a volume. Its clones stay",
+    async run({ ask, words: [volume] }) {
+      await ask({ verb: "delete", volume: volume! });
+      return [{ volume }, `${volume} is deleted`];
+    },
+  },
+  "add-replica": {
+    takes: "",
+    options: [],
+    summary: "Starts an instance, which is a replica of every volume",
+    async run({ tell }) {
+      const instance = await tell<string>("addReplica");
+      return [{ instance }, `${instance} is a replica`];
+    },
+  },
+  "remove-replica": {
+    takes: "[NODE]",
+    options: [],
+    summary: "Stops an instance that writes no volume",
+    async run({ tell, words: [name] }) {
+      const instance = await tell<string>("removeReplica", name);
+      return [{ instance }, `${instance} is removed`];
+    },
+  },
+  kill: onNodes("kill", "Kills nodes, which keep their disks", "killed"),
+  restart: onNodes("restart", "Starts nodes again", "restarted"),
+  destroy: onNodes(
+    "destroy",
+    "Erases the disks of nodes. They are replaced and repaired",
+    "destroyed, and started empty; segments are repaired from the other copies",
+  ),
+  stop: {
+    takes: "",
+    options: [],
+    summary: "Stops the cluster, as Ctrl-C does",
+    run: ({ tell }) => tell("stop").then(() => [{}, "the cluster has stopped"]),
+  },
+};
+
+const ALL = { start: START, ...VERBS };
+
+export const names: NamedArguments = {
+  title: "Verbs",
+  rows: Object.entries(ALL).map((
+    [name, { takes, summary }],
+  ) => [`${name} DIR ${takes}`.trim(), summary]),
+  more:
+    "This is a reference implementation, and not a database for production.\nIt speaks PostgreSQL's protocol, and SQLite's dialect of SQL.",
+};
+
+/** Runs a verb. Exits with 3 if the cluster rejects it, and with 2 if its outcome is unknown. */
+export async function run(args: string[], io: Io): Promise<number> {
+  const { values, positionals: [name, dir, ...words] } = readArguments(args, options);
+  if (name === undefined) {
+    throw new UsageError(`name a verb and a folder, as in: ${redoubt("cluster start data")}`);
+  }
+  if (!Object.hasOwn(ALL, name)) throw unknownName("verb", name, Object.keys(ALL));
+  assertFits(name, dir, words, values);
+  try {
+    return name === "start"
+      ? await start(dir!, values, io)
+      : await operate(VERBS[name]!, dir!, words, values, io);
+  } catch (error) {
+    throw error instanceof Refusal ? new UsageError(error.message) : error;
+  }
+}
+
+function assertFits(
+  name: string,
+  dir: string | undefined,
+  words: readonly string[],
+  values: Values,
+): void {
+  const { takes, options: allowed } = name === "start" ? START : VERBS[name]!;
+  const least = /^[A-Z]/.test(takes) ? 1 : 0;
+  const most = takes.endsWith("...") ? Infinity : takes === "" ? 0 : 1;
+  if (!dir || words.length < least || words.length > most) {
+    throw new UsageError(`expected: ${redoubt(`cluster ${name} DIR ${takes}`).trim()}`);
+  }
+  const other = Object.keys(values).find((option) =>
+    option !== "json" && !(allowed as readonly string[]).includes(option)
+  );
+  if (other !== undefined) throw new UsageError(`${name} takes no --${other}`);
+}
+
+function checkedName(what: string, name: string): string {
+  if (/^[a-z][\w-]{0,62}$/i.test(name)) return name;
+  throw new UsageError(
+    `the name of a ${what} is a letter and up to 62 letters, digits, - or _, and not ${
+      name || "nothing"
+    }`,
+  );
+}
+
+const SECONDS_IN: Readonly<Record<string, number>> = { s: 1, m: 60, h: 3600 };
+
+/** Reads a mark or a time. A time of day is today's, in the local time zone. */
+export function targetOf(text: string, now = new Date()): Target {
+  if (!/^\d/.test(text)) return { mark: text };
+  const ago = /^(?<count>\d+(\.\d+)?)(?<unit>[smh])$/.exec(text)?.groups;
+  if (ago) return { time: now.getTime() - 1000 * Number(ago["count"]) * SECONDS_IN[ago["unit"]!]! };
+  const isTimeOfDay = /^\d\d?:\d\d(:\d\d)?$/.test(text);
+  const isDate = /^\d{4}-\d\d-\d\d[T ]\d\d:\d\d/.test(text);
+  const time = isTimeOfDay
+    ? Date.parse(`${now.toDateString()} ${text}`)
+    : isDate
+    ? Date.parse(text)
+    : NaN;
+  if (Number.isNaN(time)) {
+    throw new UsageError(`${text} is no time: write 90s, 5m, 14:30:05 or ${now.toISOString()}`);
+  }
+  if (time > now.getTime()) throw new UsageError(`${text} is in the future`);
+  return { time };
+}
+
+function print(io: Io, { json }: Values, [result, ...lines]: Outcome): void {
+  const plain = () =>
+    JSON.parse(
+      JSON.stringify(result, (_, value) => typeof value === "bigint" ? Number(value) : value),
+    );
+  io.out(json ? resultsAsJson(plain()) : textOf(lines));
+}
+
+async function start(dir: string, values: Values, io: Io): Promise<number> {
+  if (values.mutant !== undefined) {
+    const { CLUSTER_MUTANTS } = await import("./mutants.ts");
+    if (!CLUSTER_MUTANTS.includes(values.mutant)) {
+      throw unknownName("mutant", values.mutant, CLUSTER_MUTANTS);
+    }
+  }
+  await using cluster = await LocalCluster.start(dir, {
+    ...values,
+    say: (line) => io.err(`${line}\n`),
+  });
+  return await untilInterrupted(io, "", async (signal) => {
+    const ended = Promise.race([once(signal, "abort"), cluster.stopped]).then(() => undefined);
+    const status = await Promise.race([untilReady(cluster, io), ended]);
+    if (status !== undefined) {
+      print(io, values, [status, ...greeting(status, dir, pageFor(io).style)]);
+    }
+    await ended;
+    return EXIT.holds;
+  });
+}
+
+/** A cluster that is slow to start keeps running, because it may only be waiting for space on a disk. */
+async function untilReady(cluster: LocalCluster, io: Io): Promise<LocalStatus> {
+  for (;;) {
+    const status = await cluster.ready().catch((error) => {
+      if (error instanceof Refusal) throw error;
+      io.err(`${error.message}; still waiting\n`);
+    });
+    if (status) return status;
+  }
+}
+
+function greeting({ volumes, mutant }: LocalStatus, dir: string, style: Style): string[] {
+  return [
+    ...volumes.flatMap((volume) => [...endpointLines(volume, style), ""]),
+    ...mutantLines(mutant, style),
+    "Connect with psql or any client of PostgreSQL. The dialect of SQL is SQLite's.",
+    "This is a reference implementation, and not a database for production.",
+    `Ctrl-C stops it. In another terminal: ${redoubt(`cluster status ${shellQuoted(dir)}`)}`,
+  ];
+}
+
+async function operate(
+  verb: Verb,
+  dir: string,
+  words: readonly string[],
+  values: Values,
+  io: Io,
+): Promise<number> {
+  const folder = new ClusterFolder(dir);
+  const supervisor = folder.supervisor;
+  const notRunning = new Refusal(
+    `no cluster runs in ${dir}; start one with ${redoubt(`cluster start ${shellQuoted(dir)}`)}`,
+  );
+  if (supervisor === undefined) throw notRunning;
+  const network = new Network(folder.secret);
+  const tell = <Result>(method: string, request?: unknown) =>
+    network.call<Result>(supervisor, method, request, 3 * OPERATION_MS);
+  try {
+    await tell("status").catch(() => Promise.reject(notRunning));
+    const call = {
+      words,
+      volume: values.volume ?? FIRST_VOLUME,
+      values,
+      style: pageFor(io).style,
+      tell,
+    };
+    print(io, values, await verb.run({ ...call, ask: (request) => tell("ask", request) }));
+    return EXIT.holds;
+  } catch (error) {
+    if (error instanceof Refusal || error instanceof UsageError) throw error;
+    io.err(`unknown: ${(error as Error).message}\n`);
+    return EXIT.unknown;
+  } finally {
+    network.close();
+  }
+}

@@ -1,0 +1,33 @@
+import { assertEquals, assertStringIncludes, assertThrows } from "@std/assert";
+import { UsageError } from "../cli/command.ts";
+import { inTempFolder, runCli } from "../cli/testing/commands.ts";
+import { targetOf } from "./command.ts";
+
+Deno.test("`cluster` reads the target of a backtrack as a mark, an age, a time of day or a date", () => {
+  const now = new Date(2026, 0, 2, 15, 0, 0);
+  assertEquals(targetOf("before", now), { mark: "before" });
+  assertEquals(targetOf("1.5m", now), { time: now.getTime() - 90_000 });
+  assertEquals(targetOf("14:59:30", now), { time: now.getTime() - 30_000 });
+  assertEquals(targetOf("2025-12-01T10:00:00Z", now), { time: Date.UTC(2025, 11, 1, 10) });
+  assertThrows(() => targetOf("12", now), UsageError, "12 is no time");
+  assertThrows(() => targetOf("15:01", now), UsageError, "in the future");
+});
+
+Deno.test("`cluster` says what is wrong with its arguments or its folder, and exits with 3", () =>
+  inTempFolder(async (folder) => {
+    Deno.writeTextFileSync(`${folder}/notes.txt`, "");
+    const mistakes = [
+      [[], "name a verb and a folder"],
+      [["strat", folder], "did you mean start?"],
+      [["mark", folder], "cluster mark DIR NAME"],
+      [["kill", folder, "a1", "--window", "5"], "kill takes no --window"],
+      [["status", folder], "no cluster runs in"],
+      [["start", folder], "neither empty nor the folder of a cluster"],
+      [["start", folder, "--mutant", "fire-and-forgot"], "did you mean fire-and-forget?"],
+    ] as const;
+    for (const [args, message] of mistakes) {
+      const { code, err } = await runCli("cluster", ...args);
+      assertStringIncludes(err, message);
+      assertEquals(code, 3);
+    }
+  }));

@@ -1,0 +1,105 @@
+/**
+ * `demo`: runs the model as a real cluster, breaks it, and checks the traces that it has left.
+ *
+ * @module
+ */
+import { isDeepStrictEqual } from "node:util";
+import { EXIT, type Options, readArguments, UsageError } from "../cli/command.ts";
+import { redoubt } from "../cli/installation.ts";
+import { type Io, pageFor } from "../cli/terminal.ts";
+import { FIRST_VOLUME, LocalCluster } from "./local/local_cluster.ts";
+import { query } from "./local/query.ts";
+import { temporaryFolder } from "../cli/file_system.ts";
+import { untilInterrupted } from "../cli/interrupts.ts";
+import { Interrupted } from "../cli/processes.ts";
+import { run as check } from "../check/command.ts";
+
+export const options: Options = {};
+
+const volume = FIRST_VOLUME;
+const FILL = `with recursive n(i) as (select 1 union all select i + 1 from n where i < 1000)
+  insert into accounts select i, 100 from n`;
+const TOTAL = "select count(*), sum(balance) from accounts";
+
+/** The cluster has answered otherwise than it must. */
+class WrongAnswer extends Error {}
+
+/** Runs the demo. Exits with 0 only if every query has the right answer, and the traces pass. */
+export async function run(args: string[], io: Io): Promise<number> {
+  const { positionals } = readArguments(args, options);
+  if (positionals.length > 0) throw new UsageError(`demo takes no ${positionals[0]}`);
+  await using folder = await temporaryFolder();
+  return await untilInterrupted(io, "the cluster is stopped and removed", async (signal) => {
+    const tour = new Tour(io, signal);
+    try {
+      await tour.take(folder.path);
+    } catch (error) {
+      if (!(error instanceof WrongAnswer)) throw error;
+      io.out(`${error.message}\n`);
+      return EXIT.violated;
+    }
+    tour.title("Check the traces of the nine processes against the invariants");
+    const verdict = await check([folder.path], io);
+    const next = ["cluster start data", "explore", "drive sqlite"];
+    io.out(`\nNext  ${next.map(redoubt).join("\n      ")}\n`);
+    return verdict;
+  });
+}
+
+/** The steps on a running cluster. */
+class Tour {
+  readonly #io: Io;
+  readonly #signal: AbortSignal;
+  #steps = 0;
+
+  constructor(io: Io, signal: AbortSignal) {
+    this.#io = io;
+    this.#signal = signal;
+  }
+
+  title(text: string): void {
+    if (this.#signal.aborted) throw new Interrupted("interrupted");
+    this.#steps++;
+    this.#io.out(`${pageFor(this.#io).style.strong(`${this.#steps}. ${text}`)}\n`);
+  }
+
+  async take(dir: string): Promise<void> {
+    this.title("Start six storage nodes in three AZs, a writer, a replica and the control plane");
+    await using cluster = await LocalCluster.start(dir, {
+      say: (line) => this.#io.err(`${line}\n`),
+    });
+    const main = (await cluster.ready()).volumes[0]!.urls.writer;
+
+    this.title("Commit SQL, over PostgreSQL's protocol");
+    await query(main, `create table accounts (id integer primary key, balance integer); ${FILL}`);
+    await this.#expect("main", main, 1000, 100_000);
+
+    this.title("Destroy the disks of AZ B and one more, and fail over to read from what is left");
+    await cluster.destroy(["B", "c1"]);
+    await cluster.ask({ verb: "failOver", volume });
+    await this.#expect("main", main, 1000, 100_000);
+
+    this.title("Drop the table, and undo that by a backtrack");
+    await cluster.ask({ verb: "mark", volume, mark: "before" });
+    await query(main, "drop table accounts");
+    const answer = await query(main, TOTAL).then(() => undefined, ({ message }: Error) => message);
+    if (answer === undefined) throw new WrongAnswer("the table is still there");
+    this.#io.out(`   main: ${answer}\n`);
+    await cluster.ask({ verb: "backtrack", volume, to: { mark: "before" } });
+    await this.#expect("main", main, 1000, 100_000);
+
+    this.title("Clone the volume, and delete half of the clone's rows");
+    await cluster.ask({ verb: "clone", volume, as: "copy" });
+    const copy = (await cluster.status()).volumes[1]!.urls.writer;
+    await query(copy, "delete from accounts where id > 500");
+    await this.#expect("copy", copy, 500, 50_000);
+    await this.#expect("main", main, 1000, 100_000);
+  }
+
+  async #expect(name: string, url: string, rows: number, balance: number): Promise<void> {
+    const [[count, sum] = []] = await query(url, TOTAL);
+    this.#io.out(`   ${name}: ${count} accounts with a balance of ${sum}\n`);
+    if (isDeepStrictEqual([count, sum], [rows, balance])) return;
+    throw new WrongAnswer(`expected ${rows} accounts with a balance of ${balance}`);
+  }
+}

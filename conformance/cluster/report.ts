@@ -1,0 +1,141 @@
+/**
+ * The status of a running cluster, as text.
+ *
+ * @module
+ */
+import type { Lsn } from "../../model/protocol/mod.ts";
+import type { Style } from "../cli/terminal.ts";
+import type { GroupState, SegmentStatus } from "./control/status.ts";
+import type { Moment } from "./control/timeline.ts";
+import { azOf, FIRST_NODES } from "./directory.ts";
+import type { LocalStatus, ProcessStatus } from "./local/local_cluster.ts";
+
+type Volume = LocalStatus["volumes"][number];
+
+/** Aligns the cells of a table. The last cell of a row may be coloured. */
+function table(rows: readonly (readonly string[])[], style: Style): string[] {
+  const widths = rows[0]!.map((_, column) =>
+    Math.max(...rows.map((row) => row[column]?.length ?? 0))
+  );
+  const lines = rows.map((row) =>
+    `  ${row.map((cell, column) => cell.padEnd(widths[column]!)).join("  ")}`.trimEnd()
+  );
+  return [style.faint(lines[0]!), ...lines.slice(1)];
+}
+
+/** The two endpoints of a volume. */
+export function endpointLines({ name, urls }: Volume, style: Style): string[] {
+  return [style.strong(`Volume ${name}`), `  writer  ${urls.writer}`, `  reader  ${urls.reader}`];
+}
+
+/** Reports arrive at different moments, so a follower may seem to be ahead. */
+const lagOf = (point: Lsn | undefined, own: Lsn | undefined) =>
+  point === undefined || own === undefined ? "" : `${point > own ? point - own : 0}`;
+
+const SEGMENT_HEADER = ["node", "group", "segment", "SCL", "lag", "GC point", "state"];
+
+function segmentRow(
+  { pg, pgcl }: GroupState,
+  { node, segment, state, scl, collected }: SegmentStatus,
+  style: Style,
+): string[] {
+  const mood = state === "up" ? style.good : state === "joining" ? style.unsure : style.bad;
+  return [node, pg, segment, `${scl ?? ""}`, lagOf(pgcl, scl), `${collected ?? ""}`, mood(state)];
+}
+
+function volumeLines(volume: Volume, style: Style): string[] {
+  const { id, writer, replicas, groups, epoch } = volume;
+  const instances = [
+    ...writer ? [[writer.instance, "writer", writer.actor, `${writer.vdl}`, ""]] : [],
+    ...replicas.map((
+      { instance, actor, vdl },
+    ) => [instance, "replica", actor, `${vdl}`, lagOf(writer?.vdl, vdl)]),
+  ];
+  const segments = groups.flatMap((group) =>
+    group.segments.map((one) => segmentRow(group, one, style))
+  )
+    .sort((a, b) => a[0]!.localeCompare(b[0]!));
+  const repairs = groups.filter(({ isStable }) => !isStable).map(({ pg }) => pg);
+  return [
+    ...endpointLines(volume, style),
+    `  ${id} in traces, volume epoch ${epoch}${writer ? "" : `, ${style.bad("no writer")}`}${
+      repairs.length > 0 ? `, ${style.unsure(`repairing ${repairs.join(" and ")}`)}` : ""
+    }`,
+    "",
+    ...instances.length > 0
+      ? [...table([["instance", "role", "in traces", "VDL", "lag"], ...instances], style), ""]
+      : [],
+    ...segments.length > 0 ? [...table([SEGMENT_HEADER, ...segments], style), ""] : [],
+  ];
+}
+
+function processRow({ name, state, pid, why }: ProcessStatus, style: Style): string[] {
+  const kind = FIRST_NODES.includes(name)
+    ? `storage in AZ ${azOf(name)}`
+    : /^i\d/.test(name)
+    ? "instance"
+    : "control plane";
+  return [
+    name,
+    kind,
+    `${pid ?? ""}`,
+    state === "up" ? style.good(state) : style.bad(why ? `${state}: ${why}` : state),
+  ];
+}
+
+/** The warning that a cluster runs a mutant, if it does. */
+export function mutantLines(mutant: string | undefined, style: Style): string[] {
+  return mutant === undefined ? [] : [style.bad(`This cluster runs with the bug ${mutant}.`), ""];
+}
+
+const LEGEND = [
+  "VDL: the volume is durable up to this LSN. Lags are in LSNs.",
+  "A group has half of the pages, in six segments. SCL: the segment is complete up to this LSN.",
+  "GC point: the segment has freed older versions.",
+];
+
+/** The whole status. */
+export function statusLines({ mutant, processes, volumes }: LocalStatus, style: Style): string[] {
+  const isStale = processes[0]!.state !== "up";
+  return [
+    ...mutantLines(mutant, style),
+    style.strong("Processes"),
+    ...table(
+      [["node", "kind", "pid", "state"], ...processes.map((one) => processRow(one, style))],
+      style,
+    ),
+    "",
+    ...isStale
+      ? [style.unsure("The control plane is down, so what follows may be out of date."), ""]
+      : [],
+    ...volumes.flatMap((volume) => volumeLines(volume, style)),
+    ...LEGEND.map((line) => style.faint(line)),
+  ];
+}
+
+/** A moment in words. */
+export function momentText({ lsn, time }: Moment): string {
+  return `${new Date(time).toISOString()} (LSN ${lsn})`;
+}
+
+/** The named marks of a volume, and the times between which it can go. */
+export function markLines(
+  moments: readonly (Moment & { readonly isUndone: boolean })[],
+  style: Style,
+): string[] {
+  if (moments.length === 0) return ["The volume has no mark yet."];
+  const named = moments.filter(({ name }) => name !== undefined)
+    .map((
+      { name, time, lsn, isUndone },
+    ) => [
+      name!,
+      new Date(time).toISOString(),
+      `${lsn}`,
+      isUndone ? "undone; a backtrack can go forward to it" : "",
+    ]);
+  return [
+    ...named.length > 0 ? table([["mark", "time", "LSN", ""], ...named], style) : [],
+    `A backtrack can go to any time since ${new Date(moments[0]!.time).toISOString()}.`,
+    "It reaches the last state that was marked by then. A mark is set every second.",
+  ];
+}

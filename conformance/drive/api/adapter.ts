@@ -1,0 +1,37 @@
+/**
+ * The adapter protocol, version 1: what `drive` asks of a store, and what the store answers.
+ * `docs/write_an_adapter.md` explains it. Its messages are defined in `../protocol/schema/`, which this
+ * module does not import, so that a store's file loads fast.
+ *
+ * @module
+ */
+import type { Hello, Reply, Requests } from "./messages.ts";
+
+export * from "./messages.ts";
+
+/** What a store says about itself, with the defaults filled in. */
+export type Store = Required<Omit<Hello, "fixedLeader">> & Pick<Hello, "fixedLeader">;
+
+/** The reason in `untestable` for which the report shows how to run the command as root. */
+export const NEEDS_ROOT = "needs root";
+
+/** Answers one kind of request. Calls overlap. An exception ends the run as an adapter error. */
+export type Handler<Name extends keyof Requests> = (
+  request: Requests[Name],
+) => Reply | Promise<Reply>;
+
+/** An adapter in TypeScript: `hello`, `reset`, `transact`, and any of the other requests. */
+export type Adapter =
+  & {
+    hello(): Hello | Promise<Hello>;
+    /** Stops the store. Always called last, even after an error or an interrupt. */
+    close?(): void | Promise<void>;
+  }
+  & { readonly [Name in "reset" | "transact"]: Handler<Name> }
+  & { readonly [Name in keyof Requests]?: Handler<Name> };
+
+/** The adapter is at fault, not the store: it cannot start, hangs, dies or breaks the protocol. */
+export class AdapterError extends Error {
+  /** The name of this class. */
+  override readonly name = "AdapterError";
+}

@@ -1,0 +1,43 @@
+/**
+ * Which kinds of backtrack and clone go with which kinds of mark.
+ *
+ * @module
+ */
+import type { Kinds, Store } from "./adapter.ts";
+
+/** The operations that can go back to a mark. */
+export const RESTORES = ["backtrack", "clone"] as const;
+
+/**
+ * The kinds that an operation can have. One that goes back to a mark has the kind of the same name as
+ * the mark's, if there is one, and otherwise a kind that belongs to no other kind of mark.
+ */
+export function kindsFor(
+  verb: keyof Kinds,
+  markKind: string | undefined,
+  { kinds }: Store,
+): readonly string[] {
+  const all = kinds[verb] ?? [];
+  if (verb === "mark" || markKind === undefined) return all;
+  return all.includes(markKind) ? [markKind] : all.filter((kind) => !kinds.mark?.includes(kind));
+}
+
+/** Can an operation of a store go back to a mark of some kind? */
+export function canRestore(verb: keyof Kinds, markKind: string | undefined, store: Store): boolean {
+  const hasKind = store.kinds[verb] === undefined || kindsFor(verb, markKind, store).length > 0;
+  return hasKind && store.capabilities.includes(verb);
+}
+
+/** Describes a kind that a store declares, and that no run could test. */
+export function mistakeInKinds(store: Store): string | undefined {
+  const { mark: marks, backtrack: backtracks = [] } = store.kinds;
+  if (marks === undefined) return undefined;
+  const unrestored = marks.find((kind) => !RESTORES.some((verb) => canRestore(verb, kind, store)));
+  if (unrestored !== undefined) {
+    return `nothing restores a mark of the kind ${unrestored}: add a backtrack of that name`;
+  }
+  const used = marks.flatMap((kind) => kindsFor("backtrack", kind, store));
+  const unused = backtracks.find((kind) => !used.includes(kind));
+  return unused && `the backtrack ${unused} would never run, because each kind of mark has a ` +
+      "backtrack of its own name: add a kind of mark for it";
+}

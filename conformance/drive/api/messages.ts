@@ -1,0 +1,598 @@
+// deno-fmt-ignore-file
+/**
+ * The messages of the adapter protocol. `deno task docs` writes this file from `../protocol/schema/`.
+ *
+ * @module
+ */
+
+/** What a store says about itself. */
+export interface Hello {
+  /** The name of the store, for reports. */
+  readonly name: string;
+  /** The nodes that hold data. The list may be empty. */
+  readonly nodes: readonly StorageNode[];
+  /**
+   * Where writers hold no data: the instances that can be the writer, or their number if they
+   * have no fixed names. The store must commit while one of them has no fault. Default: `1`.
+   */
+  readonly instances?: number | readonly StorageNode[];
+  /** Only with the capability `start`: the roles besides `server`, which runs on `nodes`. */
+  readonly roles?: Readonly<Record<string, RoleDeclaration>>;
+  /** The node that is always the writer. The store need not commit while that node has a fault. */
+  readonly fixedLeader?: string;
+  /** The optional requests that the adapter answers. Default: none; for an object, its methods. */
+  readonly capabilities?: readonly string[];
+  /** The faults that the store claims to tolerate. */
+  readonly tolerates: Tolerances;
+  /** The consistency level of transactions on the writer. Default: `strict-serializable`. */
+  readonly consistency?: "strict-serializable" | "serializable" | "snapshot-isolation" | "read-committed";
+  /**
+   * False if the store does not claim to keep its commits through a power cut or a failed
+   * sync. Default: `true`.
+   */
+  readonly survivesPowerCuts?: boolean;
+  /**
+   * The files in a node's folder that hold no data, such as `*-shm` or `logs/*`. Crash states
+   * leave them out. A pattern without a slash matches in every folder.
+   */
+  readonly scratch?: readonly string[];
+  /** The failures that the store is known to have. They do not fail the suite. */
+  readonly knownFailures?: readonly KnownFailure[];
+  /** For requests that the adapter does not answer, the reason, which the report shows. */
+  readonly unavailable?: Readonly<Record<string, string>>;
+  /** For `capabilities` that this machine cannot carry out, what the machine needs. */
+  readonly untestable?: Readonly<Record<string, string>>;
+  /**
+   * How many instances of the adapter run side by side, unless `--jobs` is given. Default:
+   * `1`.
+   */
+  readonly jobs?: number;
+  /**
+   * True if runs without faults may share the store's processes. See `slot` in `reset`.
+   * Default: `false`.
+   */
+  readonly batches?: boolean;
+  /**
+   * Only with the capability `start`: true if the store keeps its data in an S3 bucket.
+   * Default: `false`.
+   */
+  readonly bucket?: boolean;
+  /** True if `transact` accepts `replica`. Default: `false`. */
+  readonly replicas?: boolean;
+  /** True if `transact` accepts `replica` together with any of the `nodes`. Default: `false`. */
+  readonly readsOnEveryNode?: boolean;
+  /** True if requests may name a client connection, which then stays open. Default: `false`. */
+  readonly connections?: boolean;
+  /**
+   * True if a clone can be restored to the marks that its source had set on the way to it.
+   * Default: `false`.
+   */
+  readonly inheritsMarks?: boolean;
+  /** True if a clone can take the name of a deleted volume. Default: `false`. */
+  readonly reusesNames?: boolean;
+  /** The operations that `maintain` accepts, such as `compact`: small letters, digits, hyphens. */
+  readonly maintenance?: readonly string[];
+  /** The kinds of mark, backtrack and clone. */
+  readonly kinds?: Kinds;
+  /** The settings, layouts or calls among which each run draws, each with its values. */
+  readonly variants?: Readonly<Record<string, readonly string[]>>;
+  /** True if `transact` accepts deletes. Default: `false`. */
+  readonly deletes?: boolean;
+  /**
+   * True if a list is one value, which `transact` overwrites. Each key then has one writer.
+   * Default: `false`.
+   */
+  readonly overwrites?: boolean;
+  /**
+   * The maximum number of operations in one transaction; 1 if the store has no transactions.
+   * Only bulk work has more than four. Default: `32`.
+   */
+  readonly transactionSize?: number;
+  /** How many transactions run at once. Default: `4`. */
+  readonly clients?: number;
+  /** How long a client waits before it begins another transaction. Unit: seconds. Default: `1`. */
+  readonly timeoutSeconds?: number;
+  /** How long the store may take to commit again after a fault. Unit: seconds. Default: `20`. */
+  readonly recoverySeconds?: number;
+}
+
+/** A machine and its availability zone. */
+export interface StorageNode {
+  /** The node's name in requests. */
+  readonly name: string;
+  /** The node's availability zone (AZ). */
+  readonly az: string;
+}
+
+/** A further kind of server, and where it runs. */
+export interface RoleDeclaration {
+  /**
+   * The role's nodes, or their number if each has its own AZ. A node that several roles name
+   * runs a server for each. Default: 1.
+   */
+  readonly nodes?: number | readonly StorageNode[];
+  /**
+   * False if the role keeps none of the clients' data. A node with only such roles is an
+   * instance, and the instances then take all transactions. Default: true.
+   */
+  readonly holdsData?: boolean;
+  /** What the role tolerates. The store claims only what all of its roles tolerate. */
+  readonly tolerates?: Tolerances;
+}
+
+/** The faults that a store claims to tolerate. */
+export interface Tolerances {
+  /** The store commits while these nodes are out of service. */
+  readonly down: Tolerance;
+  /** The store loses no commit if these nodes return with empty disks. */
+  readonly wiped: Tolerance;
+  /** The store loses no commit if these nodes return with older contents. Default: `none`. */
+  readonly reverted?: Tolerance;
+}
+
+/**
+ * How many nodes fail together: none, any one, any availability zone (AZ), or an AZ and a
+ * node.
+ */
+export type Tolerance = "none" | "node" | "az" | "az+1";
+
+/** A loss or a stall that a store is known to have, in any scenario with its cause. */
+export interface KnownFailure {
+  /** Whether the store loses data, or stops committing. */
+  readonly kind: "loss" | "stall";
+  /** The faults and operations that lead to it, in order, such as `fail-sync` and `cut-power`. */
+  readonly after: readonly string[];
+  /** Why the store fails. The report shows it. */
+  readonly cause: string;
+}
+
+/**
+ * The ways in which a store carries out an operation. A backtrack or a clone that has the
+ * name of a mark's kind is used for such marks, and for no others.
+ */
+export interface Kinds {
+  /** The kinds of mark, such as `full` and `incremental`. */
+  readonly mark?: readonly string[];
+  /** The kinds of backtrack. */
+  readonly backtrack?: readonly string[];
+  /** The kinds of clone. */
+  readonly clone?: readonly string[];
+}
+
+/** The answer to a request. */
+export interface Reply {
+  /**
+   * `ok`: the request took effect. `failed`: it did not take effect, and never will; `drive`
+   * may ask again. `unknown`: it may take effect, now or later. `unsupported`: the store
+   * cannot do this, so the scenario is skipped.
+   */
+  readonly outcome: "ok" | "failed" | "unknown" | "unsupported";
+  /** Why the outcome is not `ok`. */
+  readonly error?: string;
+  /** For `transact`: the list that each read returned, in order. An absent key reads as `[]`. */
+  readonly reads?: readonly (readonly (number | string)[])[];
+  /**
+   * For `writer`: the node that is the writer. For `transact` on a replica, optionally: the
+   * node that answered, which must then never go back to an earlier state while it has no
+   * fault.
+   */
+  readonly node?: string;
+  /** For `inspect`: every node, with instances and spares. */
+  readonly nodes?: readonly NodeReport[];
+  /** For `inspect`, if the store has a bucket. */
+  readonly bucket?: BucketReport;
+  /** For `inspect`: whose rights the store has, such as `a user of its own on each node`. */
+  readonly runsAs?: string;
+  /** For a request with `record`: the path of the node's data folder, as the store sees it. */
+  readonly dir?: string;
+  /**
+   * For `events`: the lines of a trace from its header on, or of several logs, one after the
+   * other.
+   */
+  readonly events?: readonly string[];
+  /**
+   * For `events`: true if further lines follow, which `drive` then asks for. A reply may have
+   * 64 MB.
+   */
+  readonly hasMore?: boolean;
+}
+
+/** What has become of a node since `reset`. */
+export interface NodeReport {
+  /** The name of the node. */
+  readonly name: string;
+  /** True if the store has changed a file on the node's disk while it was serving. */
+  readonly hasWritten: boolean;
+  /** Some of the files that the store has changed in temporary folders, while it was serving. */
+  readonly writtenElsewhere?: readonly string[];
+  /** How a server ended, such as `exit code 1`, if it did so by itself and is still down. */
+  readonly exit?: string;
+  /** The last lines that the node's programs have printed. */
+  readonly log?: readonly string[];
+  /** For each power cut in order, the files that it has changed. */
+  readonly cuts?: readonly (readonly ChangedFile[])[];
+}
+
+/** A file that a power cut has changed. A size is absent if the file was. Unit: bytes. */
+export interface ChangedFile {
+  /** The path, relative to the node's data folder if it is inside that. */
+  readonly path: string;
+  /** The size before the cut. */
+  readonly before?: number;
+  /** The size after the cut. */
+  readonly after?: number;
+}
+
+/** What has happened in the bucket since `reset`. */
+export interface BucketReport {
+  /** True if the store has written to the bucket while it was serving. */
+  readonly hasWritten: boolean;
+  /** The writes around the first fault of a request, or the last. */
+  readonly writes: readonly string[];
+  /** What the S3 server gets wrong. */
+  readonly flaws: readonly string[];
+}
+
+/** A program and its arguments. No shell reads them. */
+export type Command = readonly string[];
+
+/** The field of a request that a client makes. */
+export interface OnConnection {
+  /**
+   * The client connection, if the hello has `connections`. Open it when it is first named, and
+   * keep it open, with all that it has cached, until the process that holds it dies.
+   */
+  readonly connection?: string;
+}
+
+/** One value for each of the store's `variants`. */
+export type Variant = Readonly<Record<string, string>>;
+
+/**
+ * One operation of a transaction: append a value to the list of a key, or read the whole
+ * list. An append may also have `padded`: ASCII text to store and return in place of the
+ * value. With `overwrites`, an overwrite takes the place of an append: `list` is the whole
+ * new list as JSON, which a read must parse. With `deletes`, a delete removes the list of a
+ * key.
+ */
+export type ListOperation = readonly [kind: "append", key: number, value: number, padded?: string] | readonly [kind: "overwrite", key: number, value: number, list: string] | readonly [kind: "read", key: number] | readonly [kind: "delete", key: number];
+
+/** The requests by name, each with its fields. */
+export interface Requests {
+  /** Starts from nothing: all nodes run, and one empty volume can commit. */
+  readonly reset: {
+    /** The name of the volume. */
+    readonly volume: string;
+    /** The source of all randomness in a store with virtual time. */
+    readonly seed: number;
+    /** A folder for the store's logs. It is kept if the scenario fails. */
+    readonly logs: string;
+    /**
+     * Only with the capability `load`: a folder into which the system calls of the node's
+     * programs are recorded, with a copy of its data from before the first. The reply has `dir`.
+     */
+    readonly record?: string;
+    /** The variant of the run, if the hello has `variants`. */
+    readonly variant?: Variant;
+    /** True if `events` will be requested. */
+    readonly events: boolean;
+    /** The requests for faults that the run may make. */
+    readonly faults: readonly string[];
+    /**
+     * Only if the hello has `batches`: the number of this run in its batch. Slot 0 begins a
+     * batch, and any other adds a run with data of its own. Every request of the run has its
+     * `slot`, and those of several runs overlap. Their only fault is one `crash` each, after all
+     * have committed. It need not kill a process that has not served the run.
+     */
+    readonly slot?: number;
+  };
+  /** Runs a transaction on the writer of a volume. The reply has `reads`. */
+  readonly transact: {
+    /**
+     * The client connection, if the hello has `connections`. Open it when it is first named, and
+     * keep it open, with all that it has cached, until the process that holds it dies.
+     */
+    readonly connection?: string;
+    /** The name of the volume. */
+    readonly volume: string;
+    /** The operations, in order. */
+    readonly operations: readonly ListOperation[];
+    /**
+     * The node to which this client is connected, such as a former writer, which may reject it;
+     * with `replica`, the node to read.
+     */
+    readonly node?: string;
+    /** True to run on a replica, which may lag. Such a transaction only reads. */
+    readonly replica?: true;
+  };
+  /** Asks which node is the writer. The reply has `node`, which may be an instance. */
+  readonly writer: {
+    /** The name of the volume. */
+    readonly volume: string;
+  };
+  /** Replaces the writer, which may be alive, by another one. */
+  readonly failover: {
+    /** The name of the volume. */
+    readonly volume: string;
+    /**
+     * The node to promote if it is eligible, even if another is ahead of it. If it is not
+     * eligible, promote any node that is.
+     */
+    readonly to?: string;
+  };
+  /** Names the current state of a volume. Transactions go on meanwhile. */
+  readonly mark: {
+    /**
+     * The client connection, if the hello has `connections`. Open it when it is first named, and
+     * keep it open, with all that it has cached, until the process that holds it dies.
+     */
+    readonly connection?: string;
+    /** The name of the volume. */
+    readonly volume: string;
+    /** The name of the mark. */
+    readonly mark: string;
+    /** One of the hello's `kinds` of this request, if it has any. */
+    readonly kind?: string;
+  };
+  /** Removes a mark. All other marks stay, so keep what they need of it. */
+  readonly expire: {
+    /**
+     * The client connection, if the hello has `connections`. Open it when it is first named, and
+     * keep it open, with all that it has cached, until the process that holds it dies.
+     */
+    readonly connection?: string;
+    /** The name of the volume. */
+    readonly volume: string;
+    /** The name of the mark. */
+    readonly mark: string;
+  };
+  /** Takes a volume back to one of its marks. No transaction runs on it meanwhile. */
+  readonly backtrack: {
+    /**
+     * The client connection, if the hello has `connections`. Open it when it is first named, and
+     * keep it open, with all that it has cached, until the process that holds it dies.
+     */
+    readonly connection?: string;
+    /** The name of the volume. */
+    readonly volume: string;
+    /** The name of the mark. */
+    readonly mark: string;
+    /** One of the hello's `kinds` of this request, if it has any. */
+    readonly kind?: string;
+  };
+  /** Makes a new volume from the current state of a volume, or from one of its marks. */
+  readonly clone: {
+    /**
+     * The client connection, if the hello has `connections`. Open it when it is first named, and
+     * keep it open, with all that it has cached, until the process that holds it dies.
+     */
+    readonly connection?: string;
+    /** The name of the volume. */
+    readonly volume: string;
+    /** The name of the new volume. */
+    readonly as: string;
+    /** The mark to clone. Default: the current state. */
+    readonly mark?: string;
+    /** One of the hello's `kinds` of this request, if it has any. */
+    readonly kind?: string;
+  };
+  /** Deletes a volume. Its clones stay. */
+  readonly delete: {
+    /**
+     * The client connection, if the hello has `connections`. Open it when it is first named, and
+     * keep it open, with all that it has cached, until the process that holds it dies.
+     */
+    readonly connection?: string;
+    /** The name of the volume. */
+    readonly volume: string;
+  };
+  /** Runs an operation of maintenance. No read and no mark may change by it. */
+  readonly maintain: {
+    /**
+     * The client connection, if the hello has `connections`. Open it when it is first named, and
+     * keep it open, with all that it has cached, until the process that holds it dies.
+     */
+    readonly connection?: string;
+    /** The name of the volume. */
+    readonly volume: string;
+    /** One of the hello's `maintenance`. */
+    readonly operation: string;
+  };
+  /**
+   * Takes a node out of the members, unless it is out already. The node may have a fault, or
+   * be the writer. Its server is not stopped. Until it is added again, it counts as both down
+   * and wiped.
+   */
+  readonly "remove-member": {
+    /** The name of the node. */
+    readonly node: string;
+  };
+  /**
+   * Like `restart`, for a node that was wiped after or during a removal that is `ok`. It is
+   * `ok` once the node is a member with all data, and no earlier removal can still take
+   * effect.
+   */
+  readonly "add-member": {
+    /** The name of the node. */
+    readonly node: string;
+  };
+  /**
+   * A fault of a node: crash. Its processes are killed. The kernel keeps what they wrote,
+   * synced or not.
+   */
+  readonly crash: {
+    /** The name of the node. */
+    readonly node: string;
+  };
+  /**
+   * A fault of a node: clean close. The store is asked to close, and its processes are killed
+   * only when it has.
+   */
+  readonly "shut-down": {
+    /** The name of the node. */
+    readonly node: string;
+  };
+  /** A fault of a node: wiped disk. It is killed, and its disk is replaced by an empty one. */
+  readonly wipe: {
+    /** The name of the node. */
+    readonly node: string;
+  };
+  /** A fault of a node: pause. Its processes are frozen. */
+  readonly pause: {
+    /** The name of the node. */
+    readonly node: string;
+  };
+  /** A fault of a node: isolation. It reaches no other node. Clients may still reach it. */
+  readonly isolate: {
+    /** The name of the node. */
+    readonly node: string;
+  };
+  /** A fault of a node: complete partition, partial partition, one-way partition. */
+  readonly partition: {
+    /** The name of the node. */
+    readonly node: string;
+    /** The nodes whose packets are dropped. */
+    readonly peers: readonly string[];
+    /** The packets to drop: those from the peers (`in`), to them (`out`), or `both`. */
+    readonly direction: "in" | "out" | "both";
+  };
+  /** A fault of a node: power cut. It is killed, and all that it has not synced is lost. */
+  readonly "cut-power": {
+    /** The name of the node. */
+    readonly node: string;
+  };
+  /** A fault of a node: full disk. Its disk has no free space. */
+  readonly "fill-disk": {
+    /** The name of the node. */
+    readonly node: string;
+  };
+  /** A fault of a node: failed sync. Every write to its device fails, and so does a sync. */
+  readonly "fail-sync": {
+    /** The name of the node. */
+    readonly node: string;
+  };
+  /**
+   * A fault of a node: damaged file. It is killed, and one of its files has a bit flipped or
+   * its tail cut off.
+   */
+  readonly damage: {
+    /** The name of the node. */
+    readonly node: string;
+    /** Decides which file is damaged, and how. */
+    readonly seed: number;
+  };
+  /** A fault of a node: disk snapshot. The contents of its disk are saved. It stays in service. */
+  readonly "snapshot-disk": {
+    /** The name of the node. */
+    readonly node: string;
+  };
+  /** A fault of a node: older disk. It is killed, and its disk returns to its last snapshot. */
+  readonly "revert-disk": {
+    /** The name of the node. */
+    readonly node: string;
+  };
+  /**
+   * Ends every fault of a killed node, and starts it. A wiped node is `ok` once the store has
+   * repaired it. A node that already runs is `ok`.
+   */
+  readonly restart: {
+    /** The name of the node. */
+    readonly node: string;
+  };
+  /**
+   * Ends the fault of a node that was not killed. Starts its server if the fault has stopped
+   * it.
+   */
+  readonly heal: {
+    /** The name of the node. */
+    readonly node: string;
+  };
+  /**
+   * Puts a fault at a later write to the store's bucket. It is `ok` once that write is in its
+   * gap, and `failed` if `release` comes first. The testbed answers this request.
+   */
+  readonly intercept: {
+    /**
+     * The client connection, if the hello has `connections`. Open it when it is first named, and
+     * keep it open, with all that it has cached, until the process that holds it dies.
+     */
+    readonly connection?: string;
+    /** The number of the write, among those that the fault can meet. */
+    readonly write: number;
+    /**
+     * `lose-answer`: The write is applied, and answered with 500. `drop`: The write is not
+     * applied, and answered with 500. `hold`: The write arrives late. `conflict`: The
+     * conditional write is not applied, and answered with 409. `die`: The write is applied, and
+     * the client is killed before the answer.
+     */
+    readonly fault: string;
+  };
+  /** Ends the gap of an `intercept`, or withdraws its fault. */
+  readonly release: Record<never, never>;
+  /**
+   * Like `reset`, for a store of one node, which starts on a given state of its disk. The
+   * testbed answers this request, so that `drive` can try crash states.
+   */
+  readonly load: {
+    /** The folder of which the node's data is to be a copy. */
+    readonly image: string;
+    /** True if the store's tables may not have been created yet. */
+    readonly create: boolean;
+    /** A folder for the store's logs. It is kept if the scenario fails. */
+    readonly logs: string;
+    /**
+     * Only with the capability `load`: a folder into which the system calls of the node's
+     * programs are recorded, with a copy of its data from before the first. The reply has `dir`.
+     */
+    readonly record?: string;
+    /** The variant of the run, if the hello has `variants`. */
+    readonly variant?: Variant;
+  };
+  /** Asks what has become of each node since `reset`. The reply has `nodes`. */
+  readonly inspect: {
+    /**
+     * A folder into which the contents of each disk are copied, under the name of its node.
+     * Programs that start after that are not recorded.
+     */
+    readonly keep?: string;
+  };
+  /** Advances virtual time. An adapter that answers `tick` has no other clock. */
+  readonly tick: {
+    /** The length of the tick. Unit: milliseconds. */
+    readonly ms: number;
+  };
+  /** Asks for the trace of the run since `reset`. The reply has `events`. */
+  readonly events: {
+    /** Only after a reply with `hasMore`: the number of lines that have been passed so far. */
+    readonly from?: number;
+  };
+}
+
+/** The values of the fields that a {@link Hello} leaves out. */
+export const HELLO_DEFAULTS: Required<Omit<Hello, "name" | "nodes" | "fixedLeader" | "capabilities" | "tolerates">> = {
+  instances: 1,
+  roles: {},
+  consistency: "strict-serializable",
+  survivesPowerCuts: true,
+  scratch: [],
+  knownFailures: [],
+  unavailable: {},
+  untestable: {},
+  jobs: 1,
+  batches: false,
+  bucket: false,
+  replicas: false,
+  readsOnEveryNode: false,
+  connections: false,
+  inheritsMarks: false,
+  reusesNames: false,
+  maintenance: [],
+  kinds: {},
+  variants: {},
+  deletes: false,
+  overwrites: false,
+  transactionSize: 32,
+  clients: 4,
+  timeoutSeconds: 1,
+  recoverySeconds: 20,
+};

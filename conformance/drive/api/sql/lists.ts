@@ -1,0 +1,143 @@
+/**
+ * The work of a SQL store on one connection: its transactions, and the work that must change nothing.
+ *
+ * The undone work changes every row, so it is as large as the table. It reaches the disk once the table
+ * has outgrown the store's cache.
+ *
+ * @module
+ */
+import type { ListOperation } from "../adapter.ts";
+import { type Reads, Rejected } from "../define_store.ts";
+import { createTable, type Layout, readList } from "./layouts.ts";
+import { attempt, columnOf, type SqlDialect, type SqlSession } from "./session.ts";
+
+/** An expression that spoils nearly every value, and keeps its size. */
+const SPOILED = "REPLACE(v, '1', '7')";
+
+/** Updates, inserts and deletes rows all over the table. */
+const CHANGES = [
+  `UPDATE lists SET v = ${SPOILED}`,
+  "INSERT INTO lists (id, k, v) SELECT -1 - id, -1, v FROM lists WHERE id % 2 = 0",
+  "DELETE FROM lists WHERE k % 2 = 1",
+];
+
+/** The table of lists, on one connection. */
+export class Lists {
+  readonly session: SqlSession;
+  readonly #layout: Layout;
+  readonly #dialect: SqlDialect;
+
+  constructor(session: SqlSession, layout: Layout, dialect: SqlDialect) {
+    this.session = session;
+    this.#layout = layout;
+    this.#dialect = dialect;
+  }
+
+  /**
+   * Creates the table, unless it exists.
+   *
+   * @throws {TypeError} If the session's rows are not objects with a property for each column. In a
+   * transaction, that mistake would look like a failure of the store.
+   */
+  async create(): Promise<void> {
+    await columnOf(this.session, "SELECT 1 AS v");
+    await createTable(this.session, this.#layout, this.#dialect.text ?? "TEXT");
+  }
+
+  async #runAll(statements: readonly string[]): Promise<void> {
+    for (const sql of statements) await this.session.query(sql);
+  }
+
+  /**
+   * Runs work in a transaction, and then a last statement.
+   *
+   * @throws {Rejected} If the transaction has not begun, or was rolled back after an error.
+   */
+  async #inTransaction<T>(isWrite: boolean, work: () => Promise<T>, end: string): Promise<T> {
+    const { session } = this;
+    let hasBegun = false;
+    let isEnding = false;
+    try {
+      await session.query(isWrite && this.#dialect.beginWrite || "BEGIN");
+      hasBegun = true;
+      const result = await work();
+      isEnding = true;
+      await session.query(end);
+      return result;
+    } catch (error) {
+      // After a disk error, the store may have rolled back by itself.
+      const isUndone = await attempt(session, "ROLLBACK") || !hasBegun;
+      throw isUndone && !isEnding ? new Rejected((error as Error).message) : error;
+    }
+  }
+
+  /** Runs operations as one transaction. Deletes come last in theirs, and become one statement. */
+  transact(operations: readonly ListOperation[]): Promise<Reads> {
+    const { session } = this;
+    const layout = this.#layout;
+    return this.#inTransaction(operations.some(([kind]) => kind !== "read"), async () => {
+      const reads = [];
+      const doomed = [];
+      for (const [kind, key, value, padded] of operations) {
+        if (kind === "read") reads.push(await readList(session, layout, key));
+        else if (kind === "delete") doomed.push(key);
+        else await layout.append(session, key, JSON.stringify(padded ?? value));
+      }
+      if (doomed.length > 0) {
+        await session.query(`DELETE FROM lists WHERE ${layout.rowsOf(doomed)}`);
+      }
+      return reads;
+    }, "COMMIT");
+  }
+
+  /** Changes the whole table in a transaction, and rolls that back. */
+  rollBack(): Promise<void> {
+    return this.#inTransaction(true, () => this.#runAll(CHANGES), "ROLLBACK");
+  }
+
+  /**
+   * Changes the whole table after a savepoint, goes back to that, and commits.
+   *
+   * @throws {Rejected} After any error, because the transaction changes nothing even if it commits.
+   */
+  async rollBackToSavepoint(): Promise<void> {
+    const statements = ["SAVEPOINT undone", ...CHANGES, "ROLLBACK TO SAVEPOINT undone"];
+    await this.#inTransaction(true, () => this.#runAll(statements), "COMMIT")
+      .catch(({ message }) => Promise.reject(new Rejected(message)));
+  }
+
+  /** Runs an update and an insert that each fail at their last row, and commits what is left. */
+  async failStatements(): Promise<void> {
+    const [last] = await columnOf(this.session, "SELECT coalesce(max(id), 0) AS v FROM lists");
+    const spoiled = `CASE WHEN id = ${last} THEN NULL ELSE ${SPOILED} END`;
+    for (
+      const sql of [
+        `UPDATE lists SET v = ${spoiled}`,
+        `INSERT INTO lists (id, k, v) SELECT -1 - id, -1, ${spoiled} FROM lists`,
+      ]
+    ) {
+      await this.session.query(this.#dialect.beginWrite ?? "BEGIN");
+      // The statement succeeds if another transaction has just deleted the last row.
+      const end = await attempt(this.session, sql) ? "ROLLBACK" : "COMMIT";
+      // Some stores end the whole transaction at the error.
+      if (!await attempt(this.session, end)) await attempt(this.session, "ROLLBACK");
+    }
+  }
+
+  /** Adds a column, and drops it if the store can. Its name is new, because a crash may leave it. */
+  async changeSchema(): Promise<void> {
+    const column = `extra_${Date.now()}_${Math.floor(performance.now() * 1000)}`;
+    await this.session.query(`ALTER TABLE lists ADD COLUMN ${column} INTEGER DEFAULT 7`);
+    await attempt(this.session, `ALTER TABLE lists DROP COLUMN ${column}`);
+  }
+}
+
+/** The work that must change nothing, by its name as maintenance. */
+export function undoneWorkOf({ savepoints = true }: SqlDialect) {
+  return {
+    rollback: (lists: Lists) => lists.rollBack(),
+    "failed-statement": (lists: Lists) => lists.failStatements(),
+    ...savepoints && { savepoint: (lists: Lists) => lists.rollBackToSavepoint() },
+    "schema-change": (lists: Lists) => lists.changeSchema(),
+  };
+}

@@ -1,0 +1,276 @@
+/**
+ * Defines a store that speaks SQL, from a function that connects to it. The module brings the
+ * transactions, deletes, three layouts as the variant `layout`, and the work that must change nothing.
+ *
+ * @module
+ */
+import type { Requests, Variant } from "../adapter.ts";
+import {
+  type Cluster,
+  defineStore,
+  type EmbeddedStore,
+  type Eventually,
+  type Node,
+  Rejected,
+  type ServerStore,
+  type StoreDefinition,
+} from "../define_store.ts";
+import { type LayoutName, LAYOUTS } from "./layouts.ts";
+import { Lists, undoneWorkOf } from "./lists.ts";
+import type { SqlDialect, SqlSession } from "./session.ts";
+
+export type { SqlDialect, SqlSession };
+
+/** Maintenance by name: a statement, or a function as in `defineStore`. */
+export type SqlMaintenance<Target> = Readonly<
+  Record<string, string | ((target: Target, request: Requests["maintain"]) => unknown)>
+>;
+
+/** A SQL library. Its other fields are those of `defineStore`. */
+export interface EmbeddedSqlStore
+  extends Omit<EmbeddedStore<SqlDatabases>, "open" | "close" | "transact" | "maintenance"> {
+  /**
+   * Opens a database, and creates it if it is missing.
+   *
+   * @param path A path in the store's folder, without an extension: that of a volume, or of any other
+   * name that is given to `SqlDatabases.on`.
+   */
+  connect(path: string, variant: Variant): Eventually<SqlSession>;
+  /** A library has no server. Without this field, a server's `connect` is typed as a library's. */
+  readonly start?: never;
+  /** Where the store's SQL differs from the common core. */
+  readonly dialect?: SqlDialect;
+  /** The store's own maintenance. The module adds the undone work. */
+  readonly maintenance?: SqlMaintenance<SqlDatabases>;
+}
+
+/** A SQL server. Its other fields are those of `defineStore`. */
+export interface ServerSqlStore<State = unknown>
+  extends Omit<ServerStore<State>, "transact" | "maintenance"> {
+  /** Connects to the database of a volume on a node. The session is used again until it fails. */
+  connect(node: Node, volume: string, cluster: Cluster<NoInfer<State>>): Eventually<SqlSession>;
+  /** Where the store's SQL differs from the common core. */
+  readonly dialect?: SqlDialect;
+  /** The store's own maintenance. The module adds the undone work. */
+  readonly maintenance?: SqlMaintenance<Cluster<NoInfer<State>>>;
+}
+
+/** The databases of one connection to a SQL library. Marks, backtracks and clones get this. */
+export interface SqlDatabases {
+  /** The store's folder. */
+  readonly dir: string;
+  /** The session on a database, which stays open. The database and its table are created if missing. */
+  on(name: string): Promise<SqlSession>;
+  /** Closes the session on a database, if it is open. */
+  close(name: string): Promise<void>;
+}
+
+/**
+ * Defines a SQL store for `drive` and `scenarioSteps`. To test fewer layouts, list them in
+ * `variants.layout`. Below snapshot isolation, leave out `value`, which would lose updates.
+ *
+ * @throws {TypeError} If a field is missing or unknown.
+ */
+export function defineSqlStore(store: EmbeddedSqlStore): StoreDefinition;
+/** Defines a SQL store whose nodes are server programs. */
+export function defineSqlStore<State>(store: ServerSqlStore<State>): StoreDefinition;
+export function defineSqlStore(store: EmbeddedSqlStore | ServerSqlStore): StoreDefinition {
+  if (typeof store?.connect !== "function") {
+    throw new TypeError("defineSqlStore: `connect` is missing");
+  }
+  const { layout = Object.keys(LAYOUTS) } = store.variants ?? {};
+  if (!Array.isArray(layout)) {
+    throw new TypeError("defineSqlStore: `variants.layout` must be a list");
+  }
+  const wrong = layout.find((name) => !(name in LAYOUTS));
+  if (wrong !== undefined) {
+    throw new TypeError(
+      `defineSqlStore: the layout ${wrong} is not one of ${Object.keys(LAYOUTS)}`,
+    );
+  }
+  const common = { deletes: true, variants: { ...store.variants, layout } };
+  return store.start !== undefined
+    ? defineStore({ ...common, ...asServer(store), variants: common.variants })
+    : defineStore({ ...common, ...asEmbedded(store), variants: common.variants });
+}
+
+const layoutOf = ({ layout }: Variant) => LAYOUTS[layout as LayoutName];
+
+/** A store's own maintenance and the undone work. `within` runs work on a volume's table. */
+function maintenanceOf<Target>(
+  own: SqlMaintenance<Target> = {},
+  dialect: SqlDialect,
+  within: (target: Target, volume: string, work: (lists: Lists) => unknown) => Promise<unknown>,
+) {
+  const onTable =
+    (work: (lists: Lists) => unknown) => (target: Target, { volume }: Requests["maintain"]) =>
+      within(target, volume, work);
+  const statements = Object.entries(own).map(([name, one]) => [
+    name,
+    typeof one === "string" ? onTable(({ session }) => session.query(one)) : one,
+  ]);
+  const undone = Object.entries(undoneWorkOf(dialect)).map(([name, work]) => [name, onTable(work)]);
+  return Object.fromEntries([...statements, ...undone]);
+}
+
+class Databases implements SqlDatabases {
+  readonly #connect: (path: string) => Promise<Lists>;
+  readonly #open = new Map<string, Lists>();
+
+  constructor(readonly dir: string, connect: (path: string) => Promise<Lists>) {
+    this.#connect = connect;
+  }
+
+  async listsOn(name: string): Promise<Lists> {
+    const known = this.#open.get(name);
+    if (known !== undefined) return known;
+    const lists = await this.#connect(`${this.dir}/${name}`);
+    try {
+      await lists.create();
+    } catch (error) {
+      await lists.session.close();
+      throw error;
+    }
+    this.#open.set(name, lists);
+    return lists;
+  }
+
+  // Properties, so that a store can take them out of the object as it does `dir`.
+  readonly on = async (name: string) => (await this.listsOn(name)).session;
+
+  readonly close = async (name: string) => {
+    const lists = this.#open.get(name);
+    this.#open.delete(name);
+    await lists?.session.close();
+  };
+
+  async closeAll(): Promise<void> {
+    for (const name of this.#open.keys()) await this.close(name);
+  }
+}
+
+function asEmbedded(
+  { connect, dialect = {}, maintenance, ...store }: EmbeddedSqlStore,
+): EmbeddedStore<Databases> {
+  return {
+    ...store,
+    async open(dir, _, variant) {
+      const databases = new Databases(
+        dir,
+        async (path) => new Lists(await connect(path, variant), layoutOf(variant), dialect),
+      );
+      // The first start creates the first volume. A later one recovers it, unless it was deleted.
+      await databases.listsOn("v1");
+      return databases;
+    },
+    close: (databases) => databases.closeAll(),
+    transact: async (databases, operations, { volume }) =>
+      await (await databases.listsOn(volume)).transact(operations),
+    maintenance: maintenanceOf<Databases>(
+      maintenance,
+      dialect,
+      async (databases, volume, work) => await work(await databases.listsOn(volume)),
+    ),
+  };
+}
+
+/** A transaction that has got no session has had no effect. */
+function asRejected({ message }: Error): never {
+  throw new Rejected(message);
+}
+
+/** How often undone work is tried. It changes every row, so it often conflicts with a client. */
+const ATTEMPTS = 20;
+
+/** Repeats work that a server has rejected and rolled back. */
+async function despiteConflicts(work: () => unknown): Promise<unknown> {
+  for (let attempt = 1; attempt < ATTEMPTS; attempt++) {
+    try {
+      return await work();
+    } catch (error) {
+      if (!(error instanceof Rejected)) throw error;
+    }
+  }
+  return await work();
+}
+
+/** The sessions of one run on a SQL server. */
+class Sessions {
+  /** The node that has last committed a write to each volume. */
+  readonly writers = new Map<string, Node>();
+  readonly #connect: (node: Node, volume: string) => Promise<Lists>;
+  readonly #idle = new Map<string, Lists[]>();
+
+  constructor(connect: (node: Node, volume: string) => Promise<Lists>) {
+    this.#connect = connect;
+  }
+
+  /** Runs work on a session that nothing else uses. After an error, all idle sessions are closed too. */
+  async use<T>(node: Node, volume: string, work: (lists: Lists) => Eventually<T>): Promise<T> {
+    const pool = poolOf(node, volume);
+    const lists = this.#idle.get(pool)?.pop() ??
+      await this.#connect(node, volume).catch(asRejected);
+    try {
+      const result = await work(lists);
+      this.#idle.set(pool, [...this.#idle.get(pool) ?? [], lists]);
+      return result;
+    } catch (error) {
+      discard(lists);
+      this.closeIdle(node, volume);
+      throw error;
+    }
+  }
+
+  /** Closes the idle sessions on a node's volume, so that the next work gets a new one. */
+  closeIdle(node: Node, volume: string): void {
+    this.#idle.get(poolOf(node, volume))?.splice(0).forEach(discard);
+  }
+}
+
+const poolOf = (node: Node, volume: string) => `${node.name} ${volume}`;
+
+/** Closes a session that may be broken, and does not wait for that. */
+function discard({ session }: Lists): void {
+  Promise.resolve(session).then((one) => one.close()).catch(() => {});
+}
+
+/** Asks the last known writer who the writer is now. Without an answer, assumes no change. */
+async function writerAfter(last: Node, store: Pick<ServerStore, "writer">, cluster: Cluster) {
+  try {
+    const name = await store.writer?.(last, cluster);
+    return cluster.nodes.find((one) => one.name === name) ?? last;
+  } catch {
+    return last;
+  }
+}
+
+function asServer({ connect, dialect = {}, maintenance, ...store }: ServerSqlStore): ServerStore {
+  const runs = new WeakMap<Cluster, Sessions>();
+  const sessionsOf = (cluster: Cluster) => {
+    const open = async (node: Node, volume: string) =>
+      new Lists(await connect(node, volume, cluster), layoutOf(cluster.variant), dialect);
+    if (!runs.has(cluster)) runs.set(cluster, new Sessions(open));
+    return runs.get(cluster)!;
+  };
+  return {
+    ...store,
+    async create(node, cluster) {
+      await store.create?.(node, cluster);
+      await sessionsOf(cluster).use(node, "v1", (lists) => lists.create());
+    },
+    async transact(node, operations, { cluster, volume }) {
+      const sessions = sessionsOf(cluster);
+      const reads = await sessions.use(node, volume, (lists) => lists.transact(operations));
+      if (reads.length < operations.length) sessions.writers.set(volume, node);
+      return reads;
+    },
+    maintenance: maintenanceOf<Cluster>(maintenance, dialect, async (cluster, volume, work) => {
+      const sessions = sessionsOf(cluster);
+      const last = sessions.writers.get(volume) ?? cluster.nodes[0]!;
+      const node = await cluster.findSpare(volume) ?? await writerAfter(last, store, cluster);
+      // A restart may have broken the idle sessions, and maintenance that throws is not repeated.
+      sessions.closeIdle(node, volume);
+      return await sessions.use(node, volume, (lists) => despiteConflicts(() => work(lists)));
+    }),
+  };
+}

@@ -1,0 +1,115 @@
+import { assertEquals, assertRejects, assertThrows } from "@std/assert";
+import { describe, it } from "@std/testing/bdd";
+import { type Cluster, type Node, Rejected, type ServerStore } from "../define_store.ts";
+import { defineSqlStore } from "./mod.ts";
+
+/** A SQL server of one node that answers every statement with no rows. A restart breaks its sessions. */
+function server() {
+  const state = { isUp: true, restarts: 0, sessions: 0, conflicts: 0, conflictAt: "UPDATE" };
+  const store = defineSqlStore({
+    name: "server",
+    start: () => ["true"],
+    connect() {
+      if (!state.isUp) throw new Error("connection refused");
+      const { restarts } = state;
+      state.sessions++;
+      const query = (sql: string) => {
+        if (state.restarts !== restarts) throw new Error("broken pipe");
+        if (state.conflicts === 0 || !sql.startsWith(state.conflictAt)) return [];
+        state.conflicts--;
+        throw new Error("could not serialize access");
+      };
+      return { query, close() {} };
+    },
+  }) as unknown as ServerStore;
+  const node = { name: "n1" } as Node;
+  const findSpare = () => Promise.resolve(undefined);
+  const cluster = { nodes: [node], variant: { layout: "rows" }, findSpare } as unknown as Cluster;
+  const request = { cluster, volume: "v1" } as never;
+  const read = async () => await store.transact(node, [["read", 0]], request);
+  const rollBack = async () => await store.maintenance!.rollback!(cluster, request);
+  const savepoint = async () => await store.maintenance!.savepoint!(cluster, request);
+  return { state, read, rollBack, savepoint };
+}
+
+describe("the sessions on a SQL server are used again until they break", () => {
+  it("a transaction that gets no session is rejected, and not unknown", async () => {
+    const { state, read } = server();
+    state.isUp = false;
+    await assertRejects(read, Rejected, "connection refused");
+  });
+
+  it("one broken session closes the other idle sessions", async () => {
+    const { state, read } = server();
+    await Promise.all([read(), read()]);
+    await read();
+    assertEquals(state.sessions, 2);
+    state.restarts++;
+    await assertRejects(read, Error, "broken pipe");
+    assertEquals(await read(), [[]]);
+  });
+
+  it("maintenance after a restart gets a new session", async () => {
+    const { state, read, rollBack } = server();
+    await read();
+    state.restarts++;
+    await rollBack();
+    assertEquals(state.sessions, 2);
+  });
+});
+
+it("maintenance on a SQL server follows a failover, although nothing was committed since", async () => {
+  const nodes = ["n1", "n2"].map((name) => ({ name } as Node));
+  let writer = "n1";
+  const connected: string[] = [];
+  const store = defineSqlStore({
+    name: "primary and standby",
+    start: () => ["true"],
+    writer: () => writer,
+    connect({ name }) {
+      connected.push(name);
+      return { query: () => [], close() {} };
+    },
+  }) as unknown as ServerStore;
+  const cluster = { nodes, variant: { layout: "rows" }, findSpare() {} } as unknown as Cluster;
+  const request = { cluster, volume: "v1" } as never;
+  await store.transact(nodes[0]!, [["delete", 0]], request);
+  writer = "n2";
+  await store.maintenance!.rollback!(cluster, request);
+  assertEquals(connected, ["n1", "n2"]);
+});
+
+describe("undone work on a SQL server is repeated after a conflict", () => {
+  it("a large rollback succeeds after five conflicts", async () => {
+    const { state, rollBack } = server();
+    state.conflicts = 5;
+    await rollBack();
+    assertEquals(state.conflicts, 0);
+  });
+
+  it("work with a savepoint succeeds after its commit has conflicted", async () => {
+    const { state, savepoint } = server();
+    Object.assign(state, { conflicts: 2, conflictAt: "COMMIT" });
+    await savepoint();
+    assertEquals(state.conflicts, 0);
+  });
+
+  it("a large rollback that always conflicts is rejected with the server's error", async () => {
+    const { state, rollBack } = server();
+    state.conflicts = Infinity;
+    await assertRejects(rollBack, Rejected, "could not serialize");
+  });
+});
+
+describe("a SQL store with wrong layouts is rejected", () => {
+  const withLayout = (layout: unknown) => () =>
+    defineSqlStore({ name: "", connect: () => Promise.reject(), variants: { layout } as never });
+
+  it("a SQL store with an unknown layout is given the names of the layouts", () => {
+    assertThrows(withLayout(["row"]), TypeError, "rows,value,index");
+  });
+
+  it("a SQL store with one layout in place of a list is told so", () => {
+    assertThrows(withLayout("rows"), TypeError, "must be a list");
+  });
+});

@@ -1,0 +1,136 @@
+/** Tries the crash states of real processes. Needs `strace`, and Valkey on the path. */
+import { assert, assertEquals, assertMatch } from "@std/assert";
+import { inTempFolder, runCli } from "../../cli/testing/commands.ts";
+import { resultsOf } from "../testing/adapters.ts";
+import { sourceOf, type StoreSource } from "../host/task.ts";
+
+const storeIn = (path: string) => sourceOf(new URL(path, import.meta.url));
+
+async function resultOf(store: StoreSource, subject: string, states = 60) {
+  const [result] = await resultsOf(store, [`crash-states-of-${subject}`], { states });
+  return result!;
+}
+
+/** For each planted bug: its scenario, the tier of its state, and its cause. */
+const FAILURES = {
+  earlyDeletion: ["maintenance", "kill", /^the process was killed after unlink\(snapshot\)$/],
+  staleDraft: ["maintenance", "kill", /^the process was killed after create\(draft\)$/],
+  lateSync: ["commits", "lost", /^write\(log, .*\) was not synced before T\d+ was acknowledged$/],
+  unsyncedDraft: [
+    "maintenance",
+    "lost",
+    /^write\(draft, .*\) was not synced before rename\(draft, snapshot\)$/,
+  ],
+  noChecksum: ["commits", "torn", /^write\(log, .*\) (was cut short|left only zeros)/],
+  keptTail: ["commits", "torn", /^write\(log, .*\) (was cut short|left only zeros)/],
+  rewriteInPlace: ["commits", "kill", /^the process was killed after truncate\(log, 0\)$/],
+} as const;
+
+const NOTES = {
+  checkedEnds: ["commits", "zeros", /of write\(log, .*\) are zeros$/],
+  unsyncedFolder: [
+    "maintenance",
+    "posix",
+    /^rename\(draft, snapshot\) was not synced before truncate\(log, 0\)$/,
+  ],
+} as const;
+
+for (const [bug, [subject, tier, cause]] of Object.entries(FAILURES)) {
+  Deno.test(`the crash states of a log with the planted bug ${bug} give one failure, with its cause`, async () => {
+    const { failure, crashStates } = await resultOf(
+      storeIn(`../host/testing/planted.ts#${bug}`),
+      subject,
+    );
+    assertEquals([failure?.crash?.tier, crashStates!.otherFailures], [tier, []]);
+    assertMatch(failure!.crash!.cause, cause);
+    assertEquals(failure!.crash!.when === "during recovery", bug === "rewriteInPlace");
+  });
+}
+
+for (const [bug, [subject, tier, cause]] of Object.entries(NOTES)) {
+  Deno.test(`the crash states of a log with the planted bug ${bug} give a note, and no failure`, async () => {
+    const { verdict, crashStates } = await resultOf(
+      storeIn(`../host/testing/planted.ts#${bug}`),
+      subject,
+      100,
+    );
+    assertEquals(verdict, "passed");
+    assert(crashStates!.notes.some((note) => note.tier === tier && cause.test(note.cause)));
+  });
+}
+
+const CORRECT = {
+  "the log without a planted bug": storeIn("../host/testing/planted.ts#correct"),
+  "SQLite": { shipped: "sqlite" },
+  "a storage node of the cluster": storeIn("../stores/cluster/testing/storage_node.ts"),
+};
+
+for (const [name, store] of Object.entries(CORRECT)) {
+  Deno.test(`${name} survives a sample of the crash states of its maintenance and its recoveries`, async () => {
+    const { verdict, reason, crashStates } = await resultOf(store, "maintenance");
+    assertEquals([verdict, reason, crashStates?.notes], ["passed", undefined, []]);
+    assert(crashStates!.checkedInRecovery > 0);
+  });
+}
+
+Deno.test("even a sample of four crash states shows that a store does not sync its commits", async () => {
+  const { failure } = await resultOf(
+    storeIn("../host/testing/planted.ts#unsyncedLog"),
+    "maintenance",
+    4,
+  );
+  assertEquals(failure?.crash?.tier, "lost");
+});
+
+Deno.test("a store that hangs on a crash state fails, and the search goes on", async () => {
+  const { failure, crashStates } = await resultOf(
+    storeIn("../host/testing/planted.ts#hanging"),
+    "commits",
+    12,
+  );
+  assertEquals([failure?.rules, failure?.crash?.tier], [["store-makes-progress"], "torn"]);
+  assert(crashStates!.checked > 12);
+});
+
+Deno.test("a store that writes a file through mmap gets the verdict unknown, which names the file", async () => {
+  const { verdict, reason } = await resultOf(
+    storeIn("../stores/sqlite/testing/undeclared_scratch.ts"),
+    "commits",
+  );
+  assertEquals(verdict, "unknown");
+  assertMatch(reason!, /v1\.db-shm through mmap.*`scratch`/);
+});
+
+Deno.test("a store that declares its data as scratch gets the verdict unknown, and no accusation", async () => {
+  const { verdict, reason } = await resultOf(
+    storeIn("../host/testing/planted.ts#wrongScratch"),
+    "commits",
+  );
+  assertEquals(verdict, "unknown");
+  assertMatch(reason!, /works after a restart, but not on a copy of its folder/);
+});
+
+Deno.test("the crash states of Valkey show that it forgets the commits after a torn transaction", async () => {
+  const { failure } = await resultOf(
+    storeIn("../../../docs/examples/stores/valkey.ts"),
+    "commits",
+    40,
+  );
+  assertEquals([failure?.rules[0], failure?.crash?.tier], ["commit-is-never-lost", "torn"]);
+});
+
+Deno.test("a saved crash state is checked, opened and found again by the commands that its failure shows", () =>
+  inTempFolder(async (out) => {
+    const planted = new URL("../host/testing/planted.ts", import.meta.url).pathname;
+    const drive = (bug: string, ...args: string[]) =>
+      runCli("drive", `${planted}#${bug}`, "--out", out, "--states", "20", ...args);
+    const first = await drive("keptTail", "--only", "crash-states-of-commits");
+    const folder = /Open +.* --open --replay (\S+)/.exec(first.out)![1]!;
+    const codes = [
+      await runCli("check", folder),
+      await drive("keptTail", "--open", "--replay", folder),
+      await drive("correct", "--open", "--replay", folder),
+      await drive("keptTail", "--replay", folder),
+    ].map(({ code }) => code);
+    assertEquals([first.code, ...codes], [1, 1, 1, 0, 1]);
+  }));

@@ -1,0 +1,42 @@
+/**
+ * The messages between the testbed and a process that holds an embedded store. Each is a line of
+ * JSON on a TCP connection.
+ *
+ * @module
+ */
+import type { Requests, Variant } from "../api/adapter.ts";
+import type { Bucket, Node, Reads } from "../api/define_store.ts";
+import type { VolumeVerb } from "../api/operations.ts";
+
+type Name = "transact" | "maintain" | VolumeVerb;
+
+/** A request to the store, with its name. */
+export type Call = { [One in Name]: readonly [One, Requests[One]] }[Name];
+
+/** Where a connection finds the data of its run. */
+export interface Site {
+  readonly dir: string;
+  readonly variant: Variant;
+  readonly bucket?: Bucket;
+}
+
+/** A call on the store at a site. One process serves the sites of all runs of a batch. */
+export interface Question {
+  readonly id: number;
+  readonly site: Site;
+  /** `close` closes all connections of the process. */
+  readonly call: Call | "close";
+}
+
+/** The result of a call, or its exception. */
+export interface Answer {
+  readonly id: number;
+  readonly reads?: Reads;
+  readonly error?: { readonly name: string; readonly message: string };
+}
+
+/** The connection of a request that names none. */
+export const FIRST_CONNECTION = "c1";
+
+/** Where a process listens. With a site, it first opens {@link FIRST_CONNECTION} there. */
+export type Place = Pick<Node, "host" | "port"> & { readonly site?: Site };

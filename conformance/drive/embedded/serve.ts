@@ -1,0 +1,94 @@
+/**
+ * Serves an embedded store, in a process on its node.
+ *
+ * @module
+ */
+import { type EmbeddedStore, Rejected } from "../api/define_store.ts";
+import { messageOf } from "../protocol/errors.ts";
+import { toJson } from "../protocol/json.ts";
+import { performOn } from "../api/operations.ts";
+import { Turns } from "../protocol/turns.ts";
+import {
+  type Answer,
+  type Call,
+  FIRST_CONNECTION,
+  type Place,
+  type Question,
+  type Site,
+} from "./calls.ts";
+import { listen } from "./listen.ts";
+
+/** Opens the store, and then answers calls until the process is killed. */
+export async function serveEmbedded(store: EmbeddedStore<unknown>, place: Place): Promise<void> {
+  const connections = new Connections(store);
+  if (place.site !== undefined) await connections.open(place.site, FIRST_CONNECTION);
+  await listen(place, (line) => connections.answer(JSON.parse(line)));
+}
+
+/** The open connections of this process. */
+class Connections {
+  readonly #store: EmbeddedStore<unknown>;
+  readonly #databases = new Map<string, unknown>();
+  readonly #queues = new Map<string, Turns>();
+  #isClosing = false;
+
+  constructor(store: EmbeddedStore<unknown>) {
+    this.#store = store;
+  }
+
+  /** Returns the database of a connection, which is opened on its first use. */
+  async open({ dir, bucket, variant }: Site, connection: string): Promise<unknown> {
+    const key = `${connection} ${dir}`;
+    if (this.#databases.has(key)) return this.#databases.get(key);
+    if (bucket !== undefined) Object.assign((await import("node:process")).env, bucket.variables);
+    this.#databases.set(key, await this.#store.open(dir, bucket!, variant));
+    return this.#databases.get(key);
+  }
+
+  /** Returns an {@link Answer} as JSON. */
+  async answer({ id, site, call }: Question): Promise<string> {
+    const { connection = FIRST_CONNECTION } = call === "close" ? {} : call[1];
+    try {
+      if (this.#isClosing) throw new Rejected("the store is closed");
+      const reads = call === "close"
+        ? await this.#close()
+        : await this.#queueOf(connection).take(async () =>
+          await perform(this.#store, await this.open(site, connection), call)
+        );
+      return toJson({ id, reads });
+    } catch (error) {
+      const { name = "Error" } = Object(error);
+      const message = messageOf(error);
+      console.error(`${call === "close" ? call : call[0]} on ${connection}: ${message}`);
+      return JSON.stringify({ id, error: { name, message } } satisfies Answer);
+    }
+  }
+
+  /** Closes every connection, once the calls that have arrived are answered. */
+  async #close(): Promise<undefined> {
+    this.#isClosing = true;
+    for (const queue of this.#queues.values()) await queue.take(() => {});
+    for (const database of this.#databases.values()) await this.#store.close!(database);
+  }
+
+  /**
+   * Where the store has two processes, the calls inside each take turns: a call that blocks on a lock
+   * would stop the whole process, and with it the holder of the lock. So do the calls for different
+   * runs of a batch, which a store's file need not keep apart.
+   */
+  #queueOf(connection: string): Turns {
+    const key = this.#store.connections === "one-process" ? connection : "";
+    const queue = this.#queues.get(key) ?? new Turns();
+    this.#queues.set(key, queue);
+    return queue;
+  }
+}
+
+async function perform(store: EmbeddedStore<unknown>, database: unknown, [name, request]: Call) {
+  if (name === "transact") {
+    return await store.transact(database, request.operations, { volume: request.volume });
+  }
+  if (name === "maintain") await store.maintenance![request.operation]!(database, request);
+  else await performOn(store, name, database, request);
+  return undefined;
+}

@@ -1,0 +1,515 @@
+/**
+ * Makes an adapter of a store and a testbed. The testbed answers the requests for faults, and
+ * passes the other requests to the store, with the node that each is for.
+ *
+ * @module
+ */
+import { inspect } from "node:util";
+import { sleep } from "../../cli/processes.ts";
+import { requestFaultNamed } from "../testbed/faults/of_requests.ts";
+import type { ObjectStorage } from "../testbed/s3/storage.ts";
+import {
+  type Adapter,
+  AdapterError,
+  type Hello,
+  HELLO_DEFAULTS,
+  type ListOperation,
+  type Reply,
+  type Requests,
+} from "../api/adapter.ts";
+import { presentSlot } from "./batch.ts";
+import { type Beginning, TestbedCluster } from "./cluster.ts";
+import { crash } from "../testbed/faults/crash.ts";
+import { assertReconnects, assertSilent, type ProbeSite } from "./probes.ts";
+import { within } from "./within.ts";
+import { type Fault, FAULTS, requestOf } from "../testbed/faults/mod.ts";
+import { FIRST_CONNECTION } from "../embedded/calls.ts";
+import { declareFaults } from "./declare_faults.ts";
+import { jobsFor, memoryFor } from "./resources.ts";
+import { messageOf, withAdviceOnFiles } from "../protocol/errors.ts";
+import type { TestbedNode } from "./node.ts";
+import { OpenTransactions } from "./open_transactions.ts";
+import { kindsOf, ON_VOLUMES, performOn } from "../api/operations.ts";
+import { IS_EMBEDDED, Rejected, type ServerStore, Unsupported } from "../api/define_store.ts";
+import { frontendsAmong, nodesOf, tolerancesOf } from "./roles.ts";
+import { copyTree } from "../testbed/files.ts";
+import { runsAs, Testbed, type TestbedOptions } from "../testbed/testbed.ts";
+
+const RETRY_MS = 25;
+
+/** The least time between two searches for the writer that failed transactions cause. */
+const LOOKUP_MS = 100;
+
+/** The most lines of a trace in one reply. The whole trace of a soak exceeds a reply's size limit. */
+const EVENTS_PER_REPLY = 50_000;
+
+const NO_MAINTENANCE = { maintain: "the store has no `maintenance`" };
+
+/** The subject of the operator's calls on volumes, which take turns. */
+const VOLUMES = "volumes";
+
+/** Loads a new copy of a store's file. */
+type LoadAgain = () => Promise<ServerStore>;
+
+/**
+ * Makes the adapter. The testbed is built by the first `reset`.
+ *
+ * @param loadAgain Given for a server that has a file, whose client may be at fault for a stall.
+ */
+export function testbedAdapter(
+  store: ServerStore,
+  options: TestbedOptions,
+  loadAgain?: LoadAgain,
+): Adapter {
+  const driver = new Driver(store, options, loadAgain);
+  const faults = FAULTS.map((fault) => [
+    requestOf(fault),
+    (request: { readonly node: string }) => driver.inject(fault, request),
+  ]);
+  const onVolumes = ON_VOLUMES.map((verb) => [
+    verb,
+    (request: { readonly volume: string }) =>
+      driver.act(VOLUMES, (cluster) => performOn(store, verb, cluster, request)),
+  ]);
+  const handlers: Omit<Adapter, "hello"> = {
+    ...Object.fromEntries([...faults, ...onVolumes]),
+    reset: (request) => driver.reset(request),
+    load: (request) => driver.load(request),
+    transact: (request) => driver.transact(request),
+    intercept: (request) => driver.intercept(request),
+    release: () => driver.release(),
+    writer: () => driver.writer(),
+    inspect: (request) => driver.inspect(request),
+    events: (request) => driver.events(request),
+    restart: ({ node }) => driver.restore(node),
+    heal: ({ node }) => driver.restore(node),
+    "remove-member": ({ node }) => driver.removeMember(node),
+    "add-member": ({ node }) => driver.restore(node),
+    failover: ({ to }) => driver.failOver(to),
+    maintain: (request) =>
+      driver.act(VOLUMES, (cluster) => store.maintenance![request.operation]!(cluster, request)),
+  };
+  return {
+    ...inSlots(handlers),
+    hello: () => helloOf(store, options),
+    close: () => driver.close(),
+  };
+}
+
+/** Lets each handler, and all that it calls, know the slot of its request. */
+function inSlots<Handlers extends object>(handlers: Handlers): Handlers {
+  const entries = Object.entries(handlers).map(([name, handler]) => [
+    name,
+    (request: { readonly slot?: number }) => presentSlot.run(request.slot, handler, request),
+  ]);
+  return Object.fromEntries(entries);
+}
+
+function helloOf(store: ServerStore, options: TestbedOptions): Hello {
+  const nodes = nodesOf(store);
+  const declared = declarationsOf(store);
+  const hasOneWriter = store.fixedLeader !== undefined || frontendsAmong(nodes).length === 1;
+  const faults = declareFaults(nodes.length, {
+    canRepair: store.repair !== undefined,
+    claimsWipes: declared.tolerates.wiped !== "none",
+    hasBucket: Boolean(store.bucket),
+    canClose: store.close !== undefined,
+  }, options);
+  const actions = ["writer", "failover", ...ON_VOLUMES, "events"] as const;
+  const maintenance = Object.keys(store.maintenance ?? {});
+  return {
+    ...declared,
+    maintenance,
+    kinds: kindsOf(store),
+    capabilities: [
+      ...maintenance.length > 0 ? ["maintain"] : [],
+      ...store.removeMember ? ["remove-member"] : [],
+      ...store.addMember ? ["add-member"] : [],
+      ...["inspect", "restart", "heal", ...faults.capabilities],
+      ...actions.filter((name) => store[name] || name === "writer" && hasOneWriter),
+    ],
+    unavailable: { ...faults.unavailable, ...maintenance.length === 0 && NO_MAINTENANCE },
+    untestable: faults.untestable,
+    jobs: jobsFor(nodes.length),
+    batches: IS_EMBEDDED in store,
+  };
+}
+
+/** The part of the hello that follows from the store's definition alone. */
+function declarationsOf(store: ServerStore): Hello {
+  const { name, fixedLeader, replicas = false, roles = {} } = store;
+  const all = nodesOf(store);
+  const placesWith = (holdsData: boolean) =>
+    all.filter((node) => node.holdsData === holdsData).map(({ name, az }) => ({ name, az }));
+  const instances = placesWith(false);
+  const claims = Object.entries(store).filter(([key]) => key in HELLO_DEFAULTS);
+  const roleClaims = Object.entries(roles).map(([name, { start: _, ...role }]) => [name, role]);
+  return {
+    readsOnEveryNode: replicas && frontendsAmong(all).length === all.length,
+    ...Object.fromEntries(claims),
+    name,
+    bucket: Boolean(store.bucket),
+    nodes: placesWith(true),
+    instances: instances.length > 0 ? instances : HELLO_DEFAULTS.instances,
+    roles: Object.fromEntries(roleClaims),
+    tolerates: tolerancesOf(store),
+    ...fixedLeader !== undefined && { fixedLeader },
+  };
+}
+
+/** Calls the store for the requests of one run after another. */
+class Driver {
+  cluster!: TestbedCluster;
+  readonly #store: ServerStore;
+  readonly #options: TestbedOptions;
+  readonly #loadAgain: LoadAgain | undefined;
+  /** The time that the store has for a transaction, and for any other call. Unit: milliseconds. */
+  readonly #limits: { readonly transaction: number; readonly action: number };
+  readonly #open = new OpenTransactions<TestbedNode>();
+  #testbed: Promise<Testbed> | undefined;
+  /** Present from the first run of a store with a bucket. */
+  #objects: ObjectStorage | undefined;
+  /** The node that was last seen as the writer. */
+  #writer: TestbedNode | undefined;
+  #isLooking = false;
+  /** Present once the store's `writer` has named something that cannot be the writer. */
+  #wrongWriter: AdapterError | undefined;
+  /** The one check that a store whose nodes are all dead answers no read. */
+  #silence: Promise<void> | undefined;
+  #hasLastTransactionFailed = false;
+  /** The trace that is being passed on in parts. */
+  #events: readonly string[] = [];
+  #firstVolume = "v1";
+  #turn = 0;
+
+  constructor(store: ServerStore, options: TestbedOptions, loadAgain: LoadAgain | undefined) {
+    this.#loadAgain = loadAgain;
+    this.#store = store;
+    this.#options = options;
+    const { timeoutSeconds, recoverySeconds } = { ...HELLO_DEFAULTS, ...store };
+    this.#limits = { transaction: 2000 * timeoutSeconds, action: 1000 * recoverySeconds };
+  }
+
+  async close(): Promise<void> {
+    await Promise.all([this.cluster?.retire(), this.#objects?.proxy.close()]);
+    await (await this.#testbed)?.close();
+  }
+
+  async reset(request: Requests["reset"]): Promise<Reply> {
+    const { volume } = request;
+    this.#firstVolume = volume;
+    return await this.#begin(request, async ({ frontends }) => {
+      await this.#create();
+      if (!frontends.some((node) => node.shouldRun)) {
+        throw new Error("no server was started, because `start` has returned no command");
+      }
+      await this.#retry("a read", () => this.transact({ volume, operations: [["read", 0]] }));
+      await this.cluster.prepareFaults();
+    });
+  }
+
+  load({ create, ...request }: Requests["load"]): Promise<Reply> {
+    return this.#begin(
+      { ...request, faults: [] },
+      (cluster) => create ? this.#create() : this.#store.rejoin?.(cluster.nodes[0]!, cluster),
+    );
+  }
+
+  /** Begins a run, starts its servers, and then makes the store ready. */
+  async #begin(request: Beginning, prepare: (cluster: TestbedCluster) => unknown): Promise<Reply> {
+    const { slot = 0, logs, image, record } = request;
+    const { outcome, error } = await replyTo(async () => {
+      if (slot === 0) await this.#replaceCluster(request);
+      const { nodes } = this.cluster;
+      if (slot > 0) nodes[0]!.batch.begin(slot, logs);
+      this.cluster.setVariant(request.variant);
+      await this.#addBucket(slot);
+      if (image !== undefined) copyTree(image, nodes[0]!.dir, nodes[0]!.machine.user);
+      await Promise.all(nodes.map((node) => node.start()));
+      await prepare(this.cluster);
+    });
+    const dir = this.cluster?.nodes[0]?.dir;
+    const place = record !== undefined && dir !== undefined && { dir };
+    if (outcome === "ok") return { outcome, ...place };
+    (await this.#testbed)?.assertMemorySuffices();
+    return { outcome: "failed", error: image ? error! : withAdviceOnFiles(error!), ...place };
+  }
+
+  async #replaceCluster(request: Beginning): Promise<void> {
+    await this.cluster?.retire();
+    const isFirst = this.#testbed === undefined;
+    this.#testbed ??= Testbed.create(this.#options, memoryFor(nodesOf(this.#store).length));
+    const testbed = await this.#testbed;
+    if (isFirst) await TestbedCluster.install(this.#store, testbed, request.logs);
+    this.cluster = await TestbedCluster.create(this.#store, testbed, request);
+    const { nodes } = this.cluster;
+    this.#writer = nodes.find(({ name }) => name === this.#store.fixedLeader);
+  }
+
+  /** Gives the nodes of a run its bucket, if the store has one. */
+  async #addBucket(slot: number): Promise<void> {
+    const { bucket: server } = this.#store;
+    if (!server) return;
+    // Only a store with a bucket needs the modules for HTTP, which are slow to load.
+    const { ObjectStorage } = await import("../testbed/s3/storage.ts");
+    this.#objects ??= await ObjectStorage.start(
+      (await this.#testbed)!,
+      server === true ? undefined : server,
+    );
+    const bucket = await this.#objects.newBucket(slot === 0);
+    for (const node of this.cluster.nodes) {
+      node.record.bucket = bucket;
+      node.machine.variables = (await node.bucket()).variables;
+    }
+  }
+
+  /** Only the connections of an embedded store have endpoints of their own. */
+  async intercept({ connection, write, fault }: Requests["intercept"]): Promise<Reply> {
+    const endpoint = IS_EMBEDDED in this.#store && connection || FIRST_CONNECTION;
+    const isInGap = await this.#objects!.proxy.intercept(
+      endpoint,
+      write,
+      requestFaultNamed(fault)!,
+    );
+    return { outcome: isInGap ? "ok" : "failed" };
+  }
+
+  release(): Reply {
+    this.#objects!.proxy.release();
+    return { outcome: "ok" };
+  }
+
+  /** Creates the store's tables. */
+  async #create(): Promise<void> {
+    const create = () => this.#store.create!(this.#anyNode(), this.cluster);
+    if (this.#store.create) await this.#retry("`create`", () => this.act(VOLUMES, create));
+  }
+
+  /** Repeats a request until it succeeds. Throws once a server has exited, or the store's time is up. */
+  async #retry(what: string, attempt: () => Promise<Reply>): Promise<void> {
+    const { cluster } = this;
+    const deadline = performance.now() + this.#limits.action;
+    for (;;) {
+      const { outcome, error } = await attempt();
+      if (outcome === "ok") return;
+      const exit = cluster.nodes.find((node) => node.exit)?.exit;
+      if (exit !== undefined) throw exit;
+      if (performance.now() > deadline) {
+        const server = IS_EMBEDDED in this.#store ? [] : [await cluster.frontends[0]!.describe()];
+        throw new Error([`${what} still fails: ${error}`, ...server].join("\n  "));
+      }
+      await sleep(RETRY_MS);
+    }
+  }
+
+  async transact(request: Requests["transact"]): Promise<Reply> {
+    const reply = await this.#transact(request);
+    if (this.#wrongWriter !== undefined) throw this.#wrongWriter;
+    this.#hasLastTransactionFailed = reply.outcome !== "ok";
+    if (reply.outcome !== "ok") this.cluster.assertDisksSuffice();
+    return reply;
+  }
+
+  async #transact(
+    { volume, operations, node: name, replica, connection }: Requests["transact"],
+  ): Promise<Reply> {
+    const { cluster } = this;
+    const node = await cluster.findSpare(volume) ?? this.#route(name, replica);
+    if (!node.isRunning) {
+      this.#findWriter();
+      return { outcome: "failed", error: node.exit?.message ?? `${node.name} is down` };
+    }
+    node.batch.noteTransaction();
+    let reads: Reply["reads"];
+    const options = { volume, replica: replica ?? false, cluster, ...connection && { connection } };
+    const send = (signal: AbortSignal) =>
+      this.#store.transact(node, operations, { ...options, signal });
+    const run = () => this.#open.run(node, () => within(this.#limits.transaction, send));
+    const isWriting = operations.some(([kind]) => kind !== "read");
+    if (isWriting) node.record.bucket?.noteCommit();
+    const reply = await replyTo(async () => {
+      reads = await (isWriting ? cluster.watching(run) : run());
+    });
+    if (reply.outcome === "ok") return { ...reply, reads: reads ?? [], node: node.name };
+    if (name === undefined && !replica) this.#findWriter();
+    // The advice to keep data in `dir` would mislead if the error is about a file in `dir`.
+    const mayBeMisplaced = node.faults.count === 0 && !reply.error!.includes(node.dir);
+    const error = mayBeMisplaced ? withAdviceOnFiles(reply.error!) : reply.error;
+    const outcome = this.#mayTakeEffect(operations) ? "unknown" : reply.outcome;
+    return { outcome, error: `${node.name}: ${error}` };
+  }
+
+  /** Without transactions, an overwrite or a delete that is rejected may have reached some copies. */
+  #mayTakeEffect(operations: readonly ListOperation[]): boolean {
+    return this.#store.transactionSize === 1 &&
+      operations.some(([kind]) => kind === "overwrite" || kind === "delete");
+  }
+
+  #route(name: string | undefined, isForReplica = false): TestbedNode {
+    if (name !== undefined) return this.cluster.named(name);
+    if (!isForReplica) return this.#writer ?? this.#anyNode();
+    const replicas = this.cluster.frontends.filter((node) =>
+      node !== this.#writer && node.isRunning
+    );
+    return this.#next(this.#open.leastBusy(replicas)) ?? this.#anyNode();
+  }
+
+  /** Takes the healthy frontends in turn, or if there are none those that run, or else any. */
+  #anyNode(): TestbedNode {
+    const nodes = this.cluster.frontends;
+    return this.#next(nodes.filter((node) => node.isHealthy)) ??
+      this.#next(nodes.filter((node) => node.isRunning)) ?? this.#next(nodes)!;
+  }
+
+  #next(nodes: readonly TestbedNode[]): TestbedNode | undefined {
+    this.#turn++;
+    return nodes[this.#turn % nodes.length];
+  }
+
+  /** Answers with the last known writer while the store names none. */
+  async writer(): Promise<Reply> {
+    await this.#askForWriter();
+    if (this.#wrongWriter !== undefined) throw this.#wrongWriter;
+    const { frontends } = this.cluster;
+    const node = frontends.length === 1 ? frontends[0] : this.#writer;
+    return node ? { outcome: "ok", node: node.name } : { outcome: "failed", error: "no writer" };
+  }
+
+  /** Asks one node who the writer is. Never rejects. */
+  async #askForWriter(): Promise<void> {
+    if (this.#store.writer === undefined) return;
+    const { cluster } = this;
+    const ask = () => this.#store.writer!(this.#anyNode(), cluster);
+    const name = await within(this.#limits.transaction, ask).catch(() => undefined);
+    if (!name || cluster !== this.cluster) return;
+    this.#writer = cluster.frontends.find((one) => one.name === name);
+    if (this.#writer !== undefined) return;
+    const names = cluster.frontends.map((one) => one.name).join(", ");
+    const named = inspect(name, { depth: -1 });
+    this.#wrongWriter = new AdapterError(`\`writer\` returned ${named}, and not one of ${names}`);
+  }
+
+  /** Looks for the writer in the background, after a transaction has failed. */
+  async #findWriter(): Promise<void> {
+    if (this.#isLooking) return;
+    this.#isLooking = true;
+    await Promise.all([this.#askForWriter(), sleep(LOOKUP_MS)]);
+    this.#isLooking = false;
+  }
+
+  async failOver(name: string | undefined): Promise<Reply> {
+    const to = name === undefined ? undefined : this.cluster.named(name);
+    const reply = await this.act("failover", (cluster) => this.#store.failover!(cluster, to));
+    if (reply.outcome !== "failed") await this.#askForWriter();
+    return reply;
+  }
+
+  async removeMember(name: string): Promise<Reply> {
+    const node = this.cluster.named(name);
+    node.note("remove-member");
+    const remove = (cluster: TestbedCluster) => this.#store.removeMember!(node, cluster);
+    const reply = await this.act(`removal of ${name}`, remove);
+    if (reply.outcome === "ok" || reply.outcome === "unknown") node.isRemoved = true;
+    return reply;
+  }
+
+  /** Begins a fault at once, whatever else is under way. */
+  async inject(fault: Fault, request: { readonly node: string }): Promise<Reply> {
+    const { batch } = this.cluster.named(request.node);
+    if (fault === crash && batch.wasKilled) return { outcome: "ok" };
+    const injecting = replyTo(() => this.cluster.inject(fault, request));
+    const reply = await injecting.finally(async () =>
+      (await this.#testbed)!.assertMemorySuffices()
+    );
+    // A store that has failed to close is killed all the same.
+    return reply.outcome === "ok"
+      ? reply
+      : { ...reply, outcome: fault.isClean ? "unknown" : "failed" };
+  }
+
+  /** Ends the faults of a node, and starts, repairs or adds its server. A failure can be retried. */
+  async restore(name: string): Promise<Reply> {
+    const { cluster } = this;
+    const node = cluster.named(name);
+    if (node.isRunning && node.faults.overcome === node.faults.count) return { outcome: "ok" };
+    const areAllDead = cluster.nodes.every((one) => !one.isRunning && one.faults.isKilled);
+    if (areAllDead) await (this.#silence ??= assertSilent(this.#store, this.#siteOfProbes()));
+    const reply = await replyTo(() => this.#bringBack(node, cluster));
+    return reply.outcome === "unknown" ? { ...reply, outcome: "failed" } : reply;
+  }
+
+  #siteOfProbes(): ProbeSite {
+    const { cluster } = this;
+    return { cluster, node: this.#writer ?? cluster.frontends[0]!, volume: this.#firstVolume };
+  }
+
+  async #bringBack(node: TestbedNode, cluster: TestbedCluster): Promise<void> {
+    const store = this.#store;
+    const { count, killedAt, isWiped } = node.faults;
+    const needsRepair = isWiped && node.holdsData;
+    // A call from before the node was killed can no longer use it, so no later call waits for that.
+    const step = async (what: string, work: () => unknown) => {
+      await cluster.operator.call(`${what} of ${node.name} after ${killedAt}`, work);
+      if (node.faults.count !== count) throw new Error(`${node.name} has had another fault`);
+    };
+    await cluster.endFaults(node);
+    await step("start", async () => {
+      if (!needsRepair) await node.start();
+      await cluster.restoreSpares();
+    });
+    if (needsRepair) {
+      await step("repair", () => store[node.isRemoved ? "addMember" : "repair"]!(node, cluster));
+      node.isRemoved = false;
+    }
+    node.faults.isWiped = false;
+    if (!needsRepair && !node.isRemoved) await step("rejoin", () => store.rejoin?.(node, cluster));
+    node.faults.overcome = count;
+  }
+
+  async inspect({ keep }: Requests["inspect"]): Promise<Reply> {
+    const isStuck = this.#hasLastTransactionFailed &&
+      this.cluster.nodes.every((one) => one.isHealthy);
+    if (isStuck && this.#loadAgain !== undefined) {
+      const ms = Math.min(this.#limits.transaction, this.#limits.action / 3);
+      await assertReconnects(this.#store, this.#loadAgain, this.#siteOfProbes(), ms);
+    }
+    const nodes = await this.cluster?.inspect(keep) ?? [];
+    this.cluster?.assertDisksSuffice();
+    const bucket = this.cluster?.nodes[0]?.record.bucket?.report();
+    return { outcome: "ok", nodes, runsAs: runsAs(this.#options), ...bucket && { bucket } };
+  }
+
+  async events({ from = 0 }: Requests["events"]): Promise<Reply> {
+    if (from === 0) this.#events = await this.#store.events!(this.cluster);
+    const end = from + EVENTS_PER_REPLY;
+    const events = this.#events.slice(from, end);
+    const hasMore = end < this.#events.length;
+    if (!hasMore) this.#events = [];
+    return { outcome: "ok", events, hasMore };
+  }
+
+  /** Runs a call of the store's operator, after the earlier calls on the same subject. */
+  act(subject: string, action: (cluster: TestbedCluster) => unknown): Promise<Reply> {
+    const { cluster } = this;
+    const ofRun = `${subject} in slot ${presentSlot.getStore()}`;
+    return replyTo(() => cluster.operator.call(ofRun, () => action(cluster)));
+  }
+}
+
+/** The outcomes that a store states with an exception, by the exception's name. */
+const OUTCOMES = new Map<string, Reply["outcome"]>([
+  [Rejected.name, "failed"],
+  [Unsupported.name, "unsupported"],
+]);
+
+/** Turns the end of some work into a reply. An error of the testbed itself is thrown on. */
+async function replyTo(work: () => unknown): Promise<Reply> {
+  try {
+    await work();
+    return { outcome: "ok" };
+  } catch (error) {
+    if (error instanceof AdapterError) throw error;
+    // Compare by name, because the store's file may import another copy of Redoubt.
+    return { outcome: OUTCOMES.get((error as Error)?.name) ?? "unknown", error: messageOf(error) };
+  }
+}

@@ -1,0 +1,123 @@
+/**
+ * Turns an embedded store into a server, so that its processes can crash and its disk can lose power
+ * like any other.
+ *
+ * @module
+ */
+import { HELLO_DEFAULTS } from "../api/adapter.ts";
+import {
+  type Cluster,
+  type Command,
+  type EmbeddedStore,
+  IS_EMBEDDED,
+  type Node,
+  type Reads,
+  type ServerStore,
+} from "../api/define_store.ts";
+import { ON_VOLUMES, withKindsOf } from "../api/operations.ts";
+import { type Call, FIRST_CONNECTION, type Place, type Site } from "../embedded/calls.ts";
+import { Link, LinkKeeper } from "./link.ts";
+import { SharingCheck, startSecond } from "./second_process.ts";
+
+/** Returns the command of a process that calls `serveEmbedded`. */
+type CommandOf = (place: Place) => Command;
+
+/** Describes an embedded store as a store of one server. */
+export function asServer(embedded: EmbeddedStore<unknown>, commandOf: CommandOf): ServerStore {
+  const { open: _, close, connections = false, ...store } = embedded;
+  const processes = new StoreProcesses(embedded, commandOf);
+  const forward = (name: Call[0]) => (cluster: Cluster, request: object) =>
+    processes.call(cluster, [name, request] as Call);
+  const actions = ON_VOLUMES.filter((verb) => store[verb])
+    .map((verb) => [verb, withKindsOf(store[verb], forward(verb))]);
+  const operations = Object.keys(store.maintenance ?? {});
+  return {
+    ...store,
+    ...Object.fromEntries(actions),
+    [IS_EMBEDDED]: true,
+    connections: connections === "one-process" ? true : connections,
+    maintenance: Object.fromEntries(operations.map((name) => [name, forward("maintain")])),
+    ...close && { close: (_: Node, cluster: Cluster) => processes.close(cluster) },
+    start: async (node, cluster) =>
+      commandOf({
+        host: node.host,
+        port: node.port,
+        site: await processes.siteOf(cluster, FIRST_CONNECTION),
+      }),
+    transact: (_, operations, { cluster, volume, connection }) =>
+      processes.call(cluster, ["transact", {
+        volume,
+        operations,
+        ...connection && { connection },
+      }]),
+  };
+}
+
+/** The links to the two processes on a node. The second starts when it is first asked. */
+type Links = Readonly<Record<"first" | "second", LinkKeeper>>;
+
+/** Takes each call to the process of its connection. */
+class StoreProcesses {
+  readonly #hasSecond: boolean;
+  readonly #hasBucket: boolean;
+  readonly #commandOf: CommandOf;
+  readonly #sharing: SharingCheck;
+  readonly #links = new WeakMap<Node, Links>();
+
+  constructor(store: EmbeddedStore<unknown>, commandOf: CommandOf) {
+    const { connections, recoverySeconds = HELLO_DEFAULTS.recoverySeconds } = store;
+    this.#hasSecond = connections === true;
+    this.#hasBucket = Boolean(store.bucket);
+    this.#commandOf = commandOf;
+    // The check must end well before `drive` takes the failed calls for a stall.
+    this.#sharing = new SharingCheck(1000 * recoverySeconds / 4);
+  }
+
+  async siteOf({ nodes: [node], variant }: Cluster, connection: string): Promise<Site> {
+    const bucket = this.#hasBucket && { bucket: await node!.bucket(connection) };
+    return { dir: node!.dir, variant, ...bucket };
+  }
+
+  /** Closes the store in each process, the first last, and then ends the processes. */
+  async close(cluster: Cluster): Promise<void> {
+    const node = cluster.nodes[0]!;
+    const { first, second } = this.#linksOf(node);
+    const site = await this.siteOf(cluster, FIRST_CONNECTION);
+    if (second.hasLink) await second.ask(site, "close");
+    await first.ask(site, "close");
+    await node.stop();
+  }
+
+  async call(cluster: Cluster, call: Call): Promise<Reads> {
+    const node = cluster.nodes[0]!;
+    if (this.#sharing.mistake !== undefined) throw this.#sharing.mistake;
+    const { first, second } = this.#linksOf(node);
+    const { volume, connection = FIRST_CONNECTION } = call[1];
+    const site = await this.siteOf(cluster, connection);
+    if (!this.#hasSecond || !isInSecond(connection, second)) return await first.ask(site, call);
+    const readOn = (link: LinkKeeper, name: string) => async () =>
+      await link.ask(await this.siteOf(cluster, name), ["transact", {
+        volume,
+        connection: name,
+        operations: READ,
+      }]);
+    await this.#sharing.pass(node, readOn(first, FIRST_CONNECTION), readOn(second, connection));
+    return await second.ask(site, call);
+  }
+
+  #linksOf(node: Node): Links {
+    const links = this.#links.get(node) ?? {
+      first: new LinkKeeper(() => Link.to(node)),
+      second: new LinkKeeper(() => startSecond(node, this.#commandOf)),
+    };
+    this.#links.set(node, links);
+    return links;
+  }
+}
+
+const READ = [["read", 0]] as const;
+
+/** `c2` starts the second process. While that runs, it also has the later even numbers. */
+function isInSecond(connection: string, second: LinkKeeper): boolean {
+  return connection === "c2" || second.hasLink && /[02468]$/.test(connection);
+}

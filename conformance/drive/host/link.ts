@@ -1,0 +1,90 @@
+/**
+ * The testbed's end of the TCP connection to one process of an embedded store.
+ *
+ * @module
+ */
+import { once } from "node:events";
+import { connect, type Socket } from "node:net";
+import { type Reads, Rejected } from "../api/define_store.ts";
+import { gathering } from "../protocol/gathering.ts";
+import { splitLines } from "../protocol/lines.ts";
+import type { Answer, Place, Question, Site } from "../embedded/calls.ts";
+
+/** A connection that ends with its process, so that no call reaches a later process. */
+export class Link {
+  /** Resolves when the process has ended. */
+  readonly closed: Promise<void>;
+  readonly #socket: Socket;
+  readonly #write: (text: string) => void;
+  readonly #open = new Map<number, PromiseWithResolvers<Reads>>();
+  #ids = 0;
+
+  private constructor(socket: Socket) {
+    this.#socket = socket;
+    this.#write = gathering((text) => socket.write(text));
+    socket.on("error", () => socket.destroy());
+    socket.on("data", splitLines((line) => this.#settle(JSON.parse(line))));
+    this.closed = new Promise((resolve) => socket.on("close", () => resolve()));
+    socket.on("close", () => {
+      for (const { reject } of this.#open.values()) reject(new Error(ENDED));
+    });
+  }
+
+  /** Connects to a process. Throws a {@link Rejected} if none listens. */
+  static async to({ host, port }: Place): Promise<Link> {
+    const socket = connect({ host, port, noDelay: true });
+    try {
+      await once(socket, "connect");
+    } catch {
+      throw new Rejected("the store is not open");
+    }
+    return new Link(socket);
+  }
+
+  /** Makes a call on the store at a site. Throws the store's exception. */
+  ask(site: Site, call: Question["call"]): Promise<Reads> {
+    if (!this.#socket.writable) return Promise.reject(new Rejected(ENDED));
+    this.#ids++;
+    const question: Question = { id: this.#ids, site, call };
+    const answer = Promise.withResolvers<Reads>();
+    this.#open.set(question.id, answer);
+    this.#write(`${JSON.stringify(question)}\n`);
+    return answer.promise;
+  }
+
+  #settle({ id, reads, error }: Answer): void {
+    const { resolve, reject } = this.#open.get(id)!;
+    this.#open.delete(id);
+    if (error === undefined) resolve(reads ?? []);
+    else reject(Object.assign(new Error(), error));
+  }
+}
+
+const ENDED = "the store's process has ended";
+
+/** The link to whichever process holds a place, one after another. */
+export class LinkKeeper {
+  readonly #make: () => Promise<Link>;
+  #present: Promise<Link> | undefined;
+
+  constructor(make: () => Promise<Link>) {
+    this.#make = make;
+  }
+
+  /** True while a link is open, or is being made. */
+  get hasLink(): boolean {
+    return this.#present !== undefined;
+  }
+
+  /** Makes a call on the present link, or on a new one if there is none. */
+  async ask(site: Site, call: Question["call"]): Promise<Reads> {
+    if (this.#present === undefined) {
+      const forget = () => {
+        this.#present = undefined;
+      };
+      this.#present = this.#make();
+      this.#present.then((link) => link.closed).then(forget, forget);
+    }
+    return await (await this.#present).ask(site, call);
+  }
+}

@@ -1,0 +1,219 @@
+/**
+ * A node of one run: a machine of the testbed, the store's servers on it, and its faults.
+ *
+ * @module
+ */
+import { once } from "node:events";
+import { connect } from "node:net";
+import { text } from "node:stream/consumers";
+import { sleep } from "../../cli/processes.ts";
+import type { Machine } from "../testbed/machine.ts";
+import { backOff } from "../testbed/system.ts";
+import { Batch } from "./batch.ts";
+import { Daemon, type ServerExited } from "./daemon.ts";
+import type { Bucket, Command, Eventually, Node } from "../api/define_store.ts";
+import { FIRST_CONNECTION } from "../embedded/calls.ts";
+import { NodeFaults } from "./node_faults.ts";
+import type { NodeRecord } from "./node_record.ts";
+import { isInCallFromBefore } from "./operator.ts";
+import type { Placement } from "./roles.ts";
+import { within } from "./within.ts";
+
+/** How long `start` waits for a server that neither listens on its port nor exits. */
+const START_MS = 2000;
+const POLL_MS = 20;
+
+/** Returns the command of a role's server on a node, if one is to run. */
+type CommandOf = (role: string, node: Node) => Eventually<Command | undefined>;
+
+/** A node as the store sees it, with the methods that the testbed needs besides. */
+export class TestbedNode implements Node, Placement {
+  readonly name: string;
+  readonly az: string;
+  readonly roles: readonly string[];
+  readonly holdsData: boolean;
+  readonly host: string;
+  readonly port: number;
+  readonly machine: Machine;
+  readonly logs: string;
+  readonly faults = new NodeFaults();
+  readonly batch: Batch;
+  /** True from a removal from the members that may have taken effect, until the node is added. */
+  isRemoved = false;
+  readonly #daemons: readonly Daemon[];
+  readonly #commandOf: CommandOf;
+  #killing: Promise<void> | undefined;
+  /** True from {@link start} until {@link stop}, even if a server exits or loses power. */
+  #shouldRun = false;
+  #isRetired = false;
+
+  /** @param logs The folder for the logs of the node's servers. */
+  constructor(placement: Placement, machine: Machine, logs: string, commandOf: CommandOf) {
+    const { name, az, roles, holdsData } = placement;
+    this.name = name;
+    this.az = az;
+    this.roles = roles;
+    this.holdsData = holdsData;
+    this.host = machine.host;
+    this.port = machine.port;
+    this.machine = machine;
+    this.#commandOf = commandOf;
+    this.logs = machine.folders.logs;
+    this.batch = new Batch(name, machine, logs);
+    this.#daemons = roles.map((role) => new Daemon(role, this));
+  }
+
+  /** The log and the evidence of the run. */
+  get record(): NodeRecord {
+    return this.batch.record;
+  }
+
+  get dir(): string {
+    return this.record.dir;
+  }
+
+  /** Present while one of the node's servers has exited by itself. */
+  get exit(): ServerExited | undefined {
+    return this.#daemons.find(({ exit }) => exit)?.exit;
+  }
+
+  get isRunning(): boolean {
+    return this.exit === undefined && this.#daemons.some(({ isRunning }) => isRunning);
+  }
+
+  get isHealthy(): boolean {
+    return this.isRunning && this.faults.isClear && !this.isRemoved;
+  }
+
+  get isWiped(): boolean {
+    return this.faults.isWiped;
+  }
+
+  get shouldRun(): boolean {
+    return this.#shouldRun;
+  }
+
+  /** Adds a line of the testbed to the node's log. */
+  note(line: string): void {
+    this.record.note(line);
+  }
+
+  async start(given?: Command): Promise<void> {
+    this.#assertUsable();
+    // A server that has exited may have left processes behind, and takes the others with it.
+    if (this.exit !== undefined) await this.kill();
+    let hasLaunched = false;
+    for (const [i, daemon] of this.#daemons.entries()) {
+      if (daemon.isRunning) continue;
+      const command = i === 0 && given ? given : await this.#commandOf(daemon.role, this);
+      if (command === undefined) continue;
+      assertIsCommand(command);
+      await this.#killing;
+      this.#assertUsable();
+      if (!daemon.isRunning) daemon.launch(command);
+      this.#shouldRun = true;
+      hasLaunched = true;
+    }
+    if (hasLaunched) await this.#untilListening();
+  }
+
+  async #untilListening(): Promise<void> {
+    const began = performance.now();
+    while (this.isRunning && performance.now() < began + START_MS) {
+      await backOff(began, POLL_MS);
+      if (await this.#isListening() && this.isRunning) return;
+    }
+    if (this.exit !== undefined) throw this.exit;
+    this.#assertUsable();
+  }
+
+  /** Says where the node's server should listen, whether it does, and what it has printed last. */
+  async describe(): Promise<string> {
+    const place = `${this.host}:${this.port}, the node's \`host\` and \`port\``;
+    const state = await this.#isListening()
+      ? `${this.name} listens on ${place}; the client must connect there`
+      : `${this.name} does not listen on ${place}`;
+    return [`${state}. The end of its log:`, ...this.record.lastLines()].join("\n    ");
+  }
+
+  #isListening(): Promise<boolean> {
+    const socket = connect(this.port, this.host);
+    return once(socket, "connect").then(() => true, () => false).finally(() => socket.destroy());
+  }
+
+  #assertUsable(): void {
+    if (this.#isRetired) throw new Error("the run has ended");
+    if (this.faults.isKilled) throw new Error(`${this.name} is down`);
+    this.#assertNotKilledDuringCall();
+  }
+
+  #assertNotKilledDuringCall(): void {
+    if (!isInCallFromBefore(this.faults.killedAt)) return;
+    throw new Error(`${this.name} was killed meanwhile`);
+  }
+
+  async stop(): Promise<void> {
+    if (this.#isRetired) return;
+    this.#assertNotKilledDuringCall();
+    this.#shouldRun = false;
+    await this.kill();
+  }
+
+  signal(name: `SIG${string}`): void {
+    for (const daemon of this.#daemons) daemon.signal(name as NodeJS.Signals);
+  }
+
+  /**
+   * Asks the store to close, and waits until its servers have exited.
+   *
+   * @throws {Error} If that fails, or takes more than `ms` milliseconds.
+   */
+  async close(ms: number, ask: () => unknown): Promise<void> {
+    if (!this.isRunning) return;
+    await within(ms, async (signal) => {
+      await ask();
+      while (this.#daemons.some(({ isRunning }) => isRunning) && !signal.aborted) {
+        await sleep(POLL_MS);
+      }
+    });
+  }
+
+  /** Kills all processes. Unlike after {@link stop}, a spare node starts its server again. */
+  async kill(): Promise<void> {
+    for (const daemon of this.#daemons) daemon.disown();
+    this.#killing = this.machine.processes.kill();
+    await this.#killing;
+    this.batch.noteKill();
+  }
+
+  async bucket(connection = FIRST_CONNECTION): Promise<Bucket> {
+    const { bucket } = this.record;
+    if (bucket === undefined) throw new Error("the store has no `bucket`, or no run has begun");
+    return await bucket.for(connection);
+  }
+
+  async run(command: Command): Promise<string> {
+    assertIsCommand(command);
+    this.#assertUsable();
+    this.note(`run ${command.join(" ")}`);
+    const child = this.machine.spawn(command.map(String), "pipe");
+    const [output, errors, [code]] = await Promise.all([
+      text(child.stdout!),
+      text(child.stderr!),
+      once(child, "close"),
+    ]);
+    if (code === 0) return output;
+    throw new Error(`${command.join(" ")} failed on ${this.name}: ${(errors || output).trim()}`);
+  }
+
+  /** Ends the run for this node: calls of the store that are still under way can no longer use it. */
+  retire(): void {
+    this.#isRetired = true;
+    for (const daemon of this.#daemons) daemon.disown();
+  }
+}
+
+function assertIsCommand(command: Command): void {
+  if (Array.isArray(command) && command.length > 0) return;
+  throw new TypeError(`a command is an array of words, not ${JSON.stringify(command)}`);
+}

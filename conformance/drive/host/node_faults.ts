@@ -1,0 +1,86 @@
+/**
+ * The faults of one node: how they begin and end, in the order of their requests.
+ *
+ * @module
+ */
+import { kills } from "../../../spec/history/effects.ts";
+import type { Fault, Victim } from "../testbed/faults/fault.ts";
+import { Turns } from "../protocol/turns.ts";
+
+/** The faults that a node has, and what they have left for the store to do. */
+export class NodeFaults {
+  /** How many faults have begun in this run. */
+  count = 0;
+  /** How many faults the store has brought the node back from, by its `rejoin` or `repair`. */
+  overcome = 0;
+  /** When a fault last killed the node, as a value of `performance.now()`. */
+  killedAt = -Infinity;
+  /** True from the erasure of the node's disk until the store has repaired the node. */
+  isWiped = false;
+  /** One entry for each injection that has not ended. */
+  #present: readonly { readonly fault: Fault }[] = [];
+  /** Faults and their ends use the same disk and network, so they take turns. */
+  readonly #turns = new Turns();
+
+  /** True if the node has neither a fault nor an erased disk. */
+  get isClear(): boolean {
+    return this.#present.length === 0 && !this.isWiped;
+  }
+
+  /** True from a fault that kills until its end. No program may start meanwhile. */
+  get isKilled(): boolean {
+    return this.#present.some(({ fault }) => kills(fault.effect));
+  }
+
+  /** Has this fault begun, and not ended? */
+  has(fault: Fault): boolean {
+    return this.#present.some((one) => one.fault === fault);
+  }
+
+  /** Begins a fault. The kill, if the fault has one, waits only for a clean close. */
+  async inject(fault: Fault, victim: Victim, fields: object): Promise<void> {
+    // A killed node runs no program, and the store may need one to close.
+    if (fault.isClean) await victim.close().finally(() => this.#begin(fault, victim, fields));
+    else await this.#begin(fault, victim, fields);
+  }
+
+  async #begin(fault: Fault, victim: Victim, fields: object): Promise<void> {
+    const killing = kills(fault.effect) ? victim.kill() : undefined;
+    this.#record(fault);
+    victim.note(fault.name);
+    await Promise.all([
+      killing,
+      this.#turns.take(async () => {
+        await killing;
+        await fault.inject(victim, fields);
+      }),
+    ]);
+  }
+
+  /** Ends the faults that have begun so far. A fault that begins meanwhile stays. */
+  async heal(victim: Victim): Promise<void> {
+    const faults = new Set(this.#present);
+    await this.#turns.take(async () => {
+      if (faults.size > 0) victim.note("end of the fault");
+      for (const { fault } of faults) await fault.heal?.(victim);
+      await restartIfStopped(victim);
+      this.#present = this.#present.filter((one) => !faults.has(one));
+    });
+  }
+
+  #record(fault: Fault): void {
+    if (fault.effect === "none") return;
+    this.count++;
+    this.#present = [...this.#present, { fault }];
+    if (fault.effect === "erasure") this.isWiped = true;
+    if (kills(fault.effect)) this.killedAt = performance.now();
+  }
+}
+
+/** Restarts a machine whose file system has stopped, as an operator would. */
+async function restartIfStopped({ machine, kill, note }: Victim): Promise<void> {
+  if (!machine.disk.hasStopped()) return;
+  note("the file system has stopped after an error, so the machine restarts");
+  await kill();
+  await machine.cutPower();
+}

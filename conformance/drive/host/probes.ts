@@ -1,0 +1,63 @@
+/**
+ * Reads that tell a mistake in a store's file from a fault of the store. They are not in the history.
+ *
+ * @module
+ */
+import { AdapterError } from "../api/adapter.ts";
+import type { Cluster, Node, ServerStore } from "../api/define_store.ts";
+import { within } from "./within.ts";
+
+/** How long a read on a dead store is waited for. A client may go on trying to connect. */
+const SILENCE_MS = 500;
+
+/** Where a probe reads. */
+export interface ProbeSite {
+  readonly cluster: Cluster;
+  readonly node: Node;
+  readonly volume: string;
+}
+
+function answers(store: ServerStore, { cluster, node, volume }: ProbeSite, ms: number) {
+  const read = (signal: AbortSignal) =>
+    store.transact(node, [["read", 0]], { volume, replica: false, cluster, signal });
+  return within(ms, read).then(() => true, () => false);
+}
+
+/**
+ * The store's file outlives every fault, so whatever it answers by itself hides the store's losses.
+ *
+ * @throws {AdapterError} If a read is answered, although every node is dead.
+ */
+export async function assertSilent(store: ServerStore, site: ProbeSite): Promise<void> {
+  if (!await answers(store, site, SILENCE_MS)) return;
+  throw new AdapterError(
+    "`transact` answers a read while every node is dead\n" +
+      "  let it throw the client's errors, and keep no data in the memory of the store's file",
+  );
+}
+
+/**
+ * A client that does not connect again after a restart would have the store accused of a stall.
+ *
+ * @param loadAgain Loads a new copy of the store's file, which has no client yet.
+ * @param ms The time for each read.
+ * @throws {AdapterError} If the store fails its reads, and the copy reads in between.
+ */
+export async function assertReconnects(
+  store: ServerStore,
+  loadAgain: () => Promise<ServerStore>,
+  site: ProbeSite,
+  ms: number,
+): Promise<void> {
+  if (await answers(store, site, ms)) return;
+  const copy = await loadAgain();
+  const { nodes, inTurn, variant } = site.cluster;
+  const spare = (name: string) => site.cluster.spare(name);
+  const findSpare = (name: string) => site.cluster.findSpare(name);
+  const cluster = { nodes, inTurn, variant, spare, findSpare, state: copy.state?.(site.cluster) };
+  if (!await answers(copy, { ...site, cluster }, ms) || await answers(store, site, ms)) return;
+  throw new AdapterError(
+    `\`transact\` cannot read ${site.node.name}, but a new copy of the store's file can\n` +
+      "  a client that is kept between transactions must connect again after a node has restarted",
+  );
+}

@@ -1,0 +1,80 @@
+/**
+ * The requests and replies of one adapter: their ids, their validation, and the adapter's faults. The
+ * connections of all runs of a batch share one channel.
+ *
+ * @module
+ */
+import { inspect, stripVTControlCharacters as withoutColours } from "node:util";
+import { type Adapter, AdapterError, type Reply } from "../api/adapter.ts";
+import { mistakeIn, type Request } from "./schema/validate.ts";
+import { objectTransport, programTransport, type Transport } from "./transport.ts";
+
+/** An adapter object, or a program with its arguments. */
+export type Target = Adapter | readonly string[];
+
+/** How many characters of a line an error message shows. */
+const LINE_SHOWN = 300;
+const ONE_LINE = { depth: 4, breakLength: Infinity, compact: true };
+/** How many lines of standard error an error message shows. */
+const STDERR_SHOWN = 12;
+
+/** The channel to an adapter that has been started. */
+export class Channel {
+  /** The first fault of the adapter, in words that complete "The adapter ...". */
+  fault: string | undefined;
+  readonly #transport: Transport;
+  readonly #open = new Map<unknown, { request: Request; onReply: (reply: Reply) => void }>();
+  #ids = 0;
+
+  constructor(target: Target) {
+    const listener = { onReply: this.#onReply.bind(this), onFault: this.blame.bind(this) };
+    this.#transport = Array.isArray(target)
+      ? programTransport(target, listener)
+      : objectTransport(target as Adapter, listener);
+  }
+
+  /** Stops the adapter and all that it has started. */
+  close(): Promise<void> {
+    return this.#transport.close();
+  }
+
+  /** The adapter's recent output on standard error. */
+  get stderr(): string {
+    return withoutColours(this.#transport.stderr());
+  }
+
+  /** Sends a request, and returns it with its id. `onReply` is called later, with a valid reply. */
+  send(op: string, fields: object, onReply: (reply: Reply) => void): Request {
+    this.#ids++;
+    const request: Request = { id: this.#ids, op, ...fields };
+    this.#open.set(request.id, { request, onReply });
+    this.#transport.send(request);
+    return request;
+  }
+
+  /** Builds an error from a message that completes "The adapter ...", plus recent standard error. */
+  error(message: string): AdapterError {
+    const tail = this.stderr.trimEnd().split("\n").slice(-STDERR_SHOWN).filter(Boolean);
+    const lines = tail.map((line) => `\n    ${line.slice(0, LINE_SHOWN)}`).join("");
+    return new AdapterError(`the adapter ${message}${lines && `\n  its standard error:${lines}`}`);
+  }
+
+  /** Notes a fault of the adapter, with the line that shows it. No reply is passed on after that. */
+  blame(message: string, line?: string): void {
+    const shown = line?.slice(0, LINE_SHOWN).concat(line.length > LINE_SHOWN ? "..." : "");
+    const quote = shown === undefined ? "" : `\n    ${shown || "(empty line)"}`;
+    this.fault ??= withoutColours(message + quote);
+  }
+
+  #onReply(id: unknown, reply: unknown, line?: string): void {
+    if (this.fault !== undefined) return;
+    const open = this.#open.get(id);
+    const mistake = mistakeIn(reply, open?.request);
+    // The testbed writes the hello of a store's file, so quoting it would not help.
+    if (mistake !== undefined && open?.request.op === "hello") return this.blame(mistake);
+    if (mistake !== undefined) return this.blame(mistake, line ?? inspect(reply, ONE_LINE));
+    this.#open.delete(id);
+    const valid = reply as Reply;
+    open!.onReply(valid.error ? { ...valid, error: withoutColours(valid.error) } : valid);
+  }
+}

@@ -1,0 +1,153 @@
+/**
+ * The reply to `hello`: what a store says about itself.
+ *
+ * @module
+ */
+import * as z from "zod";
+import { DEFAULT_LEVEL, LEVELS } from "../../../../spec/history/levels.ts";
+import { TESTBED_REQUESTS } from "./on_testbed.ts";
+import { Name, only, StorageNode } from "./parts.ts";
+import { REQUESTS } from "./requests.ts";
+
+export const Tolerance = z.enum(["none", "node", "az", "az+1"]).meta({
+  id: "Tolerance",
+  description:
+    "How many nodes fail together: none, any one, any availability zone (AZ), or an AZ and a node.",
+});
+
+export const Tolerances = only({
+  down: Tolerance.describe("The store commits while these nodes are out of service."),
+  wiped: Tolerance.describe("The store loses no commit if these nodes return with empty disks."),
+  reverted: Tolerance.optional().describe(
+    "The store loses no commit if these nodes return with older contents. Default: `none`.",
+  ),
+}).meta({ id: "Tolerances", description: "The faults that a store claims to tolerate." });
+
+export const KnownFailure = only({
+  kind: z.enum(["loss", "stall"]).describe("Whether the store loses data, or stops committing."),
+  after: z.array(Name).min(1).describe(
+    "The faults and operations that lead to it, in order, such as `fail-sync` and `cut-power`.",
+  ),
+  cause: z.string().describe("Why the store fails. The report shows it."),
+}).meta({
+  id: "KnownFailure",
+  description: "A loss or a stall that a store is known to have, in any scenario with its cause.",
+});
+
+export const RoleDeclaration = only({
+  nodes: z.union([z.int().min(1), z.array(StorageNode)], "must be a number, or a list of nodes")
+    .optional()
+    .describe(
+      "The role's nodes, or their number if each has its own AZ. A node that several roles " +
+        "name runs a server for each. Default: 1.",
+    ),
+  holdsData: z.boolean().optional().describe(
+    "False if the role keeps none of the clients' data. A node with only such roles is an instance, and the " +
+      "instances then take all transactions. Default: true.",
+  ),
+  tolerates: Tolerances.optional().describe(
+    "What the role tolerates. The store claims only what all of its roles tolerate.",
+  ),
+}).meta({ id: "RoleDeclaration", description: "A further kind of server, and where it runs." });
+
+const Capability = z.enum(Object.keys({ ...REQUESTS, ...TESTBED_REQUESTS }))
+  .meta({ typescript: "string" });
+const Reasons = z.record(z.string(), z.string());
+const Seconds = z.number().min(0.01).max(3600);
+const Maintenance = z.string().regex(
+  /^(?!(all|next)$)[a-z0-9-]+$/,
+  'must consist of small letters, digits and hyphens, and be neither "all" nor "next"',
+);
+
+const Word = z.string().regex(/^[a-z0-9-]+$/, "must consist of small letters, digits and hyphens");
+const Words = z.array(Word).min(1);
+
+export const Kinds = only({
+  mark: Words.optional().describe("The kinds of mark, such as `full` and `incremental`."),
+  backtrack: Words.optional().describe("The kinds of backtrack."),
+  clone: Words.optional().describe("The kinds of clone."),
+}).meta({
+  id: "Kinds",
+  description: "The ways in which a store carries out an operation. A backtrack or a clone that " +
+    "has the name of a mark's kind is used for such marks, and for no others.",
+});
+
+const flag = (description: string) => z.boolean().default(false).describe(description);
+
+export const Hello = only({
+  name: Name.describe("The name of the store, for reports."),
+  nodes: z.array(StorageNode).describe("The nodes that hold data. The list may be empty."),
+  instances: z.union([z.int().min(1), z.array(StorageNode)], "must be a number, or a list of nodes")
+    .default(1)
+    .describe(
+      "Where writers hold no data: the instances that can be the writer, or their number if they " +
+        "have no fixed names. The store must commit while one of them has no fault.",
+    ),
+  roles: z.record(Name, RoleDeclaration).default({}).describe(
+    "Only with the capability `start`: the roles besides `server`, which runs on `nodes`.",
+  ),
+  fixedLeader: Name.optional().describe(
+    "The node that is always the writer. The store need not commit while that node has a fault.",
+  ),
+  capabilities: z.array(Capability).optional().describe(
+    "The optional requests that the adapter answers. Default: none; for an object, its methods.",
+  ),
+  tolerates: Tolerances.describe("The faults that the store claims to tolerate."),
+  consistency: z.enum(LEVELS).default(DEFAULT_LEVEL).describe(
+    "The consistency level of transactions on the writer.",
+  ),
+  survivesPowerCuts: z.boolean().default(true).describe(
+    "False if the store does not claim to keep its commits through a power cut or a failed sync.",
+  ),
+  scratch: z.array(z.string().min(1)).default([]).describe(
+    "The files in a node's folder that hold no data, such as `*-shm` or `logs/*`. Crash states " +
+      "leave them out. A pattern without a slash matches in every folder.",
+  ),
+  knownFailures: z.array(KnownFailure).default([]).describe(
+    "The failures that the store is known to have. They do not fail the suite.",
+  ),
+  unavailable: Reasons.default({}).describe(
+    "For requests that the adapter does not answer, the reason, which the report shows.",
+  ),
+  untestable: Reasons.default({}).describe(
+    "For `capabilities` that this machine cannot carry out, what the machine needs.",
+  ),
+  jobs: z.int().min(1).max(256).default(1).describe(
+    "How many instances of the adapter run side by side, unless `--jobs` is given.",
+  ),
+  batches: flag(
+    "True if runs without faults may share the store's processes. See `slot` in `reset`.",
+  ),
+  bucket: flag(
+    "Only with the capability `start`: true if the store keeps its data in an S3 bucket.",
+  ),
+  replicas: flag("True if `transact` accepts `replica`."),
+  readsOnEveryNode: flag("True if `transact` accepts `replica` together with any of the `nodes`."),
+  connections: flag("True if requests may name a client connection, which then stays open."),
+  inheritsMarks: flag(
+    "True if a clone can be restored to the marks that its source had set on the way to it.",
+  ),
+  reusesNames: flag("True if a clone can take the name of a deleted volume."),
+  maintenance: z.array(Maintenance).default([]).describe(
+    "The operations that `maintain` accepts, such as `compact`: small letters, digits, hyphens.",
+  ),
+  kinds: Kinds.default({}).describe("The kinds of mark, backtrack and clone."),
+  variants: z.record(Word, Words).default({}).describe(
+    "The settings, layouts or calls among which each run draws, each with its values.",
+  ),
+  deletes: flag("True if `transact` accepts deletes."),
+  overwrites: flag(
+    "True if a list is one value, which `transact` overwrites. Each key then has one writer.",
+  ),
+  transactionSize: z.int().min(1).max(100).default(32).describe(
+    "The maximum number of operations in one transaction; 1 if the store has no transactions. " +
+      "Only bulk work has more than four.",
+  ),
+  clients: z.int().min(1).max(64).default(4).describe("How many transactions run at once."),
+  timeoutSeconds: Seconds.default(1).describe(
+    "How long a client waits before it begins another transaction. Unit: seconds.",
+  ),
+  recoverySeconds: Seconds.default(20).describe(
+    "How long the store may take to commit again after a fault. Unit: seconds.",
+  ),
+}).meta({ id: "Hello", description: "What a store says about itself." });

@@ -1,0 +1,274 @@
+/**
+ * The requests of the adapter protocol. Those for faults come from the list of faults.
+ *
+ * @module
+ */
+import * as z from "zod";
+import { kills } from "../../../../spec/history/effects.ts";
+import { type Fault, FAULTS, requestOf } from "../../testbed/faults/mod.ts";
+import { REQUEST_FAULTS } from "../../testbed/faults/of_requests.ts";
+import { Name } from "./parts.ts";
+
+/** One kind of request. */
+export interface RequestKind {
+  /** What the adapter does. */
+  readonly summary: string;
+  readonly fields: z.ZodRawShape;
+  /** The other requests that an adapter must answer if it answers this one. */
+  readonly needs?: readonly string[];
+  /** The field that a reply with the outcome `ok` must have. */
+  readonly answer?: string;
+}
+
+/** Kinds of request by name. */
+export type RequestKinds = Readonly<Record<string, RequestKind>>;
+
+const Key = z.int().meta({ title: "key" });
+
+export const ListOperation = z.union([
+  z.tuple([
+    z.literal("append").meta({ title: "kind" }),
+    Key,
+    z.int().meta({ title: "value" }),
+    z.string().optional().meta({ title: "padded" }),
+  ]),
+  z.tuple([
+    z.literal("overwrite").meta({ title: "kind" }),
+    Key,
+    z.int().meta({ title: "value" }),
+    z.string().meta({ title: "list" }),
+  ]),
+  z.tuple([z.literal("read").meta({ title: "kind" }), Key]),
+  z.tuple([z.literal("delete").meta({ title: "kind" }), Key]),
+]).meta({
+  id: "ListOperation",
+  description: "One operation of a transaction: append a value to the list of a key, or read the " +
+    "whole list. An append may also have `padded`: ASCII text to store and return in place of the " +
+    "value. With `overwrites`, an overwrite takes the place of an append: `list` is the whole new " +
+    "list as JSON, which a read must parse. With `deletes`, a delete removes the list of a key.",
+});
+
+export const Variant = z.record(Name, Name).meta({
+  id: "Variant",
+  description: "One value for each of the store's `variants`.",
+});
+
+export const OnConnection = z.object({
+  connection: Name.optional().describe(
+    "The client connection, if the hello has `connections`. Open it when it is first named, and " +
+      "keep it open, with all that it has cached, until the process that holds it dies.",
+  ),
+}).meta({ id: "OnConnection", description: "The field of a request that a client makes." });
+
+const node = Name.describe("The name of the node.");
+const volume = Name.describe("The name of the volume.");
+const mark = Name.describe("The name of the mark.");
+const onVolume = { ...OnConnection.shape, volume };
+const kind = Name.optional().describe("One of the hello's `kinds` of this request, if it has any.");
+const variant = Variant.optional().describe("The variant of the run, if the hello has `variants`.");
+
+const logs = z.string().describe(
+  "A folder for the store's logs. It is kept if the scenario fails.",
+);
+const record = z.string().optional().describe(
+  "Only with the capability `load`: a folder into which the system calls of the node's programs " +
+    "are recorded, with a copy of its data from before the first. The reply has `dir`.",
+);
+
+/** The requests that every adapter answers. */
+export const REQUIRED_REQUESTS: RequestKinds = {
+  reset: {
+    summary: "Starts from nothing: all nodes run, and one empty volume can commit.",
+    fields: {
+      volume,
+      seed: z.int().describe("The source of all randomness in a store with virtual time."),
+      logs,
+      record,
+      variant,
+      events: z.boolean().describe("True if `events` will be requested."),
+      faults: z.array(z.string()).describe("The requests for faults that the run may make."),
+      slot: z.int().optional().describe(
+        "Only if the hello has `batches`: the number of this run in its batch. Slot 0 begins a " +
+          "batch, and any other adds a run with data of its own. Every request of the run has its " +
+          "`slot`, and those of several runs overlap. Their only fault is one `crash` each, after " +
+          "all have committed. It need not kill a process that has not served the run.",
+      ),
+    },
+  },
+  transact: {
+    summary: "Runs a transaction on the writer of a volume. The reply has `reads`.",
+    fields: {
+      ...onVolume,
+      operations: z.array(ListOperation).min(1).describe("The operations, in order."),
+      node: Name.optional().describe(
+        "The node to which this client is connected, such as a former writer, which may reject it; " +
+          "with `replica`, the node to read.",
+      ),
+      replica: z.literal(true).optional().describe(
+        "True to run on a replica, which may lag. Such a transaction only reads.",
+      ),
+    },
+  },
+};
+
+const OPERATIONS: RequestKinds = {
+  writer: {
+    summary: "Asks which node is the writer. The reply has `node`, which may be an instance.",
+    fields: { volume },
+    answer: "node",
+  },
+  failover: {
+    summary: "Replaces the writer, which may be alive, by another one.",
+    fields: {
+      volume,
+      to: Name.optional().describe(
+        "The node to promote if it is eligible, even if another is ahead of it. If it is not " +
+          "eligible, promote any node that is.",
+      ),
+    },
+    needs: ["writer"],
+  },
+  mark: {
+    summary: "Names the current state of a volume. Transactions go on meanwhile.",
+    fields: { ...onVolume, mark, kind },
+  },
+  expire: {
+    summary: "Removes a mark. All other marks stay, so keep what they need of it.",
+    fields: { ...onVolume, mark },
+    needs: ["mark"],
+  },
+  backtrack: {
+    summary: "Takes a volume back to one of its marks. No transaction runs on it meanwhile.",
+    fields: { ...onVolume, mark, kind },
+    needs: ["mark"],
+  },
+  clone: {
+    summary: "Makes a new volume from the current state of a volume, or from one of its marks.",
+    fields: {
+      ...onVolume,
+      as: Name.describe("The name of the new volume."),
+      mark: Name.optional().describe("The mark to clone. Default: the current state."),
+      kind,
+    },
+  },
+  delete: { summary: "Deletes a volume. Its clones stay.", fields: onVolume },
+  maintain: {
+    summary: "Runs an operation of maintenance. No read and no mark may change by it.",
+    fields: { ...onVolume, operation: Name.describe("One of the hello's `maintenance`.") },
+  },
+  "remove-member": {
+    summary: "Takes a node out of the members, unless it is out already. The node may have a " +
+      "fault, or be the writer. Its server is not stopped. Until it is added again, it counts as " +
+      "both down and wiped.",
+    fields: { node },
+    needs: ["add-member"],
+  },
+  "add-member": {
+    summary: "Like `restart`, for a node that was wiped after or during a removal that is `ok`. " +
+      "It is `ok` once the node is a member with all data, and no earlier removal can still take " +
+      "effect.",
+    fields: { node },
+    needs: ["remove-member"],
+  },
+};
+
+const ENDS_OF_FAULTS: RequestKinds = {
+  restart: {
+    summary: "Ends every fault of a killed node, and starts it. A wiped node is `ok` once the " +
+      "store has repaired it. A node that already runs is `ok`.",
+    fields: { node },
+  },
+  heal: {
+    summary: "Ends the fault of a node that was not killed. Starts its server if the fault has " +
+      "stopped it.",
+    fields: { node },
+  },
+};
+
+const ON_OBJECT_STORAGE: RequestKinds = {
+  intercept: {
+    summary:
+      "Puts a fault at a later write to the store's bucket. It is `ok` once that write is in " +
+      "its gap, and `failed` if `release` comes first. The testbed answers this request.",
+    fields: {
+      ...OnConnection.shape,
+      write: z.int().min(1).describe(
+        "The number of the write, among those that the fault can meet.",
+      ),
+      fault: Name.describe(
+        REQUEST_FAULTS.map(({ name, summary }) => `\`${name}\`: ${summary}`).join(" "),
+      ),
+    },
+    needs: ["release"],
+  },
+  release: { summary: "Ends the gap of an `intercept`, or withdraws its fault.", fields: {} },
+};
+
+const ABOUT_THE_RUN: RequestKinds = {
+  load: {
+    summary: "Like `reset`, for a store of one node, which starts on a given state of its disk. " +
+      "The testbed answers this request, so that `drive` can try crash states.",
+    fields: {
+      image: z.string().describe("The folder of which the node's data is to be a copy."),
+      create: z.boolean().describe("True if the store's tables may not have been created yet."),
+      logs,
+      record,
+      variant,
+    },
+    needs: ["crash", "inspect"],
+  },
+  inspect: {
+    summary: "Asks what has become of each node since `reset`. The reply has `nodes`.",
+    fields: {
+      keep: z.string().optional().describe(
+        "A folder into which the contents of each disk are copied, under the name of its node. " +
+          "Programs that start after that are not recorded.",
+      ),
+    },
+  },
+  tick: {
+    summary: "Advances virtual time. An adapter that answers `tick` has no other clock.",
+    fields: { ms: z.number().describe("The length of the tick. Unit: milliseconds.") },
+  },
+  events: {
+    summary: "Asks for the trace of the run since `reset`. The reply has `events`.",
+    fields: {
+      from: z.int().optional().describe(
+        "Only after a reply with `hasMore`: the number of lines that have been passed so far.",
+      ),
+    },
+    answer: "events",
+  },
+};
+
+/** Describes the request that one or several faults share. */
+function faultRequest(faults: readonly Fault[]): RequestKind {
+  const { summary, effect, precededBy, fields } = faults[0]!;
+  const titles = [...new Set(faults.map(({ title }) => title))].join(", ");
+  const needs: string[] = [];
+  if (effect !== "none") needs.push(kills(effect) ? "restart" : "heal");
+  // A node that does not start with damaged data is wiped and repaired.
+  if (effect === "damage") needs.push("wipe");
+  if (precededBy !== undefined) needs.push(requestOf(precededBy));
+  return {
+    summary: `A fault of a node: ${titles}.${faults.length === 1 ? ` ${summary}` : ""}`,
+    fields: { node, ...fields?.(z) },
+    needs,
+  };
+}
+
+const FAULT_REQUESTS: RequestKinds = Object.fromEntries(
+  [...Map.groupBy(FAULTS, requestOf)].map(([name, faults]) => [name, faultRequest(faults)]),
+);
+
+/** The requests that an adapter answers if it lists them as its capabilities. */
+export const OPTIONAL_REQUESTS: RequestKinds = {
+  ...OPERATIONS,
+  ...FAULT_REQUESTS,
+  ...ENDS_OF_FAULTS,
+  ...ON_OBJECT_STORAGE,
+  ...ABOUT_THE_RUN,
+};
+
+/** All requests of `drive`. */
+export const REQUESTS: RequestKinds = { ...REQUIRED_REQUESTS, ...OPTIONAL_REQUESTS };

@@ -1,0 +1,298 @@
+/**
+ * Carries out plans on one instance of an adapter, and saves runs.
+ *
+ * @module
+ */
+import { mkdirSync, rmSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { temporaryFolder } from "../../cli/file_system.ts";
+import { Interrupted } from "../../cli/processes.ts";
+import { AdapterError } from "../api/adapter.ts";
+import { ALONE, type Crowd } from "./crowd.ts";
+import { DISKS, keepRun, type KeptRun } from "./folder.ts";
+import { Journal } from "./journal.ts";
+import { tryPadding } from "./padding.ts";
+import { Run } from "./run.ts";
+import { inWaves } from "./waves.ts";
+import { MAX_VALUE_SIZE, type Plan } from "../schedule/plan.ts";
+import { faultsIn } from "../schedule/step.ts";
+import { Connection, type Target } from "../protocol/connection.ts";
+
+/** How runs are carried out and saved. */
+export interface RunnerOptions {
+  /** True to leave the protocol events of an adapter unchecked. */
+  readonly valuesOnly?: boolean | undefined;
+  /** The folder in which runs are saved. If absent, no run is saved. */
+  readonly out?: string | undefined;
+  /** The command line that replays the run in a folder. */
+  readonly replayOf?: (folder: string) => string;
+  /** Stops the runs with an `Interrupted`. */
+  readonly signal?: AbortSignal | undefined;
+}
+
+/** What the runners that work side by side have in common. */
+export interface Group {
+  readonly crowd: Crowd;
+  /** The adapter, with the testbed around it if it needs one. */
+  readonly target: Target;
+  /** The seed of the first run in which the store has committed and read. */
+  workingSeed?: number;
+  /** Whether the store takes padded values, once a runner has begun to find out. */
+  takesPadding?: Promise<boolean>;
+}
+
+/** Receives the place that a run or a batch has reached, such as "run 3, step 5". */
+type OnPlace = (place: string) => void;
+
+/** The most runs that share one start of the store's processes. */
+const BATCH = 256;
+
+/** A batch ends after this time, because a slow store is often large, and all its runs stay open. */
+const BATCH_MS = 15_000;
+
+/** A run in a batch has no fault, and no calls that must overlap on two connections. */
+export function fitsInBatch({ steps, isRecorded }: Plan): boolean {
+  const overlaps = steps.some((step) =>
+    step.do === "intercept" || step.do === "use" && step.connection === "any"
+  );
+  return faultsIn(steps).length === 0 && !overlaps && !isRecorded;
+}
+
+/** One instance of an adapter. `scenario` names the runs in errors and in saved folders. */
+export class Runner implements AsyncDisposable {
+  connection: Connection;
+  readonly #group: Group;
+  readonly #options: RunnerOptions;
+  readonly #scratch: Awaited<ReturnType<typeof temporaryFolder>>;
+  /** The runs whose files are not removed yet. */
+  #runs: Run[] = [];
+  /** The runs that a batch has made, until {@link takeFromBatch} hands them over. */
+  readonly #ahead = new Map<Plan, Run>();
+  #count = 0;
+  #mayBatch: boolean;
+
+  private constructor(
+    connection: Connection,
+    group: Group,
+    options: RunnerOptions,
+    scratch: Awaited<ReturnType<typeof temporaryFolder>>,
+  ) {
+    this.connection = connection;
+    this.#group = group;
+    this.#options = options;
+    this.#scratch = scratch;
+    this.#mayBatch = connection.store.batches && !connection.can("events");
+  }
+
+  /** @throws {AdapterError} If the adapter does not start, or its hello is wrong. */
+  static async open(group: Group, options: RunnerOptions): Promise<Runner> {
+    const scratch = await temporaryFolder();
+    try {
+      return new Runner(
+        await Connection.open(group.target, options.signal),
+        group,
+        options,
+        scratch,
+      );
+    } catch (error) {
+      await scratch[Symbol.asyncDispose]();
+      throw error;
+    }
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await using _scratch = this.#scratch;
+    await using _connection = this.connection;
+  }
+
+  /** Makes a temporary folder, which the adapter can reach too. */
+  newFolder(): string {
+    this.#count++;
+    const folder = join(this.#scratch.path, `${this.#count}`);
+    mkdirSync(folder);
+    return folder;
+  }
+
+  #newRun(plan: Plan): Run {
+    const folder = this.newFolder();
+    const run = new Run(plan, join(folder, "logs"), new Journal(join(folder, "history")));
+    mkdirSync(run.logs);
+    this.#runs.push(run);
+    return run;
+  }
+
+  /** Removes the files of all runs but some. The store may still write to those of its last run. */
+  forgetAllBut(...kept: readonly (Run | undefined)[]): void {
+    const all = [...kept, ...this.#ahead.values(), this.#runs.at(-1)];
+    const isKept = (run: Run) => all.includes(run);
+    const others = this.#runs.filter((run) => !isKept(run));
+    this.#runs = this.#runs.filter(isKept);
+    for (const { logs } of others) rmSync(dirname(logs), { recursive: true, force: true });
+  }
+
+  /**
+   * Carries out one plan. After a violation, the contents of the disks are set aside too.
+   *
+   * @throws {AdapterError} If the adapter is at fault. The history so far is saved.
+   */
+  async run(scenario: string, plan: Plan, onPlace?: OnPlace): Promise<Run> {
+    const run = await this.#execute(scenario, plan, onPlace);
+    if (run.violated.length > 0 && this.#options.out && this.connection.can("inspect")) {
+      await this.connection.call("inspect", { keep: join(dirname(run.logs), DISKS) });
+    }
+    await this.#assertUsable(scenario, run);
+    return run;
+  }
+
+  /** Works on the connection as a run does, with a share of the machine. */
+  async seated<Result>(work: () => Promise<Result>): Promise<Result> {
+    using seat = await this.#group.crowd.enter();
+    this.connection.claimMachine = () => seat.claim();
+    return await work();
+  }
+
+  /** A plan with mixed sizes of values, unless the store has no bytes or its file takes no padding. */
+  async #fitted(plan: Plan): Promise<Plan> {
+    const { maxValueSize = MAX_VALUE_SIZE, ...workload } = plan.workload ?? {};
+    if (workload.valueSize !== undefined || this.connection.can("tick")) return plan;
+    this.#group.takesPadding ??= this.#takesPadding();
+    const isPadded = await this.#group.takesPadding;
+    return { ...plan, workload: isPadded ? { ...workload, maxValueSize } : workload };
+  }
+
+  async #takesPadding(): Promise<boolean> {
+    try {
+      const padding = await this.seated(() => tryPadding(this.connection, this.newFolder()));
+      if (padding === "rejected") await this.#restartAdapter();
+      return padding === "kept";
+    } catch (error) {
+      if (!(error instanceof AdapterError)) throw error;
+      // The error is not about the padding. It recurs in the run, which names its scenario.
+      await this.#restartAdapter();
+      return true;
+    }
+  }
+
+  /**
+   * Returns the run of the first of some plans, from a batch with the plans after it. Returns
+   * undefined if the plan must be run on its own.
+   */
+  async takeFromBatch(plans: readonly Plan[], onPlace: OnPlace): Promise<Run | undefined> {
+    const plan = plans[0]!;
+    if (!this.#ahead.has(plan)) await this.#runBatch(plans, onPlace);
+    const run = this.#ahead.get(plan);
+    this.#ahead.delete(plan);
+    return run;
+  }
+
+  /** Carries out the first of some plans together, as far as they fit. */
+  async #runBatch(plans: readonly Plan[], onPlace: OnPlace): Promise<void> {
+    const some = plans.slice(0, this.#mayBatch ? BATCH : 0);
+    const end = some.findIndex((plan) => !fitsInBatch(plan));
+    const batch = end < 0 ? some : some.slice(0, end);
+    if (batch.length < 2) return;
+    const fitted = await Promise.all(batch.map((plan) => this.#fitted(plan)));
+    using seat = await this.#group.crowd.enter();
+    const runs: Run[] = [];
+    const deadline = performance.now() + BATCH_MS;
+    try {
+      const { timeoutSeconds } = this.connection.store;
+      const isOver = () => performance.now() > deadline;
+      await inWaves(fitted, { timeoutSeconds, isOver }, (plan, slot) => {
+        runs[slot] = this.#newRun(plan);
+        return runs[slot].record(this.connection.inSlot(slot), {
+          seat,
+          onPlace: (place) => onPlace(`run ${slot + 1}, ${place}`),
+        });
+      });
+      await inWaves(runs, { timeoutSeconds }, (run) => run.recover());
+      for (const run of runs) run.check();
+      for (const [i, run] of runs.entries()) this.#ahead.set(batch[i]!, run);
+    } catch (error) {
+      if (!(error instanceof AdapterError)) throw error;
+      // The store may keep state in its process, or need too much memory for a batch. Any other error
+      // recurs in a run of its own.
+      this.endBatches();
+      await this.#restartAdapter();
+    }
+  }
+
+  /** Discards the runs that were made ahead, and makes every further run on its own. */
+  endBatches(): void {
+    this.#mayBatch = false;
+    this.#ahead.clear();
+  }
+
+  /** An error may have ended the adapter. Only a program can be started again. */
+  async #restartAdapter(): Promise<void> {
+    const { target } = this.#group;
+    if (!Array.isArray(target)) return;
+    await this.connection[Symbol.asyncDispose]();
+    this.connection = await Connection.open(target, this.#options.signal);
+  }
+
+  async #execute(scenario: string, plan: Plan, onPlace?: OnPlace): Promise<Run> {
+    const run = this.#newRun(await this.#fitted(plan));
+    try {
+      // Load on the machine does not slow down virtual time.
+      using seat = this.connection.can("tick") ? ALONE : await this.#group.crowd.enter();
+      await run.execute(this.connection, { wantsEvents: !this.#options.valuesOnly, seat, onPlace });
+      return run;
+    } catch (error) {
+      // A run that is limited by time may have hours of history, which `check` can still read.
+      if (error instanceof Interrupted && plan.seconds !== undefined) {
+        const kept = await this.keep(scenario, run, `${scenario}-${plan.seed}-unfinished`);
+        if (kept) throw new Interrupted(`${error.message}, with the unchecked history in ${kept}`);
+      }
+      throw error instanceof AdapterError
+        ? await this.#keepUnfinished(scenario, run, error)
+        : error;
+    }
+  }
+
+  /**
+   * Tells a broken adapter from a failure of the store. A violation in a run without both a commit and
+   * a read is followed by a trial without faults, unless that run was one. The trial has a run of its
+   * own, because a commit after each `reset` could hide a missing sync.
+   *
+   * @throws {AdapterError} If the store does not commit or does not read after `reset`.
+   */
+  async #assertUsable(scenario: string, run: Run): Promise<void> {
+    if (run.hasWorked) this.#group.workingSeed ??= run.plan.seed;
+    if (run.hasWorked || run.violated.length === 0) return;
+    const { workingSeed } = this.#group;
+    const isTrial = workingSeed === undefined && run.history.actions.length === 0;
+    const { variant } = run.plan;
+    const plan: Plan = {
+      seed: workingSeed ?? run.plan.seed,
+      steps: [{ do: "commit", count: 1 }],
+      ...variant && { variant },
+    };
+    const trial = isTrial ? run : await this.#execute(scenario, plan);
+    if (trial.hasWorked) return;
+    const kind = trial.answers.works("write") ? "read" : "write";
+    const what = kind === "read" ? "answered no read" : "committed no transaction";
+    const error = this.connection.error(
+      `${what} in ${this.connection.store.recoverySeconds} s after reset\n` +
+        `  its last error: ${trial.answers.errorOf(kind) ?? "none"}`,
+    );
+    throw await this.#keepUnfinished(scenario, trial, error);
+  }
+
+  /** Saves a run that an error has ended, and returns the error with the scenario and the folder. */
+  async #keepUnfinished(scenario: string, run: Run, error: AdapterError): Promise<AdapterError> {
+    const folder = await this.keep(scenario, run, `${scenario}-${run.plan.seed}-unfinished`);
+    const kept = folder ? `\n  the history so far is in ${folder}` : "";
+    return new AdapterError(`in ${scenario}, ${error.message}${kept}`);
+  }
+
+  /** Saves a run in a folder whose name ends with `label`. Returns the folder, if runs are saved. */
+  async keep(scenario: string, run: KeptRun, label: string): Promise<string | undefined> {
+    const { out, replayOf } = this.#options;
+    if (out === undefined) return undefined;
+    const { store, stderr } = this.connection;
+    const folder = join(out, `${(store.name.match(/\w+/g) ?? []).join("-").slice(0, 40)}-${label}`);
+    await keepRun(folder, run, { scenario, stderr, replay: replayOf?.(folder) });
+    return folder;
+  }
+}

@@ -1,0 +1,20 @@
+/** Drives the reference cluster on the testbed. Needs root, so only `deno task test:live` runs it. */
+import { assertCaught, assertPasses } from "../../testing/adapters.ts";
+
+/** These have all five mechanisms, a repair, and the hardest faults of disks. */
+const SAMPLE = [
+  "old-writer-returns",
+  "backtrack-forward",
+  "clone-then-disks-wiped",
+  "sync-fails-then-restart-and-power-cut",
+];
+
+Deno.test("the cluster passes a sample of the fault scenarios, by values and by protocol", (t) =>
+  assertPasses(t, { shipped: "cluster" }, SAMPLE));
+
+Deno.test("the cluster undoes nothing when its recovery ignores the target of a backtrack", () =>
+  assertCaught(
+    { shipped: "cluster", misconfig: "backtrack-cuts-nothing" },
+    "backtrack-to-a-mark",
+    "backtrack-restores-mark",
+  ));

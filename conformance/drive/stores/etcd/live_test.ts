@@ -1,0 +1,45 @@
+/** Drives a live etcd on the testbed. Needs etcd and root, so only `deno task test:live` runs it. */
+import { assertCaught, assertPasses } from "../../testing/adapters.ts";
+
+/** These send every request, and inject every fault that is on by default. */
+const SAMPLE = [
+  "concurrent-commits",
+  "replica-reads",
+  "disks-wiped-in-turn",
+  "old-writer-returns",
+  "paused-writer-wakes",
+  "healthy-writer-replaced",
+  "lagging-node-returns-alone",
+  "writer-in-the-minority",
+  "partial-partition",
+  "writer-cannot-receive",
+  "power-cut-of-an-az",
+  "power-cut-after-repair",
+  "disk-full-then-power-cut",
+  "sync-fails-in-an-az",
+  "maintenance-with-a-node-down",
+  "members-replaced-in-turn",
+  "removed-member-returns",
+  "operations-under-isolate",
+  "crash-during-failover",
+  "power-cut-during-repair",
+  "random-members",
+];
+
+Deno.test("etcd passes a sample of the fault scenarios when it is operated safely", (t) =>
+  assertPasses(t, { shipped: "etcd" }, SAMPLE));
+
+Deno.test("etcd loses commits when --force-new-cluster is used on a lagging member", () =>
+  assertCaught(
+    { shipped: "etcd", misconfig: "force-new-cluster" },
+    "lagging-node-returns-alone",
+    "commit-is-never-lost",
+  ));
+
+Deno.test("etcd with --unsafe-no-fsync loses its commits or its members in a power cut", () =>
+  assertCaught(
+    { shipped: "etcd", misconfig: "no-fsync" },
+    "power-cut-under-load",
+    "commit-is-never-lost",
+    "store-makes-progress",
+  ));

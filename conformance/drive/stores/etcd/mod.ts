@@ -1,0 +1,196 @@
+/**
+ * etcd on the testbed: three members in three availability zones. The leader is the writer.
+ *
+ * @module
+ */
+import { runToEnd, sleep } from "../../../cli/processes.ts";
+import { AdapterError } from "../../api/adapter.ts";
+import {
+  type Cluster,
+  defineStore,
+  type Node,
+  Rejected,
+  type StoreDefinition,
+} from "../../api/define_store.ts";
+import { call, compact, defragment, leaderOf, type Member, membersOf, transact } from "./client.ts";
+
+/** The unsafe settings that `--misconfig` can select. */
+export const MISCONFIGURATIONS: Readonly<Record<string, string>> = {
+  "force-new-cluster":
+    "A failover without a majority uses --force-new-cluster on a member that may lag.",
+  "no-fsync": "With --unsafe-no-fsync, no member syncs its log.",
+};
+
+/** The flags that differ from etcd's defaults. They shorten waits, and do not affect safety. */
+const FLAGS = [
+  "--heartbeat-interval=30",
+  "--election-timeout=300",
+  "--pre-vote",
+  // The default of etcd 3.6. With the 100,000 of 3.4, a new member takes long to replay the log.
+  "--snapshot-count=10000",
+  // etcd's strict check rejects a membership change until all members have been connected for 5 s.
+  "--strict-reconfig-check=false",
+];
+
+/** `findings/etcd_loses_writes_acknowledged_after_a_failed_sync.sh` shows this loss. */
+const AFTER_FAILED_SYNC =
+  "After a failed sync, a restarted member reads its log from the kernel's cache, and appends after " +
+  "entries that never reach the disk. After a power cut it lacks writes that it has acknowledged.";
+
+const KNOWN_FAILURES = [
+  { kind: "loss", after: ["fail-sync", "cut-power"], cause: AFTER_FAILED_SYNC },
+] as const;
+
+const RETRY_MS = 25;
+const OPERATOR_MS = 3000;
+
+const clientUrl = ({ host, port }: Node) => `http://${host}:${port}`;
+const peerUrl = ({ host, port }: Node) => `http://${host}:${port + 1}`;
+
+/** Defines the store. Throws an {@link AdapterError} if etcd is missing. */
+export async function open({ misconfig }: { misconfig?: string }): Promise<StoreDefinition> {
+  const version = /^etcd Version: (\S+)/.exec((await runToEnd("etcd", ["--version"])).stdout)?.[1];
+  if (version === undefined) {
+    throw new AdapterError("found no etcd: install it (on Debian: apt-get install etcd-server)");
+  }
+  return defineStore({
+    name: `etcd ${version}`,
+    nodes: 3,
+    tolerates: { down: "az", wiped: "az" },
+    // An unsafe setting loses commits for its own reason, which must not pass as the known one.
+    knownFailures: misconfig ? [] : KNOWN_FAILURES,
+    replicas: true,
+    state: () => new Operator(misconfig),
+    start: (node, { nodes, state }) => state.command(node, nodes),
+    create: (_, { nodes }) => Promise.all(nodes.map(catchUp)),
+    transact: (node, operations, { replica, signal }) =>
+      transact(node, operations, replica, signal),
+    writer: async (_, cluster) => (await leaderOf(cluster)).name,
+    failover: (cluster) => cluster.state.failOver(cluster),
+    rejoin: (node, cluster) => cluster.state.rejoin(node, cluster),
+    repair: (node, cluster) => cluster.state.repair(node, cluster),
+    removeMember,
+    addMember: (node, cluster) => cluster.state.repair(node, cluster),
+    maintenance: {
+      compact: (cluster) => retry(async () => await compact(await leaderOf(cluster))),
+      defragment: ({ nodes }) => Promise.all(nodes.filter((one) => one.isHealthy).map(defragment)),
+    },
+  });
+}
+
+/** Waits until a member has all commits, by a linearizable read. */
+function catchUp(node: Node): Promise<unknown> {
+  return call(node, "kv/range", { key: btoa("any") });
+}
+
+/** Asks another healthy member to remove a node. After an error, the removal may still commit. */
+async function removeMember(node: Node, { nodes }: Cluster): Promise<void> {
+  const others = nodes.filter((one) => one !== node && one.isHealthy);
+  // A member that lags has an old list of members.
+  const peer = await Promise.any(others.map((one) => catchUp(one).then(() => one)))
+    .catch(() => Promise.reject(new Rejected("no other member has a quorum")));
+  const member = memberOf(node, await membersOf(peer));
+  if (member !== undefined) await call(peer, "cluster/member/remove", { ID: member.ID });
+}
+
+/** What an operator of etcd does. */
+class Operator {
+  readonly #misconfig: string | undefined;
+  /** The members that a forced new cluster has left out. */
+  readonly #excluded = new Set<Node>();
+
+  constructor(misconfig: string | undefined) {
+    this.#misconfig = misconfig;
+  }
+
+  /** The command of a member. `peers` matters only to a member without data. */
+  command(node: Node, peers: readonly Node[], ...more: string[]): string[] {
+    return [
+      // Collecting garbage less often saves a third of a member's processor time.
+      ..."env GOGC=800 etcd".split(" "),
+      ...FLAGS,
+      ...this.#misconfig === "no-fsync" ? ["--unsafe-no-fsync"] : [],
+      `--name=${node.name}`,
+      `--data-dir=${node.dir}`,
+      `--listen-client-urls=${clientUrl(node)}`,
+      `--advertise-client-urls=${clientUrl(node)}`,
+      `--listen-peer-urls=${peerUrl(node)}`,
+      `--initial-advertise-peer-urls=${peerUrl(node)}`,
+      `--initial-cluster=${peers.map((peer) => `${peer.name}=${peerUrl(peer)}`)}`,
+      ...more,
+    ];
+  }
+
+  /** Asks a healthy leader to hand over. Otherwise waits for etcd to elect one. */
+  async failOver(cluster: Cluster): Promise<void> {
+    const healthy = cluster.nodes.filter((node) => node.isHealthy);
+    if (healthy.length <= cluster.nodes.length / 2) {
+      if (this.#misconfig !== "force-new-cluster" || healthy.length === 0) {
+        throw new Rejected("no majority is in service");
+      }
+      return await this.#forceNewCluster(healthy[0]!, cluster);
+    }
+    const old = await leaderOf(cluster).catch(() => undefined);
+    await retry(async () => {
+      const leader = await leaderOf(cluster);
+      if (leader !== old) return;
+      const successor = healthy.find((node) => node !== leader)!;
+      const targetID = memberOf(successor, await membersOf(leader))?.ID;
+      await call(leader, "maintenance/transfer-leadership", { targetID });
+    });
+  }
+
+  /** Restarts a member as a cluster of one. The other members lose their data and rejoin later. */
+  async #forceNewCluster(survivor: Node, { nodes }: Cluster): Promise<void> {
+    for (const node of nodes) if (node !== survivor) this.#excluded.add(node);
+    await survivor.stop();
+    await survivor.start(this.command(survivor, [survivor], "--force-new-cluster"));
+    await retry(() => catchUp(survivor));
+  }
+
+  async rejoin(node: Node, cluster: Cluster): Promise<void> {
+    if (!this.#excluded.has(node)) return;
+    await node.stop();
+    await this.repair(node, cluster);
+  }
+
+  /** Replaces the old ID of a member without data by a new one, and starts it. Safe to repeat. */
+  async repair(node: Node, cluster: Cluster): Promise<void> {
+    // etcd takes one new member at a time.
+    await cluster.inTurn(() =>
+      retry(async () => {
+        if (!node.isRunning) await this.#join(node, cluster);
+        await catchUp(node);
+      })
+    );
+    this.#excluded.delete(node);
+  }
+
+  async #join(node: Node, cluster: Cluster): Promise<void> {
+    const leader = await leaderOf(cluster);
+    // A member that has started has a name. Its ID must never vote again without its data.
+    const old = memberOf(node, await membersOf(leader));
+    if (old?.name) await call(leader, "cluster/member/remove", { ID: old.ID });
+    if (old?.name || !old) await call(leader, "cluster/member/add", { peerURLs: [peerUrl(node)] });
+    // An interrupted repair may have left the data of the ID that is now removed.
+    await node.run(["rm", "-rf", "member"]);
+    const members = await membersOf(leader);
+    const peers = cluster.nodes.filter((peer) => memberOf(peer, members));
+    await node.start(this.command(node, peers, "--initial-cluster-state=existing"));
+  }
+}
+
+function memberOf(node: Node, members: readonly Member[]): Member | undefined {
+  return members.find(({ peerURLs }) => peerURLs.includes(peerUrl(node)));
+}
+
+/** Repeats an attempt until it succeeds. Throws a {@link Rejected} when the time is up. */
+async function retry(attempt: () => Promise<unknown>): Promise<void> {
+  const end = performance.now() + OPERATOR_MS;
+  for (;;) {
+    const error = await attempt().then(() => undefined, ({ message }: Error) => String(message));
+    if (error === undefined) return;
+    if (performance.now() > end) throw new Rejected(error);
+    await sleep(RETRY_MS);
+  }
+}

@@ -1,0 +1,21 @@
+import { assertEquals, assertRejects } from "@std/assert";
+import { it } from "@std/testing/bdd";
+import { sourceOf } from "../host/task.ts";
+import { importStore } from "./import_store.ts";
+
+const storeAt = (path: string) => importStore(sourceOf(new URL(path, import.meta.url)), {});
+
+it("a name after a store's file selects one of the stores that the file exports", async () => {
+  assertEquals((await storeAt("../host/testing/mirrors.ts#unchecked")).name, "unchecked mirrors");
+});
+
+it("a file with several stores needs the name of one, and the error lists them", async () => {
+  for (const name of ["", "#uncheked"]) {
+    const advice = "as FILE#NAME: checked, unchecked";
+    await assertRejects(() => storeAt(`store/testing/mirrors.ts${name}`), Error, advice);
+  }
+});
+
+it("a file that exports no store is rejected with the line to write", async () => {
+  await assertRejects(() => storeAt("host_task.ts"), Error, "export default defineStore(");
+});

@@ -1,0 +1,98 @@
+/**
+ * A client of one JetStream stream. Each key is a subject, and each message is a JSON list of the
+ * values that it appends. NATS has no transactions, so a transaction is one operation.
+ *
+ * @module
+ */
+import { connect, type NatsConnection } from "@nats-io/transport-node";
+import type { ListOperation } from "../../api/adapter.ts";
+import type { Node, Reads } from "../../api/define_store.ts";
+
+/** The parts of JetStream's answers that the client reads. `data` is in Base64. */
+interface Answers {
+  readonly publish: { readonly seq: number };
+  readonly get: { readonly message: { readonly seq: number; readonly data: string } };
+  readonly info: { readonly cluster?: { readonly leader?: string } };
+}
+
+const STREAM = "lists";
+
+/** NATS drops most requests that arrive during an election, so a client must not wait long. */
+const REQUEST_MS = 1000;
+
+/**
+ * A message is padded to the size of a disk block. After a failed sync of a smaller one, the next
+ * message would write the same block again, and hide the damage.
+ */
+const MESSAGE_BYTES = 4096;
+
+/** The client of one run, with a connection to each server. */
+export class Client {
+  readonly #connections = new Map<Node, Promise<NatsConnection>>();
+
+  /** Returns the connection to a server. It never moves to another server, and resends nothing. */
+  #connectionTo(node: Node): Promise<NatsConnection> {
+    const open = this.#connections.get(node);
+    if (open !== undefined) return open;
+    const servers = `${node.host}:${node.port}`;
+    const opening = connect({
+      servers,
+      reconnect: false,
+      timeout: REQUEST_MS,
+      noAsyncTraces: true,
+    });
+    const forget = () => this.#connections.delete(node);
+    opening.then((connection) => connection.closed()).then(forget, forget);
+    this.#connections.set(node, opening);
+    return opening;
+  }
+
+  /** Sends a message through a server, and returns JetStream's answer. Rejects if that is an error. */
+  async #ask<Answer>(node: Node, subject: string, body = "{}"): Promise<Answer> {
+    const connection = await this.#connectionTo(node);
+    const reply = await connection.request(subject, body, { timeout: REQUEST_MS });
+    const answer = reply.json<Answer & { error?: { description: string } }>();
+    if (answer.error !== undefined) throw new Error(answer.error.description);
+    return answer;
+  }
+
+  /** Creates the stream with three replicas. Safe to repeat. */
+  async createStream(node: Node, storage: "file" | "memory"): Promise<void> {
+    const stream = { name: STREAM, subjects: ["list.*"], num_replicas: 3, storage };
+    await this.#ask(node, `$JS.API.STREAM.CREATE.${STREAM}`, JSON.stringify(stream));
+  }
+
+  /** Returns the name of the stream's leader, if it has one. */
+  async leaderOf(node: Node): Promise<string | undefined> {
+    return (await this.#ask<Answers["info"]>(node, `$JS.API.STREAM.INFO.${STREAM}`)).cluster
+      ?.leader;
+  }
+
+  /** Asks the stream's leader to hand over to another server. */
+  async stepDown(node: Node): Promise<void> {
+    await this.#ask(node, `$JS.API.STREAM.LEADER.STEPDOWN.${STREAM}`);
+  }
+
+  /** Runs one operation. */
+  async transact(node: Node, operation: ListOperation): Promise<Reads> {
+    const [kind, key, value, padded] = operation;
+    const subject = `list.${key}`;
+    // A deposed leader would answer a plain read with stale data. So a read first publishes an empty
+    // list, and then reads up to that message.
+    const values = JSON.stringify(kind === "append" ? [padded ?? value] : []).padEnd(MESSAGE_BYTES);
+    const { seq: end } = await this.#ask<Answers["publish"]>(node, subject, values);
+    if (kind === "append") return [];
+    const list: (number | string)[] = [];
+    for (let seq = 0; seq < end;) {
+      const query = JSON.stringify({ seq: seq + 1, next_by_subj: subject });
+      const { message } = await this.#ask<Answers["get"]>(
+        node,
+        `$JS.API.STREAM.MSG.GET.${STREAM}`,
+        query,
+      );
+      list.push(...JSON.parse(atob(message.data)));
+      seq = message.seq;
+    }
+    return [list];
+  }
+}

@@ -1,0 +1,63 @@
+/**
+ * Drives a live PostgreSQL on the testbed. Needs PostgreSQL and root, so only `deno task test:live`
+ * runs it.
+ */
+import { assert, assertEquals, assertStringIncludes } from "@std/assert";
+import { assertCaught, assertPasses, resultOfSchedule } from "../../testing/adapters.ts";
+import { inTempFolder } from "../../../cli/testing/commands.ts";
+import { MISCONFIGURATIONS } from "./mod.ts";
+
+/** With the next test, these send every request, and inject every fault that is on by default. */
+const SAMPLE = [
+  "old-writer-returns",
+  "paused-writer-wakes",
+  "writer-in-the-minority",
+  "partial-partition",
+  "writer-cannot-send",
+  "power-cut-after-mark",
+  "maintenance-keeps-marks",
+  "power-cut-after-restore",
+  "power-cut-after-repair",
+  "disk-full",
+  "sync-fails-then-restart-and-power-cut",
+];
+
+Deno.test("PostgreSQL passes a sample of the fault scenarios when it is configured safely", (t) =>
+  assertPasses(t, { shipped: "postgres" }, SAMPLE));
+
+Deno.test("a cloned PostgreSQL database keeps committing if its source is deleted while a node is down", async () => {
+  const schedule = "commit 3; clone v1 v2; wipe node2; delete v1; commit 3";
+  assertEquals((await resultOfSchedule({ shipped: "postgres" }, schedule)).verdict, "passed");
+});
+
+Deno.test("PostgreSQL's nodes return after a crash while a backtrack replaces their data", async () => {
+  const schedule = "commit 2; mark v1 m1; backtrack v1 m1; during backtrack v1 m1 at 65% crash all";
+  assertEquals((await resultOfSchedule({ shipped: "postgres" }, schedule)).verdict, "passed");
+});
+
+Deno.test("a former PostgreSQL primary is rewound without a new backup, and survives a power cut", () =>
+  inTempFolder(async (out) => {
+    const schedule = "commit 3; isolate writer; commit 3; heal all; cut-power all";
+    const result = await resultOfSchedule({ shipped: "postgres" }, schedule, { out, keep: true });
+    assertEquals(result.verdict, "passed");
+    const log = Deno.readTextFileSync(`${result.folder}/logs/a1.log`);
+    assertStringIncludes(log, "pg_rewind");
+    assert(!log.includes("cp -a"), log);
+  }));
+
+/** For each misconfiguration, a scenario that catches it and the rule that it violates there. */
+const CAUGHT_BY: Readonly<Record<string, readonly [scenario: string, ...rules: string[]]>> = {
+  "three-copies": ["no-commit-without-quorum", "commit-needs-quorum"],
+  "local-commit": ["old-writer-returns", "commit-is-never-lost"],
+  "async-commit": ["power-cut-under-load", "commit-is-never-lost"],
+  "no-fsync": ["power-cut-under-load", "commit-is-never-lost"],
+  "promote-lagging": ["lagging-node-at-failover", "commit-is-never-lost"],
+  // The recovery fails, instead of giving wrong data, if the latest timeline ends before the mark.
+  "latest-timeline": ["backtrack-forward", "backtrack-restores-mark", "store-makes-progress"],
+};
+
+for (const misconfig of Object.keys(MISCONFIGURATIONS)) {
+  const [name, ...rules] = CAUGHT_BY[misconfig]!;
+  Deno.test(`PostgreSQL misconfigured as ${misconfig} violates ${rules.join(" or ")} in the scenario ${name}`, () =>
+    assertCaught({ shipped: "postgres", misconfig }, name, ...rules));
+}

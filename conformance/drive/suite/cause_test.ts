@@ -1,0 +1,161 @@
+import { assert, assertEquals, assertRejects } from "@std/assert";
+import { describe, it } from "@std/testing/bdd";
+import { inTempFolder } from "../../cli/testing/commands.ts";
+import { losingStore } from "../testing/losing_stores.ts";
+import { diskStore, resultOf, resultOfSchedule } from "../testing/stores.ts";
+import { type Adapter, AdapterError, type KnownFailure } from "../api/adapter.ts";
+import { readKnownFailures } from "../schedule/known_failures.ts";
+
+const CHAIN = "fail-sync crash cut-power";
+const KNOWN: KnownFailure = {
+  kind: "loss",
+  after: CHAIN.split(" "),
+  cause: "It trusts the cache.",
+};
+const WITH_CHAIN =
+  "commit 3; fail-sync all; crash all; heal all; commit 2; cut-power all; heal all";
+
+/** A store that declares the known loss, and loses its data after each of some chains. */
+const storeWith = (...chains: string[]) => losingStore(chains, { knownFailures: [KNOWN] });
+
+describe("a known failure excuses a run only if the run needs the whole chain of its cause", () => {
+  it("a known loss is expected in scripted and random scenarios, and the search goes on past it", async () => {
+    const scripted = await resultOf(storeWith(CHAIN), "sync-fails-then-restart-and-power-cut");
+    const random = await resultOf(storeWith(CHAIN), "random-disk-faults", { runs: 12 });
+    assertEquals([scripted.verdict, random.verdict, random.runs], ["expected", "expected", 12]);
+  });
+
+  it("a known loss is not blamed on a backtrack that follows it", async () => {
+    const steps = `${WITH_CHAIN}; mark v1 m1; backtrack v1 m1`;
+    const { verdict, mechanisms } = await resultOfSchedule(storeWith(CHAIN), steps);
+    assertEquals([verdict, mechanisms], ["expected", ["ordered commit"]]);
+  });
+
+  it("a loss is not excused if its schedule has the links of the known chain in another order", async () => {
+    const steps = "commit 3; cut-power all; heal all; fail-sync all; crash all";
+    const { verdict } = await resultOfSchedule(storeWith("cut-power fail-sync crash"), steps);
+    assertEquals(verdict, "failed");
+  });
+
+  it("a loss that needs only a part of the known chain fails, with a schedule that lacks the rest", async () => {
+    const { verdict, failure } = await resultOfSchedule(
+      storeWith("fail-sync cut-power"),
+      WITH_CHAIN,
+    );
+    assertEquals([verdict, failure!.chain], ["failed", ["fail-sync", "cut-power"]]);
+  });
+
+  it("a known loss may end with the crash of the restart that ends every run, if it needs that crash", async () => {
+    const knownFailures = [{ ...KNOWN, after: ["backtrack", "crash"] }];
+    const verdictWith = async (chain: string) => {
+      const store = losingStore([chain], { knownFailures });
+      return (await resultOfSchedule(store, "commit 3; mark v1 m1; backtrack v1 m1")).verdict;
+    };
+    assertEquals(await verdictWith("backtrack crash"), "expected");
+    assertEquals(await verdictWith("backtrack"), "failed");
+  });
+
+  it("a stall is not excused by a known chain that the run has never reached", async () => {
+    const knownFailures = [{ kind: "stall", after: ["cut-power"], cause: "It hangs." }] as const;
+    const store = diskStore({}, { knownFailures });
+    let compactions = 0;
+    let isStuck = false;
+    const stuckOnce: Adapter = {
+      ...store,
+      reset(request) {
+        isStuck = false;
+        return store.reset(request);
+      },
+      maintain(request) {
+        compactions++;
+        isStuck ||= compactions === 1;
+        return store.maintain!(request);
+      },
+      transact: (request) => isStuck ? { outcome: "failed" } : store.transact(request),
+    };
+    const steps = "commit 3; maintain v1 all; commit 3; cut-power all";
+    assertEquals((await resultOfSchedule(stuckOnce, steps)).verdict, "failed");
+  });
+
+  it("a later failed sync counts as the power cut of a known chain, because it may restart the machine", async () => {
+    const steps = "commit 3; fail-sync all; crash all; heal all; commit 2; fail-sync all";
+    const { verdict } = await resultOfSchedule(storeWith("fail-sync crash fail-sync"), steps);
+    assertEquals(verdict, "expected");
+  });
+
+  it("a rare violation from before the first link of a known chain is not excused", async () => {
+    const store = storeWith();
+    let hasInvented = false;
+    const transact: Adapter["transact"] = async (request) => {
+      const reply = await store.transact(request);
+      if (hasInvented || !reply.reads?.[0]?.length) return reply;
+      hasInvented = true;
+      return { ...reply, reads: reply.reads.with(0, [...reply.reads[0], 99_999]) };
+    };
+    const { verdict } = await resultOfSchedule({ ...store, transact }, `commit 30; ${WITH_CHAIN}`);
+    assertEquals(verdict, "failed");
+  });
+
+  it("a second loss is reported although the known one happens in the same run", async () => {
+    const steps = `${WITH_CHAIN}; commit 2; fill-disk all`;
+    assertEquals((await resultOfSchedule(storeWith(CHAIN), steps)).verdict, "expected");
+    assertEquals((await resultOfSchedule(storeWith(CHAIN, "fill-disk"), steps)).verdict, "failed");
+  });
+
+  it("random schedules find a loss on a full disk beside the known loss", async () => {
+    const store = storeWith(CHAIN, "fill-disk cut-power");
+    const { verdict, failure } = await resultOf(store, "random-disk-faults", { runs: 12 });
+    assertEquals(verdict, "failed");
+    assert(failure!.chain.includes("fill-disk"));
+  });
+
+  it("a known loss does not excuse a stall in the same run, and the stall is explained first", async () => {
+    const store: Adapter = { ...storeWith(CHAIN), backtrack: () => ({ outcome: "failed" }) };
+    const steps = `${WITH_CHAIN}; mark v1 m1; backtrack v1 m1`;
+    const { verdict, failure } = await resultOfSchedule(store, steps);
+    assertEquals([verdict, failure!.unexpected], ["failed", ["store-makes-progress"]]);
+    assertEquals(failure!.rules.slice(0, 2), ["store-makes-progress", "commit-is-never-lost"]);
+  });
+
+  it("a loss and a stall in one run are both unexpected if neither is known", async () => {
+    const store: Adapter = { ...storeWith("cut-power"), backtrack: () => ({ outcome: "failed" }) };
+    const steps = "commit 3; cut-power all; heal all; mark v1 m1; backtrack v1 m1";
+    const { rules, unexpected } = (await resultOfSchedule(store, steps)).failure!;
+    assertEquals([unexpected, rules.at(-1)], [rules, "store-makes-progress"]);
+  });
+
+  it("a loss with the chain of one known failure is excused by another one that causes it", async () => {
+    const expected = [{ ...KNOWN, after: ["fill-disk"] }];
+    const steps = `fill-disk all; heal all; ${WITH_CHAIN}`;
+    const result = await resultOfSchedule(storeWith(CHAIN), steps, { expected });
+    assertEquals(result.verdict, "expected");
+    assertEquals(result.expected!.map(({ happened }) => happened), [false, true]);
+  });
+});
+
+describe("known failures are declared by the store, or in a file for `--expect`", () => {
+  it("a file of known failures has a chain on each line, and its cause as a comment", () =>
+    inTempFolder(async (folder) => {
+      const path = `${folder}/known`;
+      const lines = [
+        "# Known bugs",
+        `loss after ${CHAIN} # ${KNOWN.cause}`,
+        "",
+        "stall after wipe",
+      ];
+      Deno.writeTextFileSync(path, lines.join("\r\n"));
+      assertEquals(await readKnownFailures(path), [
+        KNOWN,
+        { kind: "stall", after: ["wipe"], cause: `${path}:4` },
+      ]);
+    }));
+
+  it("a misspelt link of a known failure is rejected, with a suggestion", async () => {
+    for (
+      const [link, meant] of [["cut-powr", "cut-power"], ["maintain:nothin", "maintain:nothing"]]
+    ) {
+      const store = diskStore({}, { knownFailures: [{ ...KNOWN, after: [link!] }] });
+      await assertRejects(() => resultOf(store, "az-down"), AdapterError, `did you mean ${meant}`);
+    }
+  });
+});

@@ -1,0 +1,440 @@
+/**
+ * `drive`: runs a store through the conformance suite.
+ *
+ * @module
+ */
+import { stat, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { pathToFileURL } from "node:url";
+import {
+  EXIT,
+  type NamedArguments,
+  type Options,
+  type OptionValues,
+  readArguments,
+  resultsAsJson,
+  SHARD_OPTIONS,
+  unknownName,
+  UsageError,
+} from "../../cli/command.ts";
+import { redoubt, shipped } from "../../cli/installation.ts";
+import { type Io, pageFor, PLAIN_PAGE, shellQuoted, textOf } from "../../cli/terminal.ts";
+import { ADAPTERS, openShipped } from "../stores/mod.ts";
+import type { StoreSource } from "../host/task.ts";
+import { runScenarios } from "./jobs.ts";
+import { printedProgress } from "./report/progress.ts";
+import type { Store, Target } from "../protocol/connection.ts";
+import { AdapterError, type KnownFailure, type Variant } from "../api/adapter.ts";
+import { failureLines } from "./report/failure.ts";
+import { type DriveReport, driveReport, type Findings } from "./report/report.ts";
+import { reportSheet } from "./report/sheet.ts";
+import { testCasesOf } from "./report/test_cases.ts";
+import { driveReportText, scenarioText } from "./report/text.ts";
+import type { ScenarioResult } from "./result.ts";
+import { ACTIONS } from "../schedule/actions.ts";
+import { readKnownFailures } from "../schedule/known_failures.ts";
+import { replayScenario } from "../schedule/replay.ts";
+import { stepText } from "../schedule/step.ts";
+import { readPlan } from "../run/folder.ts";
+import { WORKLOAD_LIMITS, type WorkloadSettings } from "../schedule/plan.ts";
+import type { Scenario } from "../schedule/scenario.ts";
+import { selectScenarios } from "../schedule/select.ts";
+import { soak } from "../schedule/soak.ts";
+import { openPart } from "./shard.ts";
+import { SHRINK_SECONDS } from "./suite.ts";
+import { FILE_SYSTEMS, type FileSystem } from "../testbed/disk.ts";
+import { addressOf } from "../../explorer/address.ts";
+import { type PageContent, recordings, writePage } from "../../explorer/write.ts";
+import { toJunit } from "../../check/report/junit.ts";
+import {
+  readable,
+  reportingBeside,
+  reportWritten,
+  tryFolder,
+  tryOutput,
+  writeOutput,
+} from "../../cli/files.ts";
+import { untilInterrupted } from "../../cli/interrupts.ts";
+import { Interrupted } from "../../cli/processes.ts";
+import { verdictOfJobs } from "../../cli/shards.ts";
+
+const GROUPS = [...new Set(ACTIONS.map(({ group }) => group))].join(", ");
+
+export const options = {
+  only: {
+    type: "list",
+    value: "NAME,...",
+    summary:
+      `Runs only these: scenarios, mechanisms such as quorum-writes, ${GROUPS}, named or random`,
+  },
+  skip: { type: "list", value: "NAME,...", summary: "Leaves these out, in the words of --only" },
+  runs: {
+    type: "number",
+    value: "N",
+    to: 1_000_000,
+    summary: "The runs of each random scenario, or of a replay (default: by the size of the store)",
+  },
+  shrink: {
+    type: "number",
+    value: "SECONDS",
+    from: 0,
+    summary:
+      `The time for shrinking a failure (default: ${SHRINK_SECONDS}; none for a replay or a soak)`,
+  },
+  states: {
+    type: "number",
+    value: "N",
+    to: 1_000_000,
+    summary: "The folders that each scenario with crash states opens (default: 30 to 300)",
+  },
+  "allow-unknown": {
+    type: "boolean",
+    summary: "Exits with 0 even if a scenario is unknown, or this machine cannot test a claim",
+  },
+  seed: { type: "number", value: "N", from: 0, summary: "The random seed (default: 1)" },
+  soak: {
+    type: "string",
+    value: "DURATION",
+    summary: "Runs no scenarios, but one run under full load and faults: 90s, 10m or 2h",
+  },
+  keys: {
+    type: "number",
+    value: "N",
+    ...WORKLOAD_LIMITS.keys,
+    summary: "The hot keys, which get most operations (default: 4, or 256 with --soak)",
+  },
+  clients: {
+    type: "number",
+    value: "N",
+    ...WORKLOAD_LIMITS.clients,
+    summary: "The transactions that run at once (default: what the store declares)",
+  },
+  "value-size": {
+    type: "number",
+    value: "BYTES",
+    ...WORKLOAD_LIMITS.valueSize,
+    summary: "Pads each value to this size (default: mixed sizes up to 20,000)",
+  },
+  variant: {
+    type: "list",
+    value: "NAME=VALUE,...",
+    summary: "Gives every run these values of the store's variants (default: runs draw them)",
+  },
+  mutant: {
+    type: "string",
+    value: "NAME",
+    summary: "For the model or the cluster: injects this bug",
+  },
+  misconfig: {
+    type: "string",
+    value: "NAME",
+    summary: "For a real store: uses this unsafe setting",
+  },
+  disk: { type: "string", value: "ext4|xfs", summary: "The testbed's file system (default: ext4)" },
+  "damage-files": { type: "boolean", summary: "Also damages files on nodes that may be wiped" },
+  jobs: {
+    type: "number",
+    value: "N",
+    to: 256,
+    summary: "Runs N scenarios at once (default: several on the testbed, otherwise 1)",
+  },
+  "values-only": { type: "boolean", summary: "Ignores the protocol events of the adapter" },
+  expect: {
+    type: "string",
+    value: "FILE",
+    summary: "Lists known failures, in lines such as: loss after fail-sync crash cut-power",
+  },
+  "fail-fast": { type: "boolean", summary: "Stops after the first unexpected failure" },
+  replay: {
+    type: "string",
+    value: "DIR",
+    summary: "Replays the schedule of a saved run several times, and says how often it failed",
+    besides: [
+      "open",
+      "variant",
+      "runs",
+      "states",
+      "shrink",
+      "jobs",
+      "allow-unknown",
+      "mutant",
+      "misconfig",
+      "disk",
+      "damage-files",
+      "values-only",
+      "expect",
+      "out",
+      "keep",
+      "json",
+      "junit",
+      "html",
+    ],
+  },
+  open: {
+    type: "boolean",
+    summary:
+      "With --replay: only lets the store recover from the crash state that the run has kept",
+  },
+  out: { type: "string", value: "DIR", summary: "Where runs are saved (default: counterexamples)" },
+  keep: { type: "boolean", summary: "Also saves runs that pass, each with its history for Jepsen" },
+  json: { type: "boolean", summary: "Prints the report as JSON" },
+  junit: { type: "string", value: "FILE", summary: "Also writes the report as JUnit XML" },
+  html: {
+    type: "string",
+    value: "FILE",
+    summary: "Also writes the report as a page, with timelines",
+  },
+  list: { type: "boolean", summary: "Lists the scenarios", besides: ["only", "skip", "json"] },
+  ...SHARD_OPTIONS,
+  campaign: { type: "boolean", summary: "Gives each shard all scenarios and a seed of its own" },
+} as const satisfies Options;
+
+export const names: NamedArguments = {
+  title: "Adapters",
+  rows: Object.entries(ADAPTERS).map(([name, { summary }]) => [name, summary]),
+  more: `Your own store: ${shipped("docs/test_your_store.md")}`,
+};
+
+type Values = OptionValues<typeof options>;
+
+/** An adapter, and the command-line arguments that select it again in a replay command. */
+interface Chosen {
+  readonly open: () => Promise<Target | StoreSource>;
+  readonly args: readonly string[];
+}
+
+/** Drives the store that `args` name. Throws a {@link UsageError} for wrong arguments. */
+export async function run(args: string[], terminal: Io): Promise<number> {
+  const { own, program } = splitAtDashes(args);
+  const { values, positionals } = readArguments(own, options);
+  const io = reportingBeside([values.junit, values.html], terminal);
+  if (values.list) return list(selectScenarios(values.only, values.skip), values, io);
+  const adapter = await chosenAdapter(positionals, program, values);
+  const scenarios = await chosenScenarios(values);
+  const expected = values.expect === undefined ? [] : await readKnownFailures(values.expect);
+  if (values.junit !== undefined) await tryOutput(values.junit, "JUnit report");
+  if (values.html !== undefined) await tryOutput(values.html, "page of the explorer");
+  if (values.out !== undefined) await tryFolder(values.out);
+  const part = await openPart(args, values, scenarios);
+  const replayOf = (folder: string) =>
+    redoubt(["drive", "--replay", folder, ...adapter.args].map(shellQuoted).join(" "));
+  return await untilInterrupted(
+    io,
+    "the store is stopped, and the report is incomplete",
+    async (signal) => {
+      const driving = { values, seed: part.seed, expected, replayOf, signal };
+      const selected = part.scenarios;
+      const findings = await driveAll(adapter, selected, driving, io);
+      const again = redoubt(["drive", ...args].map(shellQuoted).join(" "));
+      const report = driveReport(selected, findings, again);
+      await printReport(report, findings.interruption, driving, io);
+      if (values.html !== undefined) await writeHtml(values.html, report, driving, io);
+      const jobs = await part.finish(report, replayOf, io);
+      if (findings.interruption !== undefined) throw findings.interruption;
+      if (findings.error !== undefined) throw new AdapterError(findings.error);
+      // Only `merge` can tell whether all shards have skipped all their scenarios.
+      const isIdleShard = values.shard !== undefined &&
+        jobs.every(({ verdict }) => verdict === "skipped");
+      return isIdleShard ? EXIT.holds : EXIT[verdictOfJobs(jobs)];
+    },
+  );
+}
+
+/** Separates the arguments of `drive` from the program that follows `--`. */
+function splitAtDashes(args: readonly string[]): { own: string[]; program: string[] } {
+  const dashes = args.indexOf("--");
+  if (dashes < 0) return { own: [...args], program: [] };
+  return { own: args.slice(0, dashes), program: args.slice(dashes + 1) };
+}
+
+const SECONDS_PER_UNIT: Readonly<Record<string, number>> = { s: 1, m: 60, h: 3600 };
+const MAX_SOAK_HOURS = 72;
+
+async function chosenScenarios(
+  { only, skip, replay, open, soak: duration }: Values,
+): Promise<Scenario[]> {
+  if (replay !== undefined) {
+    const { scenario, ...plan } = await readPlan(replay);
+    return [{ ...replayScenario(plan, scenario), ...open && { opens: replay } }];
+  }
+  if (open) throw new UsageError("--open needs the folder of a crash state: --open --replay DIR");
+  const selected = selectScenarios(only, skip);
+  if (selected.length === 0) throw new UsageError("--only and --skip leave no scenario");
+  if (duration === undefined) return selected;
+  if (only !== undefined) throw new UsageError("--soak runs no scenarios, so it takes no --only");
+  const [, count, unit = ""] = /^(\d+(?:\.\d+)?)([smh])$/.exec(duration) ?? [];
+  const seconds = Number(count) * SECONDS_PER_UNIT[unit]!;
+  if (seconds > 0 && seconds <= MAX_SOAK_HOURS * 3600) return [soak(seconds)];
+  throw new UsageError(
+    `--soak takes a duration of up to ${MAX_SOAK_HOURS}h, such as 90s or 10m, not ${duration}`,
+  );
+}
+
+function workloadOf({ keys, clients, "value-size": valueSize }: Values): WorkloadSettings {
+  return { ...keys && { keys }, ...clients && { clients }, ...valueSize && { valueSize } };
+}
+
+function variantOf({ variant = [] }: Values): Variant {
+  const pairs = variant.map((pair) => pair.split("="));
+  if (pairs.every(({ length }) => length === 2)) return Object.fromEntries(pairs);
+  throw new UsageError(`--variant takes pairs such as layout=index, not ${variant.join()}`);
+}
+
+function listed({ name, summary, mechanisms, script }: Scenario) {
+  return { name, summary, mechanisms, ...script && { steps: script.map(stepText) } };
+}
+
+function list(scenarios: readonly Scenario[], { json }: Values, io: Io): number {
+  if (json) io.out(resultsAsJson(scenarios.map(listed)));
+  else io.out(scenarios.map((one) => scenarioText(one, pageFor(io))).join("\n"));
+  return EXIT.holds;
+}
+
+async function chosenAdapter(
+  [name, stray]: readonly string[],
+  program: readonly string[],
+  { mutant, misconfig, disk, ...values }: Values,
+): Promise<Chosen> {
+  if (disk !== undefined && !FILE_SYSTEMS.includes(disk as FileSystem)) {
+    throw unknownName("file system", disk, FILE_SYSTEMS);
+  }
+  const flags = [
+    ...disk === undefined ? [] : ["--disk", disk],
+    ...values["damage-files"] ? ["--damage-files"] : [],
+    ...values["values-only"] ? ["--values-only"] : [],
+    ...values.expect === undefined ? [] : ["--expect", values.expect],
+  ];
+  const isFile = name !== undefined && /[./\\]/.test(name);
+  const hasMachines = name === "model" || name === "cluster";
+  const option = hasMachines ? "mutant" : "misconfig";
+  const setting = mutant ?? misconfig;
+  if (mutant !== undefined && !hasMachines) {
+    throw new UsageError("--mutant is for model and cluster");
+  }
+  if (misconfig !== undefined && (name === undefined || hasMachines || isFile)) {
+    throw new UsageError("--misconfig is for the real stores that ship");
+  }
+  if (name === undefined && program[0]) {
+    return { open: () => Promise.resolve(program), args: [...flags, "--", ...program] };
+  }
+  if (name === undefined || stray !== undefined || program.length > 0) {
+    const shipping = Object.keys(ADAPTERS).join(", ");
+    throw new UsageError(`name one store (${shipping}, or your file), or a program after --`);
+  }
+  if (isFile) {
+    const [path = "", variant] = name.split("#");
+    await readable(path, stat(path));
+    const source = { url: pathToFileURL(path).href, ...variant && { name: variant } };
+    return { open: () => Promise.resolve(source), args: [...flags, name] };
+  }
+  if (!Object.hasOwn(ADAPTERS, name)) {
+    const { message } = unknownName("adapter", name, Object.keys(ADAPTERS));
+    throw new UsageError(
+      `${message}\n  for your own store, name its file, or put its adapter after --`,
+    );
+  }
+  const { MISCONFIGURATIONS } = await ADAPTERS[name]!.load();
+  if (setting === undefined) return { open: () => openShipped(name), args: [...flags, name] };
+  const settings = name === "cluster"
+    ? (await import("../../cluster/mutants.ts")).CLUSTER_MUTANTS
+    : Object.keys(MISCONFIGURATIONS);
+  if (!settings.includes(setting)) {
+    throw unknownName(hasMachines ? "simulated mutant" : "misconfiguration", setting, settings);
+  }
+  const args = [...flags, name, `--${option}`, setting];
+  return { open: () => openShipped(name, setting), args };
+}
+
+/** Each attempt to shrink a soak is as long as the soak, and a saved run is mostly shrunk already. */
+function shrinkSecondsOf({ shrink, soak, replay }: Values): number | undefined {
+  if (shrink === 0) return undefined;
+  return shrink ?? (soak === undefined && replay === undefined ? SHRINK_SECONDS : undefined);
+}
+
+interface Driving {
+  readonly values: Values;
+  readonly seed: number;
+  readonly expected: readonly KnownFailure[];
+  readonly replayOf: (folder: string) => string;
+  readonly signal: AbortSignal;
+}
+
+/** Runs the scenarios, and prints their results as they come. An error or an interrupt ends them. */
+async function driveAll(
+  adapter: Chosen,
+  scenarios: readonly Scenario[],
+  { values, ...driving }: Driving,
+  io: Io,
+): Promise<Findings & { readonly interruption?: Interrupted }> {
+  const progress = printedProgress(io, scenarios.length, values.json ?? false, driving.replayOf);
+  const results: ScenarioResult[] = [];
+  let store: Store | undefined;
+  try {
+    return await runScenarios(await adapter.open(), scenarios, {
+      ...driving,
+      ...progress,
+      runs: values.runs,
+      states: values.states,
+      skip: values.skip,
+      jobs: values.jobs,
+      failFast: values["fail-fast"],
+      fileSystem: values.disk as FileSystem | undefined,
+      damageFiles: values["damage-files"],
+      valuesOnly: values["values-only"],
+      out: values.out ?? "counterexamples",
+      keep: values.keep,
+      workload: workloadOf(values),
+      variant: variantOf(values),
+      shrinkSeconds: shrinkSecondsOf(values),
+      onStart: (started) => store = started,
+      onResult(result) {
+        results.push(result);
+        progress.onResult(result);
+      },
+    });
+  } catch (error) {
+    if (error instanceof Interrupted) return { store, results, interruption: error };
+    if (!(error instanceof AdapterError)) throw error;
+    return { store, results, error: error.message };
+  } finally {
+    progress.done();
+  }
+}
+
+/** Writes the files first, because Ctrl-C may also have ended the reader of standard output. */
+async function printReport(
+  report: DriveReport,
+  interruption: Interrupted | undefined,
+  { values: { json, junit, expect, "allow-unknown": allowUnknown }, replayOf }: Driving,
+  io: Io,
+): Promise<void> {
+  for (const scenario of report.scenarios) {
+    if (!scenario.failure || !scenario.folder) continue;
+    const explanation = textOf(failureLines(scenario, PLAIN_PAGE, replayOf));
+    await writeFile(join(scenario.folder, "explanation.txt"), explanation);
+  }
+  if (junit !== undefined) {
+    const cases = testCasesOf(report, { allowUnknown, replayOf }, interruption?.message);
+    await writeOutput(junit, "JUnit report", toJunit([cases]), io);
+  }
+  if (json) io.out(resultsAsJson(report));
+  else if (report.scenarios.some(({ runs }) => runs > 0) || !report.error) {
+    io.out(driveReportText(report, pageFor(io), expect));
+  }
+  if (junit !== undefined) reportWritten([junit], io);
+}
+
+/** Writes an HTML page that opens at the report, and has the timelines of the saved runs. */
+async function writeHtml(path: string, report: DriveReport, { replayOf }: Driving, io: Io) {
+  const sheet = reportSheet(report, replayOf);
+  const folders = [...sheet.notPassed, ...sheet.passed].flatMap(({ folder }) => folder ?? []);
+  const withoutTimelines = (error: unknown): PageContent => {
+    if (!(error instanceof UsageError)) throw error;
+    io.err(`${path} has no timelines: ${error.message}\n`);
+    return {};
+  };
+  const { traces = [] } = folders.length > 0
+    ? await recordings(folders, io).catch(withoutTimelines)
+    : {};
+  await writePage(path, { start: addressOf({ report: true }), report: sheet, traces }, io);
+}

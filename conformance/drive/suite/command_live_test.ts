@@ -1,0 +1,62 @@
+/** Tests the exit code of `drive` for small stores on the testbed. Needs root. */
+import { assertEquals, assertMatch } from "@std/assert";
+import { fileURLToPath } from "node:url";
+import { temporaryFolder } from "../../cli/file_system.ts";
+import { runCli } from "../../cli/testing/commands.ts";
+
+const pathOf = (file: string) => fileURLToPath(new URL(file, import.meta.url));
+const LOG_FILE = pathOf("../host/testing/log_file.ts");
+
+/** Asserts the exit code of one scenario on a store of `log_file.ts`, and a part of the output. */
+async function assertEnds(store: string, scenario: string, code: number, output: RegExp) {
+  await using folder = await temporaryFolder();
+  const options = ["--only", scenario, "--shrink", "0", "--out", folder.path];
+  const result = await runCli("drive", `${LOG_FILE}#${store}`, ...options);
+  assertMatch(result.out + result.err, output);
+  assertEquals(result.code, code);
+}
+
+Deno.test("a store with a fixed path in place of its folder exits with 3, and is told where it wrote", () =>
+  assertEnds(
+    "fixedPath",
+    "power-cut-under-load",
+    3,
+    /wrote nothing to any node's disk; it wrote to/,
+  ));
+
+Deno.test("a store that throws in every transaction with two appends exits with 3, with its error", () =>
+  assertEnds("withoutBatches", "concurrent-commits", 3, /log\.batch is not a function/));
+
+Deno.test("a store that returns text exits with 3, and is told to return numbers", () =>
+  assertEnds("textual", "concurrent-commits", 3, /return numbers/));
+
+Deno.test("a store that never syncs exits with 1, and is shown what the power cut did to its file", () =>
+  assertEnds("unsynced", "power-cut-under-load", 1, /Lost +\d+ of[^]*log: [\d,]+ bytes before/));
+
+Deno.test("a store that never syncs fails by its crash states where the machine cannot cut the power", async () => {
+  await using folder = await temporaryFolder();
+  const options = ["--only", "power-cuts", "--fail-fast", "--out", folder.path];
+  const drive = [pathOf("../../cli.ts"), "drive", `${LOG_FILE}#unsynced`, ...options];
+  const args = ["--bounding-set", "-sys_admin", Deno.execPath(), "run", "-A", ...drive];
+  const { code, stdout } = await new Deno.Command("setpriv", { args }).output();
+  assertMatch(new TextDecoder().decode(stdout), /Cause +write\(log, .*\) was not synced before/);
+  assertEquals(code, 1);
+});
+
+Deno.test("a store whose compaction deletes its file for 200 ms fails when a crash interrupts that", () =>
+  assertEnds("unsafeCompaction", "crash-during-maintenance", 1, /commit-is-never-lost/));
+
+Deno.test("a store whose compaction replaces its file at once passes when crashes interrupt that", () =>
+  assertEnds("safeCompaction", "crash-during-maintenance", 0, /interrupted operation [5-8]/));
+
+Deno.test("SQLite's known loss is expected in a replayed schedule, and is blamed on no backtrack", async () => {
+  await using folder = await temporaryFolder();
+  const steps = "clients 0; commit 3; fail-sync writer; commit 1; crash all; heal all; commit 2; " +
+    "cut-power all; heal all; mark v1 m2; backtrack v1 m2";
+  const plan = { scenario: "random-maintenance", seed: 1, steps: steps.split("; ") };
+  Deno.writeTextFileSync(`${folder.path}/run.json`, JSON.stringify(plan));
+  const options = ["--replay", folder.path, "--runs", "1", "--out", folder.path, "--json"];
+  const { code, out } = await runCli("drive", ...options, "sqlite");
+  const [{ verdict, mechanisms }] = JSON.parse(out).scenarios;
+  assertEquals([code, verdict, mechanisms], [0, "expected", ["ordered commit"]]);
+});

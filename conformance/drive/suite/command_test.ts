@@ -1,0 +1,60 @@
+import { assertEquals, assertMatch } from "@std/assert";
+import { NEEDS_ROOT } from "../api/adapter.ts";
+import { inTempFolder, runCli } from "../../cli/testing/commands.ts";
+import { shellStore } from "../testing/shell_store.ts";
+
+Deno.test("fault injection on the simulated cluster passes the scenario in which an AZ goes down", async () => {
+  const { code, out, err } = await runCli("drive", "model", "--only", "az-down");
+  assertEquals([code, err], [0, ""]);
+  assertMatch(out, /^ {2}passed +az-down +\d+ commits$/m);
+});
+
+Deno.test("the fault injector writes its JSON and JUnit reports even if the adapter does not start", () =>
+  inTempFolder(async (folder) => {
+    const args = ["--json", "--junit", `${folder}/junit.xml`, "--only", "az-down"];
+    const { code, out } = await runCli("drive", ...args, "--", "sh", "-c", "exit 7");
+    const { verdict, error, notRun } = JSON.parse(out);
+    assertEquals([code, verdict, notRun], [3, "error", ["az-down"]]);
+    assertMatch(error, /exit code 7/);
+    assertMatch(Deno.readTextFileSync(`${folder}/junit.xml`), /<error [^>]*exit code 7/);
+  }));
+
+Deno.test("the fault injector shows an adapter's error output without its colour codes", async () => {
+  const script = String.raw`printf '\033[31merror\033[0m: no module' >&2; exit 1`;
+  assertMatch((await runCli("drive", "--", "sh", "-c", script)).err, /^ +error: no module$/m);
+});
+
+Deno.test("`--expect` rejects a line that is no chain of faults, and names the line", () =>
+  inTempFolder(async (folder) => {
+    Deno.writeTextFileSync(`${folder}/expected`, "# known bugs\naz-down\n");
+    const { code, err } = await runCli("drive", "model", "--expect", `${folder}/expected`);
+    assertEquals(code, 3);
+    assertMatch(err, /expected:2: expected a line such as "loss after /);
+  }));
+
+/** Drives a correct store, on a machine that cannot cut its power, through a crash and a power cut. */
+function driveWithoutRoot(...options: string[]) {
+  const store = shellStore({ untestable: { "cut-power": NEEDS_ROOT } });
+  const only = "all-nodes-crash,power-cut-under-load";
+  return runCli("drive", "--only", only, ...options, "--", ...store);
+}
+
+Deno.test("`drive` exits with 2 and fails a JUnit case if the machine cannot test a claim", () =>
+  inTempFolder(async (folder) => {
+    const { code, out } = await driveWithoutRoot("--junit", `${folder}/junit.xml`);
+    assertMatch(out, /^ {2}Untested +power cut: needs root; run: sudo /m);
+    assertEquals(code, 2);
+    assertMatch(Deno.readTextFileSync(`${folder}/junit.xml`), /tests="2" failures="1"/);
+  }));
+
+Deno.test("`drive` exits with 0 for an untested claim with `--allow-unknown` or `--skip`", async () => {
+  const allowed = await driveWithoutRoot("--allow-unknown");
+  const skipped = await driveWithoutRoot("--skip", "power-cuts");
+  assertEquals([allowed.code, skipped.code], [0, 0]);
+  assertMatch(allowed.out, /Untested +power cut/);
+  assertMatch(skipped.out, /power cut: left out by --skip/);
+});
+
+Deno.test("`drive --allow-unknown` does not exit with 0 if nothing at all was tested", async () => {
+  assertEquals((await driveWithoutRoot("--allow-unknown", "--skip", "all-nodes-crash")).code, 2);
+});

@@ -1,0 +1,142 @@
+import { assert, assertEquals, assertStringIncludes } from "@std/assert";
+import { describe, it } from "@std/testing/bdd";
+import { capturedIo, PLAIN_PAGE } from "../../cli/terminal.ts";
+import { historyOverview } from "../../explorer/engine/history_overview.ts";
+import { recordings } from "../../explorer/write.ts";
+import { inTempFolder, runCli } from "../../cli/testing/commands.ts";
+import {
+  diskStore,
+  majorityStore,
+  resultOf,
+  rulesOf,
+  runOf,
+  withOneRun,
+} from "../testing/stores.ts";
+import { laggingStore, snapshotStore } from "../testing/weak_stores.ts";
+import { runScenarios } from "./jobs.ts";
+import type { Adapter, Reply } from "../api/adapter.ts";
+import { failureLines } from "./report/failure.ts";
+import { SCENARIOS } from "../schedule/select.ts";
+
+const NO_OLDER_DISKS = "the store does not claim to survive a disk with older contents";
+
+describe("fault scenarios check a database at the consistency level that it declares", () => {
+  it("a database with snapshot isolation passes every fault scenario at its own level", async () => {
+    const once = SCENARIOS.map(withOneRun);
+    const options = { seed: 1, runs: 1, damageFiles: true };
+    const store = snapshotStore({ connections: true, inheritsMarks: true, reusesNames: true });
+    const { results } = await runScenarios(store, once, options);
+    const others = results.filter(({ verdict, reason }) =>
+      verdict !== "passed" && reason !== "the store is not on the testbed"
+    );
+    assertEquals(others.map(({ name, reason, failure }) => [name, reason ?? failure?.rules]), [
+      ["replica-reads", "the store has no replicas"],
+      ["flushed-marks-across-a-backtrack", "the adapter has no shut-down"],
+      ["marks-across-a-bulk-delete", "the store has no `deletes`"],
+      ["marks-outlive-expiry", "the adapter has no expire"],
+      ["bulk-delete-then-crash", "the store has no `deletes`"],
+      ["close-after-recovery", "the adapter has no shut-down"],
+      ["close-then-power-cut", "the adapter has no shut-down"],
+      ["disk-full-then-close", "the adapter has no shut-down"],
+      ["older-disk-returns-at-once", NO_OLDER_DISKS],
+      ["older-disk-meets-a-lagging-node", NO_OLDER_DISKS],
+      ["random-older-disks", NO_OLDER_DISKS],
+    ]);
+  });
+
+  for (const consistency of ["serializable", "strict-serializable"] as const) {
+    it(`a database with snapshot isolation fails as ${consistency}, and is told where it would pass`, async () => {
+      const result = await resultOf(snapshotStore({ consistency }), "concurrent-commits");
+      assertEquals(result.failure?.values.consistency?.passesAt, [
+        "snapshot-isolation",
+        "read-committed",
+      ]);
+      assertStringIncludes(failureLines(result, PLAIN_PAGE).join("\n"), "would pass at");
+    });
+  }
+
+  it("the scenario with concurrent commits provokes write skew with every seed, even with two clients", async () => {
+    const store = snapshotStore({ consistency: "serializable", clients: 2, transactionSize: 2 });
+    for (let seed = 1; seed <= 12; seed++) {
+      assertEquals((await resultOf(store, "concurrent-commits", { seed })).verdict, "failed");
+    }
+  });
+
+  it("a database with snapshot isolation fails at its own level if it drops one commit", async () => {
+    for (const dropped of [1, 50, 100]) {
+      const { failure } = await resultOf(snapshotStore({}, dropped), "concurrent-commits");
+      assert(failure?.rules.includes("commit-is-never-lost"), `${dropped}: ${failure?.rules}`);
+    }
+  });
+
+  it("a saved run remembers its consistency level, for the `check` command and for the timeline", () =>
+    inTempFolder(async (out) => {
+      const store = snapshotStore({ consistency: "serializable" });
+      const result = await resultOf(store, "concurrent-commits", { out });
+      const command = failureLines(result, PLAIN_PAGE, () => "").at(-1)!.replace(/.* check /, "");
+      assertEquals(command, result.folder);
+      const { code, out: text } = await runCli("check", command);
+      assertEquals([code, /VIOLATED +writer-is-serializable/.test(text)], [1, true], text);
+      const { traces } = await recordings([result.folder!], capturedIo().io);
+      assertEquals(
+        historyOverview(traces![0]!.files[0]!).views[0]!.anomaly?.rule,
+        "writer-is-serializable",
+      );
+    }));
+});
+
+describe("a database that may serve stale reads gets its recovery time to show every commit", () => {
+  it("stale reads that catch up in time are no lost commits, also around rewinds and clones", async () => {
+    const steps =
+      "commit 5; mark v1 m1; commit 5; backtrack v1 m1; clone v1 v2; commit 5; delete v1";
+    assertEquals(rulesOf(await runOf(laggingStore(1500), steps)), []);
+  });
+
+  it("reads that stay stale during a partial partition are no lost commits", async () => {
+    const store = diskStore({}, { consistency: "serializable" });
+    const transact: Adapter["transact"] = (request) => {
+      const reply = store.transact(request) as Reply;
+      const isPartitioned = (store.writer!({ volume: "v1" }) as Reply).node !== "a";
+      const isStale = isPartitioned && request.operations.every(([kind]) => kind === "read");
+      return isStale ? { ...reply, reads: reply.reads!.map(() => []) } : reply;
+    };
+    const steps = "commit 5; mark v1 m1; bridge node1; commit 5; backtrack v1 m1";
+    const run = await runOf({ ...store, transact }, steps);
+    assertEquals([rulesOf(run), run.misses], [[], []]);
+  });
+
+  it("a commit that stays invisible is lost, even if an earlier read has shown it", async () => {
+    // Without a restart, nothing but the wait for the commit can show that it is lost.
+    const { crash: _, ...store } = diskStore({}, { consistency: "serializable" });
+    let isStale = false;
+    const transact: Adapter["transact"] = (request) => {
+      const reply = store.transact(request) as Reply;
+      return isStale && request.volume === "v1"
+        ? { ...reply, reads: reply.reads!.map(() => []) }
+        : reply;
+    };
+    // Every key is read before a deletion, and again at the end.
+    const refuse = () => {
+      isStale = true;
+      return { outcome: "unsupported" } as const;
+    };
+    const steps = "commit 5; clients 0; clone v1 v2; idle v2; delete v1; idle v1";
+    const { violated } = await runOf({ ...store, transact, delete: refuse }, steps);
+    assertEquals(violated.map(({ id }) => id), ["commit-is-never-lost"]);
+    assertStringIncludes(violated[0]!.violation!.so.join(), "a higher recoverySeconds");
+  });
+});
+
+it("a replica that names itself in its replies fails if its reads go back in time", async () => {
+  const store = majorityStore({ replicas: true });
+  let reads = 0;
+  const transact: Adapter["transact"] = (request) => {
+    const reply = store.transact(request) as Reply;
+    if (!request.replica) return reply;
+    reads++;
+    return { ...reply, node: "b", reads: reply.reads!.map((list) => reads % 2 ? list : []) };
+  };
+  assertEquals(rulesOf(await runOf({ ...store, transact }, "commit 50")), [
+    "replica-never-goes-back",
+  ]);
+});

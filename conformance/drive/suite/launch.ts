@@ -1,0 +1,79 @@
+/**
+ * Builds the command that runs a store on the testbed, in the best namespaces that the user has.
+ *
+ * @module
+ */
+import process from "node:process";
+import { fileURLToPath } from "node:url";
+import { ROOT } from "../../cli/installation.ts";
+import { runToEnd } from "../../cli/processes.ts";
+import { commandOf, denoConfig, download } from "../../cli/programs.ts";
+import type { HostTask, StoreSource } from "../host/task.ts";
+import { AdapterError } from "../api/adapter.ts";
+import type { FileSystem } from "../testbed/disk.ts";
+import type { Command } from "../api/define_store.ts";
+import { readableFor } from "./readable.ts";
+import { SETS_OWN_USER } from "../testbed/own_user.ts";
+import { whyNoStrace } from "../testbed/strace.ts";
+import { type Isolation, missingTools, NAMESPACE_TOOLS } from "../testbed/system.ts";
+
+/**
+ * When `drive` dies, so does process 1 of the PID namespace, even if the store's client is blocked.
+ * The kernel then ends all that the testbed has made.
+ */
+const UNSHARE =
+  "setpriv --pdeathsig=KILL unshare --mount --net --pid --fork --kill-child --mount-proc".split(
+    " ",
+  );
+
+/** Process 1 is a shell, because it must reap orphans. The testbed has no route to a proxy. */
+const INIT = ["sh", "-c", 'NO_PROXY="*" no_proxy="*" "$@"; exit $?', "init"];
+
+const PREFIXES: Readonly<Record<Isolation, Command>> = {
+  root: [...UNSHARE, ...INIT],
+  user: [...UNSHARE, "--map-root-user", ...INIT],
+  none: [],
+};
+
+/** The time that a store's file has to load, which may include downloads. */
+const LOAD_MS = 300_000;
+
+/**
+ * Returns the command of an adapter that runs a store on a testbed of its own.
+ *
+ * @throws {AdapterError} If the store's file cannot be imported, or exports no store.
+ */
+export async function testbedCommand(
+  source: StoreSource,
+  fileSystem: FileSystem = "ext4",
+): Promise<Command> {
+  const command = commandOf("host");
+  // The testbed has no route out.
+  if (ROOT.protocol !== "file:") await download(["host", "embed"]);
+  const [lack] = await Promise.all([whyNoStrace(), assertLoads(source, command)]);
+  const isRoot = process.getuid?.() === 0;
+  const isolation = await bestIsolation(isRoot);
+  const outerNamespace = (await runToEnd("readlink", ["/proc/self/ns/mnt"])).stdout.trim();
+  const readable = readableFor(source, denoConfig());
+  const options = { isolation, outerNamespace, fileSystem, isRoot, readable, whyNoStrace: lack };
+  const embed = [...commandOf("embed"), SETS_OWN_USER];
+  const task: HostTask = { job: "serve", source, options, embed };
+  return [...PREFIXES[isolation], ...command, JSON.stringify(task)];
+}
+
+/** Loads a store once outside the testbed, where Deno can download the packages that it needs. */
+async function assertLoads(source: StoreSource, [program, ...args]: Command) {
+  const task = JSON.stringify({ job: "load", source } satisfies HostTask);
+  const { success, stderr } = await runToEnd(program!, [...args, task], { timeout: LOAD_MS });
+  if (success) return;
+  const name = "url" in source ? fileURLToPath(source.url) : "the store";
+  throw new AdapterError(`cannot load ${name}: ${stderr.trim()}`);
+}
+
+/** Root takes no user namespace, in which the store would keep the file access of root. */
+async function bestIsolation(isRoot: boolean): Promise<Isolation> {
+  if (process.platform !== "linux" || missingTools(NAMESPACE_TOOLS)) return "none";
+  const isolation = isRoot ? "root" : "user";
+  const [program, ...args] = PREFIXES[isolation];
+  return (await runToEnd(program!, [...args, "true"])).success ? isolation : "none";
+}

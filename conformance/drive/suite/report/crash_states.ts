@@ -1,0 +1,77 @@
+/**
+ * What a report says about crash states: how many were tried, the cause of a failure, and the notes.
+ *
+ * @module
+ */
+import { countOf, formatCount, printable, type Row } from "../../../cli/terminal.ts";
+import type { CrashCause } from "../../crash_states/cause.ts";
+import { isBinding, type Tier } from "../../crash_states/persistence.ts";
+import type { CrashStates } from "../result.ts";
+import type { DriveReport } from "./report.ts";
+
+/** The crash of each tier. */
+const CRASHES: Readonly<Record<Tier, string>> = {
+  kill: "a kill",
+  lost: "a power cut",
+  torn: "a power cut that tears a write",
+  zeros: "a power cut that leaves zeros inside an append, which file systems hardly do",
+  posix: "a power cut that only POSIX allows, and neither ext4 nor XFS",
+};
+
+/** How much a search has covered: `a sample of 400 of 1,250 states at 96 points`. */
+export function extentText({ points, states, checked, isSampled }: CrashStates): string {
+  const all = `${countOf(states, "state")} at ${countOf(points, "point")}`;
+  if (checked === states) return `all ${all}`;
+  const part = `${formatCount(checked)} of ${all}`;
+  return isSampled ? `a sample of ${part}` : `${part}; the rest are like one that is reported`;
+}
+
+/** The cause of a failure, how to fix it, and the other causes that the search has found. */
+export function causeRows(crash: CrashCause, search: CrashStates | undefined): Row[] {
+  const { tier, cause, when, after, fix } = crash;
+  const others = (search?.otherFailures ?? []).map((other) =>
+    `${summaryOf(other)}${other.folder ? `; see ${other.folder}` : ""}`
+  );
+  return [
+    ["First", after === undefined ? [] : printable(after)],
+    ["Crash", `${CRASHES[tier]}, ${when}`],
+    ["Cause", printable(cause)],
+    ["Fix", printable(fix)],
+    ["Others", others],
+  ];
+}
+
+function summaryOf({ rule, cause, when }: CrashCause): string {
+  return printable(`${rule} ${when}: ${cause}`);
+}
+
+function noteText(note: CrashCause): string {
+  const why = isBinding(note.tier)
+    ? "nothing was committed yet"
+    : `this needs ${CRASHES[note.tier]}`;
+  return `${summaryOf(note)}. It is no failure, because ${why}. Fix: ${printable(note.fix)}.`;
+}
+
+/** By which methods power cuts were tested, and the notes of all scenarios, one for each fix. */
+export function crashStateRows({ scenarios, faults }: DriveReport): Row[] {
+  const searches = scenarios.flatMap(({ crashStates }) => crashStates ?? []);
+  if (searches.length === 0) return [];
+  const sum = (field: "folders" | "points" | "checkedInRecovery") =>
+    searches.reduce((all, search) => all + search[field], 0);
+  const cuts = faults.find(({ name }) => name === "power cut")?.count ?? 0;
+  const methods = [
+    `crash states from recorded system calls: ${countOf(sum("folders"), "different folder")} at ` +
+    `${countOf(sum("points"), "point")}, with ${
+      countOf(sum("checkedInRecovery"), "state")
+    } in recovery`,
+  ];
+  if (searches.some(({ isSampled }) => isSampled)) {
+    methods.push("only a sample; --states N tries more");
+  }
+  if (cuts > 0) methods.push(`${countOf(cuts, "power cut")} of a real file system`);
+  const notes = Map.groupBy(
+    searches.flatMap(({ notes }) => notes),
+    ({ tier, fix }) => isBinding(tier) ? "creation" : fix.replace(/\d+/g, "N"),
+  );
+  return [["Method", methods], ["Notes", [...notes.values()].map(([note]) => noteText(note!))]];
+}

@@ -1,0 +1,172 @@
+/**
+ * The explanation of a failed run: the anomaly, what was lost, the state of the nodes, and how to see
+ * it again.
+ *
+ * @module
+ */
+import { join } from "node:path";
+import { violatedIn } from "../../../check/report/report.ts";
+import { redoubt } from "../../../cli/installation.ts";
+import {
+  countOf,
+  formatCount,
+  type Page,
+  printable,
+  type Row,
+  shellQuoted,
+  unwrappedRow,
+} from "../../../cli/terminal.ts";
+import {
+  titleOf,
+  type Violation,
+  violationInTrace,
+  violationLines,
+} from "../../../check/report/violation.ts";
+import { REQUEST_FAULTS } from "../../testbed/faults/of_requests.ts";
+import type { ChangedFile, NodeReport } from "../../api/adapter.ts";
+import type { Failure, ScenarioResult } from "../result.ts";
+import { DISKS } from "../../run/folder.ts";
+import type { Recurrence, Shrunk } from "../../schedule/shrink.ts";
+import { variantText } from "../../schedule/variety.ts";
+import { causeRows } from "./crash_states.ts";
+import { dutiesFor } from "./duties.ts";
+
+/** The most steps that a failure shows. Its folder has all. */
+const STEPS_SHOWN = 80;
+/** How many of a node's last log lines a failure shows, if the node has exited and if it has not. */
+const LOG_LINES = { exited: 6, running: 2 };
+/** How many characters of a log line a failure shows. */
+const LOG_COLUMNS = 160;
+/** The most changed files that a failure shows. */
+const FILES_SHOWN = 8;
+
+const MISTAKE_IN_FILE = "a mistake in the store's file, which would look the same:";
+
+/** The steps of a schedule in one line. */
+export function scheduleText(steps: readonly string[]): string {
+  const omitted = steps.length - STEPS_SHOWN;
+  const shown = omitted > 1 ? [`(${omitted} earlier steps)`, ...steps.slice(omitted)] : steps;
+  return shown.join("; ") || "no step";
+}
+
+/** Says how often a schedule has failed: `3 of 5 times`. */
+export function recurrenceText({ runs, failures }: Recurrence): string {
+  return `${failures} of ${countOf(runs, "time")}`;
+}
+
+function shrunkText({ steps }: Failure, { from, isMinimal, again }: Shrunk): string {
+  const size = `from ${from} to ${countOf(steps.length, "step")}`;
+  return `${size}${isMinimal ? ", none of which can be left out" : "; fewer may do"}. ` +
+    `Run again, it failed ${recurrenceText(again)}.`;
+}
+
+function nodeLines({ name, exit, log = [] }: NodeReport): string[] {
+  const lines = [...new Set(log)].slice(-(exit ? LOG_LINES.exited : LOG_LINES.running))
+    .map((line) => `${name}: ${printable(line.slice(0, LOG_COLUMNS))}`);
+  return exit ? [`${name} has ended with ${printable(exit)}`, ...lines] : lines;
+}
+
+function changeText({ path, before, after }: ChangedFile): string {
+  const size = (bytes: number | undefined) =>
+    bytes === undefined ? "absent" : countOf(bytes, "byte");
+  return `${printable(path)}: ${size(before)} before, ${size(after)} after`;
+}
+
+/** The files that power cuts have changed, those of later cuts first. */
+function cutLines(nodes: readonly NodeReport[]): string[] {
+  const changes = nodes.flatMap(({ name, cuts = [] }) =>
+    cuts.flatMap((files, i) => {
+      const cut = cuts.length > 1 ? `cut ${i + 1} of ${name}` : name;
+      return files.map((file) => ({ age: cuts.length - i, text: `${cut}, ${changeText(file)}` }));
+    })
+  );
+  const lines = changes.sort((a, b) => a.age - b.age).map(({ text }) => text);
+  if (lines.length > FILES_SHOWN) {
+    return [...lines.slice(0, FILES_SHOWN), `and ${formatCount(lines.length - FILES_SHOWN)} more`];
+  }
+  const hasCut = nodes.some(({ cuts = [] }) => cuts.length > 0);
+  return lines.length === 0 && hasCut ? ["no file has changed its size, or come or gone"] : lines;
+}
+
+function evidenceRows(failure: Failure, isHarm: boolean): Row[] {
+  const { values, protocol, commits, nodes, bucket } = failure;
+  const causes = isHarm && protocol ? violatedIn(protocol).slice(0, 1) : [];
+  const broken = causes.map((one) =>
+    `${titleOf(one)}: ${printable(one.violation!.why)} (${protocol!.file}:${one.violation!.line})`
+  );
+  const duties = dutiesFor(failure);
+  const all = countOf(commits, "acknowledged commit");
+  return [
+    ["Lost", values.lost ? `${formatCount(values.lost)} of ${all}` : []],
+    ["Protocol", broken],
+    ["Clients", values.verdict === "violated" ? [] : "saw nothing wrong in this run"],
+    ["Power cut", cutLines(nodes)],
+    ["Requests", bucket?.writes.map(printable) ?? []],
+    ["Usual fix", REQUEST_FAULTS.find(({ name }) => failure.chain.includes(name))?.fix ?? []],
+    ["Logs", nodes.flatMap(nodeLines)],
+    // Only a store on the testbed has a file, and only that reports its nodes.
+    ["Rule out", duties.length > 0 && nodes.length > 0 ? [MISTAKE_IN_FILE, ...duties] : []],
+  ];
+}
+
+type Failed = Pick<ScenarioResult, "failure" | "folder" | "replays" | "crashStates">;
+
+/** Explains a failure by its first rule. */
+export function explanationOf(
+  { failure, folder, replays, crashStates }: Failed,
+  replayOf?: (folder: string) => string,
+): Violation {
+  const { rules: [rule], values, protocol, steps, seed, variant, shrunk, nodes, crash } = failure!;
+  const isHarm = violatedIn(values).some(({ id }) => id === rule);
+  const { consistency, ...report } = isHarm ? values : protocol!;
+  // A stall or a missing quorum is no matter of the consistency level.
+  const hasLevels = consistency && !consistency.passesAt.includes(consistency.level);
+  const file = {
+    ...report,
+    ...hasLevels && { consistency },
+    file: join(folder ?? "", report.file),
+  };
+  const all = violatedIn(file);
+  const first = all.find(({ id }) => id === rule)!;
+  const violation = violationInTrace(file, first, all.filter((one) => one !== first));
+  const isAfterRestart = isHarm && first.violation!.line > failure!.endOfSchedule;
+  const ending = isAfterRestart ? ", then the restart and the restores that end every run" : "";
+  const disks = nodes.length > 0 && failure!.bucket === undefined
+    ? `, with the contents of the disks in ${DISKS}/`
+    : "";
+  return {
+    ...violation,
+    argument: [
+      ...violation.argument,
+      ...evidenceRows(failure!, isHarm),
+      ...crash ? causeRows(crash, crashStates) : [],
+    ],
+    steps: [
+      ["Schedule", `${scheduleText(steps)}${ending} (seed ${seed})`],
+      ["Variant", variant ? variantText(variant) : []],
+      ["Replayed", replays ? `it failed ${recurrenceText(replays)}` : []],
+      ["Shrunk", shrunk ? shrunkText(failure!, shrunk) : []],
+      ["Kept in", folder ? `${folder}${disks}` : []],
+    ],
+    replay: folder && replayOf?.(folder),
+  };
+}
+
+/** Formats a failure. */
+export function failureLines(
+  result: Failed,
+  page: Page,
+  replayOf?: (folder: string) => string,
+): string[] {
+  const lines = violationLines(explanationOf(result, replayOf), page);
+  const { folder, failure, crashStates } = result;
+  if (folder === undefined || replayOf === undefined) return lines;
+  const open = replayOf(folder).replace("--replay", "--open --replay");
+  const hasState = failure!.crash !== undefined && crashStates !== undefined;
+  return [...lines, ...hasState ? [unwrappedRow("Open", open, page)] : [], checkRow(folder, page)];
+}
+
+/** The command that checks a saved run again. */
+export function checkRow(folder: string, page: Page): string {
+  return unwrappedRow("Check", redoubt(`check ${shellQuoted(folder)}`), page);
+}

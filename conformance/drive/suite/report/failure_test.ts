@@ -1,0 +1,81 @@
+import { assert, assertEquals, assertMatch } from "@std/assert";
+import { describe, it } from "@std/testing/bdd";
+import { capturedIo, PLAIN_PAGE } from "../../../cli/terminal.ts";
+import { inTempFolder } from "../../../cli/testing/commands.ts";
+import { losingStore } from "../../testing/losing_stores.ts";
+import { diskStore, resultOfSchedule } from "../../testing/stores.ts";
+import type { Adapter } from "../../api/adapter.ts";
+import { failureLines } from "./failure.ts";
+import { printedProgress } from "./progress.ts";
+
+/** A node that has exited after a power cut, and whose disk has one file. */
+const inspect: Adapter["inspect"] = ({ keep }) => {
+  if (keep !== undefined) {
+    Deno.mkdirSync(`${keep}/a`, { recursive: true });
+    Deno.writeTextFileSync(`${keep}/a/wal`, "half a record");
+  }
+  const cuts = [[{ path: "wal", before: 4096, after: 13 }, { path: "index", before: 1 }]];
+  const log = ["opening", "bad checksum"];
+  return {
+    outcome: "ok",
+    nodes: [{ name: "a", hasWritten: true, exit: "exit code 3", log, cuts }],
+  };
+};
+
+const LOSS = "clients 0; commit 3; cut-power node1";
+
+describe("a failure explains itself", () => {
+  it("a loss says how much is lost, what the cut did to the files, and how each node ended", () =>
+    inTempFolder(async (out) => {
+      const result = await resultOfSchedule({ ...losingStore(["cut-power"]), inspect }, LOSS, {
+        out,
+      });
+      const text = failureLines(result, PLAIN_PAGE).join("\n");
+      assertMatch(text, /Lost +3 of \d+ acknowledged commits/);
+      assertMatch(text, /Power cut +a, wal: 4,096 bytes before, 13 bytes after\n/);
+      assertMatch(text, /a, index: 1 byte before, absent after\n/);
+      assertMatch(text, /Logs +a has ended with exit code 3\n +a: opening\n +a: bad checksum\n/);
+      assertEquals(Deno.readTextFileSync(`${result.folder}/disks/a/wal`), "half a record");
+    }));
+
+  it("a stall names the nodes that have exited, and does not say that all are in service", async () => {
+    const store = diskStore();
+    let hasExited = false;
+    const exiting: Adapter = {
+      ...store,
+      inspect,
+      maintain(request) {
+        hasExited = true;
+        return store.maintain!(request);
+      },
+      transact: (request) => hasExited ? { outcome: "failed" } : store.transact(request),
+    };
+    const result = await resultOfSchedule(exiting, "commit 5; maintain v1 all; commit 5");
+    const text = failureLines(result, PLAIN_PAGE).join("\n");
+    assertMatch(text, /Given +no fault was in force\n +a has ended with exit code 3\n/);
+    assert(!text.includes("in service"), text);
+  });
+
+  it("a failure without a fault names the duties of the store's file, and one after a fault does not", async () => {
+    const textOf = async (cause: string, schedule: string) => {
+      const result = await resultOfSchedule({ ...losingStore([cause]), inspect }, schedule);
+      return failureLines(result, PLAIN_PAGE).join("\n");
+    };
+    const unprovoked = await textOf("maintain", "commit 3; maintain v1 all");
+    assertMatch(unprovoked, /Rule out +a mistake in the store's file.*\n +No fault came first/);
+    assert(!(await textOf("cut-power", LOSS)).includes("Rule out"));
+  });
+
+  it("five failures are explained, and a later one only if it violates another rule", async () => {
+    const loss = await resultOfSchedule(losingStore(["cut-power"]), LOSS);
+    const neverRestarting: Adapter = { ...diskStore(), restart: () => ({ outcome: "failed" }) };
+    const stall = await resultOfSchedule(neverRestarting, LOSS);
+    const { io, written } = capturedIo();
+    const progress = printedProgress(io, 7, false, () => "");
+    for (const result of [...Array(6).fill(loss), stall]) progress.onResult(result);
+    assertEquals(written.out.match(/(?<=VIOLATED +)\S+/g), [
+      ...Array(5).fill("commit-is-never-lost"),
+      "store-makes-progress",
+    ]);
+  });
+});

@@ -1,0 +1,163 @@
+/**
+ * The results of a suite as one report, with a verdict for each mechanism.
+ *
+ * @module
+ */
+import type { Level } from "../../../../spec/history/mod.ts";
+import { type KnownFailure, NEEDS_ROOT, type Store } from "../../api/adapter.ts";
+import { decisiveRules, type ScenarioResult, type Verdict } from "../result.ts";
+import { ACTIONS } from "../../schedule/actions.ts";
+import { type Mechanism, MECHANISMS, type Scenario } from "../../schedule/scenario.ts";
+import { lackFor, whyUnavailable } from "../../schedule/support.ts";
+
+/** What `drive --json` prints. */
+export interface DriveReport {
+  readonly version: 1;
+  /** The name of the store, unless the adapter did not start. */
+  readonly store?: string;
+  /** The level at which the histories were checked, unless the adapter did not start. */
+  readonly consistency?: Level;
+  /** What the S3 server gets wrong, if the store has a bucket. */
+  readonly serverFlaws?: readonly string[];
+  /** Whose rights the store had, if the adapter can tell. */
+  readonly runsAs?: string;
+  /**
+   * The worst verdict. It is `unknown` if every scenario is skipped or one was not run, and `error` if
+   * there is an `error`.
+   */
+  readonly verdict: Verdict | "error";
+  /** The adapter's error that ended the suite. */
+  readonly error?: string;
+  /** The scenarios that have no result, because of an error, an interrupt or `--fail-fast`. */
+  readonly notRun: readonly string[];
+  readonly mechanisms: readonly { readonly name: Mechanism; readonly verdict: Verdict }[];
+  /** Every kind of fault, so that a pass says what it is worth. */
+  readonly faults: readonly ReportedFault[];
+  /** The store's claims that this machine could not test. */
+  readonly untested: readonly UntestedClaim[];
+  readonly scenarios: readonly ScenarioResult[];
+}
+
+/** A kind of fault in a report. */
+export interface ReportedFault {
+  readonly name: string;
+  /** How often the fault happened in the runs that count. */
+  readonly count: number;
+  /** Why the fault never happened. */
+  readonly untested?: string;
+}
+
+/** Faults that the store claims to survive, and that this machine lacks for one reason. */
+export interface UntestedClaim {
+  readonly faults: readonly string[];
+  /** What would test them. */
+  readonly reason: string;
+  /** The words for `--skip` that leave them out. */
+  readonly groups: readonly string[];
+}
+
+/** The verdicts, worst first. */
+export const BY_SEVERITY: readonly Verdict[] = [
+  "failed",
+  "unknown",
+  "untested",
+  "expected",
+  "passed",
+  "skipped",
+];
+
+function worstOf(scenarios: readonly ScenarioResult[]): Verdict {
+  return BY_SEVERITY.find((one) => scenarios.some(({ verdict }) => verdict === one)) ?? "skipped";
+}
+
+/** The results that count for a mechanism. */
+export function testing(mechanism: Mechanism, all: readonly ScenarioResult[]): ScenarioResult[] {
+  return all.filter(({ mechanisms }) => mechanisms.includes(mechanism));
+}
+
+/** What a suite has found so far. */
+export interface Findings {
+  /** Absent if the adapter did not start. */
+  readonly store?: Store | undefined;
+  readonly results: readonly ScenarioResult[];
+  /** The message of the adapter's error that ended the suite. */
+  readonly error?: string | undefined;
+}
+
+/**
+ * The report on some scenarios.
+ *
+ * @param command The command line of the run, for the advice to repeat it as root.
+ */
+export function driveReport(
+  selected: readonly Scenario[],
+  { store, results, error }: Findings,
+  command: string,
+): DriveReport {
+  const resultOf = ({ name }: Scenario) => results.find((one) => one.name === name);
+  const scenarios = withoutBystanders(selected.flatMap((one) => resultOf(one) ?? []));
+  const notRun = selected.filter((one) => !resultOf(one)).map(({ name }) => name);
+  const worst = worstOf(scenarios);
+  const isOpen = worst === "skipped" || worst !== "failed" && notRun.length > 0;
+  const runsAs = scenarios.find((one) => one.runsAs)?.runsAs;
+  const serverFlaws = scenarios.find((one) => one.serverFlaws)?.serverFlaws;
+  return {
+    version: 1,
+    ...store && { store: store.name, consistency: store.consistency },
+    ...serverFlaws && { serverFlaws },
+    ...runsAs && { runsAs },
+    verdict: error ? "error" : isOpen ? "unknown" : worst,
+    ...error && { error },
+    notRun,
+    mechanisms: MECHANISMS.map((name) => ({ name, verdict: worstOf(testing(name, scenarios)) })),
+    faults: store ? faultsOf(scenarios, store) : [],
+    untested: store ? untestedClaims(scenarios, store, command) : [],
+    scenarios,
+  };
+}
+
+/**
+ * A rule that the store violates without any fault or action needs no other mechanism, so in every
+ * scenario it counts against ordered commit alone.
+ */
+function withoutBystanders(results: readonly ScenarioResult[]): ScenarioResult[] {
+  const unprovoked = new Set(results.flatMap(({ failure }) => failure?.unprovoked ?? []));
+  return results.map((one) =>
+    one.failure && decisiveRules(one.failure).every((rule) => unprovoked.has(rule))
+      ? { ...one, mechanisms: ["ordered commit"] }
+      : one
+  );
+}
+
+function faultsOf(scenarios: readonly ScenarioResult[], store: Store): ReportedFault[] {
+  return [...Map.groupBy(ACTIONS, ({ title }) => title)].map(([name, actions]) => {
+    const counts = scenarios.flatMap(({ faults }) => actions.map((one) => faults[one.name] ?? 0));
+    const count = counts.reduce((sum, one) => sum + one, 0);
+    if (count > 0) return { name, count };
+    const untested = whyUnavailable(actions[0]!.name, store) ?? lackFor(actions[0]!.name, store);
+    return { name, count, untested: untested ?? "in no scenario that ran" };
+  });
+}
+
+function untestedClaims(scenarios: readonly ScenarioResult[], store: Store, command: string) {
+  const names = scenarios.flatMap(({ untested = [] }) => untested);
+  const actions = ACTIONS.filter(({ name }) => names.includes(name));
+  return [...Map.groupBy(actions, ({ name }) => lackFor(name, store)!)].map(([lack, all]) => ({
+    faults: [...new Set(all.map(({ title }) => title))],
+    reason: lack === NEEDS_ROOT ? `${lack}; run: sudo env "PATH=$PATH" ${command}` : lack,
+    groups: [...new Set(all.map(({ group }) => group))],
+  }));
+}
+
+/** The known failures whose chain a schedule had, each with the scenarios that have shown it. */
+export function knownFailuresIn(scenarios: readonly ScenarioResult[]) {
+  const all = new Map<string, KnownFailure & { readonly shownBy: ScenarioResult[] }>();
+  for (const scenario of scenarios) {
+    for (const { happened, ...known } of scenario.expected ?? []) {
+      const key = JSON.stringify(known);
+      if (!all.has(key)) all.set(key, { ...known, shownBy: [] });
+      if (happened) all.get(key)!.shownBy.push(scenario);
+    }
+  }
+  return [...all.values()];
+}

@@ -1,0 +1,182 @@
+import { assert, assertEquals, assertMatch } from "@std/assert";
+import { describe, it } from "@std/testing/bdd";
+import { PLAIN_PAGE } from "../../../cli/terminal.ts";
+import { diskStore, majorityStore } from "../../testing/stores.ts";
+import { snapshotStore } from "../../testing/weak_stores.ts";
+import { runScenarios } from "../jobs.ts";
+import { type Adapter, NEEDS_ROOT } from "../../api/adapter.ts";
+import { selectScenarios } from "../../schedule/select.ts";
+import { failureLines } from "./failure.ts";
+import { driveReport } from "./report.ts";
+import { testCaseOf } from "./test_cases.ts";
+import { driveReportText } from "./text.ts";
+
+async function reportOn(adapter: Adapter, ...names: string[]) {
+  const options = { seed: 1, runs: 1 };
+  const scenarios = selectScenarios(names);
+  const report = driveReport(
+    scenarios,
+    await runScenarios(adapter, scenarios, options),
+    "drive mine",
+  );
+  const fault = (title: string) => report.faults.find(({ name }) => name === title);
+  return { report, fault, text: driveReportText(report, PLAIN_PAGE) };
+}
+
+/** The lines of a text, each joined with the lines into which it was wrapped. */
+const unwrapped = (text: string) => text.trimEnd().replaceAll(/\n {14}/g, " ").split("\n");
+
+describe("the fault-injection report says which faults were injected, and why the others were not", () => {
+  it("the fault-injection report counts faults by type, with one-way partitions in either direction as one", async () => {
+    const names = ["power-cut-under-load", "writer-cannot-send", "writer-cannot-receive"];
+    const { text } = await reportOn(diskStore(), ...names);
+    assertMatch(text, /^ {2}Faults +one-way partition 2, power cut 2$/m);
+  });
+
+  it("the fault-injection report gives the reason for each type of fault that was not tested", async () => {
+    const hello = { survivesPowerCuts: false, unavailable: { isolate: "needs nft" } };
+    const { text } = await reportOn(diskStore({}, hello), "node-down", "power-cut-under-load");
+    assertEquals(unwrapped(text.slice(text.indexOf("  Faults"))), [
+      "  Faults    crash 3",
+      "  Without   maintenance, wiped disk, complete partition, partial partition, one-way partition, " +
+      "full disk, change of members, interrupted operation: in no scenario that ran",
+      "            clean close: the adapter has no shut-down",
+      "            pause: the adapter has no pause",
+      "            isolation: needs nft",
+      "            power cut, failed sync: the store does not claim to survive power cuts",
+      "            damaged file: off unless --damage-files is given",
+      "            disk snapshot, older disk: the store does not claim to survive a disk with older contents",
+      "            crash state, fault of a request: the store is not on the testbed",
+      "            stale connection: the adapter has no connections",
+    ]);
+  });
+
+  it("the fault-injection report lists faults that need root on one line, with the command to run them", async () => {
+    const store = diskStore({}, {
+      untestable: { "cut-power": NEEDS_ROOT, "fill-disk": NEEDS_ROOT },
+    });
+    const { report, text } = await reportOn(
+      store,
+      "node-down",
+      "power-cut-under-load",
+      "disk-full",
+    );
+    assertEquals(report.verdict, "untested");
+    assertEquals(text.split("\n").filter((line) => line.includes("sudo")), [
+      '  Untested  power cut, full disk: needs root; run: sudo env "PATH=$PATH" drive mine',
+    ]);
+    assertMatch(text, /add --allow-unknown or --skip\s+power-cuts,disk-faults$/m);
+  });
+
+  it("the report sums up skipped scenarios in one line for each reason", async () => {
+    const { text } = await reportOn(majorityStore(), "clones", "replica-reads");
+    const lines = text.split("\n").filter((line) => line.startsWith("  skipped"));
+    const reasons = lines.map((line) => line.split(/ {2,}/).at(-1));
+    assertEquals(reasons, [...new Set(reasons)]);
+    assertMatch(lines[0]!, /^ {2}skipped +\d\d scenarios +the adapter has no clone$/);
+    assertMatch(text, /^ {2}skipped +replica-reads +the store has no replicas$/m);
+  });
+
+  it("a power-cut test is never reported as passed unless the database adapter confirms the power cut", async () => {
+    const cases = [
+      ["unsupported", "power-cut-after-creation"],
+      ["unknown", "power-cut-after-creation"],
+      ["failed", "random-power-cuts"],
+    ] as const;
+    for (const [outcome, scenario] of cases) {
+      const store = { ...diskStore(), "cut-power": () => ({ outcome }) };
+      const { report, fault, text } = await reportOn(store, scenario);
+      assertEquals([report.verdict, fault("power cut")!.count], ["unknown", 0]);
+      assert(!text.includes("passed"), text);
+    }
+  });
+});
+
+it("a rule that a database violates without any fault is not blamed on its rewinds or clones", async () => {
+  const store = snapshotStore({ consistency: "serializable" });
+  const { report, text } = await reportOn(store, "concurrent-commits", "backtrack", "clones");
+  const failed = report.mechanisms.filter(({ verdict }) => verdict === "failed");
+  assertEquals(failed.map(({ name }) => name), ["ordered commit"]);
+  assertMatch(text, /backtrack +passed/);
+});
+
+it("a database that no restart brings back is not blamed for its rewinds or clones, and the report names the restart", async () => {
+  const store = diskStore();
+  let isBroken = false;
+  const { report } = await reportOn(
+    {
+      ...store,
+      reset: (request) => {
+        isBroken = false;
+        return store.reset(request);
+      },
+      crash: (request) => {
+        isBroken = true;
+        return store.crash!(request);
+      },
+      transact: (request) => isBroken ? { outcome: "failed" } : store.transact(request),
+    },
+    "concurrent-commits",
+    "backtrack-to-a-mark",
+  );
+  const failed = report.mechanisms.filter(({ verdict }) => verdict === "failed");
+  assertEquals(failed.map(({ name }) => name), ["ordered commit"]);
+  const text = failureLines(report.scenarios[0]!, PLAIN_PAGE).join(" ").replaceAll(/ +/g, " ");
+  assertMatch(text, /then the restart and the restores that end every run/);
+});
+
+describe("the fault-injection report distinguishes a database's known failures from new ones", () => {
+  const knownFailures = [
+    { kind: "stall", after: ["mark", "cut-power"], cause: "It does not sync its marks." },
+  ] as const;
+  const store = () => diskStore({ unsynced: ["mark", "first-commit"] }, { knownFailures });
+
+  it("a known failure is reported as 'expected', with its chain, its scenarios and its cause", async () => {
+    const { report, text } = await reportOn(store(), "power-cut-after-mark", "node-down");
+    assertEquals(report.verdict, "expected");
+    assertMatch(
+      text,
+      /Expected +stall after mark cut-power, in power-cut-after-mark\n +Cause +It does not sync its marks\./,
+    );
+    assertEquals(report.scenarios.map((one) => testCaseOf(one).outcome), ["passed", "skipped"]);
+  });
+
+  it("an unexpected failure fails a fault-injection run even if the database also has known failures", async () => {
+    const names = ["power-cut-after-mark", "power-cut-after-first-commit"];
+    assertEquals((await reportOn(store(), ...names)).report.verdict, "failed");
+  });
+
+  it("with `--expect`, the report suggests the chain of a new failure as a line for that file", async () => {
+    const scenarios = selectScenarios(["power-cut-after-first-commit"]);
+    const findings = await runScenarios(store(), scenarios, { seed: 1, shrinkSeconds: 1 });
+    assertMatch(
+      driveReportText(driveReport(scenarios, findings, ""), PLAIN_PAGE, "known.txt"),
+      /to known.txt:\n {2}loss after cut-power\n/,
+    );
+  });
+
+  it("a known failure that does not happen is reported, and the run still passes", async () => {
+    const fixed = diskStore({}, { knownFailures });
+    const { report, text } = await reportOn(fixed, "power-cut-after-mark");
+    assertEquals(report.verdict, "passed");
+    assertMatch(text, /Not seen +the known stall after mark cut-power/);
+  });
+
+  it("a known failure is shown with the command that explains it", async () => {
+    const { report } = await reportOn(store(), "power-cut-after-mark");
+    const scenarios = report.scenarios.map((one) => ({ ...one, folder: "kept" }));
+    const text = driveReportText({ ...report, scenarios }, PLAIN_PAGE);
+    assertMatch(text, /its marks\.\n +Check +.* check kept\n/);
+  });
+
+  it("the JSON fault-injection report lists the injected faults, and the cause of a known failure", async () => {
+    const { report, fault } = await reportOn(store(), "power-cut-after-mark");
+    const { scenarios: [scenario] } = JSON.parse(JSON.stringify(report));
+    assertEquals([fault("crash"), fault("power cut")], [
+      { name: "crash", count: 0, untested: "in no scenario that ran" },
+      { name: "power cut", count: 1 },
+    ]);
+    assertEquals(scenario.faults, { mark: 1, "cut-power": 1 });
+    assertEquals(scenario.expected, [{ ...knownFailures[0], happened: true }]);
+  });
+});

@@ -1,0 +1,119 @@
+/**
+ * The result of a scenario, as plain JSON.
+ *
+ * @module
+ */
+import type { FileReport } from "../../check/report/report.ts";
+import type { CrashCause } from "../crash_states/cause.ts";
+import type { BucketReport, KnownFailure, NodeReport } from "../api/adapter.ts";
+import type { Plan } from "../schedule/plan.ts";
+import type { Mechanism } from "../schedule/scenario.ts";
+import type { Recurrence, Shrunk } from "../schedule/shrink.ts";
+
+/**
+ * - `passed`: the scenario's faults have happened, and no rule is violated.
+ * - `failed`: a rule is violated.
+ * - `expected`: rules are violated, but only through known failures.
+ * - `unknown`: nothing committed, a step did not happen, or a required rule was not triggered.
+ * - `untested`: the store claims what the scenario tests, but this machine lacks one of its faults.
+ * - `skipped`: the store does not claim what the scenario tests.
+ */
+export type Verdict = "passed" | "failed" | "expected" | "unknown" | "untested" | "skipped";
+
+/** The run that failed a scenario. */
+export interface Failure extends Omit<Plan, "steps"> {
+  /** The text of each step. */
+  readonly steps: readonly string[];
+  /** The faults and operations of the schedule, in order. */
+  readonly chain: readonly string[];
+  /**
+   * The names of the violated rules: those that no known failure excuses first, and otherwise those of
+   * the client history before those of the protocol.
+   */
+  readonly rules: readonly string[];
+  /** Those of the `rules` that no known failure excuses. */
+  readonly unexpected: readonly string[];
+  /** Those of the `rules` that were violated before any fault, action or new writer. */
+  readonly unprovoked: readonly string[];
+  /** The number of commits that the run acknowledged. */
+  readonly commits: number;
+  /** The last history line before the restart with which every run ends. */
+  readonly endOfSchedule: number;
+  /** The verdicts on the history. */
+  readonly values: FileReport;
+  /** The verdicts on the protocol events, if the adapter passed them along. */
+  readonly protocol?: FileReport;
+  /** What has become of each node, if the adapter can tell. */
+  readonly nodes: readonly NodeReport[];
+  /** What has happened in the run's bucket, if the store has one. */
+  readonly bucket?: BucketReport;
+  /** Present if the run was shrunk. */
+  readonly shrunk?: Shrunk;
+  /** Present if the history is that of a crash state. */
+  readonly crash?: CrashCause;
+}
+
+/** The search through the crash states of a scenario. */
+export interface CrashStates {
+  /** The number of moments at which the store could crash, and of the states that it could leave. */
+  readonly points: number;
+  readonly states: number;
+  /** How many states were checked, and how many different folders were opened for them. */
+  readonly checked: number;
+  readonly folders: number;
+  /** True if states were left out that could have shown something new. */
+  readonly isSampled: boolean;
+  /** How many recoveries were recorded, and how many of the checked states are crashes in those. */
+  readonly recoveries: number;
+  readonly checkedInRecovery: number;
+  /** The violations that do not fail the scenario: in unlikely states, or before the first commit. */
+  readonly notes: readonly CrashCause[];
+  /** The failures with other causes than that of the scenario's `failure`. */
+  readonly otherFailures: readonly (CrashCause & { readonly folder?: string })[];
+}
+
+/** The rules that decide the verdict on a failure: the unexpected ones, or else all. */
+export function decisiveRules({ rules, unexpected }: Failure): readonly string[] {
+  return unexpected.length > 0 ? unexpected : rules;
+}
+
+/** The result of a scenario. */
+export interface ScenarioResult {
+  /** The name of the scenario. */
+  readonly name: string;
+  /** The name of the store. */
+  readonly store: string;
+  /** The mechanisms that the verdict counts for. A pass or a failure needs a run that used them. */
+  readonly mechanisms: readonly Mechanism[];
+  readonly verdict: Verdict;
+  /** Why the scenario is unknown, untested or skipped. */
+  readonly reason?: string;
+  /** The number of runs that count towards the verdict: those that passed or violated a rule. */
+  readonly runs: number;
+  /** For a scenario that enumerates its schedules, those that have run. */
+  readonly reached?: string;
+  /** The number of commits acknowledged in the counted runs. */
+  readonly commits: number;
+  /** How often each fault and each operation happened in the counted runs. */
+  readonly faults: Readonly<Record<string, number>>;
+  /** How many counted runs had each variant and each kind: `{ "layout=index": 3, "mark:full": 1 }`. */
+  readonly variants?: Readonly<Record<string, number>>;
+  /** True if the store has kept no padding, so that no value spanned pages and few writes could tear. */
+  readonly lacksLargeValues?: true;
+  /** The faults of the schedules that this machine could not run. */
+  readonly untested?: readonly string[];
+  /** The known failures whose chain a schedule had, and whether a run has shown each. */
+  readonly expected?: readonly (KnownFailure & { readonly happened: boolean })[];
+  /** The failing run, if the verdict is `failed` or `expected`. */
+  readonly failure?: Failure;
+  /** Present if the scenario has tried crash states. */
+  readonly crashStates?: CrashStates;
+  /** For a replay: how often it ran, and how often it violated a rule. */
+  readonly replays?: Recurrence;
+  /** What the S3 server gets wrong, if the store has a bucket. */
+  readonly serverFlaws?: readonly string[];
+  /** Whose rights the store had, if the adapter can tell. */
+  readonly runsAs?: string;
+  /** The folder in which the scenario's run is saved. */
+  readonly folder?: string;
+}

@@ -1,0 +1,370 @@
+/**
+ * Runs scenarios on one adapter, gives each a verdict, and shrinks the first failure.
+ *
+ * @module
+ */
+import { countOf } from "../../cli/terminal.ts";
+import { type Cause, causeOf, violatedOfKind } from "./cause.ts";
+import { openSaved, withCrashStates } from "./crash_result.ts";
+import type { StoreSource } from "../host/task.ts";
+import { testbedCommand } from "./launch.ts";
+import { AdapterError, type KnownFailure, type Store, type Variant } from "../api/adapter.ts";
+import { decisiveRules, type Failure, type ScenarioResult } from "./result.ts";
+import { Crowd } from "../run/crowd.ts";
+import type { Run } from "../run/run.ts";
+import { type Group, Runner, type RunnerOptions } from "../run/runner.ts";
+import { withoutGroups } from "../schedule/actions.ts";
+import { chainOf, kindOf, mistakeIn } from "../schedule/known_failures.ts";
+import type { Plan, WorkloadSettings } from "../schedule/plan.ts";
+import { type Budget, hasVirtualTime, type Scenario } from "../schedule/scenario.ts";
+import { shrunk } from "../schedule/shrink.ts";
+import { stepText } from "../schedule/step.ts";
+import { untestableIn } from "../schedule/support.ts";
+import { assertListed, varied } from "../schedule/variety.ts";
+import type { Target } from "../protocol/connection.ts";
+import { Tally } from "./tally.ts";
+import type { FileSystem } from "../testbed/disk.ts";
+import { blamed, blamedFor, type RunVerdict, verdictOf } from "./verdict.ts";
+
+/** The default time for shrinking a failure on real servers. Unit: seconds. */
+export const SHRINK_SECONDS = 30;
+
+/** How often a schedule is run while its verdict is unknown. */
+const ATTEMPTS = 3;
+
+/** The distance between the seeds of those attempts. */
+const ATTEMPT_STRIDE = 1_000_000;
+
+/** How scenarios are run. */
+export interface SuiteOptions extends RunnerOptions, Budget {
+  /** The time for shrinking a failure on real servers, in seconds. Absent: no shrinking. */
+  readonly shrinkSeconds?: number | undefined;
+  /** The settings that replace those of each scenario's workload. */
+  readonly workload?: WorkloadSettings | undefined;
+  /** The values of the store's variants that all runs have. The others are drawn. */
+  readonly variant?: Variant | undefined;
+  /** The failures that the user knows of, besides the store's `knownFailures`. */
+  readonly expected?: readonly KnownFailure[] | undefined;
+  /** The words of `--skip`. No schedule has the faults of a group among them. */
+  readonly skip?: readonly string[] | undefined;
+  /** True to damage files. A store may react badly to that, so it is off by default. */
+  readonly damageFiles?: boolean | undefined;
+  /** The file system of the testbed's disks. Default: ext4. */
+  readonly fileSystem?: FileSystem | undefined;
+  /** The most folders that a scenario opens for its crash states. Default: by the size of the store. */
+  readonly states?: number | undefined;
+  /** True to keep the last run of every scenario, and not only failures. */
+  readonly keep?: boolean | undefined;
+  /** Called before each run and each step. */
+  readonly onProgress?: (text: string) => void;
+  /** Called as soon as a run fails unexpectedly, and again if an error ends its shrinking. */
+  readonly onFailure?: (result: ScenarioResult) => void;
+  /** Called before each run that shrinks or repeats a failure, with the shortest failure so far. */
+  readonly onShrinking?: (text: string) => void;
+}
+
+/** What the suites that run side by side have in common. */
+interface Team extends Group {
+  /** True once a failure has been shrunk. Later failures mostly have the same cause. */
+  hasShrunk: boolean;
+}
+
+/** A run, and its verdict unless it has violated a rule. */
+interface Trial {
+  readonly run: Run;
+  readonly verdict?: RunVerdict;
+}
+
+/** An adapter under test. */
+export class Suite implements AsyncDisposable {
+  /** What the store says about itself, without what the options leave out. */
+  readonly store: Store;
+  readonly #runner: Runner;
+  readonly #options: SuiteOptions;
+  readonly #team: Team;
+
+  private constructor(runner: Runner, options: SuiteOptions, team: Team) {
+    const { skip = [], damageFiles, expected = [] } = options;
+    const chosen = withoutGroups(runner.connection.store, skip, "left out by --skip");
+    const off = damageFiles ? [] : ["damaged-files"];
+    const store = withoutGroups(chosen, off, "off unless --damage-files is given");
+    this.store = { ...store, knownFailures: [...expected, ...store.knownFailures] };
+    this.#runner = runner;
+    this.#options = options;
+    this.#team = team;
+  }
+
+  /** @throws {AdapterError} If the adapter does not start, or its hello is wrong. */
+  static async open(subject: Target | StoreSource, options: SuiteOptions): Promise<Suite> {
+    const isSource = !Array.isArray(subject) && !("hello" in subject);
+    const target = isSource
+      ? await testbedCommand(subject as StoreSource, options.fileSystem)
+      : subject as Target;
+    const team = { crowd: new Crowd(), target, hasShrunk: false };
+    const suite = new Suite(await Runner.open(team, options), options, team);
+    const mistake = mistakeIn(suite.store.knownFailures, suite.store);
+    if (mistake === undefined && !suite.#runner.connection.can("start")) return suite;
+    await suite[Symbol.asyncDispose]();
+    if (mistake !== undefined) throw new AdapterError(`in the known failures: ${mistake}`);
+    // The program must start again inside the testbed, where it can reach its nodes.
+    if (Array.isArray(target)) return await Suite.open({ program: target }, options);
+    throw new AdapterError("an object with `start` must be made by defineStore");
+  }
+
+  /** Starts another instance of the adapter, which must be a program, to run beside this one. */
+  async openAnother(): Promise<Suite> {
+    return new Suite(await Runner.open(this.#team, this.#options), this.#options, this.#team);
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.#runner[Symbol.asyncDispose]();
+  }
+
+  /**
+   * The plans of a scenario, or the reason why it does not apply to the store.
+   *
+   * @throws {UsageError} If the options or a saved plan name a variant that the store lacks.
+   */
+  plansOf(scenario: Scenario): readonly Plan[] | string {
+    const plans = scenario.plans(this.store, this.#options);
+    if (typeof plans === "string") return plans;
+    return varied(scenario, plans, this.store, this.#options).map((plan) => {
+      assertListed(plan.variant ?? {}, this.store);
+      const workload = { ...plan.workload, ...this.#options.workload };
+      return Object.keys(workload).length > 0 ? { ...plan, workload } : plan;
+    });
+  }
+
+  /**
+   * Runs a scenario until a run fails. It goes on after a known failure, which could otherwise hide
+   * another one, and a replay goes on to count its failures.
+   *
+   * @param later The plans of the scenarios that are tested next, which may share a batch with these.
+   * @throws {AdapterError} If the adapter is at fault. The history so far is kept.
+   */
+  async test(
+    scenario: Scenario,
+    plans = this.plansOf(scenario),
+    later: readonly Plan[] = [],
+  ): Promise<ScenarioResult> {
+    const tally = new Tally(scenario, this.store);
+    if (typeof plans === "string") {
+      return {
+        ...tally.result,
+        mechanisms: scenario.mechanisms,
+        verdict: "skipped",
+        reason: plans,
+      };
+    }
+    const untestable = plans.filter((plan) => untestableIn(plan, this.store).length > 0);
+    for (const plan of untestable) tally.addUntested(plan);
+    const runnable = plans.filter((plan) => !untestable.includes(plan));
+    const result = scenario.opens !== undefined && runnable.length > 0
+      ? await openSaved(tally.result, scenario.opens, runnable[0]!, this.#crashOptions(scenario))
+      : await this.#runAll(scenario, this.#trials(scenario, runnable, later), tally);
+    this.#runner.forgetAllBut();
+    return result;
+  }
+
+  async #runAll(
+    scenario: Scenario,
+    trials: AsyncIterable<Trial>,
+    tally: Tally,
+  ): Promise<ScenarioResult> {
+    let shown: Cause | undefined;
+    for await (const { run, verdict } of trials) {
+      tally.add(run, verdict);
+      if (verdict === undefined && !shown?.unexpected.length) {
+        const cause = await causeOf(
+          run,
+          this.store.knownFailures,
+          (plan) => this.#run(scenario, plan, "without a link of a known failure"),
+        );
+        for (const known of cause.known) tally.seen.add(known);
+        if (shown === undefined || cause.unexpected.length > 0) shown = cause;
+      }
+      if (shown?.unexpected.length && !scenario.isReplay) break;
+      this.#runner.forgetAllBut(shown?.run, tally.inconclusive, run);
+    }
+    const result = await this.#conclude(scenario, tally, shown);
+    if (result.verdict !== "passed" || tally.last?.recording === undefined) return result;
+    return await withCrashStates(result, tally.last, this.#crashOptions(scenario));
+  }
+
+  #crashOptions(scenario: Scenario) {
+    const onProgress = (text: string) => this.#report(scenario, text);
+    return { runner: this.#runner, store: this.store, states: this.#options.states, onProgress };
+  }
+
+  /** Carries out plans, in batches where the store allows that. */
+  async *#trials(
+    scenario: Scenario,
+    plans: readonly Plan[],
+    later: readonly Plan[],
+  ): AsyncGenerator<Trial> {
+    const exhausted = new Set<string | undefined>();
+    for (const [i, plan] of plans.entries()) {
+      if (exhausted.has(plan.family)) continue;
+      const count = plans.length > 1 ? `run ${i + 1} of ${plans.length}` : "";
+      const place = plan.family === undefined ? count : stepText(plan.steps.at(-1)!);
+      this.#report(scenario, place);
+      const done = i > 0 ? `${i} of ${plans.length} done` : "";
+      const onPlace = (place: string) => this.#report(scenario, done, "in batches", place);
+      const run = scenario.isReplay
+        ? undefined
+        : await this.#runner.takeFromBatch([...plans.slice(i), ...later], onPlace);
+      const inBatch = run && this.#trialOf(scenario, run);
+      if (inBatch?.verdict !== undefined && inBatch.verdict.verdict !== "unknown") {
+        yield inBatch;
+        continue;
+      }
+      // Only a run of its own can accuse a store.
+      const alone = await this.#settle(scenario, plan, place);
+      const isIdle = !scenario.about.some((action) => alone.run.happened.has(action));
+      if (plan.family !== undefined && isIdle) exhausted.add(plan.family);
+      const isOnlyInBatch = run !== undefined && run.violated.length > 0 && alone.verdict;
+      if (isOnlyInBatch) this.#runner.endBatches();
+      yield isOnlyInBatch && doubtAbout(run) || alone;
+    }
+  }
+
+  #trialOf(scenario: Scenario, run: Run): Trial {
+    if (run.violated.length > 0) return { run };
+    return { run, verdict: verdictOf(scenario, run, this.store) };
+  }
+
+  /**
+   * Runs a plan on its own, with further seeds while its verdict is unknown. A run that may have lost a
+   * commit stands, because another seed says nothing about that commit. A soak is not repeated either,
+   * because the user has chosen its duration.
+   */
+  async #settle(scenario: Scenario, plan: Plan, place: string): Promise<Trial> {
+    for (let attempt = 1;; attempt++) {
+      const seed = plan.seed + (scenario.isReplay ? 0 : ATTEMPT_STRIDE * (attempt - 1));
+      const trial = this.#trialOf(scenario, await this.#run(scenario, { ...plan, seed }, place));
+      const isFinal = trial.verdict?.verdict !== "unknown" || mayHaveLost(trial.run) ||
+        plan.seconds !== undefined;
+      if (isFinal || attempt === ATTEMPTS) return trial;
+    }
+  }
+
+  #report({ name }: Scenario, ...details: readonly string[]): void {
+    this.#options.onProgress?.([name, ...details].filter(Boolean).join(", "));
+  }
+
+  #run(scenario: Scenario, plan: Plan, place: string): Promise<Run> {
+    return this.#runner.run(scenario.name, plan, (step) => this.#report(scenario, place, step));
+  }
+
+  async #conclude(scenario: Scenario, tally: Tally, shown?: Cause): Promise<ScenarioResult> {
+    const { runs, failures, last, inconclusive } = tally;
+    const totals = { ...tally.result, ...scenario.isReplay && { replays: { runs, failures } } };
+    const labelOf = ({ plan }: Run) =>
+      `${scenario.name}${scenario.isReplay ? "-replay" : ""}-${plan.seed}`;
+    const keep = async (run: Run, label = labelOf(run)) => {
+      const folder = await this.#runner.keep(scenario.name, run, label);
+      return folder === undefined ? {} : { folder };
+    };
+    if (shown === undefined) {
+      const kept = inconclusive ?? (this.#options.keep ? last : undefined);
+      return { ...totals, ...kept && await keep(kept) };
+    }
+    const describe = async (run: Run, unexpected: readonly string[]): Promise<ScenarioResult> => {
+      const { reason: _, ...counts } = totals;
+      const failure = failureOf(run, unexpected);
+      const mechanisms = blamed(scenario, run, decisiveRules(failure), run !== shown.run);
+      const saved = await keep(run, labelOf(shown.run));
+      return { ...counts, verdict: "failed", mechanisms, failure, ...saved };
+    };
+    const result = await describe(shown.run, shown.unexpected);
+    if (shown.unexpected.length > 0) return await this.#shrink(scenario, shown, result, describe);
+    // A known failure does not make up for the runs that are unknown or untested.
+    if (totals.verdict === "unknown" || totals.verdict === "untested") return totals;
+    return { ...result, verdict: "expected", mechanisms: blamedFor(tally.seen) };
+  }
+
+  /** Reports an unexpected failure. The suite's first one is also shrunk, if `shrinkSeconds` is set. */
+  async #shrink(
+    scenario: Scenario,
+    { run: first, unexpected: [rule] }: Cause,
+    firstResult: ScenarioResult,
+    describe: (run: Run, unexpected: readonly string[]) => Promise<ScenarioResult>,
+  ): Promise<ScenarioResult> {
+    const { shrinkSeconds: seconds, onFailure, onShrinking } = this.#options;
+    onFailure?.(firstResult);
+    if (seconds === undefined || this.#team.hasShrunk) return firstResult;
+    this.#team.hasShrunk = true;
+    let shortest = first;
+    let result = firstResult;
+    let tries = 0;
+    const failsAgain = async (plan: Plan, isKept: boolean) => {
+      tries++;
+      const size = `${shortest.plan.steps.length} of ${countOf(first.plan.steps.length, "step")}`;
+      onShrinking?.(`shrinking ${scenario.name}: ${size} left, run ${tries}`);
+      const again = await this.#runner.run(scenario.name, plan);
+      // A lost commit shows as a violation of one rule or another, depending on what reads it first.
+      const rules = violatedOfKind(again, kindOf(rule!))
+        .filter((one) => isSeenByClients(again, one) || !isSeenByClients(first, rule!));
+      if (rules.length > 0 && isKept) {
+        shortest = again;
+        result = await describe(again, rules);
+      }
+      this.#runner.forgetAllBut(shortest);
+      return rules.length > 0;
+    };
+    const limits = { isVirtual: hasVirtualTime(this.store), seconds };
+    const outcome = await shrunk(first.plan, failsAgain, limits).catch((error) => {
+      // The saved run may be shorter by now than the one that was reported.
+      onFailure?.(result);
+      if (!(error instanceof AdapterError)) throw error;
+      throw new AdapterError(
+        `${error.message}\n  ${scenario.name} had violated ${rule} before that`,
+      );
+    });
+    const failure = { ...result.failure!, shrunk: outcome };
+    const isShrunk = outcome.isMinimal || shortest !== first;
+    return {
+      ...result,
+      failure,
+      mechanisms: blamed(scenario, shortest, failure.unexpected, isShrunk),
+    };
+  }
+}
+
+/**
+ * The verdict on a run that has violated a rule in a batch, and not alone. A stall is explained by the
+ * other runs, which take the store's time and files. A loss is not.
+ */
+function doubtAbout(run: Run): Trial | undefined {
+  const [rule] = violatedOfKind(run, "loss");
+  const reason = `a run violated ${rule} while it shared its process with other runs, but not ` +
+    "alone: keep all state in what `open` returns, or look for a rare bug";
+  return rule === undefined ? undefined : { run, verdict: { verdict: "unknown", reason } };
+}
+
+function mayHaveLost({ values }: Run): boolean {
+  return values!.invariants.some(({ id, undecided }) => id === "commit-is-never-lost" && undecided);
+}
+
+/** Is a rule one of a run's client history, and not of its protocol events? */
+function isSeenByClients({ values }: Run, rule: string): boolean {
+  return values!.invariants.some(({ id }) => id === rule);
+}
+
+function failureOf(run: Run, unexpected: readonly string[]): Failure {
+  const rules = [...new Set([...unexpected, ...run.violated.map(({ id }) => id)])];
+  return {
+    ...run.plan,
+    steps: run.plan.steps.map(stepText),
+    chain: chainOf(run.plan.steps),
+    rules,
+    unexpected,
+    unprovoked: rules.filter((rule) => run.suspects.get(rule)!.length === 0),
+    commits: run.commits,
+    endOfSchedule: run.endOfSchedule,
+    values: run.values!,
+    ...run.protocol && { protocol: run.protocol.report },
+    nodes: run.nodes,
+    ...run.bucket && { bucket: run.bucket },
+  };
+}

@@ -1,0 +1,126 @@
+/**
+ * Adds up the runs of one scenario.
+ *
+ * @module
+ */
+import type { KnownFailure, Store } from "../api/adapter.ts";
+import type { ScenarioResult } from "./result.ts";
+import type { Run } from "../run/run.ts";
+import { hasChain } from "../schedule/known_failures.ts";
+import type { Plan } from "../schedule/plan.ts";
+import type { Mechanism, Scenario } from "../schedule/scenario.ts";
+import { hasCrashStates, lackFor, untestableIn } from "../schedule/support.ts";
+import { variantText } from "../schedule/variety.ts";
+import { type RunVerdict, testable } from "./verdict.ts";
+
+/** Of the verdicts on the runs of a scenario, the one that comes first here stands. */
+const PRECEDENCE: readonly RunVerdict["verdict"][] = ["unknown", "passed", "skipped", "idle"];
+
+/** What the runs of a scenario have shown so far. */
+export class Tally {
+  /** The number of runs that passed or violated a rule. */
+  runs = 0;
+  /** The number of runs that violated a rule. */
+  failures = 0;
+  /** The first run whose verdict is unknown. */
+  inconclusive: Run | undefined;
+  /** The known failures that a run has shown. */
+  readonly seen = new Set<KnownFailure>();
+  readonly #scenario: Scenario;
+  readonly #store: Store;
+  readonly #faults: Record<string, number> = {};
+  readonly #variants: Record<string, number> = {};
+  readonly #exercised = new Set<Mechanism>();
+  /** The known failures whose chain a run has had. */
+  readonly #tried = new Set<KnownFailure>();
+  /** The actions for which this machine could not run a plan. */
+  readonly #untested = new Set<string>();
+  #commits = 0;
+  #last: Run | undefined;
+  #verdict: RunVerdict | undefined;
+
+  constructor(scenario: Scenario, store: Store) {
+    this.#scenario = scenario;
+    this.#store = store;
+    for (const [name, values] of Object.entries(store.variants)) {
+      for (const value of values) this.#variants[variantText({ [name]: value })] = 0;
+    }
+    for (const [verb, kinds] of Object.entries(store.kinds)) {
+      for (const kind of kinds ?? []) this.#variants[`${verb}:${kind}`] = 0;
+    }
+  }
+
+  /** The last run that was added. */
+  get last(): Run | undefined {
+    return this.#last;
+  }
+
+  /** Notes a plan that this machine cannot run. */
+  addUntested(plan: Plan): void {
+    for (const action of untestableIn(plan, this.#store)) this.#untested.add(action);
+  }
+
+  /** Adds a run with its verdict, or without one if it has violated a rule. */
+  add(run: Run, verdict?: RunVerdict): void {
+    const rank = (one: RunVerdict) => PRECEDENCE.indexOf(one.verdict);
+    this.#last = run;
+    if (verdict?.verdict === "unknown") this.inconclusive ??= run;
+    if (verdict && (!this.#verdict || rank(verdict) < rank(this.#verdict))) this.#verdict = verdict;
+    if (verdict && verdict.verdict !== "passed") return;
+    this.runs++;
+    if (verdict === undefined) this.failures++;
+    this.#commits += run.commits;
+    for (const [action, count] of run.happened) {
+      this.#faults[action] = (this.#faults[action] ?? 0) + count;
+    }
+    for (const [name, value] of Object.entries(run.plan.variant ?? {})) {
+      this.#variants[variantText({ [name]: value })]!++;
+    }
+    const kinded = run.history.actions.filter(({ type, kind }) => type === "ok" && kind);
+    for (const name of new Set(kinded.map(({ f, kind }) => `${f}:${kind}`))) {
+      this.#variants[name]!++;
+    }
+    for (const mechanism of run.exercised) this.#exercised.add(mechanism);
+    for (const known of this.#store.knownFailures) {
+      if (hasChain(run.taken, known)) this.#tried.add(known);
+    }
+  }
+
+  /** The result, as far as it follows from the runs without a violation. */
+  get result(): ScenarioResult {
+    const { verdict, reason } = this.#conclusion;
+    const expected = [...this.#tried].map((one) => ({ ...one, happened: this.seen.has(one) }));
+    const untested = hasCrashStates(this.#store) ? [] : [...this.#untested];
+    const { runsAs, plan, bucket, lacksLargeValues } = this.#last ?? {};
+    return {
+      name: this.#scenario.name,
+      store: this.#store.name,
+      verdict,
+      ...reason && { reason },
+      mechanisms:
+        (verdict === "skipped" ? this.#scenario.mechanisms : testable(this.#scenario, this.#store))
+          .filter((one) => verdict !== "passed" || this.#exercised.has(one)),
+      runs: this.runs,
+      commits: this.#commits,
+      faults: this.#faults,
+      ...Object.keys(this.#variants).length > 0 && { variants: this.#variants },
+      ...lacksLargeValues && { lacksLargeValues },
+      ...plan?.position && { reached: plan.position },
+      ...untested.length > 0 && { untested },
+      ...expected.length > 0 && { expected },
+      ...bucket && { serverFlaws: bucket.flaws },
+      ...runsAs && { runsAs },
+    };
+  }
+
+  get #conclusion(): Pick<ScenarioResult, "verdict" | "reason"> {
+    const { verdict = "passed", reason = "" } = this.#verdict ?? {};
+    const [untested] = this.#untested;
+    if (untested !== undefined && verdict !== "unknown") {
+      const lack = lackFor(untested, this.#store)!;
+      if (!hasCrashStates(this.#store)) return { verdict: "untested", reason: lack };
+      if (this.runs === 0) return { verdict: "skipped", reason: `${lack}; crash states stand in` };
+    }
+    return { verdict: verdict === "idle" ? "unknown" : verdict, reason };
+  }
+}

@@ -1,0 +1,109 @@
+/**
+ * What a run shows: whether it passes its scenario, and which mechanisms a failure counts against.
+ *
+ * @module
+ */
+import { RULE_OF_LEVEL } from "../../../spec/history/mod.ts";
+import type { KnownFailure, Store } from "../api/adapter.ts";
+import type { Run } from "../run/run.ts";
+import { hasMechanism, type Mechanism, MECHANISMS, type Scenario } from "../schedule/scenario.ts";
+import { actionsIn, stepText } from "../schedule/step.ts";
+
+/** The verdict on a run that has violated no rule. */
+export interface RunVerdict {
+  /** `idle` if nothing is wrong with the run, but it has none of what its scenario is about. */
+  readonly verdict: "passed" | "unknown" | "skipped" | "idle";
+  /** Why the run has not passed. */
+  readonly reason?: string;
+}
+
+/** Every run exercises ordered commit, so a result that belongs to no other mechanism goes there. */
+function orOrderedCommit(mechanisms: readonly Mechanism[]): readonly Mechanism[] {
+  return mechanisms.length > 0 ? mechanisms : ["ordered commit"];
+}
+
+/** The mechanisms that a scenario can test on a store. */
+export function testable({ mechanisms }: Scenario, store: Store): readonly Mechanism[] {
+  return orOrderedCommit(mechanisms.filter((one) => hasMechanism(store, one)));
+}
+
+/**
+ * The mechanisms that violations of some rules count against: those that came before them. Unless
+ * the run is shrunk, some of those are incidental, so only those of its scenario count.
+ */
+export function blamed(
+  scenario: Scenario,
+  run: Run,
+  rules: readonly string[],
+  isShrunk: boolean,
+): readonly Mechanism[] {
+  const suspects = rules.flatMap((rule) => run.suspects.get(rule)!);
+  const needed = MECHANISMS.filter((one) => one !== "ordered commit" && suspects.includes(one));
+  return orOrderedCommit(needed.filter((one) => isShrunk || scenario.mechanisms.includes(one)));
+}
+
+/** The mechanism of each operation that can be a link of a known failure's chain. */
+const MECHANISM_OF: Readonly<Record<string, Mechanism>> = {
+  "remove-member": "quorum writes",
+  "add-member": "quorum writes",
+  failover: "failover",
+  mark: "backtrack",
+  expire: "backtrack",
+  backtrack: "backtrack",
+  clone: "clones",
+  delete: "clones",
+};
+
+/** The mechanisms that known failures count against: those of their chains, whatever else a run did. */
+export function blamedFor(all: Iterable<KnownFailure>): readonly Mechanism[] {
+  const links = [...all].flatMap(({ after }) => after).map((link) =>
+    MECHANISM_OF[link.split(":")[0]!]
+  );
+  return orOrderedCommit(MECHANISMS.filter((one) => links.includes(one)));
+}
+
+/**
+ * Decides the verdict of a run without a violation. To pass, a run of a script must take all its
+ * steps. Any other run must take the steps that the store's claims promise, and one of the actions
+ * that its scenario is about.
+ */
+export function verdictOf(scenario: Scenario, run: Run, store: Store): RunVerdict {
+  const { script, about } = scenario;
+  const isIdle = !script && about.length > 0 && !about.some((action) => run.happened.has(action));
+  const misses = run.misses.filter(({ wasPromised, kind, step }) =>
+    script || wasPromised ||
+    isIdle && kind === "unsupported" && actionsIn([step]).some((one) => about.includes(one))
+  );
+  const miss = misses.find(({ kind }) => kind === "unsupported") ?? misses[0];
+  if (miss !== undefined) {
+    const reason = `"${stepText(miss.step)}" did not happen: ${miss.reason}`;
+    return miss.kind === "unsupported" ? { verdict: "skipped", reason } : unknown(reason, run);
+  }
+  const reason = gapIn(scenario, run, store);
+  if (reason !== undefined) return unknown(reason, run);
+  if (!isIdle) return { verdict: "passed" };
+  return { ...unknown(`no run has had any of: ${about.join(", ")}`, run), verdict: "idle" };
+}
+
+/** Adds to the reason the adapter's errors for the kinds of request that never worked. */
+function unknown(reason: string, { answers }: Run): RunVerdict {
+  const errors = answers.broken.filter(([, error]) => !reason.includes(`: ${error}`))
+    .map(([kind, error]) => `no ${kind} request succeeded: ${error}`);
+  return { verdict: "unknown", reason: [reason, ...errors].join("; ") };
+}
+
+/** What a run lacks to be evidence for its scenario, if anything. */
+function gapIn({ triggers, script }: Scenario, run: Run, store: Store): string | undefined {
+  if (run.commits === 0) return "nothing was committed";
+  if (run.doubt !== undefined) return run.doubt;
+  // One failover may elect the same node again.
+  const failovers = run.happened.get("failover") ?? 0;
+  if (script && failovers > 1 && !run.exercised.includes("failover")) {
+    return `${failovers} failovers succeeded, but the writer has never changed`;
+  }
+  const required = triggers === "consistency" ? RULE_OF_LEVEL[store.consistency] : triggers;
+  const idle = run.values!.invariants.find(({ id, verdict }) =>
+    verdict !== "holds" && (id === required || id === "commit-is-never-lost")
+  );
+  return idle && (idle.undecided?.reason ?? `no read triggered ${idle.id}`);
+}

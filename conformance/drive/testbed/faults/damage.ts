@@ -1,0 +1,53 @@
+/**
+ * A damaged file.
+ *
+ * @module
+ */
+import { readFileSync, writeFileSync } from "node:fs";
+import { seededRandom } from "../../../cli/random.ts";
+import { filesOf } from "../files.ts";
+import type { Fault } from "./fault.ts";
+
+export const damage: Fault<{ readonly seed: number }> = {
+  name: "damage",
+  title: "damaged file",
+  summary: "It is killed, and one of its files has a bit flipped or its tail cut off.",
+  group: "damaged-files",
+  effect: "damage",
+  follows: ["death"],
+  isOnDisk: true,
+  fields: (z) => ({ seed: z.int().describe("Decides which file is damaged, and how.") }),
+  fieldsFor: ({ seed }) => ({ seed }),
+  inject({ machine, note }, { seed }) {
+    const done = damageFile(machine.disk.dir, machine.began, seed);
+    if (done === undefined) throw new Error("the node has written no file");
+    note(done);
+  },
+};
+
+/**
+ * Flips a bit in one file below `dir`, or cuts off its tail, and syncs the file. Returns what was
+ * done, or undefined if no file has data.
+ *
+ * @param since Older files, such as the configuration, are left alone. Unit: ms since 1970.
+ */
+export function damageFile(dir: string, since: number, seed: number): string | undefined {
+  const below = seededRandom(seed);
+  const paths = [...filesOf(dir)]
+    .filter(([, { mtimeMs }]) => mtimeMs >= since)
+    .map(([path]) => `${dir}/${path}`)
+    .sort();
+  while (paths.length > 0) {
+    const path = paths.splice(below(paths.length), 1)[0]!;
+    const bytes = readFileSync(path);
+    // Logs are often allocated in advance, and their zeros at the end hold no data.
+    const used = bytes.findLastIndex((byte) => byte !== 0) + 1;
+    if (used === 0) continue;
+    const offset = below(used);
+    const isCutOff = below(2) === 0;
+    bytes[offset]! ^= 1 << below(8);
+    writeFileSync(path, isCutOff ? bytes.subarray(0, offset) : bytes, { flush: true });
+    return `${isCutOff ? "cut off" : "flipped a bit of"} ${path} at byte ${offset}`;
+  }
+  return undefined;
+}

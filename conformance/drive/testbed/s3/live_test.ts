@@ -1,0 +1,54 @@
+/** Puts faults at the requests of small stores to a real S3 server. Needs MinIO on the path. */
+import { assertEquals, assertMatch, assertRejects } from "@std/assert";
+import { resultOfSchedule, resultsOf } from "../../testing/adapters.ts";
+import { inTempFolder, runCli } from "../../../cli/testing/commands.ts";
+import { REQUEST_FAULTS } from "../faults/of_requests.ts";
+import { sourceOf } from "../../host/task.ts";
+import { AdapterError } from "../../api/adapter.ts";
+
+const storeNamed = (name: string) =>
+  sourceOf(new URL(`../../host/testing/bucket_log.ts#${name}`, import.meta.url));
+
+const START = "clients 0; use c2; commit 1; mark v1 m1; commit 1";
+
+Deno.test("a correct log in a bucket survives each fault at each write of its backtracks", async () => {
+  const [result] = await resultsOf(storeNamed("correct"), ["requests-of-backtracks"]);
+  const { verdict, faults, serverFlaws } = result!;
+  assertEquals(
+    [verdict, ...REQUEST_FAULTS.map(({ name }) => faults[name])],
+    ["passed", 2, 2, 2, 2, 2],
+  );
+  assertEquals(serverFlaws, ["accepts If-Match on a missing key", "ignores If-Match on DELETE"]);
+});
+
+/** For each planted bug: the step that shows it, the rule that it violates, and the request behind it. */
+const BUGS = {
+  doubledCommit: ["commit 1 at write 1 lose-answer", "values-appear-once", /200, but ANSWERED 500/],
+  doubledBacktrack: [
+    "backtrack v1 m1 at write 1 lose-answer",
+    "commit-is-never-lost",
+    /ANSWERED 500/,
+  ],
+  unchecked: ["commit 1 at write 1 drop", "commit-is-never-lost", /not applied, but ANSWERED 500/],
+  unconditional: [
+    "commit 1 at write 1 hold",
+    "commit-is-never-lost",
+    /c2 PUT log\/\d: 200, after it was HELD/,
+  ],
+} as const;
+
+for (const [bug, [step, rule, request]] of Object.entries(BUGS)) {
+  Deno.test(`a log in a bucket with the planted bug ${bug} violates ${rule}, in \`drive\` and in \`check\``, () =>
+    inTempFolder(async (out) => {
+      const schedule = `${START}; during ${step} while commit 1`;
+      const { failure, folder } = await resultOfSchedule(storeNamed(bug), schedule, { out });
+      assertEquals(failure?.rules.includes(rule), true, `${failure?.rules}`);
+      assertMatch(failure!.bucket!.writes.join("\n"), request);
+      assertEquals((await runCli("check", folder!)).code, 1);
+    }));
+}
+
+Deno.test("a store that commits without a write to its bucket does not pass", async () => {
+  const run = () => resultOfSchedule(storeNamed("elsewhere"), "commit 2");
+  await assertRejects(run, AdapterError, "wrote nothing to its bucket");
+});

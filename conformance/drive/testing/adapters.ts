@@ -1,0 +1,75 @@
+/**
+ * What the tests of live adapters assert: a safe store passes, an unsafe store is caught, and
+ * neither leaves a process or a file.
+ *
+ * @module
+ */
+import { assert, assertEquals } from "@std/assert";
+import type { StoreSource } from "../host/task.ts";
+import { type JobOptions, runScenarios } from "../suite/jobs.ts";
+import type { Target } from "../protocol/connection.ts";
+import type { ScenarioResult } from "../suite/result.ts";
+import { replayScenario } from "../schedule/replay.ts";
+import { parseSchedule } from "../schedule/step_grammar.ts";
+import { selectScenarios } from "../schedule/select.ts";
+import { emptyTempFolder, leftovers } from "../../cli/testing/commands.ts";
+
+/** A store for the testbed, an adapter program, or a function that makes an adapter. */
+type Subject = StoreSource | readonly string[] | (() => Target | Promise<Target>);
+
+/** Runs scenarios side by side, each random one once, and asserts that nothing is left behind. */
+export async function resultsOf(
+  subject: Subject,
+  only?: readonly string[],
+  options: Partial<JobOptions> = {},
+): Promise<readonly ScenarioResult[]> {
+  await using temp = await emptyTempFolder();
+  const opened = typeof subject === "function" ? await subject() : subject;
+  const how = { seed: 1, runs: 1, ...options };
+  const { results } = await runScenarios(opened, selectScenarios(only), how);
+  assertEquals(await leftovers(temp), []);
+  return results;
+}
+
+/** Runs a schedule once on a store for the testbed. */
+export async function resultOfSchedule(
+  source: StoreSource,
+  schedule: string,
+  options: Partial<JobOptions> = {},
+): Promise<ScenarioResult> {
+  const scenario = replayScenario({ seed: 1, steps: parseSchedule(schedule) });
+  const { results } = await runScenarios(source, [scenario], { seed: 1, runs: 1, ...options });
+  return results[0]!;
+}
+
+/**
+ * Asserts in a step for each scenario that the store passes it, or fails it as it has announced.
+ * Scenarios may be skipped only if `only` is absent, which selects all.
+ */
+export async function assertPasses(
+  t: Deno.TestContext,
+  subject: Subject,
+  only?: readonly string[],
+): Promise<void> {
+  const all = await resultsOf(subject, only);
+  const results = all.filter(({ verdict }) => only !== undefined || verdict !== "skipped");
+  assert(results.length > 0, "every scenario is skipped");
+  for (const { name, store, verdict, reason, failure } of results) {
+    await t.step(`${store} has no unexpected failure in the fault scenario ${name}`, () => {
+      const why = failure?.values.invariants.flatMap(({ violation }) => violation ?? []);
+      if (verdict !== "expected") assertEquals(verdict, "passed", reason ?? JSON.stringify(why));
+    });
+  }
+}
+
+/** Asserts that at least one of the selected scenarios violates one of the rules. */
+export async function assertCaught(
+  subject: Subject,
+  only: string | readonly string[],
+  ...rules: string[]
+): Promise<void> {
+  const results = await resultsOf(subject, [only].flat());
+  const violated = results.flatMap(({ failure }) => failure?.rules ?? []);
+  const verdicts = results.map(({ verdict, reason = "" }) => `${verdict} ${reason}`);
+  assert(violated.some((rule) => rules.includes(rule)), `${verdicts}: ${violated}`);
+}

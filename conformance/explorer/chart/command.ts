@@ -1,0 +1,126 @@
+/**
+ * `chart`: draws a mechanism or a machine of the model.
+ *
+ * @module
+ */
+import { extname } from "node:path";
+import type { AnyStateMachine } from "xstate";
+import {
+  archive,
+  branch,
+  clock,
+  clone,
+  controlPlane,
+  database,
+  engine,
+  failover,
+  faults,
+  geometry,
+  instance,
+  lifecycle,
+  membership,
+  node,
+  pages,
+  reader,
+  recovery,
+  replica,
+  segment,
+  store,
+  volume,
+  writer,
+} from "../../../model/mod.ts";
+import { scopes } from "../../../spec/verification.ts";
+import { mechanismCharts } from "./mechanisms.ts";
+import { type Chart, chartOf, toJson, toMermaid, toSvg } from "./mod.ts";
+import {
+  EXIT,
+  type NamedArguments,
+  nameList,
+  type Options,
+  readArguments,
+  unknownName,
+  UsageError,
+} from "../../cli/command.ts";
+import type { Io } from "../../cli/terminal.ts";
+import { isStandardOutput, reportWritten, writeOutput } from "../../cli/files.ts";
+
+/** The function that draws a chart, for each extension of the output file. */
+const WRITERS: Readonly<Record<string, (chart: Chart) => string | Promise<string>>> = {
+  ".mmd": toMermaid,
+  ".svg": toSvg,
+  ".json": toJson,
+};
+const EXTENSIONS = Object.keys(WRITERS).join(", ");
+
+export const options = {
+  out: {
+    type: "string",
+    value: "FILE",
+    summary:
+      `Writes to this file, in the format of its extension: ${EXTENSIONS}. JSON loads in XState's createMachine, but does not run: guards and actions are only names. Default: Mermaid on standard output`,
+  },
+  machine: {
+    type: "boolean",
+    summary: "Draws the whole machine, if a mechanism has the same name",
+  },
+} as const satisfies Options;
+
+/** Every machine of the model. The charts do not depend on the volume, workload or fault budget. */
+export const modelMachines: Readonly<Record<string, AnyStateMachine>> = {
+  volume,
+  segment,
+  writer: writer({ groups: {}, workload: [], lal: 0n }),
+  reader,
+  recovery: recovery({ groups: {}, lal: 0n }),
+  failover: failover({ instances: {}, writer: "" }),
+  clone,
+  replica,
+  controlPlane: controlPlane({ pg: "p1", members: [], placement: {} }),
+  membership: membership({ pg: "p1", members: [], placement: {} }),
+  faults: faults({ azs: 1, copies: 1 }),
+  branch,
+  pages: pages(15),
+  geometry: geometry({ groups: 1, limit: 6400 }),
+  engine: engine(1),
+  database,
+  node,
+  archive: archive({ retention: 1 }),
+  clock: clock(1),
+  lifecycle: lifecycle({ relations: [], protection: false }),
+  instance,
+  store,
+  ...Object.fromEntries(
+    Object.values(scopes).filter(({ kind }) => kind.startsWith("neighbour"))
+      .flatMap((scope) => Object.values(scope.machines()).map((machine) => [machine.id, machine])),
+  ),
+};
+
+const mechanisms: Readonly<Record<string, Chart>> = mechanismCharts();
+
+/** The mechanisms and the machines that the help lists. */
+export const names: NamedArguments = {
+  title: "Mechanisms",
+  rows: Object.values(mechanisms).map(({ name, root }) => [name, root.description!]),
+  more: `Any machine can be drawn whole${nameList("machine", Object.keys(modelMachines))}`,
+};
+
+/**
+ * Draws one chart and returns the exit code. Throws a {@link UsageError} for an unknown name or
+ * format, and for a file that cannot be written.
+ */
+export async function run(args: string[], io: Io): Promise<number> {
+  const { values: { out = "-", machine }, positionals } = readArguments(args, options);
+  const draw = isStandardOutput(out) ? toMermaid : WRITERS[extname(out).toLowerCase()];
+  if (!draw) throw new UsageError(`${out} has no known extension: use one of ${EXTENSIONS}`);
+  const [name, other] = positionals;
+  const offered = machine ? {} : mechanisms;
+  const known = Object.keys({ ...offered, ...modelMachines });
+  const noun = machine ? "machine" : "chart";
+  if (name === undefined) throw new UsageError(`no ${noun} is named${nameList(noun, known)}`);
+  if (other !== undefined) throw new UsageError(`one ${noun} at a time, not ${name} and ${other}`);
+  if (!known.includes(name)) throw unknownName(noun, name, known);
+  const chart = offered[name] ?? chartOf(modelMachines[name]!);
+  await writeOutput(out, "state chart", await draw(chart), io);
+  reportWritten([out], io);
+  return EXIT.holds;
+}

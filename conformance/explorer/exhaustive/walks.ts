@@ -1,0 +1,42 @@
+/**
+ * Tests that the explorer can show every scope, whichever moves the user chooses.
+ *
+ * @module
+ */
+import { assert, assertEquals } from "@std/assert";
+import { scopes } from "../../../spec/verification.ts";
+import { LIVE, TICK } from "../address.ts";
+import { Engine } from "../engine/engine.ts";
+import { seededRandom } from "../../cli/random.ts";
+
+for (const system of Object.keys(scopes)) {
+  Deno.test(`random steps in the web explorer violate no invariant in the model configuration ${system}`, () => {
+    const engine = new Engine();
+    const random = seededRandom(1);
+    let path: string[] = [];
+    for (let step = 0; step < 40; step++) {
+      const { lamps, choices, changes, actors } = structuredClone(engine.frame({ system, path }));
+      assertEquals(lamps.filter(({ violation }) => violation), [], `${path}`);
+      assertEquals(actors.flatMap(({ refusing }) => refusing).filter(({ rule }) => !rule), []);
+      assert(!/undefined|\[object/.test(`${changes}`), `${changes}`);
+      path = choices.length > 0 ? [...path, choices[random(choices.length)]!.move] : [];
+    }
+  });
+}
+
+Deno.test("random faults in the web explorer's cluster lose no commit if at most three disks are lost", () => {
+  for (let seed = 1; seed <= 6; seed++) {
+    const engine = new Engine();
+    const random = seededRandom(seed);
+    const path = [] as string[];
+    for (let step = 0; step < 150; step++) {
+      const { lamps, choices, loss } = engine.frame({ system: LIVE, path });
+      assertEquals([loss, ...lamps.filter(({ violation }) => violation)], [undefined], `${path}`);
+      const destroyed = path.filter((move) => move.startsWith("destroy")).length;
+      const clicks = choices.filter(({ on, move }) =>
+        on && (destroyed < 3 || !move.startsWith("destroy"))
+      );
+      path.push(random(6) === 0 ? clicks[random(clicks.length)]!.move : TICK);
+    }
+  }
+});

@@ -1,0 +1,30 @@
+import { assertEquals, assertStringIncludes } from "@std/assert";
+import { counterexampleLengths } from "../../../spec/verification.ts";
+import { runCli } from "../../cli/testing/commands.ts";
+
+Deno.test("`mutants NAME` model-checks only the planted bug of that name, and rejects an unknown name", async () => {
+  assertStringIncludes((await runCli("mutants", "lal-ignored")).out, "1 mutant, all caught");
+  const { code, err } = await runCli("mutants", "lal-ignore");
+  assertEquals(code, 3);
+  assertStringIncludes(err, "there is no mutant lal-ignore; did you mean lal-ignored?");
+});
+
+Deno.test("`mutants --json` reports which invariant catches each planted bug, and the steps that expose it", async () => {
+  const { code, out } = await runCli(
+    "mutants",
+    "lal-ignored",
+    "gossip-with-one-peer",
+    "--json",
+  );
+  assertEquals(code, 0);
+  const found = JSON.parse(out) as { name: string; caughtBy: string; path: string[] }[];
+  assertEquals(found.map(({ name, caughtBy, path }) => [name, caughtBy, path.length]), [
+    ["lal-ignored", "L6", counterexampleLengths["lal-ignored"]],
+    ["gossip-with-one-peer", "L12", counterexampleLengths["gossip-with-one-peer"]],
+  ]);
+});
+
+Deno.test("updating the saved counterexample length of one planted bug keeps the entries of the other bugs", async () => {
+  const { out } = await runCli("mutants", "lal-ignored", "--ledger", "-");
+  assertEquals(JSON.parse(out), counterexampleLengths);
+});

@@ -1,0 +1,56 @@
+/**
+ * What the reports on the model have in common: titles, paths and replay commands.
+ *
+ * @module
+ */
+import { encodeTrail } from "../../../checker/mod.ts";
+import { allInvariants, type Invariant, type Mutant } from "../../../spec/mod.ts";
+import { scopes } from "../../../spec/verification.ts";
+import { redoubt } from "../../cli/installation.ts";
+import { countOf, type Page, wrap } from "../../cli/terminal.ts";
+import { invariantsOptions, type OwnInvariants } from "./own_invariants.ts";
+
+/** A scope, optionally with a mutant applied. */
+export interface ScopeVariant {
+  readonly scope: string;
+  readonly mutant?: Mutant | undefined;
+  /** The user's own invariants, if they are checked in the scope. */
+  readonly own?: OwnInvariants | undefined;
+}
+
+/** Formats the name and summary of a scope or mutant. */
+export function scopeTitle(variant: ScopeVariant, page: Page): string[] {
+  const { summary } = variant.mutant ?? scopes[variant.scope]!;
+  return titleLines(variantName(variant), summary, page);
+}
+
+/** Formats the heading of a report: a name, followed by its summary. */
+export function titleLines(name: string, summary: string, { style, width }: Page): string[] {
+  const [first = "", ...more] = wrap(`${name}  ${summary}`, width);
+  return [style.strong(name) + first.slice(name.length), ...more.map((line) => `  ${line}`)];
+}
+
+/** Returns a name such as `tiny` or `tiny, mutant vdl-is-vcl`. */
+export function variantName({ scope, mutant }: ScopeVariant): string {
+  return mutant ? `${scope}, mutant ${mutant.name}` : scope;
+}
+
+/** Returns the command line that replays a path. */
+export function replayCommand(
+  { scope, mutant, own }: ScopeVariant,
+  path: readonly string[],
+): string {
+  const variant = mutant ? { variant: mutant.name } : {};
+  const trail = encodeTrail({ system: scope, ...variant, path });
+  return `${redoubt("verify")}${invariantsOptions(own)} --replay ${trail}`;
+}
+
+/** Formats the length and the steps of a path. */
+export function pathText(path: readonly string[]): string {
+  return `${countOf(path.length, "step")}: ${path.join(" ")}`;
+}
+
+/** The invariant with this code, built in or the user's own. */
+export function invariantWithCode(code: string, own?: OwnInvariants): Invariant {
+  return [...allInvariants, ...own?.invariants ?? []].find((one) => one.code === code)!;
+}

@@ -1,0 +1,145 @@
+/**
+ * A user's own invariants on the model, for `verify --invariants` and `simulate --invariants`.
+ *
+ * @module
+ */
+import {
+  allInvariants,
+  type Check,
+  type Invariant,
+  invariantsFor,
+  Unknown,
+} from "../../../spec/mod.ts";
+import {
+  findDisagreement,
+  stateQuestionsOnly,
+  systemOfScope,
+  type Verification,
+  verify,
+  type VerifyOptions,
+  verifyPath,
+  withoutShortcuts,
+} from "../../../spec/verification.ts";
+import { print } from "../../../traces/mod.ts";
+import { loadInvariants } from "../../check/invariant_file.ts";
+import { guarded, mapChecks, selectInvariants } from "../../check/selection.ts";
+import { UsageError } from "../../cli/command.ts";
+import type { OwnInvariants, Undecided } from "../report/own_invariants.ts";
+
+/**
+ * Loads the invariants of these files, and keeps the ones that `only` names.
+ *
+ * @throws {UsageError} If a file, an invariant or a name is wrong.
+ */
+export async function loadOwnInvariants(
+  files: readonly string[] = [],
+  only?: readonly string[],
+): Promise<OwnInvariants> {
+  return { files, invariants: selectOwn(await loadInvariants(files), only) };
+}
+
+/**
+ * Validates a user's invariants, and keeps the ones that `only` names.
+ *
+ * @throws {UsageError} If an invariant or a name is wrong.
+ */
+export function selectOwn(
+  invariants: readonly Invariant[],
+  only: readonly string[] | undefined,
+): readonly Invariant[] {
+  const selected = selectInvariants({ invariants, ...only && { only } });
+  return invariants.filter(({ id }) => selected.some((one) => one.id === id));
+}
+
+/** The built-in invariants that `only` names. Without it, `undefined`: all that apply to a scope. */
+export function selectBuiltIn(
+  own: readonly Invariant[],
+  only: readonly string[] | undefined,
+): readonly Invariant[] | undefined {
+  return only &&
+    selectInvariants({ only, invariants: own }).filter((one) => allInvariants.includes(one));
+}
+
+/** Wraps an invariant, so that a mistake in a check is a {@link UsageError} that names the event. */
+function guardedOnModel(invariant: Invariant): Invariant {
+  return guarded(invariant, (_, event) => `the event "${print(event)}" of the model`);
+}
+
+/**
+ * Prepares a user's invariants for one search or run. Their checks return no unknown findings, but
+ * note the first reason for each invariant in `undecided`.
+ */
+export function watchInvariants(
+  own: readonly Invariant[],
+): { readonly invariants: readonly Invariant[]; readonly undecided: Undecided } {
+  const undecided = new Map<string, string>();
+  const watching = (check: Check, { code }: Invariant): Check => (facts, event) => {
+    const finding = check(facts, event);
+    if (!(finding instanceof Unknown)) return finding;
+    if (!undecided.has(code)) undecided.set(code, finding.unknown);
+    return undefined;
+  };
+  return { invariants: own.map((one) => mapChecks(guardedOnModel(one), watching)), undecided };
+}
+
+const USE_SIMULATE = "simulate --invariants checks whole runs, and has no such limit";
+
+function restrictedToStates(invariant: Invariant): Invariant {
+  const reject = (question: string) => {
+    throw new Error(
+      `a search knows only states, and ${question} may depend on the path to a state; ${USE_SIMULATE}`,
+    );
+  };
+  return mapChecks(
+    invariant,
+    (check) => (facts, event) => check(stateQuestionsOnly(facts, reject), event),
+  );
+}
+
+function notAboutStates({ id }: Invariant, evidence: string): UsageError {
+  return new UsageError(
+    `invariant ${id} cannot be checked by a search: ${evidence}. Its checks must use no variable ` +
+      "that changes, no clock and no random number, and must not depend on the path to a state",
+  );
+}
+
+/**
+ * Explores a scope, and checks a user's invariants beside the built-in ones.
+ *
+ * @throws {UsageError} If an invariant throws, or if a state does not determine its findings.
+ */
+export function verifyWithOwn(
+  scope: string,
+  own: readonly Invariant[],
+  options: VerifyOptions,
+): Verification & { readonly undecided: Undecided } {
+  if (own.length === 0) return { ...verify(scope, options), undecided: new Map() };
+  // The test uses the correct machines, because a mutant may change a state without an event.
+  const correct = withoutShortcuts(systemOfScope(scope));
+  const restricted = own.map(restrictedToStates);
+  for (const one of restricted) {
+    const line = findDisagreement(correct, guardedOnModel(one));
+    if (line === undefined) continue;
+    throw notAboutStates(
+      one,
+      `on "${line}" in scope ${scope}, its finding depends on more than the state`,
+    );
+  }
+  const { invariants, undecided } = watchInvariants(restricted);
+  const system = systemOfScope(scope, options.mutant);
+  const builtIn = options.invariants ?? invariantsFor(system);
+  const run = verify(scope, {
+    ...options,
+    invariants: [...builtIn, ...invariants],
+    shortcuts: false,
+  });
+  for (const { property, path } of run.exploration.violations) {
+    const violated = invariants.find(({ code }) => code === property);
+    if (!violated || verifyPath(system, path, [violated]).violations.length > 0) continue;
+    throw notAboutStates(
+      violated,
+      `a state of scope ${scope} violates it, but the trace that leads there does not`,
+    );
+  }
+  return { ...run, undecided };
+}

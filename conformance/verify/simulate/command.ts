@@ -1,0 +1,171 @@
+/**
+ * `simulate`: random runs of the simulated cluster, with every invariant and every rule of the
+ * proof checked on every step.
+ *
+ * @module
+ */
+import { print } from "../../../traces/mod.ts";
+import { checkTrace } from "../../check/check_trace.ts";
+import {
+  EXIT,
+  type ExitCode,
+  type Options,
+  type OptionValues,
+  readArguments,
+  resultsAsJson,
+  SHARD_OPTIONS,
+  SHARDING,
+  UsageError,
+} from "../../cli/command.ts";
+import { type Io, pageFor, PLAIN_PAGE, textOf } from "../../cli/terminal.ts";
+import { type OwnInvariants, ownRows, ownVerdict } from "../report/own_invariants.ts";
+import { hasChecks } from "../report/safety.ts";
+import { savedRunText, simulationText, simulationToJson } from "./report.ts";
+import { reportWritten, writeOutput } from "../../cli/files.ts";
+import { type JobResult, openShard, verdictOfJobs } from "../../cli/shards.ts";
+import { mutantNamed } from "../../cli/model_names.ts";
+import { loadOwnInvariants } from "../search/own_invariants.ts";
+import {
+  assertIsSimulated,
+  assertRepeatable,
+  replaySavedRun,
+  saveFailedRun,
+  simulateFull,
+  simulateSwarm,
+} from "./simulation.ts";
+
+export const options = {
+  seed: { type: "number", value: "N", from: 0, summary: "The random seed; default 1" },
+  steps: { type: "number", value: "N", summary: "Ends the faults after N steps; default 100,000" },
+  seconds: { type: "number", value: "N", summary: "Ends after N seconds" },
+  mutant: {
+    type: "string",
+    value: "NAME",
+    summary: "Simulates a mutant: the model with one rule replaced",
+  },
+  only: {
+    type: "list",
+    value: "NAME,...",
+    summary: "Checks only these invariants, and no rule of the proof",
+  },
+  invariants: {
+    type: "string",
+    multiple: true,
+    value: "FILE",
+    summary: "Also checks the invariants that this module exports",
+  },
+  out: {
+    type: "string",
+    value: "FILE",
+    summary: "Where a failed run is saved, as .json",
+  },
+  swarm: {
+    type: "boolean",
+    summary:
+      "Runs the simulated cluster many times on all cores, each seed with other features, faults and speeds",
+    besides: [
+      "seed",
+      "runs",
+      "seconds",
+      "mutant",
+      "only",
+      "invariants",
+      "out",
+      "json",
+      ...SHARDING,
+    ],
+  },
+  runs: { type: "number", value: "N", to: 1e7, summary: "Ends a swarm after N seeds; default 600" },
+  replay: {
+    type: "string",
+    value: "FILE",
+    summary:
+      "Replays the saved file of a failed run of `full` or of a swarm, and writes its trace beside the file",
+    besides: ["json", "mutant", "only", "invariants"],
+  },
+  ...SHARD_OPTIONS,
+  json: { type: "boolean", summary: "Prints one JSON document" },
+} as const satisfies Options;
+
+const DEFAULT_STEPS = 100_000;
+const DEFAULT_RUNS = 600;
+
+/** Simulates the full system or a swarm, or replays a saved run, and returns the exit code. */
+export async function run(args: string[], io: Io): Promise<ExitCode> {
+  const { values, positionals } = readArguments(args, options);
+  assertConsistent(values, positionals);
+  const { seed = 1, seconds = Infinity, swarm = false, only, json } = values;
+  const own = await loadOwnInvariants(values.invariants, only);
+  if (values.replay !== undefined) return await replayFile(values.replay, own, values, io);
+  const mutant = values.mutant === undefined ? undefined : mutantNamed(values.mutant);
+  const how = { mutant, own, only };
+  assertIsSimulated(how, swarm);
+  assertRepeatable(own.invariants);
+
+  const isTimed = seconds < Infinity;
+  const { steps = isTimed ? Infinity : DEFAULT_STEPS, runs = isTimed ? Infinity : DEFAULT_RUNS } =
+    values;
+  const allSeeds = values.shard ? Array.from({ length: runs }, (_, nth) => seed + nth) : [];
+  const shard = await openShard(["simulate", ...args], values, allSeeds, String);
+  // A shard has every n-th seed.
+  const [first = seed, second = first + 1] = shard?.jobs ?? [];
+  const seeds = { first, stride: second - first, count: shard?.jobs.length ?? runs };
+  const simulation = swarm
+    ? await simulateSwarm(seeds, seconds, how, io)
+    : simulateFull(seed, { steps, seconds }, how, io);
+  const replay = simulation.shrunk && await saveFailedRun(simulation, values.out, io);
+  if (json) io.out(resultsAsJson(simulationToJson(simulation, replay)));
+  else io.out(simulationText(simulation, replay, pageFor(io)));
+
+  const results = simulation.tried.map(({ seed, outcome, undecided }): JobResult => {
+    const job = `seed ${seed}`;
+    if (outcome?.failure) {
+      return { job, verdict: "violated", text: simulationText(simulation, replay, PLAIN_PAGE) };
+    }
+    if (!outcome || !hasChecks(outcome)) return { job, verdict: "skipped", text: "" };
+    const rows = ownRows(own.invariants, outcome.checks, undecided);
+    return { job, verdict: mutant ? "unknown" : ownVerdict(rows), text: "" };
+  });
+  await shard?.save(results, io);
+  const isTriggered = simulation.tried.some(({ outcome }) =>
+    outcome && (outcome.failure || hasChecks(outcome))
+  );
+  // The report has already named the user's invariants that no run triggers.
+  if (!isTriggered && own.invariants.length === 0) {
+    throw new UsageError(`nothing in these runs triggers ${only?.join(", ") ?? "a check"}`);
+  }
+  return EXIT[verdictOfJobs(results)];
+}
+
+type SimulateValues = OptionValues<typeof options>;
+
+/** Rejects the combinations of arguments that `besides` cannot express. */
+function assertConsistent(values: SimulateValues, positionals: readonly string[]): void {
+  const { swarm, replay, runs, shard, seconds, out } = values;
+  if (positionals.some((name) => name !== "full" || swarm || replay !== undefined)) {
+    throw new UsageError("simulate takes one of `full`, --swarm and --replay");
+  }
+  if (!swarm && (runs || shard)) throw new UsageError("--runs and --shard need --swarm");
+  if (shard && seconds) throw new UsageError("--shard needs --runs, not --seconds");
+  if (out !== undefined && !out.endsWith(".json")) {
+    throw new UsageError("--out takes a .json file; --replay writes its trace");
+  }
+}
+
+/** Replays a saved run, writes its trace next to the saved file, and checks the trace. */
+async function replayFile(
+  path: string,
+  own: OwnInvariants,
+  { json, mutant, only }: SimulateValues,
+  io: Io,
+): Promise<ExitCode> {
+  const { saved, lines, skipped, failure } = await replaySavedRun(path, mutant, { own, only });
+  const file = `${path.replace(/\.json$/, "")}.trace`;
+  const text = textOf(lines.map((line) => print(line)));
+  await writeOutput(file, "trace", text, io);
+  const checked = await checkTrace(text, { file, invariants: own.invariants, ...only && { only } });
+  if (json) io.out(resultsAsJson({ ...checked, skipped, failure }));
+  else io.out(savedRunText(saved, checked.files[0]!, { skipped, failure, only }, pageFor(io)));
+  reportWritten([file], io);
+  return failure ? EXIT.violated : EXIT[checked.verdict];
+}

@@ -1,0 +1,290 @@
+/**
+ * Formats the results of runs of the simulated cluster.
+ *
+ * @module
+ */
+import type { ChartCoverage } from "../../../checker/mod.ts";
+import type { InvariantStatement } from "../../../spec/mod.ts";
+import {
+  describeDraw,
+  type Draw,
+  type Failure,
+  type Outcome,
+  type RunOptions,
+  STALLED,
+  WHOLE_PAGES,
+} from "../../../spec/simulation/mod.ts";
+import { type FileReport, violatedIn } from "../../check/report/report.ts";
+import {
+  countOf,
+  formatCount,
+  labelled,
+  labelledRows,
+  type Page,
+  type Row,
+  textOf,
+  wrap,
+} from "../../cli/terminal.ts";
+import {
+  type OwnInvariants,
+  ownRows,
+  ownRowsIn,
+  ownToJson,
+  type Undecided,
+  unsettledLines,
+} from "../report/own_invariants.ts";
+import { ruleNamed, sumOfChecks, triggeredRules } from "../report/rules.ts";
+import { checkRows } from "../report/safety.ts";
+import { invariantWithCode, titleLines } from "../report/scopes.ts";
+import { type InvariantRow, verdictLines } from "../../check/report/text.ts";
+import { type Violation, violationInTrace, violationLines } from "../../check/report/violation.ts";
+
+/** One seed of a simulation. It has no outcome if its system lacks the machines to check. */
+export interface TriedSeed {
+  readonly seed: number;
+  readonly outcome: Outcome | undefined;
+  /** The user's own invariants that the run could not decide. */
+  readonly undecided: Undecided;
+}
+
+/** What is simulated, and what is checked. */
+export interface SimulationOptions extends Pick<RunOptions, "mutant"> {
+  readonly own: OwnInvariants;
+  /** The names of the only invariants to check. With them, no rule of the proof is checked. */
+  readonly only?: readonly string[] | undefined;
+}
+
+/** The results of one or more simulated runs. */
+export interface Simulation extends SimulationOptions {
+  /** The seeds in the order in which they ran. Only the last one can have failed. */
+  readonly tried: readonly TriedSeed[];
+  /** The run that failed, after shrinking. */
+  readonly shrunk: Outcome | undefined;
+  /** The parts of the charts that any run exercised. */
+  readonly charts: readonly ChartCoverage[];
+  /** The duration of a run of the full system. Absent for a swarm. */
+  readonly full?: { readonly seconds: number };
+}
+
+/** The contents of the JSON file from which `--replay` repeats a failed run. */
+export interface SavedRun {
+  readonly simulation: Draw;
+  readonly mutant?: string;
+  readonly path: readonly string[];
+}
+
+/** The maximum number of steps to print for a failing run. */
+const MAX_STEPS_SHOWN = 40;
+
+const FAULT_VERBS = `drop duplicate delay cut crash destroy kill fail-over replace reverse complete
+  give-up-az take-az-back backtrack clone delete`.split(/\s+/);
+
+/** What a run checks beside the invariants and the rules of the proof. */
+const OTHER_PROPERTIES: Readonly<Record<string, string>> = {
+  [STALLED]: "Once all faults have ended, every volume finishes its changes, commits again, " +
+    "serves every page, and can be cloned, backtracked and garbage-collected.",
+  [WHOLE_PAGES]: "A page that is read has exactly the records of the log up to its read point.",
+};
+
+const TITLES = {
+  full: "Two groups of six, on which every mechanism and every fault may occur.",
+  swarm: "Each seed draws a system, its features, its faults and its speeds.",
+};
+
+const AUDITED = "Once the faults had ended, every volume healed, committed again, " +
+  "and served every page from every full segment and replica.";
+
+/** The kind of a simulation. */
+export function simulationName({ full }: Simulation): keyof typeof TITLES {
+  return full ? "full" : "swarm";
+}
+
+function outcomesOf({ tried }: Simulation): Outcome[] {
+  return tried.flatMap(({ outcome }) => outcome ?? []);
+}
+
+/** The verdicts on the user's own invariants over all runs, if no run has failed. */
+function ownRowsOf(simulation: Simulation): InvariantRow[] {
+  const undecided = new Map(simulation.tried.flatMap((one) => [...one.undecided]));
+  return ownRows(simulation.own.invariants, sumOfChecks(outcomesOf(simulation)), undecided);
+}
+
+function totalOf(simulation: Simulation, count: "steps" | "commits" | "pagesRead"): number {
+  return outcomesOf(simulation).reduce((sum, outcome) => sum + outcome[count], 0);
+}
+
+function ruleChecksOf(simulation: Simulation): Readonly<Record<string, number>> {
+  return sumOfChecks(outcomesOf(simulation).map(({ ruleChecks }) => ({ checks: ruleChecks })));
+}
+
+/** How often each kind of fault or operator's request happened, by the verb of its step. */
+function faultsOf(simulation: Simulation): Record<string, number> {
+  const counts = sumOfChecks(outcomesOf(simulation).map(({ verbs }) => ({ checks: verbs })));
+  return Object.fromEntries(FAULT_VERBS.map((verb) => [verb, counts[verb] ?? 0]));
+}
+
+/** Formats a simulation. `replay` is the command that replays its failed run, if there is one. */
+export function simulationText(
+  simulation: Simulation,
+  replay: string | undefined,
+  page: Page,
+): string {
+  const { mutant, tried, shrunk } = simulation;
+  const name = simulationName(simulation);
+  const faults = Object.entries(faultsOf(simulation))
+    .map(([verb, count]) => `${verb} ${formatCount(count)}`);
+  const lines = [
+    ...titleLines(
+      mutant ? `${name}, mutant ${mutant.name}` : name,
+      mutant?.summary ?? TITLES[name],
+      page,
+    ),
+    ...labelledRows(simulation.full ? fullRows(simulation) : swarmRows(simulation), page),
+    ...labelled("Injected", faults.join(", "), page),
+  ];
+  if (shrunk?.failure === undefined) return textOf([...lines, ...passedLines(simulation, page)]);
+  const seed = `${tried.at(-1)!.seed}, shrunk to ${describeDraw(shrunk.draw)}`;
+  const steps: Row[] = [["Seed", seed], pathRow(shrunk.failure.path)];
+  const violation = { ...violationOf(shrunk.failure, simulation.own), steps, replay };
+  return textOf([...lines, "", ...violationLines(violation, page)]);
+}
+
+function fullRows({ tried, full }: Simulation): Row[] {
+  const { seed, outcome } = tried[0]!;
+  const { steps, commits, draw } = outcome!;
+  const { seconds } = full!;
+  const done = `${countOf(steps, "step")} and ${countOf(commits, "commit")}`;
+  const rate = formatCount(Math.round(steps / Math.max(seconds, 1e-3)));
+  return [
+    ["Bounds", describeDraw(draw)],
+    ["Run", `seed ${seed}, ${done}; ${seconds.toFixed(2)} s, ${rate} steps/s`],
+  ];
+}
+
+function swarmRows(simulation: Simulation): Row[] {
+  const { tried } = simulation;
+  const skipped = tried.length - outcomesOf(simulation).length;
+  const seeds = `${countOf(tried.length, "seed")} from ${tried[0]!.seed} to ${tried.at(-1)!.seed}`;
+  const text = `${seeds}, ${countOf(totalOf(simulation, "steps"), "step")}` +
+    ` and ${countOf(totalOf(simulation, "commits"), "commit")}` +
+    (skipped > 0
+      ? `; ${formatCount(skipped)} skipped, whose systems lack the mutant's machine`
+      : "");
+  return [["Runs", text]];
+}
+
+function passedLines(simulation: Simulation, page: Page): string[] {
+  const checks = sumOfChecks(outcomesOf(simulation));
+  const own = ownRowsOf(simulation);
+  const pages = `${formatCount(totalOf(simulation, "pagesRead"))} read and compared with the log`;
+  return [
+    ...labelled("Charts", transitionCounts(simulation), page),
+    ...labelled("Rules", simulation.only ? [] : triggeredRules(ruleChecksOf(simulation)), page),
+    ...labelled("Pages", pages, page),
+    ...verdictLines([...checkRows(checks), ...own], page, { held: "unbroken" }),
+    "",
+    ...unsettledLines(own, page),
+    ...wrap(conclusion(simulation), page.width),
+  ];
+}
+
+/** The last sentences of a report without a failure. */
+function conclusion({ mutant, only }: Simulation): string {
+  if (!mutant) return `${notViolatedText(only)}. ${AUDITED}`;
+  const why = only ? ` by ${only.join(", ")}` : ": no run reached its fault";
+  return `The mutant was not caught${why}. Try other seeds, or more.`;
+}
+
+function notViolatedText(only: SimulationOptions["only"]): string {
+  return only
+    ? `No selected invariant (${only.join(", ")}) was violated`
+    : "No invariant and no rule of the proof was violated";
+}
+
+/** Counts the transitions of each machine that some run took. Only `--json` names the others. */
+function transitionCounts({ charts }: Simulation): string | [] {
+  const counts = charts.map(({ machine, taken, never }) =>
+    `${machine} ${taken.length}/${taken.length + never.length}`
+  );
+  return counts.length > 0 ? `transitions taken: ${counts.join(", ")}` : [];
+}
+
+function violationOf({ property, why }: Failure, own?: OwnInvariants): Violation {
+  const statement = OTHER_PROPERTIES[property];
+  const invariant: InvariantStatement = statement
+    ? { id: property, code: property, statement, source: "" }
+    : ruleNamed(property) ?? invariantWithCode(property, own);
+  return { invariant, argument: [["Why", why]] };
+}
+
+function pathRow(path: readonly string[]): Row {
+  const last = path.length > MAX_STEPS_SHOWN ? `, the last ${MAX_STEPS_SHOWN} of them` : "";
+  return ["Path", [`${countOf(path.length, "step")}${last}:`, ...path.slice(-MAX_STEPS_SHOWN)]];
+}
+
+/** Converts a simulation to the `--json` format. */
+export function simulationToJson(simulation: Simulation, replay: string | undefined): unknown {
+  const { mutant, tried, shrunk } = simulation;
+  const outcomes = outcomesOf(simulation);
+  return {
+    scope: simulationName(simulation),
+    mutant: mutant?.name,
+    runs: outcomes.length,
+    steps: totalOf(simulation, "steps"),
+    commits: totalOf(simulation, "commits"),
+    faults: faultsOf(simulation),
+    neverTaken: Object.fromEntries(simulation.charts.map(({ machine, never }) => [machine, never])),
+    checks: sumOfChecks(outcomes),
+    ruleChecks: ruleChecksOf(simulation),
+    pagesRead: totalOf(simulation, "pagesRead"),
+    own: shrunk ? undefined : ownToJson(ownRowsOf(simulation)),
+    violation: shrunk &&
+      { seed: tried.at(-1)!.seed, bounds: shrunk.draw, ...shrunk.failure, replay },
+  };
+}
+
+/**
+ * Formats the replay of a saved run.
+ *
+ * @param checked The result of checking the run's trace.
+ * @param failure A failure that no trace shows: a broken rule of the proof, a wrong page or a stall.
+ */
+export function savedRunText(
+  saved: SavedRun,
+  checked: FileReport,
+  { skipped, failure, only }: {
+    skipped: readonly number[];
+    failure: Failure | undefined;
+    only: SimulationOptions["only"];
+  },
+  page: Page,
+): string {
+  const [first, ...others] = violatedIn(checked);
+  const violation = first
+    ? violationInTrace(checked, first, others)
+    : failure && violationOf(failure);
+  const passed = `${notViolatedText(only)} ` +
+    `on this path, nor once the faults end: ${checked.verdict}.`;
+  return textOf([
+    ...labelled("Bounds", describeDraw(saved.simulation), page),
+    ...labelled("Mutant", saved.mutant ?? [], page),
+    ...labelled("Skipped", skippedText(saved.path, skipped), page),
+    ...labelled(
+      "Broken",
+      first && failure ? `${failure.property}, beside the invariant` : [],
+      page,
+    ),
+    "",
+    ...violation
+      ? violationLines({ ...violation, steps: [pathRow(saved.path)] }, page)
+      : [...unsettledLines(ownRowsIn(checked), page), ...wrap(passed, page.width)],
+  ]);
+}
+
+/** Says which steps of a saved run the machines rule out; nothing if they allow all. */
+function skippedText(path: readonly string[], skipped: readonly number[]): string | [] {
+  const [first] = skipped;
+  if (first === undefined) return [];
+  const count = `${skipped.length} of ${path.length} steps cannot happen with these machines`;
+  return `${count}; the first is step ${first}, "${path[first - 1]}"`;
+}

@@ -1,0 +1,170 @@
+/**
+ * Runs the simulated cluster: one long run, a swarm of short runs, or the replay of a saved run.
+ *
+ * @module
+ */
+import { readFile } from "node:fs/promises";
+import { isDeepStrictEqual } from "node:util";
+import { type ChartCoverage, mergeCoverage } from "../../../checker/mod.ts";
+import { FULL } from "../../../model/simulation/mod.ts";
+import type { Invariant } from "../../../spec/mod.ts";
+import {
+  type Draw,
+  hasMachineOf,
+  replayDraw,
+  type RunOptions,
+  runPlan,
+  shrinkPath,
+  shrinkSeed,
+} from "../../../spec/simulation/mod.ts";
+import { resultsAsJson, UsageError } from "../../cli/command.ts";
+import { redoubt } from "../../cli/installation.ts";
+import { countOf, formatCount, type Io, shellQuoted, statusLine } from "../../cli/terminal.ts";
+import { invariantsOptions } from "../report/own_invariants.ts";
+import {
+  type SavedRun,
+  type Simulation,
+  simulationName,
+  type SimulationOptions,
+  type TriedSeed,
+} from "./report.ts";
+import { readable, reportWritten, writeOutput } from "../../cli/files.ts";
+import { mutantNamed } from "../../cli/model_names.ts";
+import { watchInvariants } from "../search/own_invariants.ts";
+import { runOnAllCores, runOptionsOf, type Seeds } from "./swarm_threads.ts";
+
+/** Throws a {@link UsageError} if the mutant changes a machine that the simulation does not run. */
+export function assertIsSimulated({ mutant }: RunOptions, isSwarm: boolean): void {
+  const draws: Draw[] = [{ plan: FULL }];
+  if (isSwarm) draws.push({ family: { volumes: {}, sharing: 1 } });
+  if (mutant === undefined || draws.some((draw) => hasMachineOf(draw, mutant))) return;
+  const instead = redoubt(`verify --mutant ${mutant.name}`);
+  throw new UsageError(
+    `${mutant.name} changes a machine that is not simulated here; try ${instead}`,
+  );
+}
+
+/** The length of the run on which a user's invariant is tested before a simulation. */
+const TRIAL_STEPS = 2000;
+
+/**
+ * Throws a {@link UsageError} if an invariant gives different results on two equal runs. Such an
+ * invariant would carry its state from one run into the next, and its failures would not replay.
+ */
+export function assertRepeatable(own: readonly Invariant[]): void {
+  for (const one of own) {
+    const { invariants } = watchInvariants([one]);
+    const trial = () => {
+      const outcome = runPlan(FULL, 1, ({ path }) => path.length < TRIAL_STEPS, { invariants });
+      return [outcome.steps, outcome.checks, outcome.failure?.property];
+    };
+    if (isDeepStrictEqual(trial(), trial())) continue;
+    throw new UsageError(
+      `invariant ${one.id} gives different results on two equal runs. Its checks must use no ` +
+        "variable that changes, no clock and no random number",
+    );
+  }
+}
+
+function stopwatch(): () => number {
+  const start = performance.now();
+  return () => (performance.now() - start) / 1000;
+}
+
+/** Simulates one long run of the cluster with every mechanism, up to either limit. */
+export function simulateFull(
+  seed: number,
+  { steps, seconds }: { readonly steps: number; readonly seconds: number },
+  options: SimulationOptions,
+  io: Io,
+): Simulation {
+  const progress = statusLine(io);
+  const passed = stopwatch();
+  const { run, undecided } = runOptionsOf(options);
+  const outcome = runPlan(FULL, seed, ({ path, cluster: { commits } }) => {
+    progress.show(() => `full  ${formatCount(path.length)} steps  ${countOf(commits, "commit")}`);
+    return path.length < steps && passed() < seconds;
+  }, run);
+  progress.done();
+  const full = { seconds: passed() };
+  const shrunk = outcome.failure && shrinkPath(outcome, run);
+  return {
+    ...options,
+    tried: [{ seed, outcome, undecided }],
+    charts: outcome.charts,
+    shrunk,
+    full,
+  };
+}
+
+/** Simulates one short run for each seed, up to the first failure or the time limit. */
+export async function simulateSwarm(
+  seeds: Seeds,
+  seconds: number,
+  options: SimulationOptions,
+  io: Io,
+): Promise<Simulation> {
+  const progress = statusLine(io);
+  const passed = stopwatch();
+  const all: TriedSeed[] = [];
+  let charts: ChartCoverage[] = [];
+  let firstFailed = Infinity;
+  await runOnAllCores(seeds, options, ({ seed, outcome, undecided }) => {
+    progress.show(() => `swarm  ${countOf(all.length, "run")}  ${passed().toFixed(0)} s`);
+    charts = mergeCoverage([charts, outcome?.charts ?? []]);
+    // The charts of each run would fill the memory of a long swarm.
+    all.push({ seed, outcome: outcome && { ...outcome, charts: [] }, undecided });
+    if (outcome?.failure) firstFailed = Math.min(firstFailed, seed);
+  }, () => firstFailed === Infinity && passed() < seconds);
+  const tried = all.filter(({ seed }) => seed <= firstFailed).sort((a, b) => a.seed - b.seed);
+  const { seed, outcome } = tried.at(-1)!;
+  progress.show(() => `swarm  shrinking seed ${seed}`);
+  const shrunk = outcome?.failure && shrinkSeed(seed, outcome, runOptionsOf(options).run);
+  progress.done();
+  return { ...options, tried, charts, shrunk };
+}
+
+/** Saves the failed run of a simulation, and returns the command that replays it. */
+export async function saveFailedRun(
+  simulation: Simulation,
+  out: string | undefined,
+  io: Io,
+): Promise<string> {
+  const { mutant, own, only, tried, shrunk } = simulation;
+  const file = out ?? `counterexamples/${simulationName(simulation)}-${tried.at(-1)!.seed}.json`;
+  const saved: SavedRun = {
+    simulation: shrunk!.draw,
+    ...mutant && { mutant: mutant.name },
+    path: shrunk!.failure!.path,
+  };
+  await writeOutput(file, "simulated run", resultsAsJson(saved), io);
+  reportWritten([file], io);
+  const selection = only ? ` --only ${shellQuoted(only.join(","))}` : "";
+  return redoubt(`simulate${invariantsOptions(own)}${selection} --replay ${shellQuoted(file)}`);
+}
+
+/**
+ * Reads a saved run and replays it. `mutant` replaces the mutant that the file names.
+ * Throws a {@link UsageError} if that is impossible.
+ */
+export async function replaySavedRun(
+  file: string,
+  mutant: string | undefined,
+  checked: Pick<SimulationOptions, "own" | "only">,
+): Promise<ReturnType<typeof replayDraw> & { saved: SavedRun }> {
+  const text = await readable(file, readFile(file, "utf8"));
+  try {
+    const saved: SavedRun = { ...JSON.parse(text), ...mutant && { mutant } };
+    const { simulation, path } = saved;
+    if (!(simulation instanceof Object) || !Array.isArray(path)) {
+      throw new TypeError("expected the file that a failed run has written");
+    }
+    const { run } = runOptionsOf({
+      ...checked,
+      mutant: saved.mutant === undefined ? undefined : mutantNamed(saved.mutant),
+    });
+    return { saved, ...replayDraw(simulation, path, run) };
+  } catch (cause) {
+    throw new UsageError(`cannot replay ${file}: ${(cause as Error).message}`, { cause });
+  }
+}

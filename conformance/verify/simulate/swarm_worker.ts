@@ -1,0 +1,22 @@
+/**
+ * A thread of a swarm: runs seeds, and sends each result to the main thread.
+ *
+ * @module
+ */
+import { parentPort, workerData } from "node:worker_threads";
+import { UsageError } from "../../cli/command.ts";
+import { mutantNamed } from "../../cli/model_names.ts";
+import { loadOwnInvariants } from "../search/own_invariants.ts";
+import { runsOf, type SwarmMessage, type SwarmTask } from "./swarm_threads.ts";
+
+const task: SwarmTask = workerData;
+const send = (message: SwarmMessage) => parentPort!.postMessage(message);
+// Once a user's file is loaded, an uncaught error is only a warning, so errors are sent as messages.
+try {
+  const mutant = task.mutant === undefined ? undefined : mutantNamed(task.mutant);
+  const { files, only } = task;
+  const own = await loadOwnInvariants(files, only);
+  for (const run of runsOf(task, { mutant, own, only })) send(run);
+} catch (error) {
+  send({ error, isUsageError: error instanceof UsageError });
+}

@@ -1,0 +1,80 @@
+/**
+ * The reference page of the adapter protocol.
+ *
+ * @module
+ */
+import * as z from "zod";
+import {
+  Hello,
+  KnownFailure,
+  RoleDeclaration,
+  Tolerances,
+} from "../../../conformance/drive/protocol/schema/hello.ts";
+import * as onTestbed from "../../../conformance/drive/protocol/schema/on_testbed.ts";
+import { NodeReport, Reply } from "../../../conformance/drive/protocol/schema/reply.ts";
+import {
+  type RequestKinds,
+  REQUESTS,
+} from "../../../conformance/drive/protocol/schema/requests.ts";
+import { page, table } from "../markdown.ts";
+import { jsonSchemaOf } from "./json_schema.ts";
+import { meaningOf, typeOf } from "./typescript.ts";
+
+/** The text of `adapter_protocol.md`. */
+export function protocolPage(): string {
+  return page(
+    "The adapter protocol",
+    "The messages of version 1. [Write an adapter](../write_an_adapter.md) explains them, and " +
+      "[adapter.schema.json](../../conformance/drive/protocol/adapter.schema.json) is their JSON " +
+      "Schema. A field with `?` is optional.",
+    "## Hello",
+    fieldsTable(Hello.shape),
+    `A \`StorageNode\` has a \`name\` and an \`az\`. A \`Tolerance\` is \`none\`, \`node\`, \`az\` or \`az+1\`.`,
+    ...[Tolerances, KnownFailure, RoleDeclaration].flatMap(namedType),
+    "## Requests",
+    "Every adapter answers `reset` and `transact`. It lists the others in `capabilities`.",
+    requestsTable(REQUESTS),
+    "## Replies",
+    fieldsTable(Reply.shape),
+    ...namedType(NodeReport),
+    "## On the testbed",
+    "The testbed adds these fields to every request:",
+    fieldsTable(onTestbed.Surroundings.shape),
+    "It also makes these requests, if they are among the `capabilities`:",
+    requestsTable(onTestbed.TESTBED_REQUESTS),
+    ...namedType(onTestbed.Place),
+    "### Calls",
+    "In place of a reply, the adapter may write a call:",
+    fieldsTable(onTestbed.Call.shape),
+    "The testbed answers with a result, and the request stays open:",
+    fieldsTable(onTestbed.CallResult.shape),
+  );
+}
+
+function namedType(schema: z.ZodObject): string[] {
+  return [`### ${schema.meta()!.id}`, schema.description!, fieldsTable(schema.shape)];
+}
+
+function fieldsOf(shape: z.ZodRawShape) {
+  const { properties = {}, required = [] } = jsonSchemaOf(z.object(shape));
+  return Object.entries(properties).map(([name, field]) => ({
+    name: `\`${name}${required.includes(name) ? "" : "?"}\``,
+    type: `\`${typeOf(field).replaceAll("readonly ", "").replace(/^Readonly<(.*)>$/, "$1")}\``,
+    meaning: meaningOf(field),
+  }));
+}
+
+function fieldsTable(shape: z.ZodRawShape): string {
+  const rows = fieldsOf(shape).map(({ name, type, meaning }) => [name, type, meaning]);
+  return table(["Field", "Type", "Meaning"], rows);
+}
+
+function requestsTable(kinds: RequestKinds): string {
+  const rows = Object.entries(kinds).map(([op, { summary, fields, needs = [] }]) => [
+    `\`${op}\``,
+    summary,
+    fieldsOf(fields).map(({ name, meaning }) => `${name}: ${meaning}`).join("<br>"),
+    needs.map((name) => `\`${name}\``).join(", "),
+  ]);
+  return table(["`op`", "What it does", "Fields", "Needs"], rows);
+}

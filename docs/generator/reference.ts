@@ -1,0 +1,384 @@
+/**
+ * `deno task docs`: regenerates the pages of `docs/reference/`, the charts and diagrams in other
+ * pages, and the types of the adapter protocol, from the code that they describe.
+ *
+ * @module
+ */
+import { decodeTrail } from "../../checker/mod.ts";
+import { storageScopes } from "../../model/mod.ts";
+import { allInvariants, invariantsFor } from "../../spec/mod.ts";
+import {
+  counterexampleLengths,
+  largeScopes,
+  livenessMutants,
+  livenessRequirements,
+  mutants,
+  mutantsOfFiveMechanisms,
+  recordedRuns,
+  recordedSmallRuns,
+  refutedClaims,
+  scopes,
+  systemOfScope,
+  witnesses,
+} from "../../spec/verification.ts";
+import {
+  basisOf,
+  type ClaimResult,
+  compare,
+  headingOf,
+  isChoice,
+  PUBLISHED_HEAD,
+  publishedRows,
+  recordedClaims,
+} from "../../spec/trial.ts";
+import { kindsTable } from "../../traces/mod.ts";
+import { toMermaid } from "../../conformance/explorer/chart/mermaid.ts";
+import { mechanismCharts } from "../../conformance/explorer/chart/mechanisms.ts";
+import { toSvg } from "../../conformance/explorer/chart/svg.ts";
+import { type Chart, chartOf } from "../../conformance/explorer/chart/chart.ts";
+import { commands } from "../../conformance/cli.ts";
+import { commandHelp, overviewHelp } from "../../conformance/cli/command.ts";
+import { modelMachines } from "../../conformance/explorer/chart/command.ts";
+import { mutantNamed } from "../../conformance/cli/model_names.ts";
+import { playPath } from "../../conformance/verify/search/counterexamples.ts";
+import { comparisonSvg, tablesOf } from "../../conformance/explorer/chart/comparison.ts";
+import { exportText } from "../../conformance/verify/report/export_formats.ts";
+import { formatCount, styleFor } from "../../conformance/cli/terminal.ts";
+import type { Effect } from "../../spec/history/mod.ts";
+import { resultOf } from "../../conformance/drive/stores/model/catches.ts";
+import { FAULTS } from "../../conformance/drive/testbed/faults/mod.ts";
+import { page, table } from "./markdown.ts";
+import { protocolFiles } from "./protocol/mod.ts";
+import { withCurrentLosses } from "./real_bugs.ts";
+
+/** The root of the repository. */
+const root = new URL("../../", import.meta.url);
+
+/** The pages with diagrams in their text. */
+const PAGES_WITH_DIAGRAMS: readonly string[] = ["docs/read_a_counterexample.md"];
+
+/** The page with a table of the losses in real stores. */
+const REAL_BUGS = "docs/real_bugs.md";
+
+/** The pages of `docs/reference/`, by file name. */
+const PAGES: Readonly<Record<string, () => string | Promise<string>>> = {
+  "commands.md": commandsPage,
+  "events.md": eventsPage,
+  "faults.md": faultsPage,
+  "invariants.md": invariantsPage,
+  "liveness.md": livenessPage,
+  "scopes.md": scopesPage,
+  "mutants.md": mutantsPage,
+  "driven_mutants.md": drivenMutantsPage,
+  "witnesses.md": witnessesPage,
+  "refuted_claims.md": refutedPage,
+  "claims.md": claimsPage,
+  "comparison.md": comparisonPage,
+  "charts.md": chartsPage,
+  "comparison.svg": () => comparisonSvg(compare()),
+  ...Object.fromEntries(
+    Object.values(mechanismCharts()).map((chart) => [imageOf(chart), () => toSvg(chart)]),
+  ),
+};
+
+/** Returns the text of every fully or partly generated page, by its path in the repository. */
+export async function currentPages(): Promise<ReadonlyMap<string, string>> {
+  const pages = new Map(protocolFiles());
+  for (const [name, page] of Object.entries(PAGES)) {
+    pages.set(`docs/reference/${name}`, `${(await page()).trim()}\n`);
+  }
+  for (const path of PAGES_WITH_DIAGRAMS) {
+    pages.set(path, withCurrentDiagrams(await Deno.readTextFile(new URL(path, root))));
+  }
+  pages.set(REAL_BUGS, withCurrentLosses(await Deno.readTextFile(new URL(REAL_BUGS, root))));
+  return pages;
+}
+
+async function commandsPage(): Promise<string> {
+  const style = styleFor(false);
+  const block = (text: string) => `\`\`\`text\n${text.trim()}\n\`\`\``;
+  const helps = await Promise.all(
+    commands.map(async (command) => {
+      const { options, run } = await command.load(); // omit `names`, which other pages list
+      const help = await commandHelp(
+        { ...command, load: () => Promise.resolve({ options, run }) },
+        style,
+      );
+      return `## ${command.name}\n\n${block(help)}`;
+    }),
+  );
+  return page(
+    "Commands",
+    "Every command, with its options. `deno task COMMAND --help` prints the same.",
+    block(overviewHelp(commands, style)),
+    ...helps,
+  );
+}
+
+function eventsPage(): string {
+  return page(
+    "Events of a trace",
+    "How a line of each kind is written, and what it says. The words in capitals, and the rules for " +
+      "names and order, are explained [beside the grammar](../../traces/README.md).",
+    kindsTable(),
+  );
+}
+
+function invariantsPage(): string {
+  return page(
+    "Invariants",
+    "What must be true at every moment, of the model and of any recorded trace. Each has a trace that " +
+      "violates it in [traces/violating](../../traces/violating), and mutants of the model that it catches.",
+    table(
+      ["Name", "Code", "What must be true", "Source", "Mutants it catches"],
+      allInvariants.map(({ code, id, statement, source }) => [
+        id,
+        code,
+        statement,
+        source,
+        mutants.filter(({ caughtBy }) => caughtBy === code).map(({ name }) => name).join(", ") ||
+        "none: it is for traces only",
+      ]),
+    ),
+  );
+}
+
+function livenessPage(): string {
+  const assumptions = (names: readonly string[], assumes: (scope: string) => string) =>
+    [...Map.groupBy(names, assumes)]
+      .map(([assumption, of], _, all) =>
+        all.length === 1 ? assumption : `in ${of.join(", ")}: ${assumption}`
+      ).join("; ");
+  return page(
+    "Liveness",
+    "What must eventually happen in every fair behaviour of the model. `deno task verify " +
+      "--liveness` " +
+      "checks them.",
+    table(
+      ["Code", "What eventually happens", "Assumed", "Scopes", "Mutants it catches"],
+      livenessRequirements.map(({ code, statement, assumes, scopes, catches }) => [
+        code,
+        statement,
+        assumptions(scopes, (name) => assumes(storageScopes[name]!.bounds)),
+        scopes.join(", "),
+        catches.join(", "),
+      ]),
+    ),
+  );
+}
+
+function scopesPage(): string {
+  const head = ["Scope", "Made for", "Bounds", "States", "Without symmetry", "Steps", "Depth"];
+  return page(
+    "Scopes",
+    "Systems small enough to explore every reachable state. States that differ only by a permutation of " +
+      "equivalent segments are counted once; the next column counts them all. A test checks the counts.",
+    table(
+      head,
+      recordedSmallRuns.map(({ scope, bounds, states, statesWithoutSymmetry, steps, depth }) => [
+        scope,
+        scopes[scope]!.summary,
+        bounds,
+        ...[states, statesWithoutSymmetry, steps, depth].map(formatCount),
+      ]),
+    ),
+    "These scopes take minutes each, and are explored only if named:",
+    table(
+      [...head, "Minutes"],
+      largeScopes.map((name) => {
+        const run = recordedRuns.find(({ scope }) => scope === name);
+        const row = [name, scopes[name]!.summary, run?.bounds ?? systemOfScope(name).size];
+        if (run === undefined) return [...row, "not yet counted", "", "", "", ""];
+        const { states, statesWithoutSymmetry, steps, depth, seconds } = run;
+        return [
+          ...row,
+          ...[states, statesWithoutSymmetry, steps, depth, Math.ceil(seconds / 60)].map(
+            formatCount,
+          ),
+        ];
+      }),
+    ),
+  );
+}
+
+function mutantsPage(): string {
+  return page(
+    "Mutants",
+    "Mistakes that an implementation could make: one rule of the model replaced. Each must be caught by " +
+      "an invariant or a liveness property. `deno task verify --mutant NAME` shows how.",
+    table(
+      ["Mutant", "The mistake", "Rule replaced", "Scope", "Caught by", "Steps"],
+      [...mutants, ...livenessMutants].map(({ name, summary, rule, scope, caughtBy }) => [
+        name,
+        summary,
+        rule,
+        scope,
+        caughtBy,
+        `${counterexampleLengths[name]}`,
+      ]),
+    ),
+  );
+}
+
+/** What a store must do while a node has a fault of each effect. */
+const DUTIES: Readonly<Record<Effect, string>> = {
+  none: "commit",
+  absence: "commit, within `tolerates.down`",
+  death: "commit, within `tolerates.down`",
+  erasure: "commit, within `tolerates.down`, and lose nothing, within `tolerates.wiped`",
+  damage: "lose nothing, within `tolerates.wiped`; the node may refuse to start",
+  rollback: "lose nothing, within `tolerates.reverted`; the node may refuse to start",
+  network: "lose nothing; it may reject commits",
+  disk: "lose nothing; it may reject commits, or stop",
+};
+
+function faultsPage(): string {
+  return page(
+    "Faults",
+    "The faults that [`drive`](../drive.md#faults) injects. `--only` and `--skip` take their groups.",
+    table(
+      ["Step", "Group", "What happens to each node of the set", "Effect", "The store must"],
+      FAULTS.map((
+        { name, group, summary, effect },
+      ) => [`\`${name}\``, group, summary, effect, DUTIES[effect]]),
+    ),
+  );
+}
+
+function drivenMutantsPage(): string {
+  const rows = mutantsOfFiveMechanisms.map((mutant) => [mutant.name, ...resultOf(mutant)]);
+  const caught = rows.filter(([, result]) => result === "caught").length;
+  const missed = rows.filter(([, result]) => result === "missed").length;
+  return page(
+    "Mutants that `drive` catches",
+    "The mutants of the five mechanisms under `drive model --mutant NAME --values-only`, with the " +
+      "default seed and budget. Those of membership changes, garbage collection, the read path, undo " +
+      "and tail segments are left out. `record_catches.ts` measures this again.",
+    `Of ${caught + missed} mutants that may harm a client, ${caught} are caught ` +
+      `(${Math.floor(100 * caught / (caught + missed))}%).`,
+    table(["Mutant", "Result", "Where, or why"], rows),
+  );
+}
+
+function witnessesPage(): string {
+  return page(
+    "Witnesses",
+    "Situations that a search must reach: without them, an invariant that holds says nothing.",
+    table(
+      ["Witness", "What must be reached", "Scopes"],
+      witnesses.map(({ id, summary, scopes }) => [id, summary, scopes.join(", ")]),
+    ),
+  );
+}
+
+function refutedPage(): string {
+  return page(
+    "Refuted claims",
+    "Claims about this storage that sound true and are false. Each has a shortest path to a state that " +
+      "refutes it, and a test walks there.",
+    table(
+      ["Sounds true", "Said by", "True instead", "Steps"],
+      refutedClaims.map(({ summary, claimedBy, instead, path }) => [
+        summary,
+        claimedBy,
+        instead,
+        `${path.length}`,
+      ]),
+    ),
+  );
+}
+
+function claimsPage(): string {
+  const reading = ({ says, isTrue, found }: ClaimResult["findings"][number]) =>
+    `${says} **${isTrue ?? "open"}**: ${found}.`;
+  const row = (one: ClaimResult) => [
+    one.id,
+    isChoice(one.id) ? `${one.says} (${one.source})` : one.says,
+    one.verdict,
+    basisOf(one),
+    [...one.findings.map(reading), ...one.instead ? [`_${one.instead}_`] : []].join("<br>"),
+  ];
+  const parts = Map.groupBy(recordedClaims, headingOf);
+  return page(
+    "Claims on trial",
+    "Published claims about this storage design, and the verdicts that `deno task claims` computes. " +
+      "[How a claim is tried](../neighbours.md#claims-on-trial) explains the words.",
+    ...[...parts].flatMap(([title, same]) => [
+      `## ${title}`,
+      table(["", "Says", "Verdict", "Evidence", "Readings"], same.map(row)),
+    ]),
+  );
+}
+
+function comparisonPage(): string {
+  const comparison = compare();
+  const { workload, designs } = comparison;
+  return page(
+    "The designs side by side",
+    `What \`deno task compare\` counts. ${workload} A dash: not in the model of that design.`,
+    "![The same figures as bars](comparison.svg)",
+    table(
+      ["Design", "What it is", "Its rounds", "Explored in"],
+      designs.map((
+        { name, summary, wait, scope },
+      ) => [name, summary, wait?.chain.join(" → ") ?? "-", scope]),
+    ),
+    ...tablesOf(comparison).flatMap(({ title, columns, rows }) => [
+      `## ${title}`,
+      table(["Design", ...columns.map(({ title }) => title)], rows),
+      columns.map(({ title, meaning }) => `- **${title}**: ${meaning}`).join("\n"),
+    ]),
+    "## Beside the published figures",
+    "Reproduced means in direction or structure. No number is fitted.",
+    table(PUBLISHED_HEAD, publishedRows(comparison)),
+  );
+}
+
+/** The name of the file in `docs/reference/` with the image of a mechanism's chart. */
+function imageOf({ name }: Chart): string {
+  return `${name.replaceAll("-", "_")}.svg`;
+}
+
+function chartsPage(): string {
+  const mechanisms = Object.values(mechanismCharts()).map((chart) =>
+    `### ${chart.name}\n\n![${chart.root.description}](${imageOf(chart)})`
+  );
+  const machines = Object.entries(modelMachines).map(([name, machine]) =>
+    `### The machine ${name}\n\n\`\`\`mermaid\n${toMermaid(chartOf(machine)).trim()}\n\`\`\``
+  );
+  return page(
+    "State charts",
+    "`deno task chart NAME` prints a chart as Mermaid. With `--out` it writes SVG, or JSON that " +
+      "XState's `createMachine` loads. That machine does not run, because its guards and actions " +
+      "are names without implementations.",
+    "## The five mechanisms",
+    "Each chart is cut out of the machines that run, and has only the transitions of its mechanism. " +
+      "An arrow names its event in bold, or its guard in brackets if it needs no event. A dashed " +
+      "frame is a view: its states are computed from the context of a machine, and decide nothing.",
+    ...mechanisms,
+    "## Whole machines",
+    "Every machine of the [model](../../model/README.md), with all its guards and actions. Add " +
+      "`--machine` to draw a machine that has the name of a mechanism.",
+    ...machines,
+  );
+}
+
+const DIAGRAM = /<!-- diagram (\S+) -->(?:(?!<!-- diagram )[^])*?<!-- \/diagram -->/g;
+
+/** Redraws each diagram that is marked with `<!-- diagram SCOPE/MUTANT/MOVE,... -->` in a page. */
+export function withCurrentDiagrams(text: string): string {
+  return text.replace(DIAGRAM, (_, trail: string) => {
+    const { system: scope, variant, path } = decodeTrail(trail);
+    const mutant = variant === undefined ? undefined : mutantNamed(variant);
+    const invariants = invariantsFor(systemOfScope(scope));
+    const { shown } = playPath({ scope, mutant, path, invariants });
+    const drawn = exportText("path.mmd", shown);
+    return `<!-- diagram ${trail} -->\n\n\`\`\`mermaid\n${drawn}\`\`\`\n\n<!-- /diagram -->`;
+  });
+}
+
+if (import.meta.main) {
+  for (const [path, text] of await currentPages()) {
+    await Deno.writeTextFile(new URL(path, root), text);
+  }
+}
