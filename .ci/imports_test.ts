@@ -1,6 +1,6 @@
 import { assert, assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import { resolve } from "./lint_rules.ts";
+import { isTest, resolve } from "./lint_rules.ts";
 import { type SourceFile, sourceFiles } from "./text_rules.ts";
 
 /** One import, of values or of types, as paths from the top of the repository. */
@@ -76,9 +76,10 @@ describe("the repository has no import cycles, and its list of invariants import
     assertEquals(findCycle(imports), undefined);
   });
 
-  // A test stands beside its subject and is imported by nothing, so it is no part of its folder.
+  // Tests and their support stand beside their subject, and the lint rules keep the product from
+  // importing them. So they are no part of their folder.
   it("no folders of the repository form an import cycle, at any depth", () => {
-    const ofModules = imports.filter(([from]) => !from.endsWith("_test.ts"));
+    const ofModules = imports.filter(([from]) => !isTest(from));
     assertEquals(findCycle(ofModules.map(betweenSiblings)), undefined);
   });
 

@@ -305,7 +305,7 @@ function packageOf(path: string): string {
 }
 
 /** Is this a test-only file: `*_test.ts`, or a file in `testing/` or `exhaustive/`? */
-function isTest(path: string): boolean {
+export function isTest(path: string): boolean {
   return /(_test\.ts$|(^|\/)(testing|exhaustive)\/)/.test(path);
 }
 

@@ -6,7 +6,7 @@
  *
  * @module
  */
-import { run as check } from "../conformance/check/command.ts";
+import { checkPath } from "../conformance/check/command.ts";
 import { capturedIo, formatCount } from "../conformance/cli/terminal.ts";
 import { quorumLog } from "../conformance/check/testing/quorum_log.ts";
 import { print, printJson, readTrace, type TraceEvent } from "../traces/mod.ts";
@@ -54,7 +54,7 @@ async function best(act: () => unknown): Promise<number> {
 
 async function checkFile(file: string): Promise<void> {
   const { io, written } = capturedIo();
-  const code = await check([file, "--json"], io);
+  const code = await checkPath(file, io);
   if (code !== 0) throw new Error(`the generated trace does not conform: ${written.out}`);
 }
 

@@ -5,6 +5,7 @@
  * @module
  */
 import process from "node:process";
+import type { PrepareTracePage } from "./check/command.ts";
 import {
   type Command,
   commandHelp,
@@ -27,6 +28,10 @@ import {
   styleFor,
 } from "./cli/terminal.ts";
 
+/** The explorer builds on `check`, so the page of `check --html` is passed to that command here. */
+const tracePage: PrepareTracePage = async (...args) =>
+  (await import("./explorer/write.ts")).tracePage(...args);
+
 /** Every command, in the order of the help. */
 export const commands: readonly Command[] = [
   {
@@ -35,7 +40,7 @@ export const commands: readonly Command[] = [
     summary: "Runs a store through workloads and faults, and checks its reads.",
     usage: "NAME|FILE [options] | [options] -- PROGRAM...",
     example: "drive model --only az-down,writer-crashes",
-    load: () => import("./drive/suite/command.ts"),
+    load: async () => (await import("./drive/suite/command.ts")).driveCommand,
   },
   {
     name: "check",
@@ -43,7 +48,7 @@ export const commands: readonly Command[] = [
     summary: "Checks traces and client histories, and explains each violation.",
     usage: "FILE|DIR|-... [options]",
     example: `check ${shipped("traces/conforming")}`,
-    load: () => import("./check/command.ts"),
+    load: async () => (await import("./check/command.ts")).checkCommand(tracePage),
   },
   {
     name: "import",
@@ -51,7 +56,7 @@ export const commands: readonly Command[] = [
     summary: "Turns logs (JSON, CSV, Parquet, text) into a trace, with SQL.",
     usage: "MAPPING.sql LOG|DIR... [options]",
     example: `import --columns ${shipped("docs/examples/zookeeper/client.csv")}`,
-    load: () => import("./check/import/command.ts"),
+    load: async () => (await import("./check/import/command.ts")).importCommand,
   },
   {
     name: "cluster",
@@ -59,7 +64,7 @@ export const commands: readonly Command[] = [
     summary: "Runs the model as a real cluster, with SQL on top.",
     usage: "VERB DIR [ARGUMENT] [options]",
     example: "cluster start data",
-    load: () => import("./cluster/command.ts"),
+    load: async () => (await import("./cluster/command.ts")).clusterCommand,
   },
   {
     name: "explore",
@@ -67,7 +72,7 @@ export const commands: readonly Command[] = [
     summary: "Steps through the model, a trace or a run of drive in a browser.",
     usage: "[SCOPE|FILE|RUN|CLAIM|claims|compare] [options]",
     example: "explore --out redoubt.html",
-    load: () => import("./explorer/command.ts"),
+    load: async () => (await import("./explorer/command.ts")).exploreCommand,
   },
   {
     name: "verify",
@@ -75,7 +80,7 @@ export const commands: readonly Command[] = [
     summary: "Checks every invariant in every state of small models (scopes).",
     usage: "[SCOPE...] [options]",
     example: "verify tiny",
-    load: () => import("./verify/command.ts"),
+    load: async () => (await import("./verify/command.ts")).verifyCommand,
   },
   {
     name: "simulate",
@@ -83,7 +88,7 @@ export const commands: readonly Command[] = [
     summary: "Runs the model at full size with random faults, and checks it.",
     usage: "[full|--swarm] [options]",
     example: "simulate full --seconds 5",
-    load: () => import("./verify/simulate/command.ts"),
+    load: async () => (await import("./verify/simulate/command.ts")).simulateCommand,
   },
   {
     name: "prove",
@@ -91,7 +96,7 @@ export const commands: readonly Command[] = [
     summary: "Proves for any size that no acknowledged commit is lost.",
     usage: "[options]",
     example: "prove --without quorums-meet",
-    load: () => import("./verify/prove/command.ts"),
+    load: async () => (await import("./verify/prove/command.ts")).proveCommand,
   },
   {
     name: "mutants",
@@ -99,7 +104,7 @@ export const commands: readonly Command[] = [
     summary: "Injects bugs into the model, and shows what catches each.",
     usage: "[NAME...] [options]",
     example: "mutants",
-    load: () => import("./verify/mutants/command.ts"),
+    load: async () => (await import("./verify/mutants/command.ts")).mutantsCommand,
   },
   {
     name: "claims",
@@ -107,7 +112,7 @@ export const commands: readonly Command[] = [
     summary: "Tests published claims about this storage design.",
     usage: "[ID...|WORD...] [options]",
     example: "claims 1-7",
-    load: () => import("./verify/claims/command.ts"),
+    load: async () => (await import("./verify/claims/command.ts")).claimsCommand,
   },
   {
     name: "compare",
@@ -115,7 +120,7 @@ export const commands: readonly Command[] = [
     summary: "Compares the costs of Aurora, PostgreSQL, MySQL, DSQL and others.",
     usage: "[options]",
     example: "compare",
-    load: () => import("./verify/compare/command.ts"),
+    load: async () => (await import("./verify/compare/command.ts")).compareCommand,
   },
   {
     name: "chart",
@@ -123,7 +128,7 @@ export const commands: readonly Command[] = [
     summary: "Draws one of the five mechanisms, or a whole machine, as a state chart.",
     usage: "NAME [options]",
     example: "chart quorum-write --out quorum-write.svg",
-    load: () => import("./explorer/chart/command.ts"),
+    load: async () => (await import("./explorer/chart/command.ts")).chartCommand,
   },
   {
     name: "merge",
@@ -131,7 +136,7 @@ export const commands: readonly Command[] = [
     summary: "Combines the reports of a run that was split with --shard.",
     usage: "[DIR|FILE...] [options]",
     example: "merge shards",
-    load: () => import("./cli/merge.ts"),
+    load: async () => (await import("./cli/merge.ts")).mergeCommand,
   },
   {
     name: "demo",
@@ -139,7 +144,7 @@ export const commands: readonly Command[] = [
     summary: "Starts a cluster, breaks it, and checks the traces of the run.",
     usage: "",
     example: "demo",
-    load: () => import("./cluster/demo.ts"),
+    load: async () => (await import("./cluster/demo.ts")).demoCommand,
   },
 ];
 

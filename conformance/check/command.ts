@@ -26,6 +26,7 @@ import { selectInvariants } from "./selection.ts";
 import { shrink } from "./shrink.ts";
 import { traceBytes } from "./sniff.ts";
 import {
+  type CommandModule,
   EXIT,
   type ExitCode,
   type Options,
@@ -59,7 +60,7 @@ import { type JobResult, openShard } from "../cli/shards.ts";
 const CHECKING = ["only", "except", "invariants", "merge", "separate", "allow-unknown"];
 const REPORTING = [...CHECKING, "consistency", "retain", "html", "junit", ...SHARDING];
 
-export const options = {
+const options = {
   all: { type: "boolean", summary: "Lists every invariant, and explains every violation" },
   "allow-unknown": { type: "boolean", summary: "Exits with 0 even if an invariant is unknown" },
   consistency: {
@@ -106,8 +107,36 @@ export const options = {
 
 type CheckValues = OptionValues<typeof options>;
 
+/** The page for `check --html`, prepared before the traces are checked and written afterwards. */
+export interface TracePage {
+  /** The input traces, buffered so that even standard input can be read again. */
+  readonly traces: readonly InputTrace[];
+  /** Writes the page, given one report per trace or one report for the merged traces. */
+  write(reports: readonly FileReport[], io: Io): Promise<void>;
+}
+
+/** Prepares the page at `path`. Throws a {@link UsageError} if it cannot be written. */
+export type PrepareTracePage = (
+  path: string,
+  inputs: readonly InputTrace[],
+  consistency?: Level,
+) => Promise<TracePage>;
+
+/** The command `check`. */
+export function checkCommand(preparePage: PrepareTracePage): CommandModule {
+  return { options, run: (args, io) => run(args, io, preparePage) };
+}
+
+/** Checks the traces at a path as `check` does without options, and prints the result. */
+export async function checkPath(path: string, io: Io): Promise<ExitCode> {
+  const traces = await mergedIfOneRun(await findTraces([path], io), {}, io);
+  const report = reportOf(await checkEach(traces, {}, {}, io));
+  io.out(summaryText(report, shrinkCommand(report, [path], {}), pageFor(io), {}));
+  return EXIT[report.verdict];
+}
+
 /** Checks the traces that `args` name. Throws a {@link UsageError} for wrong arguments. */
-export async function run(args: string[], terminal: Io): Promise<ExitCode> {
+async function run(args: string[], terminal: Io, preparePage: PrepareTracePage): Promise<ExitCode> {
   const { values, positionals } = readArguments(args, options);
   const { junit, html } = values;
   const io = reportingBeside([junit, html], terminal);
@@ -117,19 +146,11 @@ export async function run(args: string[], terminal: Io): Promise<ExitCode> {
   if (positionals.length === 0) throw new UsageError("no trace is named: a file, a folder or -");
   if (junit !== undefined) await tryOutput(junit, "JUnit report");
   const inputs = await findTraces(positionals, io);
-  const page = html === undefined
-    ? undefined
-    : await (await import("../explorer/write.ts")).tracePage(html, inputs, consistency);
+  const page = html === undefined ? undefined : await preparePage(html, inputs, consistency);
   const traces = await mergedIfOneRun(page?.traces ?? inputs, values, io);
   if (values.shrink) return await printShrunk(traces, how, values, io);
   const shard = await openShard(["check", ...args], values, traces, ({ name }) => name);
-  const files: FileReport[] = [];
-  const chosen = shard?.jobs ?? traces;
-  for (const trace of chosen) {
-    const file = await checkFile(trace, how, io);
-    files.push(file);
-    if (!values.json) printFile(file, chosen.length === 1, values, io);
-  }
+  const files = await checkEach(shard?.jobs ?? traces, how, values, io);
   if (consistency !== undefined && !files.some(({ isHistory }) => isHistory)) {
     io.err("note: --consistency had no effect: it applies to client histories, not to traces\n");
   }
@@ -170,6 +191,22 @@ async function mergedIfOneRun(
   if (merge && separate) throw new UsageError("--merge and --separate cannot be given together");
   if (!merge && (separate || traces.length === 1 || !await areLogsOfOneRun(traces))) return traces;
   return [mergedTrace(traces, (note) => io.err(`note: ${note}\n`))];
+}
+
+/** Checks the traces in order, and prints each result as soon as it is known. */
+async function checkEach(
+  traces: readonly InputTrace[],
+  how: CheckOptions,
+  values: CheckValues,
+  io: Io,
+): Promise<FileReport[]> {
+  const files: FileReport[] = [];
+  for (const trace of traces) {
+    const file = await checkFile(trace, how, io);
+    files.push(file);
+    if (!values.json) printFile(file, traces.length === 1, values, io);
+  }
+  return files;
 }
 
 /** Checks one trace, and shows its progress if standard error is a terminal. */

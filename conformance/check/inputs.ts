@@ -26,9 +26,6 @@ export interface InputTrace {
   readonly hasWholePast?: ((line: Located) => boolean) | undefined;
 }
 
-/** The name of a merged trace in reports. */
-export const MERGED = "merged logs";
-
 const TRACE_FILE_NAME = /\.(trace|jsonl)(\.gz)?$/;
 
 /**

@@ -13,11 +13,11 @@ import {
   type TraceEvent,
 } from "../../traces/mod.ts";
 import { isSystemError, UsageError } from "../cli/command.ts";
-import { type InputTrace, MERGED } from "./inputs.ts";
+import type { InputTrace } from "./inputs.ts";
+import { type FileReport, MERGED } from "./report/report.ts";
 import { printable } from "../cli/terminal.ts";
 import { hasHexLsns } from "./check_trace.ts";
 import { type Batches, commonHeader, type Survey, surveyOf } from "./merged_header.ts";
-import type { FileReport } from "./report/report.ts";
 
 /**
  * Merges the logs of several nodes into one trace. Calls `warn` for each segment whose logs do not

@@ -24,7 +24,7 @@ export interface Command {
   readonly load: () => Promise<CommandModule>;
 }
 
-/** What the module of a command exports. */
+/** What the module of a command supplies. */
 export interface CommandModule {
   readonly options: Options;
   /** The names that the command accepts as arguments, listed in its help. */

@@ -6,6 +6,7 @@
 import { readFile, stat } from "node:fs/promises";
 import { dirname } from "node:path";
 import {
+  type CommandModule,
   EXIT,
   type ExitCode,
   type Options,
@@ -34,7 +35,7 @@ import {
   verdictOfJobs,
 } from "./shards.ts";
 
-export const options = {
+const options = {
   json: { type: "boolean", summary: "Prints the combined report as JSON" },
 } as const satisfies Options;
 
@@ -49,11 +50,14 @@ const LOOKS = {
   skipped: "faint",
 } as const;
 
+/** The command `merge`. */
+export const mergeCommand: CommandModule = { options, run };
+
 /**
  * Exits with the worst verdict of all jobs, or with 3 if a shard is missing. Throws a
  * {@link UsageError} if a report is damaged, or belongs to another run.
  */
-export async function run(args: string[], io: Io): Promise<ExitCode> {
+async function run(args: string[], io: Io): Promise<ExitCode> {
   const { values, positionals } = readArguments(args, options);
   const shards = await readShards(positionals.length > 0 ? positionals : [SHARD_FOLDER]);
   const first = shards[0]!;

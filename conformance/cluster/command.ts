@@ -5,6 +5,7 @@
  */
 import { once } from "node:events";
 import {
+  type CommandModule,
   EXIT,
   type NamedArguments,
   type Options,
@@ -24,7 +25,7 @@ import { Network, Refusal } from "./net/network.ts";
 import { endpointLines, markLines, momentText, mutantLines, statusLines } from "./report.ts";
 import { untilInterrupted } from "../cli/interrupts.ts";
 
-export const options = {
+const options = {
   volume: {
     type: "string",
     value: "NAME",
@@ -206,7 +207,7 @@ const VERBS: Readonly<Record<string, Verb>> = {
 
 const ALL = { start: START, ...VERBS };
 
-export const names: NamedArguments = {
+const names: NamedArguments = {
   title: "Verbs",
   rows: Object.entries(ALL).map((
     [name, { takes, summary }],
@@ -215,8 +216,11 @@ export const names: NamedArguments = {
     "This is a reference implementation, and not a database for production.\nIt speaks PostgreSQL's protocol, and SQLite's dialect of SQL.",
 };
 
+/** The command `cluster`. */
+export const clusterCommand: CommandModule = { options, names, run };
+
 /** Runs a verb. Exits with 3 if the cluster rejects it, and with 2 if its outcome is unknown. */
-export async function run(args: string[], io: Io): Promise<number> {
+async function run(args: string[], io: Io): Promise<number> {
   const { values, positionals: [name, dir, ...words] } = readArguments(args, options);
   if (name === undefined) {
     throw new UsageError(`name a verb and a folder, as in: ${redoubt("cluster start data")}`);

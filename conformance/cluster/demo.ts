@@ -4,7 +4,13 @@
  * @module
  */
 import { isDeepStrictEqual } from "node:util";
-import { EXIT, type Options, readArguments, UsageError } from "../cli/command.ts";
+import {
+  type CommandModule,
+  EXIT,
+  type Options,
+  readArguments,
+  UsageError,
+} from "../cli/command.ts";
 import { redoubt } from "../cli/installation.ts";
 import { type Io, pageFor } from "../cli/terminal.ts";
 import { FIRST_VOLUME, LocalCluster } from "./local/local_cluster.ts";
@@ -12,9 +18,9 @@ import { query } from "./local/query.ts";
 import { temporaryFolder } from "../cli/file_system.ts";
 import { untilInterrupted } from "../cli/interrupts.ts";
 import { Interrupted } from "../cli/processes.ts";
-import { run as check } from "../check/command.ts";
+import { checkPath } from "../check/command.ts";
 
-export const options: Options = {};
+const options: Options = {};
 
 const volume = FIRST_VOLUME;
 const FILL = `with recursive n(i) as (select 1 union all select i + 1 from n where i < 1000)
@@ -24,8 +30,11 @@ const TOTAL = "select count(*), sum(balance) from accounts";
 /** The cluster has answered otherwise than it must. */
 class WrongAnswer extends Error {}
 
+/** The command `demo`. */
+export const demoCommand: CommandModule = { options, run };
+
 /** Runs the demo. Exits with 0 only if every query has the right answer, and the traces pass. */
-export async function run(args: string[], io: Io): Promise<number> {
+async function run(args: string[], io: Io): Promise<number> {
   const { positionals } = readArguments(args, options);
   if (positionals.length > 0) throw new UsageError(`demo takes no ${positionals[0]}`);
   await using folder = await temporaryFolder();
@@ -39,7 +48,7 @@ export async function run(args: string[], io: Io): Promise<number> {
       return EXIT.violated;
     }
     tour.title("Check the traces of the nine processes against the invariants");
-    const verdict = await check([folder.path], io);
+    const verdict = await checkPath(folder.path, io);
     const next = ["cluster start data", "explore", "drive sqlite"];
     io.out(`\nNext  ${next.map(redoubt).join("\n      ")}\n`);
     return verdict;

@@ -8,7 +8,14 @@ import { mkdtemp } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
-import { EXIT, type ExitCode, type Options, readArguments, UsageError } from "../cli/command.ts";
+import {
+  type CommandModule,
+  EXIT,
+  type ExitCode,
+  type Options,
+  readArguments,
+  UsageError,
+} from "../cli/command.ts";
 import { redoubt } from "../cli/installation.ts";
 import type { Io } from "../cli/terminal.ts";
 import { ClusterFolder } from "../cluster/local/folder.ts";
@@ -19,12 +26,15 @@ import { scopesNamed } from "../cli/model_names.ts";
 import process from "node:process";
 
 /** The options of `explore`. */
-export const options = {
+const options = {
   out: { type: "string", value: "FILE", summary: "Writes the page to FILE instead of opening it" },
 } as const satisfies Options;
 
+/** The command `explore`. */
+export const exploreCommand: CommandModule = { options, run };
+
 /** Writes the page. Throws a {@link UsageError} for wrong arguments. */
-export async function run(args: string[], io: Io): Promise<ExitCode> {
+async function run(args: string[], io: Io): Promise<ExitCode> {
   const { values, positionals: [name, other] } = readArguments(args, options);
   if (other !== undefined) {
     throw new UsageError(`one scope or file at a time, not ${name} and ${other}`);

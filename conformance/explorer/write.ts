@@ -10,6 +10,7 @@ import { brotliDecompressSync } from "node:zlib";
 import { inflated } from "../../traces/mod.ts";
 import { UsageError } from "../cli/command.ts";
 import { reportWritten, tryOutput, writeOutput } from "../cli/files.ts";
+import type { TracePage } from "../check/command.ts";
 import { areLogsOfOneRun } from "../check/merge.ts";
 import { findTraces, type InputTrace } from "../check/inputs.ts";
 import { redoubt, ROOT } from "../cli/installation.ts";
@@ -62,14 +63,6 @@ export async function pageParts(): Promise<Parts> {
 
 /** The maximum size of the traces in a page that a browser can reliably load. Unit: bytes. */
 const MAX_TEXT = 100_000_000;
-
-/** The page for `check --html`, prepared before the traces are checked and written afterwards. */
-export interface TracePage {
-  /** The input traces, buffered so that even standard input can be read again. */
-  readonly traces: readonly InputTrace[];
-  /** Writes the page, given one report per trace or one report for the merged traces. */
-  write(reports: readonly FileReport[], io: Io): Promise<void>;
-}
 
 /**
  * Prepares the page of `check`. Throws a {@link UsageError} for an unwritable file or oversized

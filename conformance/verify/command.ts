@@ -7,6 +7,7 @@ import { encodeTrail } from "../../checker/mod.ts";
 import { invariantsFor } from "../../spec/mod.ts";
 import { systemOfScope, type Verification } from "../../spec/verification.ts";
 import {
+  type CommandModule,
   EXIT,
   type ExitCode,
   type Options,
@@ -30,7 +31,7 @@ import { loadOwnInvariants, selectBuiltIn, watchInvariants } from "./search/own_
 import { safetySearch } from "./search/safety.ts";
 import { searchScopes } from "./search/scope_search.ts";
 
-export const options = {
+const options = {
   mutant: {
     type: "string",
     value: "NAME",
@@ -95,12 +96,15 @@ export const options = {
 } as const satisfies Options;
 
 /** The scopes that the help lists. */
-export const names = scopeNames;
+const names = scopeNames;
 
 type VerifyValues = OptionValues<typeof options>;
 
+/** The command `verify`. */
+export const verifyCommand: CommandModule = { options, names, run };
+
 /** Explores the named scopes, or all but the large scopes, and returns the exit code. */
-export async function run(args: string[], terminal: Io): Promise<ExitCode> {
+async function run(args: string[], terminal: Io): Promise<ExitCode> {
   const { values, positionals: names } = readArguments(args, options);
   const { out = [], ledger, html, replay } = values;
   const io = reportingBeside([...out, ledger, html], terminal);

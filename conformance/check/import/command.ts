@@ -4,7 +4,14 @@
  * @module
  */
 import { readFile } from "node:fs/promises";
-import { EXIT, type ExitCode, type Options, readArguments, UsageError } from "../../cli/command.ts";
+import {
+  type CommandModule,
+  EXIT,
+  type ExitCode,
+  type Options,
+  readArguments,
+  UsageError,
+} from "../../cli/command.ts";
 import type { Io } from "../../cli/terminal.ts";
 import { columnListing } from "./columns.ts";
 import { openLogs } from "./logs.ts";
@@ -20,7 +27,7 @@ import {
   writeOutput,
 } from "../../cli/files.ts";
 
-export const options = {
+const options = {
   out: {
     type: "string",
     value: "FILE",
@@ -41,12 +48,15 @@ export const options = {
 /** The first line of an output file. `--out` replaces only files that start with this line. */
 const MARKER = "# Written by redoubt import. The next import may replace this file.\n";
 
+/** The command `import`. */
+export const importCommand: CommandModule = { options, run };
+
 /**
  * Converts the logs and writes the trace. Nothing is written unless every row converts.
  *
  * @throws {UsageError} If the mapping, a log or a row is invalid.
  */
-export async function run(args: string[], io: Io): Promise<ExitCode> {
+async function run(args: string[], io: Io): Promise<ExitCode> {
   const { values: { out = "-", text, columns }, positionals } = readArguments(args, options);
   if (columns) {
     if (positionals.length === 0) throw new UsageError("expected at least one log");

@@ -7,6 +7,9 @@
 import type { Level } from "../../../spec/history/mod.ts";
 import type { Clock } from "../../../traces/mod.ts";
 
+/** The name of a merged trace in reports. */
+export const MERGED = "merged logs";
+
 /**
  * The verdict on one invariant in one trace.
  *

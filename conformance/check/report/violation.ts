@@ -5,8 +5,7 @@
  * @module
  */
 import type { InvariantStatement } from "../../../spec/mod.ts";
-import { MERGED } from "../inputs.ts";
-import type { Consistency, FileReport, InvariantReport } from "./report.ts";
+import { type Consistency, type FileReport, type InvariantReport, MERGED } from "./report.ts";
 import {
   indented,
   labelledRows,

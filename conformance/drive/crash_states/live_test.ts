@@ -2,7 +2,8 @@
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { inTempFolder, runCli } from "../../cli/testing/commands.ts";
 import { resultsOf } from "../testing/adapters.ts";
-import { sourceOf, type StoreSource } from "../host/task.ts";
+import type { StoreSource } from "../host/task.ts";
+import { sourceOf } from "../stores/import_store.ts";
 
 const storeIn = (path: string) => sourceOf(new URL(path, import.meta.url));
 

@@ -7,6 +7,7 @@
 import type { Requests, Variant } from "../api/adapter.ts";
 import type { Bucket, Node, Reads } from "../api/define_store.ts";
 import type { VolumeVerb } from "../api/operations.ts";
+import type { StoreModule } from "../stores/import_store.ts";
 
 type Name = "transact" | "maintain" | VolumeVerb;
 
@@ -40,3 +41,9 @@ export const FIRST_CONNECTION = "c1";
 
 /** Where a process listens. With a site, it first opens {@link FIRST_CONNECTION} there. */
 export type Place = Pick<Node, "host" | "port"> & { readonly site?: Site };
+
+/** The embedded store that a node serves, and where. */
+export interface EmbedTask {
+  readonly source: StoreModule;
+  readonly place: Place;
+}

@@ -6,7 +6,7 @@
  * @module
  */
 import { EMBEDDED } from "../stores/embedded.ts";
-import type { EmbedTask } from "../host/task.ts";
+import type { EmbedTask } from "./calls.ts";
 import { importStore } from "../stores/import_store.ts";
 import { serveEmbedded } from "./serve.ts";
 import { messageOf } from "../protocol/errors.ts";

@@ -4,8 +4,18 @@
  * @module
  */
 import type { ShippedAdapters } from "./shipped.ts";
-import type { StoreModule } from "../host/task.ts";
 import { isStoreDefinition, type StoreDefinition } from "../api/define_store.ts";
+
+/** A store from `defineStore`: an export of a file, or a store that ships. */
+export type StoreModule =
+  | { readonly url: string; readonly name?: string }
+  | { readonly shipped: string; readonly misconfig?: string };
+
+/** The store that a file's URL names. A fragment, as in `store.ts#unsafe`, selects an export. */
+export function sourceOf({ href }: URL): StoreModule {
+  const [url, name] = href.split("#");
+  return { url: url!, ...name && { name: decodeURIComponent(name) } };
+}
 
 /** What Node.js and Deno say when a file that they take for CommonJS has `import` or `export`. */
 const READ_AS_COMMONJS = /Cannot use import statement|Unexpected token 'export'/;

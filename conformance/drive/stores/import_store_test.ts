@@ -1,7 +1,6 @@
 import { assertEquals, assertRejects } from "@std/assert";
 import { it } from "@std/testing/bdd";
-import { sourceOf } from "../host/task.ts";
-import { importStore } from "./import_store.ts";
+import { importStore, sourceOf } from "./import_store.ts";
 
 const storeAt = (path: string) => importStore(sourceOf(new URL(path, import.meta.url)), {});
 
@@ -17,5 +16,5 @@ it("a file with several stores needs the name of one, and the error lists them",
 });
 
 it("a file that exports no store is rejected with the line to write", async () => {
-  await assertRejects(() => storeAt("host_task.ts"), Error, "export default defineStore(");
+  await assertRejects(() => storeAt("../host/task.ts"), Error, "export default defineStore(");
 });

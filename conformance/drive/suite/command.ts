@@ -7,6 +7,7 @@ import { stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import {
+  type CommandModule,
   EXIT,
   type NamedArguments,
   type Options,
@@ -60,7 +61,7 @@ import { verdictOfJobs } from "../../cli/shards.ts";
 
 const GROUPS = [...new Set(ACTIONS.map(({ group }) => group))].join(", ");
 
-export const options = {
+const options = {
   only: {
     type: "list",
     value: "NAME,...",
@@ -189,7 +190,7 @@ export const options = {
   campaign: { type: "boolean", summary: "Gives each shard all scenarios and a seed of its own" },
 } as const satisfies Options;
 
-export const names: NamedArguments = {
+const names: NamedArguments = {
   title: "Adapters",
   rows: Object.entries(ADAPTERS).map(([name, { summary }]) => [name, summary]),
   more: `Your own store: ${shipped("docs/test_your_store.md")}`,
@@ -203,8 +204,11 @@ interface Chosen {
   readonly args: readonly string[];
 }
 
+/** The command `drive`. */
+export const driveCommand: CommandModule = { options, names, run };
+
 /** Drives the store that `args` name. Throws a {@link UsageError} for wrong arguments. */
-export async function run(args: string[], terminal: Io): Promise<number> {
+async function run(args: string[], terminal: Io): Promise<number> {
   const { own, program } = splitAtDashes(args);
   const { values, positionals } = readArguments(own, options);
   const io = reportingBeside([values.junit, values.html], terminal);

@@ -33,6 +33,7 @@ import { scopes } from "../../../spec/verification.ts";
 import { mechanismCharts } from "./mechanisms.ts";
 import { type Chart, chartOf, toJson, toMermaid, toSvg } from "./mod.ts";
 import {
+  type CommandModule,
   EXIT,
   type NamedArguments,
   nameList,
@@ -52,7 +53,7 @@ const WRITERS: Readonly<Record<string, (chart: Chart) => string | Promise<string
 };
 const EXTENSIONS = Object.keys(WRITERS).join(", ");
 
-export const options = {
+const options = {
   out: {
     type: "string",
     value: "FILE",
@@ -98,17 +99,20 @@ export const modelMachines: Readonly<Record<string, AnyStateMachine>> = {
 const mechanisms: Readonly<Record<string, Chart>> = mechanismCharts();
 
 /** The mechanisms and the machines that the help lists. */
-export const names: NamedArguments = {
+const names: NamedArguments = {
   title: "Mechanisms",
   rows: Object.values(mechanisms).map(({ name, root }) => [name, root.description!]),
   more: `Any machine can be drawn whole${nameList("machine", Object.keys(modelMachines))}`,
 };
 
+/** The command `chart`. */
+export const chartCommand: CommandModule = { options, names, run };
+
 /**
  * Draws one chart and returns the exit code. Throws a {@link UsageError} for an unknown name or
  * format, and for a file that cannot be written.
  */
-export async function run(args: string[], io: Io): Promise<number> {
+async function run(args: string[], io: Io): Promise<number> {
   const { values: { out = "-", machine }, positionals } = readArguments(args, options);
   const draw = isStandardOutput(out) ? toMermaid : WRITERS[extname(out).toLowerCase()];
   if (!draw) throw new UsageError(`${out} has no known extension: use one of ${EXTENSIONS}`);

@@ -4,21 +4,31 @@
  * @module
  */
 import { allClaims, trial } from "../../../spec/trial.ts";
-import { EXIT, type Options, readArguments, resultsAsJson, UsageError } from "../../cli/command.ts";
+import {
+  type CommandModule,
+  EXIT,
+  type Options,
+  readArguments,
+  resultsAsJson,
+  UsageError,
+} from "../../cli/command.ts";
 import { type Io, pageFor, statusLine } from "../../cli/terminal.ts";
 import { claimListText, claimText } from "./report.ts";
 import { reportingBeside, reportWritten, tryOutput, writeOutput } from "../../cli/files.ts";
 
-export const options = {
+const options = {
   ledger: { type: "string", value: "FILE", summary: "Records the verdicts of all claims" },
   json: { type: "boolean", summary: "Prints one JSON document" },
 } as const satisfies Options;
+
+/** The command `claims`. */
+export const claimsCommand: CommandModule = { options, run };
 
 /**
  * Evaluates the claims. A refuted claim is not a violation, so the exit code is 0. Throws a
  * {@link UsageError} for an unknown claim.
  */
-export async function run(args: string[], terminal: Io): Promise<number> {
+async function run(args: string[], terminal: Io): Promise<number> {
   const { values: { json, ledger }, positionals: ids } = readArguments(args, options);
   const io = reportingBeside([ledger], terminal);
   const areIds = ids.length > 0 && ids.every((id) => /^\w-\d+$/.test(id));

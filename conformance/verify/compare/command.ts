@@ -4,19 +4,29 @@
  * @module
  */
 import { compare } from "../../../spec/trial.ts";
-import { EXIT, type Options, readArguments, resultsAsJson, UsageError } from "../../cli/command.ts";
+import {
+  type CommandModule,
+  EXIT,
+  type Options,
+  readArguments,
+  resultsAsJson,
+  UsageError,
+} from "../../cli/command.ts";
 import { type Io, pageFor, statusLine } from "../../cli/terminal.ts";
 import { comparisonText } from "./report.ts";
 import { comparisonSvg } from "../../explorer/chart/comparison.ts";
 import { reportingBeside, reportWritten, writeOutput } from "../../cli/files.ts";
 
-export const options = {
+const options = {
   out: { type: "string", value: "FILE", summary: "Also writes the figures as an SVG chart" },
   json: { type: "boolean", summary: "Prints one JSON document" },
 } as const satisfies Options;
 
+/** The command `compare`. */
+export const compareCommand: CommandModule = { options, run };
+
 /** Compares the designs. Throws a {@link UsageError} for wrong arguments. */
-export async function run(args: string[], terminal: Io): Promise<number> {
+async function run(args: string[], terminal: Io): Promise<number> {
   const { values, positionals: [stray] } = readArguments(args, options);
   const { json = false, out } = values;
   const io = reportingBeside([out], terminal);

@@ -5,6 +5,7 @@
  */
 import { counterexampleLengths } from "../../../spec/verification.ts";
 import {
+  type CommandModule,
   EXIT,
   type ExitCode,
   type NamedArguments,
@@ -20,23 +21,26 @@ import { type JobResult, openShard } from "../../cli/shards.ts";
 import { searchMutant } from "./search.ts";
 import { allMutants, mutantNamed } from "../../cli/model_names.ts";
 
-export const options = {
+const options = {
   ledger: { type: "string", value: "FILE", summary: "Records the counterexample lengths" },
   json: { type: "boolean", summary: "Prints one JSON document" },
   ...SHARD_OPTIONS,
 } as const satisfies Options;
 
 /** The mutants that the help lists. */
-export const names: NamedArguments = {
+const names: NamedArguments = {
   title: "Mutants",
   rows: allMutants.map(({ name, summary }) => [name, summary]),
 };
+
+/** The command `mutants`. */
+export const mutantsCommand: CommandModule = { options, names, run };
 
 /**
  * Searches the named mutants, or all, each in its scope and with the invariant that must catch it.
  * Exits with 2 if one survives.
  */
-export async function run(args: string[], terminal: Io): Promise<ExitCode> {
+async function run(args: string[], terminal: Io): Promise<ExitCode> {
   const { values, positionals } = readArguments(args, options);
   const { ledger, json } = values;
   const io = reportingBeside([ledger], terminal);

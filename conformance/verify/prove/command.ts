@@ -5,6 +5,7 @@
  */
 import { obligations, QUORUMS_MEET, RULES, type Statement } from "../../../spec/proof/mod.ts";
 import {
+  type CommandModule,
   EXIT,
   type ExitCode,
   type NamedArguments,
@@ -27,7 +28,7 @@ import {
 } from "./report.ts";
 import { tryFolder, writeOutput } from "../../cli/files.ts";
 
-export const options = {
+const options = {
   without: {
     type: "string",
     value: "RULE",
@@ -54,14 +55,17 @@ export const options = {
 const DROPPABLE: readonly Statement[] = [QUORUMS_MEET, ...RULES];
 
 /** The rules that the help lists. */
-export const names: NamedArguments = {
+const names: NamedArguments = {
   title: `The quorum axiom, and the ${RULES.length} rules`,
   rows: DROPPABLE.map(({ name, says }) => [name, says]),
   more: `${shipped("docs/proof.md")} explains the proof.`,
 };
 
+/** The command `prove`. */
+export const proveCommand: CommandModule = { options, names, run };
+
 /** Proves the theorems or, with `--without`, finds a counterexample. Returns the exit code. */
-export async function run(args: string[], io: Io): Promise<ExitCode> {
+async function run(args: string[], io: Io): Promise<ExitCode> {
   const { values, positionals } = readArguments(args, options);
   const { without, out, seconds = 60, json = false } = values;
   if (positionals.length > 0) throw new UsageError(`prove takes no argument: ${positionals[0]}`);

@@ -7,6 +7,7 @@
 import { print } from "../../../traces/mod.ts";
 import { checkTrace } from "../../check/check_trace.ts";
 import {
+  type CommandModule,
   EXIT,
   type ExitCode,
   type Options,
@@ -34,7 +35,7 @@ import {
   simulateSwarm,
 } from "./simulation.ts";
 
-export const options = {
+const options = {
   seed: { type: "number", value: "N", from: 0, summary: "The random seed; default 1" },
   steps: { type: "number", value: "N", summary: "Ends the faults after N steps; default 100,000" },
   seconds: { type: "number", value: "N", summary: "Ends after N seconds" },
@@ -90,8 +91,11 @@ export const options = {
 const DEFAULT_STEPS = 100_000;
 const DEFAULT_RUNS = 600;
 
+/** The command `simulate`. */
+export const simulateCommand: CommandModule = { options, run };
+
 /** Simulates the full system or a swarm, or replays a saved run, and returns the exit code. */
-export async function run(args: string[], io: Io): Promise<ExitCode> {
+async function run(args: string[], io: Io): Promise<ExitCode> {
   const { values, positionals } = readArguments(args, options);
   assertConsistent(values, positionals);
   const { seed = 1, seconds = Infinity, swarm = false, only, json } = values;
