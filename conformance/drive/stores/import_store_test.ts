@@ -11,7 +11,7 @@ it("a name after a store's file selects one of the stores that the file exports"
 it("a file with several stores needs the name of one, and the error lists them", async () => {
   for (const name of ["", "#uncheked"]) {
     const advice = "as FILE#NAME: checked, unchecked";
-    await assertRejects(() => storeAt(`store/testing/mirrors.ts${name}`), Error, advice);
+    await assertRejects(() => storeAt(`../host/testing/mirrors.ts${name}`), Error, advice);
   }
 });
 
