@@ -7,7 +7,7 @@
  */
 import { spawn } from "node:child_process";
 import { createInterface } from "node:readline";
-import { Connection } from "../conformance/drive/protocol/connection.ts";
+import { AdapterConnection } from "../conformance/drive/protocol/connection.ts";
 import { Run } from "../conformance/drive/run/run.ts";
 
 const ROUNDS = 5;
@@ -77,7 +77,7 @@ async function bareLoop(requests: readonly object[]): Promise<void> {
 async function timeDrive(): Promise<void> {
   const drive = async () => {
     const run = new Run({ seed: 1, steps: [{ do: "commit", count: COMMITS }] }, "");
-    await using connection = await Connection.open(ADAPTER);
+    await using connection = await AdapterConnection.open(ADAPTER);
     await run.execute(connection);
     if (run.violated.length > 0) throw new Error("a false alarm");
     return run;

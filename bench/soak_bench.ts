@@ -7,7 +7,7 @@
  * @module
  */
 import { testbedCommand } from "../conformance/drive/suite/launch.ts";
-import { Connection } from "../conformance/drive/protocol/connection.ts";
+import { AdapterConnection } from "../conformance/drive/protocol/connection.ts";
 import { temporaryFolder } from "../conformance/cli/file_system.ts";
 import { sleep } from "../conformance/cli/processes.ts";
 import { CLIENTS, KEYS, LENGTHS } from "./etcd_loop.ts";
@@ -17,7 +17,7 @@ import { HERE } from "./revisions.ts";
 async function bareLoop(length: keyof typeof LENGTHS): Promise<number> {
   await using logs = await temporaryFolder();
   const command = await testbedCommand({ url: import.meta.resolve("./etcd_loop.ts") });
-  await using connection = await Connection.open(command);
+  await using connection = await AdapterConnection.open(command);
   const volume = "v1";
   await connection.call("reset", { volume, seed: 1, logs: logs.path, events: false, faults: [] });
   const { error } = await connection.call("maintain", { volume, operation: length });

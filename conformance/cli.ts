@@ -7,7 +7,7 @@
 import process from "node:process";
 import type { PrepareTracePage } from "./check/command.ts";
 import {
-  type Command,
+  type CliCommand,
   commandHelp,
   EXIT,
   isSystemError,
@@ -33,7 +33,7 @@ const tracePage: PrepareTracePage = async (...args) =>
   (await import("./explorer/write.ts")).tracePage(...args);
 
 /** Every command, in the order of the help. */
-export const commands: readonly Command[] = [
+export const commands: readonly CliCommand[] = [
   {
     name: "drive",
     group: "Test a store",

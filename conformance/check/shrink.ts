@@ -14,7 +14,7 @@ import {
 import { HEADER_KINDS, type Located, TraceError, TraceValidator } from "../../traces/mod.ts";
 
 /** A shrunk trace. */
-export interface Shrunk {
+export interface ShrunkTrace {
   /** The remaining lines, with their original numbers. */
   readonly lines: readonly Located[];
   readonly found: FirstViolation;
@@ -36,7 +36,7 @@ const MAX_ROUNDS = 4;
 export function shrink(
   lines: readonly Located[],
   invariants: readonly Invariant[],
-): Shrunk | undefined {
+): ShrunkTrace | undefined {
   const monitor = new Monitor(invariants);
   for (const located of lines) monitor.take(located);
   monitor.finish();

@@ -9,7 +9,7 @@ import { redoubt } from "./installation.ts";
 import { type Io, type Style, wrap } from "./terminal.ts";
 
 /** One command in the list of commands. */
-export interface Command {
+export interface CliCommand {
   /** The name that is typed after `redoubt` or `deno task`. */
   readonly name: string;
   /** The heading under which the help lists the command. */
@@ -46,7 +46,7 @@ export interface NamedArguments {
 }
 
 /** The help of one command. */
-export async function commandHelp(command: Command, style: Style): Promise<string> {
+export async function commandHelp(command: CliCommand, style: Style): Promise<string> {
   const { options, names } = await command.load();
   const all: Options = { ...options, help: { type: "boolean", summary: "Shows this help" } };
   const rows = Object.entries(all).map(([name, { value, summary }]) =>
@@ -67,7 +67,7 @@ export async function commandHelp(command: Command, style: Style): Promise<strin
 }
 
 /** The help of the tool: its commands and exit codes. */
-export function overviewHelp(commands: readonly Command[], style: Style): string {
+export function overviewHelp(commands: readonly CliCommand[], style: Style): string {
   const longest = Math.max(...commands.map(({ name }) => name.length));
   return [
     ...[...Map.groupBy(commands, ({ group }) => group)].flatMap(([group, same]) => [

@@ -67,7 +67,7 @@ export async function openShard<Job>(
   all: readonly Job[],
   nameOf: (job: Job) => string,
 ): Promise<Shard<Job> | undefined> {
-  const place = placeOf(line[0]!, values);
+  const place = shardPlaceOf(line[0]!, values);
   if (place === undefined) return undefined;
   const { shard, of, path } = place;
   if (of > all.length) {
@@ -105,14 +105,14 @@ export function verdictOfJobs(jobs: readonly JobResult[]): Exclude<JobVerdict, "
  * @throws {UsageError} If the path of the report cannot be written, or holds another kind of file.
  */
 export async function discardReport(command: string, values: ShardValues): Promise<void> {
-  const path = placeOf(command, values)?.path;
+  const path = shardPlaceOf(command, values)?.path;
   if (path === undefined) return;
   await tryOutput(path, "result of a shard");
   await rm(path, { force: true });
 }
 
 /** The numbers of a shard and the path of its report, or undefined without `--shard`. */
-export function placeOf(
+export function shardPlaceOf(
   command: string,
   { shard: text, results }: ShardValues,
 ): { shard: number; of: number; path: string } | undefined {

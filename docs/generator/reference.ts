@@ -221,7 +221,7 @@ function mutantsPage(): string {
 }
 
 /** What a store must do while a node has a fault of each effect. */
-const DUTIES: Readonly<Record<Effect, string>> = {
+const REQUIREMENTS: Readonly<Record<Effect, string>> = {
   none: "commit",
   absence: "commit, within `tolerates.down`",
   death: "commit, within `tolerates.down`",
@@ -240,7 +240,7 @@ function faultsPage(): string {
       ["Step", "Group", "What happens to each node of the set", "Effect", "The store must"],
       FAULTS.map((
         { name, group, summary, effect },
-      ) => [`\`${name}\``, group, summary, effect, DUTIES[effect]]),
+      ) => [`\`${name}\``, group, summary, effect, REQUIREMENTS[effect]]),
     ),
   );
 }

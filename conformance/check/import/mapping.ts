@@ -31,7 +31,7 @@ export interface Mapping {
 }
 
 /** One statement of a mapping. */
-export interface Statement {
+export interface MappingStatement {
   /** The text of the statement, without leading comments and the final semicolon. */
   readonly sql: string;
   /** The line on which the statement begins, counted from 1. */
@@ -50,8 +50,8 @@ const TOKENS =
   /--[^\n]*|\/\*[^]*?\*\/|\b[eE]'(?:[^'\\]|\\[^]|'')*'|'[^']*'|"[^"]*"|\$(\w*)\$[^]*?\$\1\$|[^]/g;
 
 /** The statements of a mapping, in order. */
-export function statementsOf(text: string): Statement[] {
-  const statements: Statement[] = [];
+export function statementsOf(text: string): MappingStatement[] {
+  const statements: MappingStatement[] = [];
   let sql = "";
   let words: string[] = [];
   let line = 1;
@@ -69,7 +69,7 @@ export function statementsOf(text: string): Statement[] {
 }
 
 /** Finds the event kind in the comments above a statement. The kind must be a whole comment. */
-function kindAmong(comments: readonly string[]): Pick<Statement, "kind" | "label"> {
+function kindAmong(comments: readonly string[]): Pick<MappingStatement, "kind" | "label"> {
   const kind = comments.find((word) => isKind(word) || word === IGNORE || VENDOR_NAME.test(word));
   if (kind !== undefined) return { kind };
   const label = comments.findLast((word) => /^\S+$/.test(word));
@@ -194,7 +194,7 @@ type LineRow = [query: number, file: string, row: bigint | null, line: string];
 /** True for header events and `end`, which need not come from a log row. */
 const isPlaceless = (kind: string) => HEADER_KINDS.has(kind) || kind === "end";
 
-interface Query extends Statement {
+interface Query extends MappingStatement {
   readonly kind: string;
   /** The location of the query, as `mapping.sql:LINE`. */
   readonly place: string;

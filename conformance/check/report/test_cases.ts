@@ -13,7 +13,7 @@ import {
 } from "./report.ts";
 import { PLAIN_PAGE } from "../../cli/terminal.ts";
 import { errorText, neverTriggered, nothingTriggered } from "./text.ts";
-import { placeOf, titleOf, violationInTrace, violationLines } from "./violation.ts";
+import { linePlaceOf, titleOf, violationInTrace, violationLines } from "./violation.ts";
 
 /** One invariant in one trace, or a failure of the whole trace. */
 export interface TestCase {
@@ -77,7 +77,7 @@ function invariantCase(
     const message = undecided ? `not checked: ${undecided.reason}` : "not triggered";
     return { ...base, outcome: "skipped", message, text: [] };
   }
-  const message = `unknown at ${placeOf(undecided!)}: ${undecided!.reason}`;
+  const message = `unknown at ${linePlaceOf(undecided!)}: ${undecided!.reason}`;
   const text = [`${base.name} is ${message}`];
   return { ...base, outcome: allowUnknown ? "skipped" : "failed", message, text };
 }

@@ -24,7 +24,7 @@ import {
   textOf,
   wrap,
 } from "../../cli/terminal.ts";
-import { placeOf, titleOf, violationInTrace, violationLines } from "./violation.ts";
+import { linePlaceOf, titleOf, violationInTrace, violationLines } from "./violation.ts";
 
 /** How much is printed. */
 export interface TextOptions {
@@ -215,7 +215,7 @@ function unknownLines(file: FileReport, page: Page): string[] {
     [reason, same],
   ) => [
     ...labelled("unknown", same.map(titleOf).join(", "), page, "unsure"),
-    ...labelled("", [printable(`${placeOf(same[0]!.undecided!)}: ${reason}`)], page),
+    ...labelled("", [printable(`${linePlaceOf(same[0]!.undecided!)}: ${reason}`)], page),
   ]);
 }
 

@@ -67,7 +67,7 @@ export function violationInTrace(
       ["Then", found.so.map(printable)],
       ["Clocks", file.clock === "wall" ? WALL_CLOCKS : []],
       ["Levels", file.consistency ? levelsText(file.consistency) : []],
-      ["Also", others.map((one) => `${titleOf(one)}, ${placeOf(one.violation!)}`)],
+      ["Also", others.map((one) => `${titleOf(one)}, ${linePlaceOf(one.violation!)}`)],
     ],
   };
 }
@@ -78,7 +78,7 @@ function levelsText({ level, passesAt }: Consistency): string {
 }
 
 /** Formats a location as `line 7` or, for merged logs, as `logs/a.trace:3`. */
-export function placeOf({ line, origin }: { line: number; origin?: string }): string {
+export function linePlaceOf({ line, origin }: { line: number; origin?: string }): string {
   return origin ?? `line ${line}`;
 }
 

@@ -8,9 +8,9 @@ import { closeSync, mkdirSync, openSync, readFileSync, writeSync } from "node:fs
 import { temporaryFolder } from "../../cli/file_system.ts";
 import { FILE_SYSTEMS, type FileSystem } from "../testbed/disk.ts";
 import { outputOf, STRACE } from "../testbed/strace.ts";
-import { run } from "../testbed/system.ts";
+import { runTool } from "../testbed/system.ts";
 import { PAGE } from "./contents.ts";
-import { Disk, hashOfTree } from "./disk.ts";
+import { DiskState, hashOfTree } from "./disk.ts";
 import { treeOf } from "./laboratory.ts";
 import { type Damage, isBinding, TIERS } from "./persistence.ts";
 import { readDisk } from "./real_folders.ts";
@@ -57,7 +57,7 @@ os.fdatasync(log)
 
 /** Runs a shell script in a folder, in a mount namespace that ends with it. */
 function isolated(folder: string, script: string, ...args: string[]): Promise<string> {
-  return run("unshare", "--mount", "sh", "-ec", `cd "$0"; ${script}`, folder, ...args);
+  return runTool("unshare", "--mount", "sh", "-ec", `cd "$0"; ${script}`, folder, ...args);
 }
 
 const MAKE = `truncate -s 320M base; mkfs.$1 -q $2 base; mkdir disk fuse
@@ -134,7 +134,7 @@ async function damagesOn(fileSystem: FileSystem): Promise<(Damage | undefined)[]
     fileSystem === "ext4" ? "-b 4096 -E lazy_itable_init=0" : "",
   );
   const length = await isolated(folder, RECORD, ...STRACE, "/usr/bin/python3", "-c", PROGRAM);
-  const recording = new Recording(Disk.EMPTY, {
+  const recording = new Recording(DiskState.EMPTY, {
     dir: `${folder}/disk/data`,
     calls: readCalls(`${folder}/calls`),
     events: [],

@@ -14,18 +14,18 @@ const ZEROS = new Uint8Array(PAGE);
 const pageHashes = new WeakMap<Uint8Array, string>();
 
 /** A short digest, for telling data apart. */
-export function hashOf(data: string | Uint8Array): string {
+export function digestOf(data: string | Uint8Array): string {
   return createHash("sha1").update(data).digest("base64");
 }
 
 function hashOfPage(page: Uint8Array): string {
-  if (!pageHashes.has(page)) pageHashes.set(page, hashOf(page));
+  if (!pageHashes.has(page)) pageHashes.set(page, digestOf(page));
   return pageHashes.get(page)!;
 }
 
 /** The bytes of a file. */
-export class Contents {
-  static readonly EMPTY: Contents = new Contents(0, new Map());
+export class FileContents {
+  static readonly EMPTY: FileContents = new FileContents(0, new Map());
   /** Unit: bytes. */
   readonly size: number;
   /** The pages that are not all zeros, by their offset. A page is zero beyond the file's end. */
@@ -41,12 +41,12 @@ export class Contents {
   get hash(): string {
     if (this.#hash !== undefined) return this.#hash;
     const pages = [...this.pages].map(([offset, page]) => `${offset} ${hashOfPage(page)}`);
-    this.#hash = hashOf(`${this.size} ${pages.sort()}`);
+    this.#hash = digestOf(`${this.size} ${pages.sort()}`);
     return this.#hash;
   }
 
   /** The contents after a write, which may begin or end beyond the file's end. */
-  written(offset: number, bytes: Uint8Array): Contents {
+  written(offset: number, bytes: Uint8Array): FileContents {
     if (bytes.length === 0) return this;
     const pages = new Map(this.pages);
     for (const start of pagesOf(offset, bytes.length)) {
@@ -55,15 +55,15 @@ export class Contents {
       page.set(part, Math.max(0, offset - start));
       put(pages, start, page);
     }
-    return new Contents(Math.max(this.size, offset + bytes.length), pages);
+    return new FileContents(Math.max(this.size, offset + bytes.length), pages);
   }
 
   /** The contents cut off at a size, or extended to it with zeros. */
-  resized(size: number): Contents {
+  resized(size: number): FileContents {
     const pages = new Map([...this.pages].filter(([start]) => start < size));
     const last = size - size % PAGE;
     if (pages.has(last)) put(pages, last, pages.get(last)!.slice().fill(0, size - last));
-    return new Contents(size, pages);
+    return new FileContents(size, pages);
   }
 
   /** Some bytes. Those beyond the file's end are zeros. */

@@ -5,7 +5,7 @@
  * @module
  */
 import { basename, dirname, relative, resolve } from "node:path";
-import type { Change, Disk, Entry, Link, Write } from "./disk.ts";
+import type { Change, DirectoryEntry, DirectoryLink, DiskState, Write } from "./disk.ts";
 import { bytesIn, numberIn, pathOfDescriptor, type SystemCall } from "./system_calls.ts";
 
 /** A change, as one call of the store has made it. */
@@ -62,7 +62,7 @@ const FORKS = ["clone", "clone3", "fork", "vfork"];
 export class Interpreter {
   readonly acts: Act[] = [];
   /** The disk after all acts. */
-  disk: Disk;
+  disk: DiskState;
   /** The files that a process could change through `mmap`, which no call shows. */
   readonly mapped = new Set<string>();
   /** The paths that calls were working on when their process was killed. */
@@ -71,7 +71,7 @@ export class Interpreter {
   readonly #processes = new Map<string, Process>();
 
   /** @param root The path of the folder, which is `disk` before the calls. */
-  constructor(root: string, disk: Disk, calls: readonly SystemCall[]) {
+  constructor(root: string, disk: DiskState, calls: readonly SystemCall[]) {
     this.#root = root;
     this.disk = disk;
     // A new process may end its first call before its parent has returned.
@@ -165,7 +165,7 @@ export class Interpreter {
     return path === undefined || file === undefined ? undefined : { file, path };
   }
 
-  #linkAt(path: string | undefined, entry?: Entry): Link[] {
+  #linkAt(path: string | undefined, entry?: DirectoryEntry): DirectoryLink[] {
     const folder = path ? this.disk.find(dirname(path).replace(/^\.$/, "")) : undefined;
     return folder ? [{ folder: folder.inode, name: basename(path!), ...entry && { entry } }] : [];
   }
@@ -280,13 +280,17 @@ export class Interpreter {
   #changeNames(verb: string, call: Context): void {
     const absolute = this.#absolutePaths(call);
     const [first, second] = absolute.map((path) => this.#inside(path));
-    const add = (paths: readonly (string | undefined)[], { inode }: Entry, links: Link[]) => {
+    const add = (
+      paths: readonly (string | undefined)[],
+      { inode }: DirectoryEntry,
+      links: DirectoryLink[],
+    ) => {
       const named = paths.map((path) => path ?? "elsewhere");
       if (links.length > 0) this.#add(call, verb, named, { kind: "names", inode, links });
     };
     if (verb === "mkdir" || verb === "symlink") {
       const target = bytesIn(call.args[0]!).toString();
-      const entry: Entry = verb === "mkdir"
+      const entry: DirectoryEntry = verb === "mkdir"
         ? { kind: "folder", inode: newInode() }
         : { kind: "symlink", inode: newInode(), target };
       const path = this.#inside(absolute.at(-1));

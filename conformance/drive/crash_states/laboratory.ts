@@ -11,21 +11,21 @@ import { HistoryCheck } from "../../check/check_history.ts";
 import { type FileReport, violatedIn } from "../../check/report/report.ts";
 import type { NodeReport, Requests } from "../api/adapter.ts";
 import { HISTORY_FILE } from "../run/run.ts";
-import { inWaves } from "../run/waves.ts";
-import type { Connection } from "../protocol/connection.ts";
-import { Turns } from "../protocol/turns.ts";
+import { withSlowStart } from "../run/waves.ts";
+import type { AdapterConnection } from "../protocol/connection.ts";
+import { SerialQueue } from "../protocol/turns.ts";
 import { type Positions, positionsIn } from "../testbed/strace.ts";
 import { hashOfTree, type Tree } from "./disk.ts";
-import { readDisk, Stage } from "./real_folders.ts";
+import { readDisk, StagingFolder } from "./real_folders.ts";
 import { type CrashState, readCalls, Recording } from "./recording.ts";
-import { type Heritage, type Loader, Recovery } from "./recovery.ts";
+import { type Loader, Recovery, type RecoveryContext } from "./recovery.ts";
 import { endingInCrash, type Situation, situationAfter } from "./situation.ts";
 
 /** A batch ends after this time, because a slow store is often large, and all its folders stay open. */
 const BATCH_MS = 10_000;
 
 /** The most recoveries that overlap. If one ends the store's process, the others must be repeated. */
-const WAVE = 16;
+const MAX_OVERLAP = 16;
 
 /** Where the logs and the system calls of a recovery go. */
 type Place = Pick<Requests["load"], "logs" | "record">;
@@ -55,26 +55,31 @@ export function reportOn(events: readonly HistoryEvent[]): FileReport {
 }
 
 /** Tries crash states of one store. */
-export class Laboratory {
+export class CrashTester {
   /** True while several folders may share the store's processes. */
   mayBatch: boolean;
   /** The hashes of the folders that were opened. */
   readonly folders = new Set<string>();
-  readonly #connection: Connection;
-  readonly #heritage: Heritage;
+  readonly #connection: AdapterConnection;
+  readonly #context: RecoveryContext;
   readonly #scratch: string;
-  readonly #stage: Stage;
-  readonly #turns = new Turns();
+  readonly #stage: StagingFolder;
+  readonly #turns = new SerialQueue();
   readonly #openings = new Map<string, Opening>();
   readonly #hashes = new Map<CrashState, string>();
   readonly #situations = new Map<CrashState["point"], Situation>();
 
   /** @param scratch A temporary folder, which the adapter can reach too. */
-  constructor(connection: Connection, heritage: Heritage, scratch: string, mayBatch: boolean) {
+  constructor(
+    connection: AdapterConnection,
+    context: RecoveryContext,
+    scratch: string,
+    mayBatch: boolean,
+  ) {
     this.#connection = connection;
-    this.#heritage = heritage;
+    this.#context = context;
     this.#scratch = scratch;
-    this.#stage = new Stage(join(scratch, "stage"));
+    this.#stage = new StagingFolder(join(scratch, "stage"));
     this.mayBatch = mayBatch;
   }
 
@@ -130,7 +135,7 @@ export class Laboratory {
 
   /** Recovers from a folder alone. Without a folder, recovers from the disk that the node has. */
   async open(tree: Tree | undefined, situation: Situation): Promise<Required<Opening>> {
-    const options = { heritage: this.#heritage, isPatient: true };
+    const options = { context: this.#context, isPatient: true };
     const recovery = new Recovery(this.#connection, situation, options);
     const logs = this.#newFolder();
     await recovery.resume(tree && this.#loader(this.#connection, () => tree, { logs }));
@@ -148,11 +153,11 @@ export class Laboratory {
   }
 
   /** Puts a folder on the node. The adapter copies it from the stage, which holds one at a time. */
-  #loader(connection: Connection, tree: () => Tree, place: Place): Loader {
+  #loader(connection: AdapterConnection, tree: () => Tree, place: Place): Loader {
     return (create) =>
       this.#turns.take(() => {
         this.#stage.show(tree());
-        const { variant } = this.#heritage;
+        const { variant } = this.#context;
         const fields = { ...place, image: this.#stage.path, create, ...variant && { variant } };
         return connection.call("load", fields);
       });
@@ -168,7 +173,7 @@ export class Laboratory {
   async openTogether(states: readonly CrashState[]): Promise<void> {
     const logs = this.#newFolder();
     const recoveries = await this.#resumeAll(states, { logs });
-    await this.#inWaves(recoveries, Infinity, async (recovery, slot) => {
+    await this.#overlapping(recoveries, Infinity, async (recovery, slot) => {
       await recovery.restart();
       this.#note(states[slot]!, { events: recovery.events });
       return recovery;
@@ -177,7 +182,7 @@ export class Laboratory {
   }
 
   /** Works on the items of a batch until a deadline, or until a recovery may have blocked the process. */
-  async #inWaves<Item>(
+  async #overlapping<Item>(
     items: readonly Item[],
     deadline: number,
     work: (item: Item, slot: number) => Promise<Recovery>,
@@ -185,11 +190,15 @@ export class Laboratory {
     const { timeoutSeconds } = this.#connection.store;
     let hasHung = false;
     const isOver = () => hasHung || !this.mayBatch || performance.now() > deadline;
-    await inWaves(items, { timeoutSeconds, most: WAVE, isOver }, async (item, slot) => {
-      const began = performance.now();
-      const { hasStalled } = await work(item, slot);
-      hasHung ||= hasStalled && performance.now() - began > timeoutSeconds * 1000;
-    });
+    await withSlowStart(
+      items,
+      { timeoutSeconds, most: MAX_OVERLAP, isOver },
+      async (item, slot) => {
+        const began = performance.now();
+        const { hasStalled } = await work(item, slot);
+        hasHung ||= hasStalled && performance.now() - began > timeoutSeconds * 1000;
+      },
+    );
   }
 
   /** Begins the recoveries of the first of some states, as many as fit in a batch. */
@@ -199,10 +208,10 @@ export class Laboratory {
     onEvent?: (slot: number) => void,
   ): Promise<Recovery[]> {
     const recoveries: Recovery[] = [];
-    await this.#inWaves(states, performance.now() + BATCH_MS, async (state, slot) => {
+    await this.#overlapping(states, performance.now() + BATCH_MS, async (state, slot) => {
       const connection = this.mayBatch ? this.#connection.inSlot(slot) : this.#connection;
       const recovery = new Recovery(connection, this.situationOf(state), {
-        heritage: this.#heritage,
+        context: this.#context,
         isPatient: !this.mayBatch,
         onEvent: () => onEvent?.(slot),
       });

@@ -18,15 +18,15 @@ import {
   writeSync,
 } from "node:fs";
 import { join } from "node:path";
-import { Contents, PAGE } from "./contents.ts";
-import { Disk, type Entry, ROOT, type Tree } from "./disk.ts";
+import { FileContents, PAGE } from "./contents.ts";
+import { type DirectoryEntry, DiskState, ROOT_INODE, type Tree } from "./disk.ts";
 
 /** Reads the files, folders and symbolic links below a folder. */
-export function readDisk(root: string): Disk {
-  const files = new Map<number, Contents>();
-  const folders = new Map<number, Map<string, Entry>>();
+export function readDisk(root: string): DiskState {
+  const files = new Map<number, FileContents>();
+  const folders = new Map<number, Map<string, DirectoryEntry>>();
   const add = (folder: string, inode: number) => {
-    const entries = new Map<string, Entry>();
+    const entries = new Map<string, DirectoryEntry>();
     folders.set(inode, entries);
     for (const name of readdirSync(folder).sort()) {
       const path = join(folder, name);
@@ -39,16 +39,16 @@ export function readDisk(root: string): Disk {
         add(path, inode);
       } else if (stats.isFile()) {
         entries.set(name, { kind: "file", inode });
-        files.set(inode, Contents.EMPTY.written(0, readFileSync(path)));
+        files.set(inode, FileContents.EMPTY.written(0, readFileSync(path)));
       }
     }
   };
-  add(root, ROOT);
-  return new Disk(files, folders);
+  add(root, ROOT_INODE);
+  return new DiskState(files, folders);
 }
 
 /** A real folder that holds one tree after another. Only the files that differ are written again. */
-export class Stage {
+export class StagingFolder {
   readonly path: string;
   #shown: Tree = new Map();
 
@@ -86,7 +86,7 @@ export class Stage {
 /** A file is written in pieces of this size, and a piece of zeros stays a hole. Unit: bytes. */
 const PIECE = 64 * PAGE;
 
-function writeContents(path: string, contents: Contents): void {
+function writeContents(path: string, contents: FileContents): void {
   const file = openSync(path, "w");
   try {
     for (const start of new Set(contents.pages.keys().map((page) => page - page % PIECE))) {

@@ -9,15 +9,15 @@ import { readFileSync } from "node:fs";
 import { join, matchesGlob } from "node:path";
 import { type HistoryEvent, isWrite } from "../../../spec/history/mod.ts";
 import { outputOf, type Positions, programsIn } from "../testbed/strace.ts";
-import type { Disk, Tree } from "./disk.ts";
+import type { DiskState, Tree } from "./disk.ts";
 import { type Act, actText, Interpreter, shapeOf } from "./interpreter.ts";
 import { type Damage, Unsynced } from "./persistence.ts";
 import { parseCalls, type SystemCall } from "./system_calls.ts";
 
 /** A moment at which the store can crash: just after a call, or just after an acknowledgement. */
-export interface Point {
+export interface CrashPoint {
   readonly recording: Recording;
-  readonly previous: Point | undefined;
+  readonly previous: CrashPoint | undefined;
   /** How many acts, and how many events of the history, have happened. */
   readonly acts: number;
   readonly events: number;
@@ -32,7 +32,7 @@ export interface Point {
 
 /** A folder that a crash can leave. */
 export interface CrashState {
-  readonly point: Point;
+  readonly point: CrashPoint;
   readonly damage: Damage;
 }
 
@@ -45,7 +45,7 @@ export interface Observations {
   /** How much `strace` had printed at each event. The events of earlier recordings have no entry. */
   readonly positions: readonly Positions[];
   /** The real folder at the end. */
-  readonly end: Disk;
+  readonly end: DiskState;
   /** The store's `scratch`. */
   readonly scratch: readonly string[];
 }
@@ -66,16 +66,16 @@ export class Recording {
   readonly after: CrashState | undefined;
   /** The acts that matter. Those that an earlier kill has left unsynced are among them. */
   readonly acts: readonly Act[];
-  readonly points: Point[] = [];
+  readonly points: CrashPoint[] = [];
   /** Why the recording does not explain the folder, if it does not. */
   readonly doubt: string | undefined;
   readonly #dir: string;
   readonly #isScratch: (path: string) => boolean;
   /** The disk before each act, and after the last. */
-  readonly #disks: Disk[];
+  readonly #disks: DiskState[];
 
   /** @param start The folder before the first call, or the crash state that the store has opened. */
-  constructor(start: Disk | CrashState, observations: Observations) {
+  constructor(start: DiskState | CrashState, observations: Observations) {
     const { dir, calls, events, end, scratch } = observations;
     this.events = events;
     this.after = "point" in start ? start : undefined;
@@ -98,7 +98,7 @@ export class Recording {
    * What a recovery from a state starts with. After a kill, the unsynced acts are still unsynced. The
    * scratch files are gone, as in every state.
    */
-  #legacyOf(state: CrashState): [Disk, readonly Act[]] {
+  #legacyOf(state: CrashState): [DiskState, readonly Act[]] {
     const isKill = state.damage.tier === "kill";
     const disk = this.#diskOf(state);
     const links = disk.linksOf(this.#isScratch);
@@ -126,7 +126,7 @@ export class Recording {
     let unsynced = Unsynced.NONE;
     let events = this.events.length - positions.length;
     let newest: Act | undefined;
-    const add = (place: Omit<Point, "recording" | "previous" | "states">) => {
+    const add = (place: Omit<CrashPoint, "recording" | "previous" | "states">) => {
       const next = this.acts[place.acts];
       // A write is torn while it is the newest, and again just before a sync, when most is unsynced.
       const mayTear = (act: Act) =>
@@ -174,7 +174,7 @@ export class Recording {
     return counts.reverse();
   }
 
-  #diskOf({ point, damage }: CrashState): Disk {
+  #diskOf({ point, damage }: CrashState): DiskState {
     const replacements = damage.replacements();
     const acts = this.acts.slice(0, point.acts);
     const changed = acts.findIndex((act) => replacements.has(act));
@@ -228,7 +228,7 @@ function matcherOf(patterns: readonly string[]): (path: string) => boolean {
 /** Compares the files that the calls have made with the real ones. */
 function doubtAbout(
   { disk, mapped, unsettled }: Interpreter,
-  end: Disk,
+  end: DiskState,
   isScratch: (path: string) => boolean,
 ): string | undefined {
   const advice = "If it holds no data, name it in the store's `scratch`";

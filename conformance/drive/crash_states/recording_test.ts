@@ -3,8 +3,8 @@ import { describe, it } from "@std/testing/bdd";
 import { Buffer } from "node:buffer";
 import fc from "fast-check";
 import { open, recordingOf, sync, write } from "./testing/recordings.ts";
-import { Contents } from "./contents.ts";
-import { Disk, type Tree } from "./disk.ts";
+import { FileContents } from "./contents.ts";
+import { DiskState, type Tree } from "./disk.ts";
 import { treeOf } from "./laboratory.ts";
 import type { Tier } from "./persistence.ts";
 
@@ -32,7 +32,7 @@ Deno.test("the contents of a file equal a plain buffer after any writes and trun
   );
   fc.assert(
     fc.property(fc.array(change, { maxLength: 6 }), (changes) => {
-      let contents = Contents.EMPTY;
+      let contents = FileContents.EMPTY;
       let plain = Buffer.alloc(0);
       for (const one of changes) {
         const size = typeof one === "number" ? one : Math.max(plain.length, one[0] + one[1].length);
@@ -41,7 +41,7 @@ Deno.test("the contents of a file equal a plain buffer after any writes and trun
         contents = typeof one === "number" ? contents.resized(one) : contents.written(...one);
       }
       assertEquals(Buffer.compare(contents.read(0, contents.size), plain), 0);
-      assertEquals(contents.hash, Contents.EMPTY.written(0, plain).hash);
+      assertEquals(contents.hash, FileContents.EMPTY.written(0, plain).hash);
     }),
     { numRuns: 30 },
   );
@@ -67,7 +67,7 @@ describe("a recording follows a store's system calls to the files that they make
 
   it("a recording that does not explain a file names that file", () => {
     const other = recordingOf([open("log", 3), write("log", 3, "xy")]);
-    const end = other.acts.reduce((disk, act) => disk.after(act), Disk.EMPTY);
+    const end = other.acts.reduce((disk, act) => disk.after(act), DiskState.EMPTY);
     assertMatch(recordingOf(SYNCED_LOG, [], end).doubt!, /do not explain the file log/);
     assertEquals(recordingOf(SYNCED_LOG, ["l*"], end).doubt, undefined);
   });

@@ -7,7 +7,7 @@
 import type { HistoryEvent, Scalar } from "../../../spec/history/mod.ts";
 import { sleep } from "../../cli/processes.ts";
 import type { ListOperation, NodeReport, Reply, Requests, Variant } from "../api/adapter.ts";
-import type { Connection } from "../protocol/connection.ts";
+import type { AdapterConnection } from "../protocol/connection.ts";
 import { kindsFor } from "../api/kinds.ts";
 import { completionOf, invocationOf, type Values } from "../run/workload/values.ts";
 import { operationText } from "./recording.ts";
@@ -18,7 +18,7 @@ const STARTS = 3;
 const RETRY_MS = 50;
 
 /** What all recoveries from one run share. */
-export interface Heritage {
+export interface RecoveryContext {
   /** The number of keys. The run has not written the last. */
   readonly keys: number;
   /** Supplies values that no other recovery has. */
@@ -28,7 +28,7 @@ export interface Heritage {
 
 /** How a recovery is carried out. */
 export interface RecoveryOptions {
-  readonly heritage: Heritage;
+  readonly context: RecoveryContext;
   /** False to give up at the first error. The result then cannot accuse the store of a stall. */
   readonly isPatient: boolean;
   /** Called before each event is added. */
@@ -54,7 +54,7 @@ export class Recovery {
   readonly events: HistoryEvent[] = [];
   /** The path of the store's folder, as the store sees it. */
   dir = "";
-  readonly #connection: Connection;
+  readonly #connection: AdapterConnection;
   readonly #situation: Situation;
   readonly #options: RecoveryOptions;
   readonly #node: string;
@@ -63,7 +63,7 @@ export class Recovery {
   readonly #lists = new Map<string, Map<number, readonly Scalar[]>>();
   #starts = 0;
 
-  constructor(connection: Connection, situation: Situation, options: RecoveryOptions) {
+  constructor(connection: AdapterConnection, situation: Situation, options: RecoveryOptions) {
     this.#connection = connection;
     this.#situation = situation;
     this.#options = options;
@@ -209,7 +209,7 @@ export class Recovery {
   }
 
   async #transact(volume: string, operations: readonly ListOperation[]): Promise<Reply> {
-    const { values } = this.#options.heritage;
+    const { values } = this.#options.context;
     const invoked = operations.map(invocationOf);
     const known = this.#listsOn(volume);
     lastClient++;
@@ -228,13 +228,13 @@ export class Recovery {
 
   /** Until a read says otherwise, only the key that the run has not written is known. */
   #listsOn(volume: string): Map<number, readonly Scalar[]> {
-    const known = this.#lists.get(volume) ?? new Map([[this.#options.heritage.keys - 1, []]]);
+    const known = this.#lists.get(volume) ?? new Map([[this.#options.context.keys - 1, []]]);
     this.#lists.set(volume, known);
     return known;
   }
 
   async #read(volume: string): Promise<void> {
-    const { keys } = this.#options.heritage;
+    const { keys } = this.#options.context;
     const reads = Array.from({ length: keys }, (_, key) => ["read", key] as const);
     while (reads.length > 0) {
       const operations = reads.splice(0, this.#connection.store.transactionSize);
@@ -251,7 +251,7 @@ export class Recovery {
    * write is alone: the end of a larger transaction could pass for that of the torn one.
    */
   async #commit(volume: string): Promise<void> {
-    const { keys, values } = this.#options.heritage;
+    const { keys, values } = this.#options.context;
     const { overwrites } = this.#connection.store;
     const known = this.#listsOn(volume);
     const torn = this.#situation.openKeys.filter((key) => !overwrites || known.has(key));

@@ -1,7 +1,7 @@
 import { assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import type { Adapter } from "../api/adapter.ts";
-import { Connection } from "../protocol/connection.ts";
+import { AdapterConnection } from "../protocol/connection.ts";
 import { Values } from "../run/workload/values.ts";
 import { Recovery } from "./recovery.ts";
 import { situationAfter } from "./situation.ts";
@@ -38,9 +38,9 @@ function restoredOffline(backtracksNeeded: number): Adapter {
 }
 
 async function recoveryOf(adapter: Adapter): Promise<Recovery> {
-  await using connection = await Connection.open(adapter);
-  const heritage = { keys: 1, values: new Values({}), variant: undefined };
-  const recovery = new Recovery(connection, IN_A_BACKTRACK, { heritage, isPatient: true });
+  await using connection = await AdapterConnection.open(adapter);
+  const context = { keys: 1, values: new Values({}), variant: undefined };
+  const recovery = new Recovery(connection, IN_A_BACKTRACK, { context, isPatient: true });
   await recovery.resume(undefined, false);
   return recovery;
 }

@@ -9,7 +9,7 @@
  */
 import { kindOf } from "../schedule/known_failures.ts";
 import { shapeOf } from "./interpreter.ts";
-import { type Laboratory, type Trial } from "./laboratory.ts";
+import { type CrashTester, type Trial } from "./laboratory.ts";
 import { isBinding } from "./persistence.ts";
 import type { CrashState, Recording } from "./recording.ts";
 
@@ -53,7 +53,7 @@ export class Search {
   /** The recoveries that were recorded, and the states of a crash in them that were checked. */
   recoveries = 0;
   checkedInRecovery = 0;
-  readonly #laboratory: Laboratory;
+  readonly #tester: CrashTester;
   readonly #options: SearchOptions;
   /** For each group, the first state that has passed. */
   readonly #passed = new Map<string, CrashState>();
@@ -61,8 +61,8 @@ export class Search {
   readonly #settled = new Set<string>();
   readonly #causes = new Set<string>();
 
-  constructor(laboratory: Laboratory, options: SearchOptions) {
-    this.#laboratory = laboratory;
+  constructor(tester: CrashTester, options: SearchOptions) {
+    this.#tester = tester;
     this.#options = options;
   }
 
@@ -72,7 +72,7 @@ export class Search {
     await this.#tryAll([recording], folders);
     if (this.failures.length > 0) return;
     this.#options.onProgress("recording recoveries");
-    const all = await this.#laboratory.record(this.#seeds(recording));
+    const all = await this.#tester.record(this.#seeds(recording));
     this.recoveries = all.length;
     this.doubt = all.find(({ doubt }) => doubt)?.doubt;
     const before = this.checked;
@@ -82,22 +82,22 @@ export class Search {
 
   /** The states whose recovery is recorded: the last kill, and then those of each tier in turn. */
   #seeds({ points }: Recording): CrashState[] {
-    const laboratory = this.#laboratory;
+    const tester = this.#tester;
     const passed = [...this.#passed.values()].filter((state) =>
-      isBinding(state.damage.tier) && laboratory.situationOf(state).hasCommitted
+      isBinding(state.damage.tier) && tester.situationOf(state).hasCommitted
     );
     const kinds = Map.groupBy(
       passed,
-      (state) => `${state.damage.manner} ${laboratory.situationOf(state).interrupted?.f}`,
+      (state) => `${state.damage.manner} ${tester.situationOf(state).interrupted?.f}`,
     );
     const seeds = [points.at(-1)!.states[0]!, ...inTurns([...kinds.values()].reverse())];
-    const distinct = new Map(seeds.map((state) => [laboratory.keyOf(state), state]));
+    const distinct = new Map(seeds.map((state) => [tester.keyOf(state), state]));
     return distinct.values().take(this.#options.recoveries).toArray();
   }
 
   #groupOf(state: CrashState): string {
     const { point: { shape, recording }, damage: { tier, manner, act } } = state;
-    const { hasCommitted, interrupted } = this.#laboratory.situationOf(state);
+    const { hasCommitted, interrupted } = this.#tester.situationOf(state);
     const activity = [interrupted?.f, interrupted?.operation, recording.after !== undefined];
     return JSON.stringify([tier, manner, act && shapeOf(act), shape, hasCommitted, activity]);
   }
@@ -116,32 +116,32 @@ export class Search {
     const mixed = (some: CrashState[][]) => inTurns([...Map.groupBy(some, kindOfGroup).values()]);
     const { early = [], late = [] } = Object.groupBy(
       groups,
-      ([state]) => this.#laboratory.situationOf(state!).hasCommitted ? "late" : "early",
+      ([state]) => this.#tester.situationOf(state!).hasCommitted ? "late" : "early",
     );
     return [...mixed(late), ...mixed(early)];
   }
 
   async #tryAll(recordings: readonly Recording[], folders: number): Promise<void> {
-    const laboratory = this.#laboratory;
+    const tester = this.#tester;
     const points = recordings.flatMap(({ points }) => points);
     const states = points.flatMap(({ states }) => states)
       .filter(({ damage }) => this.#options.survivesPowerCuts || damage.tier === "kill");
     this.points += points.length;
     this.states += states.length;
     const queue = inTurns(this.#groupsOf(states));
-    const limit = laboratory.folders.size + folders;
+    const limit = tester.folders.size + folders;
     for (const [i, state] of queue.entries()) {
       if (this.#isSettled(state)) continue;
-      const room = limit - laboratory.folders.size;
-      if (this.failures.length >= MOST_FAILURES || room <= 0 && !laboratory.isOpened(state)) {
+      const room = limit - tester.folders.size;
+      if (this.failures.length >= MOST_FAILURES || room <= 0 && !tester.isOpened(state)) {
         this.isSampled = true;
         return;
       }
-      if (!laboratory.isOpened(state)) {
+      if (!tester.isOpened(state)) {
         this.#options.onProgress(`state ${this.checked + 1} of ${this.states}`);
-        if (laboratory.mayBatch) {
+        if (tester.mayBatch) {
           const batchSize = this.checked === 0 ? BATCHES.first : BATCHES.later;
-          await laboratory.openTogether(this.#unopened(queue.slice(i), Math.min(room, batchSize)));
+          await tester.openTogether(this.#unopened(queue.slice(i), Math.min(room, batchSize)));
         }
       }
       await this.#try(state);
@@ -150,7 +150,7 @@ export class Search {
 
   /** Would a state only repeat what is known? */
   #isSettled(state: CrashState): boolean {
-    const isInCreation = !this.#laboratory.situationOf(state).hasCommitted;
+    const isInCreation = !this.#tester.situationOf(state).hasCommitted;
     return isInCreation && this.#causes.has("creation") || this.#settled.has(this.#groupOf(state));
   }
 
@@ -159,8 +159,8 @@ export class Search {
     const chosen = new Map<string, CrashState>();
     for (const state of states) {
       if (chosen.size === count) break;
-      if (this.#isSettled(state) || this.#laboratory.isOpened(state)) continue;
-      chosen.set(this.#laboratory.keyOf(state), state);
+      if (this.#isSettled(state) || this.#tester.isOpened(state)) continue;
+      chosen.set(this.#tester.keyOf(state), state);
     }
     return [...chosen.values()];
   }
@@ -168,7 +168,7 @@ export class Search {
   async #try(state: CrashState): Promise<void> {
     const group = this.#groupOf(state);
     this.checked++;
-    let trial = await this.#laboratory.check(state);
+    let trial = await this.#tester.check(state);
     if (trial.rules.length === 0) {
       if (!this.#passed.has(group)) this.#passed.set(group, state);
       return;
@@ -184,10 +184,10 @@ export class Search {
 
   /** Returns the trial of a state alone, if that violates a rule too. */
   async #confirm({ state, rules }: Trial): Promise<Trial | undefined> {
-    const alone = await this.#laboratory.checkAlone(state);
+    const alone = await this.#tester.checkAlone(state);
     if (alone.rules.length > 0) return alone;
     // The other folders of a batch explain a stall. Wrong values show that they share data.
-    if (rules.some((rule) => kindOf(rule) === "loss")) this.#laboratory.endBatches();
+    if (rules.some((rule) => kindOf(rule) === "loss")) this.#tester.endBatches();
     return undefined;
   }
 
@@ -201,7 +201,7 @@ export class Search {
 
   /** A store that has acknowledged nothing may refuse a half-made folder. */
   #isNote({ state, rules }: Trial): boolean {
-    const isEarlyStall = !this.#laboratory.situationOf(state).hasCommitted &&
+    const isEarlyStall = !this.#tester.situationOf(state).hasCommitted &&
       rules.every((rule) => kindOf(rule) === "stall");
     return isEarlyStall || !isBinding(state.damage.tier);
   }
@@ -210,7 +210,7 @@ export class Search {
   #causeOf(trial: Trial): string {
     const { point, damage: { tier, act } } = trial.state;
     const isNote = this.#isNote(trial);
-    if (isNote && !this.#laboratory.situationOf(trial.state).hasCommitted) return "creation";
+    if (isNote && !this.#tester.situationOf(trial.state).hasCommitted) return "creation";
     // A store may refuse one kind of tear and misread another, for two different reasons.
     const harm = tier === "torn" ? kindOf(trial.rules[0]!) : "";
     return `${isNote} ${tier} ${act === undefined ? point.shape : shapeOf(act)} ${harm}`;
@@ -229,9 +229,9 @@ export class Search {
   /** Follows a chain of neighbouring crash states that all fail, and returns the trial of the last. */
   async #follow(trial: Trial, neighboursOf: (state: CrashState) => CrashState[]): Promise<Trial> {
     for (const state of neighboursOf(trial.state)) {
-      const folders = this.#laboratory.folders.size;
+      const folders = this.#tester.folders.size;
       this.#options.onProgress(`looking for the cause of state ${this.checked}, folder ${folders}`);
-      const other = await this.#laboratory.check(state);
+      const other = await this.#tester.check(state);
       const isWeaker = this.#isNote(other) && !this.#isNote(trial);
       if (other.rules.length > 0 && !isWeaker) return await this.#follow(other, neighboursOf);
     }

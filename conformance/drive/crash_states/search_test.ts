@@ -1,7 +1,7 @@
 import { assert, assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { open, recordingOf, write } from "./testing/recordings.ts";
-import type { Laboratory } from "./laboratory.ts";
+import type { CrashTester } from "./laboratory.ts";
 import type { CrashState } from "./recording.ts";
 import { Search } from "./search.ts";
 
@@ -26,15 +26,15 @@ async function searched() {
     const isLost = act?.kind === "write" && act.paths.includes("log");
     return { state, rules: isLost ? ["commit-is-never-lost"] : [], alone: {} };
   };
-  const laboratory = {
+  const tester = {
     folders,
     check,
     checkAlone: check,
     isOpened: (state: CrashState) => folders.has(state),
     situationOf: () => ({ hasCommitted: true }),
-  } as unknown as Laboratory;
+  } as unknown as CrashTester;
   const progress = new Set<string>();
-  const search = new Search(laboratory, {
+  const search = new Search(tester, {
     folders: 20,
     recoveries: 0,
     survivesPowerCuts: true,

@@ -12,7 +12,7 @@ import type { StoreModule } from "../stores/import_store.ts";
 type Name = "transact" | "maintain" | VolumeVerb;
 
 /** A request to the store, with its name. */
-export type Call = { [One in Name]: readonly [One, Requests[One]] }[Name];
+export type StoreCall = { [One in Name]: readonly [One, Requests[One]] }[Name];
 
 /** Where a connection finds the data of its run. */
 export interface Site {
@@ -22,15 +22,15 @@ export interface Site {
 }
 
 /** A call on the store at a site. One process serves the sites of all runs of a batch. */
-export interface Question {
+export interface CallRequest {
   readonly id: number;
   readonly site: Site;
   /** `close` closes all connections of the process. */
-  readonly call: Call | "close";
+  readonly call: StoreCall | "close";
 }
 
 /** The result of a call, or its exception. */
-export interface Answer {
+export interface CallReply {
   readonly id: number;
   readonly reads?: Reads;
   readonly error?: { readonly name: string; readonly message: string };
@@ -40,10 +40,10 @@ export interface Answer {
 export const FIRST_CONNECTION = "c1";
 
 /** Where a process listens. With a site, it first opens {@link FIRST_CONNECTION} there. */
-export type Place = Pick<Node, "host" | "port"> & { readonly site?: Site };
+export type ServingPlace = Pick<Node, "host" | "port"> & { readonly site?: Site };
 
 /** The embedded store that a node serves, and where. */
 export interface EmbedTask {
   readonly source: StoreModule;
-  readonly place: Place;
+  readonly place: ServingPlace;
 }

@@ -4,22 +4,22 @@
  *
  * @module
  */
-import { gathering } from "../protocol/gathering.ts";
+import { bufferWrites } from "../protocol/gathering.ts";
 import { splitLines } from "../protocol/lines.ts";
-import { Turns } from "../protocol/turns.ts";
-import type { Place } from "./calls.ts";
+import { SerialQueue } from "../protocol/turns.ts";
+import type { ServingPlace } from "./calls.ts";
 
 /** Returns the answer to a line. Calls overlap, and never throw. */
 type Answerer = (line: string) => Promise<string>;
 
 /** Resolves once the server listens. It serves until its process is killed. */
-export async function listen(place: Place, answer: Answerer): Promise<void> {
+export async function serveLines(place: ServingPlace, answer: Answerer): Promise<void> {
   if ("Deno" in globalThis) {
     acceptOnDeno(Deno.listen({ hostname: place.host, port: place.port }), answer);
   } else await listenOnNode(place, answer);
 }
 
-async function listenOnNode({ host, port }: Place, answer: Answerer): Promise<void> {
+async function listenOnNode({ host, port }: ServingPlace, answer: Answerer): Promise<void> {
   const { createServer } = await import("node:net");
   const server = createServer({ noDelay: true }, (socket) => {
     socket.on("error", () => socket.destroy());
@@ -37,11 +37,11 @@ async function acceptOnDeno(listener: Deno.TcpListener, answer: Answerer): Promi
 async function serveOnDeno(connection: Deno.TcpConn, answer: Answerer): Promise<void> {
   using socket = connection;
   socket.setNoDelay(true);
-  const writes = new Turns();
+  const writes = new SerialQueue();
   const encoder = new TextEncoder();
   // Answers are gathered until the previous write has ended. A timer would make Deno load the timers
   // of Node.js, which slows the start of the process.
-  const write = gathering(
+  const write = bufferWrites(
     (text) => writeAll(socket, encoder.encode(text)),
     (flush) => writes.take(flush).catch(ignoreReset),
   );

@@ -9,7 +9,7 @@ import { EMBEDDED } from "../stores/embedded.ts";
 import type { EmbedTask } from "./calls.ts";
 import { importStore } from "../stores/import_store.ts";
 import { serveEmbedded } from "./serve.ts";
-import { messageOf } from "../protocol/errors.ts";
+import { messageWithCauses } from "../protocol/errors.ts";
 import { setOwnUser } from "../testbed/own_user.ts";
 import type { EmbeddedStore } from "../api/define_store.ts";
 
@@ -21,7 +21,7 @@ try {
   await serveEmbedded(store as EmbeddedStore<unknown>, place);
 } catch (error) {
   // An error report quotes only the last lines of the log, which a stack trace would fill.
-  console.error(`the store did not open: ${messageOf(error)}`);
+  console.error(`the store did not open: ${messageWithCauses(error)}`);
   const { exit } = await import("node:process");
   exit(1);
 }

@@ -4,32 +4,35 @@
  * @module
  */
 import { type EmbeddedStore, Rejected } from "../api/define_store.ts";
-import { messageOf } from "../protocol/errors.ts";
-import { toJson } from "../protocol/json.ts";
+import { messageWithCauses } from "../protocol/errors.ts";
+import { stringifyWithBigints } from "../protocol/json.ts";
 import { performOn } from "../api/operations.ts";
-import { Turns } from "../protocol/turns.ts";
+import { SerialQueue } from "../protocol/turns.ts";
 import {
-  type Answer,
-  type Call,
+  type CallReply,
+  type CallRequest,
   FIRST_CONNECTION,
-  type Place,
-  type Question,
+  type ServingPlace,
   type Site,
+  type StoreCall,
 } from "./calls.ts";
-import { listen } from "./listen.ts";
+import { serveLines } from "./listen.ts";
 
 /** Opens the store, and then answers calls until the process is killed. */
-export async function serveEmbedded(store: EmbeddedStore<unknown>, place: Place): Promise<void> {
+export async function serveEmbedded(
+  store: EmbeddedStore<unknown>,
+  place: ServingPlace,
+): Promise<void> {
   const connections = new Connections(store);
   if (place.site !== undefined) await connections.open(place.site, FIRST_CONNECTION);
-  await listen(place, (line) => connections.answer(JSON.parse(line)));
+  await serveLines(place, (line) => connections.answer(JSON.parse(line)));
 }
 
 /** The open connections of this process. */
 class Connections {
   readonly #store: EmbeddedStore<unknown>;
   readonly #databases = new Map<string, unknown>();
-  readonly #queues = new Map<string, Turns>();
+  readonly #queues = new Map<string, SerialQueue>();
   #isClosing = false;
 
   constructor(store: EmbeddedStore<unknown>) {
@@ -45,8 +48,8 @@ class Connections {
     return this.#databases.get(key);
   }
 
-  /** Returns an {@link Answer} as JSON. */
-  async answer({ id, site, call }: Question): Promise<string> {
+  /** Returns an {@link CallReply} as JSON. */
+  async answer({ id, site, call }: CallRequest): Promise<string> {
     const { connection = FIRST_CONNECTION } = call === "close" ? {} : call[1];
     try {
       if (this.#isClosing) throw new Rejected("the store is closed");
@@ -55,12 +58,12 @@ class Connections {
         : await this.#queueOf(connection).take(async () =>
           await perform(this.#store, await this.open(site, connection), call)
         );
-      return toJson({ id, reads });
+      return stringifyWithBigints({ id, reads });
     } catch (error) {
       const { name = "Error" } = Object(error);
-      const message = messageOf(error);
+      const message = messageWithCauses(error);
       console.error(`${call === "close" ? call : call[0]} on ${connection}: ${message}`);
-      return JSON.stringify({ id, error: { name, message } } satisfies Answer);
+      return JSON.stringify({ id, error: { name, message } } satisfies CallReply);
     }
   }
 
@@ -76,15 +79,19 @@ class Connections {
    * would stop the whole process, and with it the holder of the lock. So do the calls for different
    * runs of a batch, which a store's file need not keep apart.
    */
-  #queueOf(connection: string): Turns {
+  #queueOf(connection: string): SerialQueue {
     const key = this.#store.connections === "one-process" ? connection : "";
-    const queue = this.#queues.get(key) ?? new Turns();
+    const queue = this.#queues.get(key) ?? new SerialQueue();
     this.#queues.set(key, queue);
     return queue;
   }
 }
 
-async function perform(store: EmbeddedStore<unknown>, database: unknown, [name, request]: Call) {
+async function perform(
+  store: EmbeddedStore<unknown>,
+  database: unknown,
+  [name, request]: StoreCall,
+) {
   if (name === "transact") {
     return await store.transact(database, request.operations, { volume: request.volume });
   }

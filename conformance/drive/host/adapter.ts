@@ -21,12 +21,12 @@ import { presentSlot } from "./batch.ts";
 import { type Beginning, TestbedCluster } from "./cluster.ts";
 import { crash } from "../testbed/faults/crash.ts";
 import { assertReconnects, assertSilent, type ProbeSite } from "./probes.ts";
-import { within } from "./within.ts";
+import { withTimeout } from "./within.ts";
 import { type Fault, FAULTS, requestOf } from "../testbed/faults/mod.ts";
 import { FIRST_CONNECTION } from "../embedded/calls.ts";
 import { declareFaults } from "./declare_faults.ts";
 import { jobsFor, memoryFor } from "./resources.ts";
-import { messageOf, withAdviceOnFiles } from "../protocol/errors.ts";
+import { messageWithCauses, withAdviceOnFiles } from "../protocol/errors.ts";
 import type { TestbedNode } from "./node.ts";
 import { OpenTransactions } from "./open_transactions.ts";
 import { kindsOf, ON_VOLUMES, performOn } from "../api/operations.ts";
@@ -324,7 +324,7 @@ class Driver {
     const options = { volume, replica: replica ?? false, cluster, ...connection && { connection } };
     const send = (signal: AbortSignal) =>
       this.#store.transact(node, operations, { ...options, signal });
-    const run = () => this.#open.run(node, () => within(this.#limits.transaction, send));
+    const run = () => this.#open.run(node, () => withTimeout(this.#limits.transaction, send));
     const isWriting = operations.some(([kind]) => kind !== "read");
     if (isWriting) node.record.bucket?.noteCommit();
     const reply = await replyTo(async () => {
@@ -380,7 +380,7 @@ class Driver {
     if (this.#store.writer === undefined) return;
     const { cluster } = this;
     const ask = () => this.#store.writer!(this.#anyNode(), cluster);
-    const name = await within(this.#limits.transaction, ask).catch(() => undefined);
+    const name = await withTimeout(this.#limits.transaction, ask).catch(() => undefined);
     if (!name || cluster !== this.cluster) return;
     this.#writer = cluster.frontends.find((one) => one.name === name);
     if (this.#writer !== undefined) return;
@@ -510,6 +510,9 @@ async function replyTo(work: () => unknown): Promise<Reply> {
   } catch (error) {
     if (error instanceof AdapterError) throw error;
     // Compare by name, because the store's file may import another copy of Redoubt.
-    return { outcome: OUTCOMES.get((error as Error)?.name) ?? "unknown", error: messageOf(error) };
+    return {
+      outcome: OUTCOMES.get((error as Error)?.name) ?? "unknown",
+      error: messageWithCauses(error),
+    };
   }
 }

@@ -4,7 +4,7 @@ import { existsSync, writeFileSync } from "node:fs";
 import { sleep } from "../../cli/processes.ts";
 import { AdapterError } from "../api/adapter.ts";
 import { type Cluster, type Node, type ServerStore, Unsupported } from "../api/define_store.ts";
-import { listen, openBed } from "./testing/bed.ts";
+import { listenerCommand, openBed } from "./testing/bed.ts";
 
 const READ = { volume: "v1", operations: [["read", 0]] } as const;
 const N1 = { node: "n1" };
@@ -16,7 +16,7 @@ async function openStore(fields: Partial<ServerStore>) {
     name: "listeners",
     nodes: 2,
     tolerates: { down: "node", wiped: "node" },
-    start: listen,
+    start: listenerCommand,
     create: (_, ofRun) => cluster = ofRun,
     transact: (node) => node.isRunning ? [[]] : Promise.reject(new Error("no connection")),
     ...fields,
@@ -27,7 +27,7 @@ async function openStore(fields: Partial<ServerStore>) {
 Deno.test("the instances of a store take all transactions, and are listed apart from its storage nodes", async () => {
   await using bed = await openStore({
     replicas: true,
-    roles: { sql: { nodes: 2, holdsData: false, start: listen } },
+    roles: { sql: { nodes: 2, holdsData: false, start: listenerCommand } },
   });
   const { nodes, instances, readsOnEveryNode } = await bed.hello();
   assertEquals(nodes.map(({ name }) => name), ["n1", "n2"]);
@@ -61,7 +61,9 @@ Deno.test("a store whose client reaches no server is told where the server liste
 
 Deno.test("a store claims only what all of its roles tolerate", async () => {
   const tolerates = { down: "az", wiped: "none" } as const;
-  await using bed = await openStore({ roles: { log: { nodes: 2, tolerates, start: listen } } });
+  await using bed = await openStore({
+    roles: { log: { nodes: 2, tolerates, start: listenerCommand } },
+  });
   assertEquals((await bed.hello()).tolerates, { down: "node", wiped: "none", reverted: "none" });
 });
 

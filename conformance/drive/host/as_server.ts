@@ -15,19 +15,24 @@ import {
   type ServerStore,
 } from "../api/define_store.ts";
 import { ON_VOLUMES, withKindsOf } from "../api/operations.ts";
-import { type Call, FIRST_CONNECTION, type Place, type Site } from "../embedded/calls.ts";
-import { Link, LinkKeeper } from "./link.ts";
+import {
+  FIRST_CONNECTION,
+  type ServingPlace,
+  type Site,
+  type StoreCall,
+} from "../embedded/calls.ts";
+import { LinkKeeper, ProcessLink } from "./link.ts";
 import { SharingCheck, startSecond } from "./second_process.ts";
 
 /** Returns the command of a process that calls `serveEmbedded`. */
-type CommandOf = (place: Place) => Command;
+type CommandOf = (place: ServingPlace) => Command;
 
 /** Describes an embedded store as a store of one server. */
 export function asServer(embedded: EmbeddedStore<unknown>, commandOf: CommandOf): ServerStore {
   const { open: _, close, connections = false, ...store } = embedded;
   const processes = new StoreProcesses(embedded, commandOf);
-  const forward = (name: Call[0]) => (cluster: Cluster, request: object) =>
-    processes.call(cluster, [name, request] as Call);
+  const forward = (name: StoreCall[0]) => (cluster: Cluster, request: object) =>
+    processes.call(cluster, [name, request] as StoreCall);
   const actions = ON_VOLUMES.filter((verb) => store[verb])
     .map((verb) => [verb, withKindsOf(store[verb], forward(verb))]);
   const operations = Object.keys(store.maintenance ?? {});
@@ -88,7 +93,7 @@ class StoreProcesses {
     await node.stop();
   }
 
-  async call(cluster: Cluster, call: Call): Promise<Reads> {
+  async call(cluster: Cluster, call: StoreCall): Promise<Reads> {
     const node = cluster.nodes[0]!;
     if (this.#sharing.mistake !== undefined) throw this.#sharing.mistake;
     const { first, second } = this.#linksOf(node);
@@ -107,7 +112,7 @@ class StoreProcesses {
 
   #linksOf(node: Node): Links {
     const links = this.#links.get(node) ?? {
-      first: new LinkKeeper(() => Link.to(node)),
+      first: new LinkKeeper(() => ProcessLink.to(node)),
       second: new LinkKeeper(() => startSecond(node, this.#commandOf)),
     };
     this.#links.set(node, links);

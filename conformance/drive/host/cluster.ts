@@ -10,15 +10,15 @@ import {
   type Requests,
   type Variant,
 } from "../api/adapter.ts";
-import type { Fault, Victim } from "../testbed/faults/fault.ts";
+import type { Fault, FaultTarget } from "../testbed/faults/fault.ts";
 import { FAULTS, requestOf } from "../testbed/faults/mod.ts";
 import { DISK_GIB, type DiskKind } from "../testbed/disk.ts";
 import { TEMPLATE } from "../testbed/machine.ts";
 import { presentSlot } from "./batch.ts";
 import { TestbedNode } from "./node.ts";
-import { Operator } from "./operator.ts";
+import { AdminCalls } from "./operator.ts";
 import { frontendsAmong, MAIN_ROLE, nodesOf, type Placement, rolesOf } from "./roles.ts";
-import { Turns } from "../protocol/turns.ts";
+import { SerialQueue } from "../protocol/turns.ts";
 import {
   type Cluster,
   type Eventually,
@@ -61,14 +61,14 @@ function diskKindFor(testbed: Testbed, faults: readonly Fault[], isShort: boolea
 export class TestbedCluster implements Cluster {
   readonly nodes: TestbedNode[] = [];
   state: unknown;
-  readonly operator: Operator;
+  readonly operator: AdminCalls;
   readonly #store: ServerStore;
   readonly #testbed: Testbed;
   readonly #logs: string;
   readonly #recoveryMs: number;
   readonly #spares = new Map<string, Promise<TestbedNode>>();
   readonly #faults: readonly Fault[];
-  readonly #turns = new Turns();
+  readonly #turns = new SerialQueue();
   /** The variant of each run of a batch. */
   readonly #variants = new Map<number, Variant | undefined>();
   #isRetired = false;
@@ -86,7 +86,7 @@ export class TestbedCluster implements Cluster {
     this.#testbed = testbed;
     this.#logs = logs;
     this.#recoveryMs = 1000 * (store.recoverySeconds ?? HELLO_DEFAULTS.recoverySeconds);
-    this.operator = new Operator(this.#recoveryMs);
+    this.operator = new AdminCalls(this.#recoveryMs);
   }
 
   /** Runs the store's `install` on empty disks and then its `setUp`, and saves the disks after each. */
@@ -211,12 +211,12 @@ export class TestbedCluster implements Cluster {
   /** Begins a fault on a declared node. */
   async inject(fault: Fault, request: { readonly node: string }): Promise<void> {
     const strike = (node: TestbedNode) => node.faults.inject(fault, this.#asVictim(node), request);
-    const victim = this.named(request.node);
-    if (fault.needs !== undefined && !victim.machine.has(fault.needs)) {
+    const target = this.named(request.node);
+    if (fault.needs !== undefined && !target.machine.has(fault.needs)) {
       const missing = missingFeatures(this.#testbed.options)[fault.needs];
       throw new AdapterError(`${fault.name} ${missing ?? "must be announced by `reset`"}`);
     }
-    const striking = strike(victim);
+    const striking = strike(target);
     if (fault.effect !== "none") this.operator.interrupt();
     const isEverywhere = this.nodes.every(({ holdsData, faults }) =>
       !holdsData || faults.has(fault)
@@ -238,7 +238,7 @@ export class TestbedCluster implements Cluster {
     }
   }
 
-  #asVictim(node: TestbedNode): Victim {
+  #asVictim(node: TestbedNode): FaultTarget {
     const others = this.nodes.filter((one) => one !== node);
     return {
       machine: node.machine,

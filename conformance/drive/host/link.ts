@@ -6,12 +6,12 @@
 import { once } from "node:events";
 import { connect, type Socket } from "node:net";
 import { type Reads, Rejected } from "../api/define_store.ts";
-import { gathering } from "../protocol/gathering.ts";
+import { bufferWrites } from "../protocol/gathering.ts";
 import { splitLines } from "../protocol/lines.ts";
-import type { Answer, Place, Question, Site } from "../embedded/calls.ts";
+import type { CallReply, CallRequest, ServingPlace, Site } from "../embedded/calls.ts";
 
 /** A connection that ends with its process, so that no call reaches a later process. */
-export class Link {
+export class ProcessLink {
   /** Resolves when the process has ended. */
   readonly closed: Promise<void>;
   readonly #socket: Socket;
@@ -21,7 +21,7 @@ export class Link {
 
   private constructor(socket: Socket) {
     this.#socket = socket;
-    this.#write = gathering((text) => socket.write(text));
+    this.#write = bufferWrites((text) => socket.write(text));
     socket.on("error", () => socket.destroy());
     socket.on("data", splitLines((line) => this.#settle(JSON.parse(line))));
     this.closed = new Promise((resolve) => socket.on("close", () => resolve()));
@@ -31,28 +31,28 @@ export class Link {
   }
 
   /** Connects to a process. Throws a {@link Rejected} if none listens. */
-  static async to({ host, port }: Place): Promise<Link> {
+  static async to({ host, port }: ServingPlace): Promise<ProcessLink> {
     const socket = connect({ host, port, noDelay: true });
     try {
       await once(socket, "connect");
     } catch {
       throw new Rejected("the store is not open");
     }
-    return new Link(socket);
+    return new ProcessLink(socket);
   }
 
   /** Makes a call on the store at a site. Throws the store's exception. */
-  ask(site: Site, call: Question["call"]): Promise<Reads> {
+  ask(site: Site, call: CallRequest["call"]): Promise<Reads> {
     if (!this.#socket.writable) return Promise.reject(new Rejected(ENDED));
     this.#ids++;
-    const question: Question = { id: this.#ids, site, call };
+    const question: CallRequest = { id: this.#ids, site, call };
     const answer = Promise.withResolvers<Reads>();
     this.#open.set(question.id, answer);
     this.#write(`${JSON.stringify(question)}\n`);
     return answer.promise;
   }
 
-  #settle({ id, reads, error }: Answer): void {
+  #settle({ id, reads, error }: CallReply): void {
     const { resolve, reject } = this.#open.get(id)!;
     this.#open.delete(id);
     if (error === undefined) resolve(reads ?? []);
@@ -64,10 +64,10 @@ const ENDED = "the store's process has ended";
 
 /** The link to whichever process holds a place, one after another. */
 export class LinkKeeper {
-  readonly #make: () => Promise<Link>;
-  #present: Promise<Link> | undefined;
+  readonly #make: () => Promise<ProcessLink>;
+  #present: Promise<ProcessLink> | undefined;
 
-  constructor(make: () => Promise<Link>) {
+  constructor(make: () => Promise<ProcessLink>) {
     this.#make = make;
   }
 
@@ -77,7 +77,7 @@ export class LinkKeeper {
   }
 
   /** Makes a call on the present link, or on a new one if there is none. */
-  async ask(site: Site, call: Question["call"]): Promise<Reads> {
+  async ask(site: Site, call: CallRequest["call"]): Promise<Reads> {
     if (this.#present === undefined) {
       const forget = () => {
         this.#present = undefined;

@@ -12,7 +12,7 @@ import { EMBEDDED } from "../stores/embedded.ts";
 import { SERVERS } from "../stores/servers.ts";
 import type { HostTask, StoreSource } from "./task.ts";
 import { importStore, type StoreModule } from "../stores/import_store.ts";
-import { serve } from "../protocol/serve.ts";
+import { serveAdapter } from "../protocol/serve.ts";
 import { testbedAdapter } from "./adapter.ts";
 import { asServer } from "./as_server.ts";
 import type { EmbeddedStore, ServerStore } from "../api/define_store.ts";
@@ -48,7 +48,7 @@ async function perform(task: HostTask, write: (text: string) => void): Promise<v
   const hasClient = "url" in source && server === store;
   const adapter = testbedAdapter(server, options, hasClient ? () => loadAgain(source) : undefined);
   try {
-    await Promise.race([serve(adapter, write), ending.promise]);
+    await Promise.race([serveAdapter(adapter, write), ending.promise]);
   } finally {
     await adapter.close!();
   }

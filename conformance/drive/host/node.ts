@@ -17,7 +17,7 @@ import { NodeFaults } from "./node_faults.ts";
 import type { NodeRecord } from "./node_record.ts";
 import { isInCallFromBefore } from "./operator.ts";
 import type { Placement } from "./roles.ts";
-import { within } from "./within.ts";
+import { withTimeout } from "./within.ts";
 
 /** How long `start` waits for a server that neither listens on its port nor exits. */
 const START_MS = 2000;
@@ -170,7 +170,7 @@ export class TestbedNode implements Node, Placement {
    */
   async close(ms: number, ask: () => unknown): Promise<void> {
     if (!this.isRunning) return;
-    await within(ms, async (signal) => {
+    await withTimeout(ms, async (signal) => {
       await ask();
       while (this.#daemons.some(({ isRunning }) => isRunning) && !signal.aborted) {
         await sleep(POLL_MS);

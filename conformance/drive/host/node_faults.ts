@@ -4,8 +4,8 @@
  * @module
  */
 import { kills } from "../../../spec/history/effects.ts";
-import type { Fault, Victim } from "../testbed/faults/fault.ts";
-import { Turns } from "../protocol/turns.ts";
+import type { Fault, FaultTarget } from "../testbed/faults/fault.ts";
+import { SerialQueue } from "../protocol/turns.ts";
 
 /** The faults that a node has, and what they have left for the store to do. */
 export class NodeFaults {
@@ -20,7 +20,7 @@ export class NodeFaults {
   /** One entry for each injection that has not ended. */
   #present: readonly { readonly fault: Fault }[] = [];
   /** Faults and their ends use the same disk and network, so they take turns. */
-  readonly #turns = new Turns();
+  readonly #turns = new SerialQueue();
 
   /** True if the node has neither a fault nor an erased disk. */
   get isClear(): boolean {
@@ -38,32 +38,32 @@ export class NodeFaults {
   }
 
   /** Begins a fault. The kill, if the fault has one, waits only for a clean close. */
-  async inject(fault: Fault, victim: Victim, fields: object): Promise<void> {
+  async inject(fault: Fault, target: FaultTarget, fields: object): Promise<void> {
     // A killed node runs no program, and the store may need one to close.
-    if (fault.isClean) await victim.close().finally(() => this.#begin(fault, victim, fields));
-    else await this.#begin(fault, victim, fields);
+    if (fault.isClean) await target.close().finally(() => this.#begin(fault, target, fields));
+    else await this.#begin(fault, target, fields);
   }
 
-  async #begin(fault: Fault, victim: Victim, fields: object): Promise<void> {
-    const killing = kills(fault.effect) ? victim.kill() : undefined;
+  async #begin(fault: Fault, target: FaultTarget, fields: object): Promise<void> {
+    const killing = kills(fault.effect) ? target.kill() : undefined;
     this.#record(fault);
-    victim.note(fault.name);
+    target.note(fault.name);
     await Promise.all([
       killing,
       this.#turns.take(async () => {
         await killing;
-        await fault.inject(victim, fields);
+        await fault.inject(target, fields);
       }),
     ]);
   }
 
   /** Ends the faults that have begun so far. A fault that begins meanwhile stays. */
-  async heal(victim: Victim): Promise<void> {
+  async heal(target: FaultTarget): Promise<void> {
     const faults = new Set(this.#present);
     await this.#turns.take(async () => {
-      if (faults.size > 0) victim.note("end of the fault");
-      for (const { fault } of faults) await fault.heal?.(victim);
-      await restartIfStopped(victim);
+      if (faults.size > 0) target.note("end of the fault");
+      for (const { fault } of faults) await fault.heal?.(target);
+      await restartIfStopped(target);
       this.#present = this.#present.filter((one) => !faults.has(one));
     });
   }
@@ -78,7 +78,7 @@ export class NodeFaults {
 }
 
 /** Restarts a machine whose file system has stopped, as an operator would. */
-async function restartIfStopped({ machine, kill, note }: Victim): Promise<void> {
+async function restartIfStopped({ machine, kill, note }: FaultTarget): Promise<void> {
   if (!machine.disk.hasStopped()) return;
   note("the file system has stopped after an error, so the machine restarts");
   await kill();

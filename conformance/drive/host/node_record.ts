@@ -19,7 +19,7 @@ import type { RunBucket } from "../testbed/s3/storage.ts";
 import type { NodeReport } from "../api/adapter.ts";
 import { filesOf } from "../testbed/files.ts";
 import type { Machine } from "../testbed/machine.ts";
-import { attempt } from "../testbed/system.ts";
+import { unlessThrows } from "../testbed/system.ts";
 import { WriteWatch } from "../testbed/write_watch.ts";
 
 /** How many lines of a node's log a report quotes, and how many characters of each. */
@@ -63,13 +63,13 @@ export class NodeRecord {
     const log = openSync(this.#logOf(role), "a");
     const { user } = this.#machine;
     // A program can open `/dev/stdout` only if it may open the file behind it.
-    if (user !== undefined) attempt(() => fchownSync(log, user, user));
+    if (user !== undefined) unlessThrows(() => fchownSync(log, user, user));
     return log;
   }
 
   /** The last lines that the node's programs have printed to its log, or to that of a role. */
   lastLines(role?: string): string[] {
-    const lines = (attempt(() => tailOf(this.#logOf(role))) ?? "").split("\n");
+    const lines = (unlessThrows(() => tailOf(this.#logOf(role))) ?? "").split("\n");
     const printed = lines.filter((line) => line.trim() !== "" && !line.startsWith(NOTE));
     return printed.slice(-LOG_LINES).map((line) => line.slice(0, LOG_COLUMNS));
   }

@@ -6,7 +6,7 @@
  * @module
  */
 import { AsyncLocalStorage } from "node:async_hooks";
-import { Turns } from "../protocol/turns.ts";
+import { SerialQueue } from "../protocol/turns.ts";
 
 /** How long an open call may still take after a fault has begun. */
 const AFTER_FAULT_MS = 1000;
@@ -19,10 +19,10 @@ export function isInCallFromBefore(time: number): boolean {
   return (callBegan.getStore() ?? Infinity) < time;
 }
 
-/** The operator of one run. */
-export class Operator {
+/** The operator's calls in one run. */
+export class AdminCalls {
   readonly #limitMs: number;
-  readonly #queues = new Map<string, Turns>();
+  readonly #queues = new Map<string, SerialQueue>();
   /** For each open call, a function that gives it up after some time. */
   readonly #open = new Set<(ms: number, why: string) => void>();
 
@@ -63,8 +63,8 @@ export class Operator {
     for (const giveUpAfter of this.#open) giveUpAfter(AFTER_FAULT_MS, "no answer after a fault");
   }
 
-  #queueOf(subject: string): Turns {
-    const queue = this.#queues.get(subject) ?? new Turns();
+  #queueOf(subject: string): SerialQueue {
+    const queue = this.#queues.get(subject) ?? new SerialQueue();
     this.#queues.set(subject, queue);
     return queue;
   }

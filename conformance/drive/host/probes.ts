@@ -5,7 +5,7 @@
  */
 import { AdapterError } from "../api/adapter.ts";
 import type { Cluster, Node, ServerStore } from "../api/define_store.ts";
-import { within } from "./within.ts";
+import { withTimeout } from "./within.ts";
 
 /** How long a read on a dead store is waited for. A client may go on trying to connect. */
 const SILENCE_MS = 500;
@@ -20,7 +20,7 @@ export interface ProbeSite {
 function answers(store: ServerStore, { cluster, node, volume }: ProbeSite, ms: number) {
   const read = (signal: AbortSignal) =>
     store.transact(node, [["read", 0]], { volume, replica: false, cluster, signal });
-  return within(ms, read).then(() => true, () => false);
+  return withTimeout(ms, read).then(() => true, () => false);
 }
 
 /**

@@ -7,7 +7,7 @@
 import { spawn } from "node:child_process";
 import { createInterface } from "node:readline";
 import type { Hello, Kinds, Reply } from "../api/adapter.ts";
-import { mistakeIn, mistakeInCall, type Request } from "../protocol/schema/validate.ts";
+import { mistakeInCall, mistakeInReply, type Request } from "../protocol/schema/validate.ts";
 import {
   type Cluster,
   type Command,
@@ -16,7 +16,7 @@ import {
   type ServerStore,
   Unsupported,
 } from "../api/define_store.ts";
-import { messageOf } from "../protocol/errors.ts";
+import { messageWithCauses } from "../protocol/errors.ts";
 import { ON_VOLUMES, withKindsOf } from "../api/operations.ts";
 import { MAIN_ROLE } from "./roles.ts";
 import { takeLine } from "../protocol/transport.ts";
@@ -58,7 +58,7 @@ class Program {
       const pending = this.#open.get(id);
       const mistake = pending && "call" in Object(message)
         ? mistakeInCall(message)
-        : mistakeIn(message, pending?.request);
+        : mistakeInReply(message, pending?.request);
       if (mistake !== undefined) return reject(mistake, line);
       this.#open.delete(id);
       pending!.resolve(message as Answer | Call);
@@ -110,7 +110,7 @@ async function perform({ call, node: name, command }: Call, cluster: Cluster<Run
     const output = call === "run" ? await node.run(command!) : undefined;
     return { output, at: placeOf(node), nodes: nodes.map(placeOf) };
   } catch (error) {
-    return { error: messageOf(error), nodes: nodes.map(placeOf) };
+    return { error: messageWithCauses(error), nodes: nodes.map(placeOf) };
   }
 }
 

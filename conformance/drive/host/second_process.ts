@@ -7,25 +7,28 @@ import { sleep } from "../../cli/processes.ts";
 import { AdapterError } from "../api/adapter.ts";
 import { backOff } from "../testbed/system.ts";
 import { type Command, type Node, Rejected } from "../api/define_store.ts";
-import { messageOf } from "../protocol/errors.ts";
-import type { Place } from "../embedded/calls.ts";
-import { Link } from "./link.ts";
+import { messageWithCauses } from "../protocol/errors.ts";
+import type { ServingPlace } from "../embedded/calls.ts";
+import { ProcessLink } from "./link.ts";
 
 const POLL_MS = 20;
 const RETRY_MS = 50;
 
 /** Starts a process on a node, and connects to it. The process ends when the node is killed. */
-export async function startSecond(node: Node, commandOf: (place: Place) => Command): Promise<Link> {
+export async function startSecond(
+  node: Node,
+  commandOf: (place: ServingPlace) => Command,
+): Promise<ProcessLink> {
   const place = { host: node.host, port: node.port + 1 };
   let exit: string | undefined;
-  node.run(commandOf(place)).then(() => "exit code 0", messageOf).then((how) => {
+  node.run(commandOf(place)).then(() => "exit code 0", messageWithCauses).then((how) => {
     exit = how;
   });
   const began = performance.now();
   for (;;) {
     await backOff(began, POLL_MS);
     if (exit !== undefined) throw new Rejected(`the store's second process has ended: ${exit}`);
-    const link = await Link.to(place).catch(() => undefined);
+    const link = await ProcessLink.to(place).catch(() => undefined);
     if (link !== undefined) return link;
   }
 }
@@ -82,7 +85,7 @@ async function failureOf(call: Promise<unknown>, ms: number): Promise<string | n
   const { promise: late, resolve } = Promise.withResolvers<null>();
   const timer = setTimeout(() => resolve(null), ms);
   try {
-    return await Promise.race([call.then(() => undefined, messageOf), late]);
+    return await Promise.race([call.then(() => undefined, messageWithCauses), late]);
   } finally {
     clearTimeout(timer);
   }

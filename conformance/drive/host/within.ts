@@ -6,7 +6,7 @@
 import type { Eventually } from "../api/define_store.ts";
 
 /** Rejects, and aborts the signal, if the work takes more than `ms` milliseconds. */
-export async function within<T>(
+export async function withTimeout<T>(
   ms: number,
   work: (signal: AbortSignal) => Eventually<T>,
 ): Promise<T> {

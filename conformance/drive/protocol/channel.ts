@@ -6,11 +6,11 @@
  */
 import { inspect, stripVTControlCharacters as withoutColours } from "node:util";
 import { type Adapter, AdapterError, type Reply } from "../api/adapter.ts";
-import { mistakeIn, type Request } from "./schema/validate.ts";
+import { mistakeInReply, type Request } from "./schema/validate.ts";
 import { objectTransport, programTransport, type Transport } from "./transport.ts";
 
 /** An adapter object, or a program with its arguments. */
-export type Target = Adapter | readonly string[];
+export type AdapterTarget = Adapter | readonly string[];
 
 /** How many characters of a line an error message shows. */
 const LINE_SHOWN = 300;
@@ -26,7 +26,7 @@ export class Channel {
   readonly #open = new Map<unknown, { request: Request; onReply: (reply: Reply) => void }>();
   #ids = 0;
 
-  constructor(target: Target) {
+  constructor(target: AdapterTarget) {
     const listener = { onReply: this.#onReply.bind(this), onFault: this.blame.bind(this) };
     this.#transport = Array.isArray(target)
       ? programTransport(target, listener)
@@ -69,7 +69,7 @@ export class Channel {
   #onReply(id: unknown, reply: unknown, line?: string): void {
     if (this.fault !== undefined) return;
     const open = this.#open.get(id);
-    const mistake = mistakeIn(reply, open?.request);
+    const mistake = mistakeInReply(reply, open?.request);
     // The testbed writes the hello of a store's file, so quoting it would not help.
     if (mistake !== undefined && open?.request.op === "hello") return this.blame(mistake);
     if (mistake !== undefined) return this.blame(mistake, line ?? inspect(reply, ONE_LINE));

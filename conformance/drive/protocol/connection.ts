@@ -1,6 +1,6 @@
 /**
  * A connection to an adapter: overlapping requests, and the clock. Replies are handed over only
- * inside {@link Connection.wait}, so a run in virtual time is deterministic.
+ * inside {@link AdapterConnection.wait}, so a run in virtual time is deterministic.
  *
  * @module
  */
@@ -14,9 +14,9 @@ import {
   type Store,
 } from "../api/adapter.ts";
 import { type Request, storeOf } from "./schema/validate.ts";
-import { Channel, type Target } from "./channel.ts";
+import { type AdapterTarget, Channel } from "./channel.ts";
 
-export type { Store, Target };
+export type { AdapterTarget as Target, Store };
 
 /** One `wait` lasts at most a client's timeout divided by this number. */
 const TICKS_PER_TIMEOUT = 50;
@@ -25,7 +25,7 @@ const TICKS_PER_TIMEOUT = 50;
 const STDERR_LAG_MS = 50;
 
 /** A connection to an adapter that has answered `hello`. */
-export class Connection implements AsyncDisposable {
+export class AdapterConnection implements AsyncDisposable {
   store = { ...HELLO_DEFAULTS, capabilities: [] } as unknown as Store;
   /**
    * Called before the adapter is accused of hanging. Holds other runs back, and returns when one
@@ -64,8 +64,8 @@ export class Connection implements AsyncDisposable {
    *
    * @throws {AdapterError} If it does not start, or its hello is wrong.
    */
-  static async open(target: Target, signal?: AbortSignal): Promise<Connection> {
-    const connection = new Connection(new Channel(target), signal);
+  static async open(target: AdapterTarget, signal?: AbortSignal): Promise<AdapterConnection> {
+    const connection = new AdapterConnection(new Channel(target), signal);
     try {
       connection.#startTimer();
       const hello = await connection.call("hello" as never, { version: 1 } as never);
@@ -79,8 +79,8 @@ export class Connection implements AsyncDisposable {
   }
 
   /** A connection to the same adapter for one run of a batch. It lasts as long as this one. */
-  inSlot(slot: number): Connection {
-    const connection = new Connection(this.#channel, this.#signal, this.#waits, slot);
+  inSlot(slot: number): AdapterConnection {
+    const connection = new AdapterConnection(this.#channel, this.#signal, this.#waits, slot);
     connection.store = this.store;
     return connection;
   }

@@ -5,9 +5,9 @@
  */
 
 /** The message of an exception, followed by those of its causes. */
-export function messageOf(error: unknown): string {
+export function messageWithCauses(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
-  const cause = error.cause === undefined ? "" : `: ${messageOf(error.cause)}`;
+  const cause = error.cause === undefined ? "" : `: ${messageWithCauses(error.cause)}`;
   return `${error.message || error.name}${cause}`;
 }
 

@@ -10,7 +10,7 @@
  *
  * @param schedule Chooses the moment of that call. Default: the end of this turn of the event loop.
  */
-export function gathering(
+export function bufferWrites(
   write: (text: string) => unknown,
   schedule: (flush: () => unknown) => unknown = setImmediate,
 ): (text: string) => void {

@@ -9,7 +9,7 @@
  *
  * @throws {TypeError} If the value is circular.
  */
-export function toJson(value: object): string {
+export function stringifyWithBigints(value: object): string {
   try {
     return JSON.stringify(value);
   } catch {

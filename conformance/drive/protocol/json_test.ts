@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
-import { toJson } from "./json.ts";
+import { stringifyWithBigints } from "./json.ts";
 
 Deno.test("a bigint in the reply of a store is sent as a JSON number", () => {
-  assertEquals(toJson({ reads: [[1n, 2, "3"]] }), '{"reads":[[1,2,"3"]]}');
+  assertEquals(stringifyWithBigints({ reads: [[1n, 2, "3"]] }), '{"reads":[[1,2,"3"]]}');
 });

@@ -5,8 +5,8 @@
  */
 import process from "node:process";
 import type { Adapter } from "../api/adapter.ts";
-import { gathering } from "./gathering.ts";
-import { toJson } from "./json.ts";
+import { bufferWrites } from "./gathering.ts";
+import { stringifyWithBigints } from "./json.ts";
 import { splitLines } from "./lines.ts";
 
 /**
@@ -15,12 +15,12 @@ import { splitLines } from "./lines.ts";
  * @param write Writes to standard output.
  * @throws The first exception of a handler.
  */
-export function serve(adapter: Adapter, write: (text: string) => void): Promise<void> {
+export function serveAdapter(adapter: Adapter, write: (text: string) => void): Promise<void> {
   const handlers = adapter as unknown as Record<string, (fields: object) => object>;
-  const send = gathering(write);
+  const send = bufferWrites(write);
   const answer = async (line: string) => {
     const { id, op, ...fields } = JSON.parse(line);
-    send(`${toJson({ id, ...await handlers[op]!(fields) })}\n`);
+    send(`${stringifyWithBigints({ id, ...await handlers[op]!(fields) })}\n`);
   };
   return new Promise((resolve, reject) => {
     process.stdin.on("data", splitLines((line) => answer(line).catch(reject))).on("end", resolve);

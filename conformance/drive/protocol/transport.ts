@@ -12,7 +12,7 @@ import { runToEnd } from "../../cli/processes.ts";
 import type { Adapter, Reply } from "../api/adapter.ts";
 import { OPTIONAL_REQUESTS } from "./schema/requests.ts";
 import type { Request } from "./schema/validate.ts";
-import { gathering } from "./gathering.ts";
+import { bufferWrites } from "./gathering.ts";
 import { splitLines } from "./lines.ts";
 
 /** Receives the replies and failures of an adapter. */
@@ -85,7 +85,7 @@ export function programTransport(command: readonly string[], listener: Listener)
     listener.onFault(`floods its output: a line has more than ${MAX_LINE} characters`, rest);
     child.stdout.destroy();
   });
-  const write = gathering((text) => child.stdin?.write(text));
+  const write = bufferWrites((text) => child.stdin?.write(text));
   return {
     send: (request) => write(`${JSON.stringify(request)}\n`),
     stderr: () => stderr,

@@ -5,7 +5,7 @@
  */
 
 /** A queue that runs one piece of work at a time. */
-export class Turns {
+export class SerialQueue {
   #last: Promise<unknown> = Promise.resolve();
 
   /** Runs the work when all earlier work has returned or thrown. */

@@ -7,7 +7,7 @@ import type { ListOperation, Requests } from "../api/adapter.ts";
 import { awaitCommits } from "./commits.ts";
 import type { Miss } from "./miss.ts";
 import type { Nodes } from "./nodes.ts";
-import type { Session } from "./session.ts";
+import type { OperatorSession } from "./session.ts";
 
 /** Returns the transactions that a volume still needs, once `done` operations have committed. */
 type Draw = (volume: string, done: number) => ListOperation[][];
@@ -21,7 +21,7 @@ const MAX_FAILURES = 8;
  * and a store may reject a stale connection. During a fault, the rest is left out.
  */
 export async function sendInBulk(
-  session: Session,
+  session: OperatorSession,
   nodes: Nodes,
   draw: Draw,
 ): Promise<Miss | undefined> {
@@ -52,7 +52,7 @@ export async function sendInBulk(
  * failed. Returns false after `MAX_FAILURES` failures in a row, or if all have failed.
  */
 async function sendAlone(
-  session: Session,
+  session: OperatorSession,
   volume: string,
   draw: (done: number) => ListOperation[][],
 ): Promise<boolean> {
@@ -76,7 +76,7 @@ async function sendAlone(
 
 /** Sends `width` transactions at once. Returns the number of operations that have committed. */
 async function sendUntilFailure(
-  session: Session,
+  session: OperatorSession,
   waiting: Requests["transact"][],
   width: number,
 ): Promise<{ readonly done: number; readonly hasFailed: boolean }> {

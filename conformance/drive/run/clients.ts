@@ -11,14 +11,14 @@ import {
   type Scalar,
   type Step,
 } from "../../../spec/history/mod.ts";
-import type { Connection } from "../protocol/connection.ts";
+import type { AdapterConnection } from "../protocol/connection.ts";
 import type { Reply, Requests } from "../api/adapter.ts";
 import type { Plan } from "../schedule/plan.ts";
 import { Answers } from "./answers.ts";
 import { ClientConnections } from "./workload/client_connections.ts";
 import type { Journal } from "./journal.ts";
 import { completionOf, invocationOf } from "./workload/values.ts";
-import { type Begun, Workload } from "./workload/workload.ts";
+import { type SentTransaction, Workload } from "./workload/workload.ts";
 
 /** The maximum number of open transactions per client, however slow the store is. */
 const MAX_OPEN = 12;
@@ -46,7 +46,7 @@ export interface Transaction {
   readonly process: number;
   /** The line of the transaction's invocation in the history. */
   readonly line: number;
-  readonly begun: Begun;
+  readonly begun: SentTransaction;
 }
 
 /** A transaction that is `ok`, with the results of its reads. */
@@ -79,7 +79,7 @@ export class Clients {
   readonly answers = new Answers();
   readonly connections: ClientConnections;
   readonly workload: Workload;
-  readonly #connection: Connection;
+  readonly #connection: AdapterConnection;
   readonly #onCommit: (line: number) => void;
   readonly #began: number;
   readonly #clients = new Map<string, Client[]>();
@@ -100,7 +100,7 @@ export class Clients {
 
   /** @param onCommit Called for each commit, with the history line on which it began. */
   constructor(
-    connection: Connection,
+    connection: AdapterConnection,
     readonly history: Journal,
     { seed, workload = {} }: Plan,
     onCommit: (line: number) => void,

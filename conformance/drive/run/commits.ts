@@ -7,7 +7,7 @@
 import { FIRST_VOLUME } from "../../../spec/history/mod.ts";
 import { type Miss, unsupported } from "./miss.ts";
 import type { Nodes } from "./nodes.ts";
-import type { Session } from "./session.ts";
+import type { OperatorSession } from "./session.ts";
 
 /** The reason why a store need not commit or have a writer. */
 export const NO_INSTANCE =
@@ -18,7 +18,7 @@ export const NO_INSTANCE =
  * faults. Without a quorum, it gives up after one timeout.
  */
 export async function awaitCommits(
-  session: Session,
+  session: OperatorSession,
   nodes: Nodes,
   count: number,
 ): Promise<Miss | undefined> {
@@ -43,7 +43,7 @@ export async function awaitCommits(
 }
 
 /** Waits for `hasProgressed`. Returns false if it gives up. */
-async function awaitProgress(session: Session, nodes: Nodes, hasProgressed: () => boolean) {
+async function awaitProgress(session: OperatorSession, nodes: Nodes, hasProgressed: () => boolean) {
   const { clients, connection, health } = session;
   let since = connection.now;
   clients.renewAllowance();
@@ -60,7 +60,7 @@ async function awaitProgress(session: Session, nodes: Nodes, hasProgressed: () =
  * Waits for a new commit for the store's whole time to recover, whether or not it has a quorum. A
  * store may commit unsafely only once it has given up on its peers.
  */
-export async function outlast(session: Session, nodes: Nodes): Promise<void> {
+export async function outlast(session: OperatorSession, nodes: Nodes): Promise<void> {
   const { clients, connection } = session;
   const line = clients.history.length;
   const end = connection.now + session.recovery;

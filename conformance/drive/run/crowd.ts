@@ -5,8 +5,8 @@
  * @module
  */
 
-/** One run's share of the machine. */
-export interface Seat extends Disposable {
+/** One run's share of the processor. */
+export interface CpuShare extends Disposable {
   /**
    * Keeps further runs from starting until this run ends or releases its claim. Returns the
    * last time at which another run was at work: now, if one still is. Unit: milliseconds.
@@ -16,19 +16,19 @@ export interface Seat extends Disposable {
   release(): void;
 }
 
-/** The seat of a run that has the machine to itself. */
-export const ALONE: Seat = { claim: () => -Infinity, release() {}, [Symbol.dispose]() {} };
+/** The share of a run that has the machine to itself. */
+export const WHOLE_CPU: CpuShare = { claim: () => -Infinity, release() {}, [Symbol.dispose]() {} };
 
-interface Occupant {
+interface ActiveRun {
   /** True if the run only waits for its store, which takes no processor time from the others. */
   isClaiming: boolean;
-  crowdedUntil: number;
+  contendedUntil: number;
 }
 
 /** The runs that are under way. */
-export class Crowd {
+export class ConcurrentRuns {
   readonly #now: () => number;
-  readonly #occupants = new Set<Occupant>();
+  readonly #runs = new Set<ActiveRun>();
   #change = Promise.withResolvers<void>();
 
   /** @param now The clock of the runs. Unit: milliseconds. */
@@ -36,13 +36,13 @@ export class Crowd {
     this.#now = now;
   }
 
-  /** Waits until no run claims the machine, and returns the seat of a new run. */
-  async enter(): Promise<Seat> {
-    while (this.#occupants.values().some(({ isClaiming }) => isClaiming)) {
+  /** Waits until no run claims the machine, and returns the share of a new run. */
+  async enter(): Promise<CpuShare> {
+    while (this.#runs.values().some(({ isClaiming }) => isClaiming)) {
       await this.#change.promise;
     }
-    const self = { isClaiming: false, crowdedUntil: -Infinity };
-    this.#occupants.add(self);
+    const self = { isClaiming: false, contendedUntil: -Infinity };
+    this.#runs.add(self);
     return {
       claim: () => this.#claim(self),
       release: () => this.#release(self),
@@ -50,19 +50,19 @@ export class Crowd {
     };
   }
 
-  #claim(self: Occupant): number {
+  #claim(self: ActiveRun): number {
     this.#stopWorking(self);
-    const isCrowded = this.#occupants.values().some(({ isClaiming }) => !isClaiming);
-    return isCrowded ? this.#now() : self.crowdedUntil;
+    const isContended = this.#runs.values().some(({ isClaiming }) => !isClaiming);
+    return isContended ? this.#now() : self.contendedUntil;
   }
 
-  #leave(self: Occupant): void {
+  #leave(self: ActiveRun): void {
     this.#stopWorking(self);
-    this.#occupants.delete(self);
+    this.#runs.delete(self);
     this.#wakeWaiting();
   }
 
-  #release(self: Occupant): void {
+  #release(self: ActiveRun): void {
     self.isClaiming = false;
     this.#wakeWaiting();
   }
@@ -72,9 +72,9 @@ export class Crowd {
     this.#change = Promise.withResolvers();
   }
 
-  #stopWorking(self: Occupant): void {
+  #stopWorking(self: ActiveRun): void {
     if (self.isClaiming) return;
     self.isClaiming = true;
-    for (const other of this.#occupants) if (other !== self) other.crowdedUntil = this.#now();
+    for (const other of this.#runs) if (other !== self) other.contendedUntil = this.#now();
   }
 }

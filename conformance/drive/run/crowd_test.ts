@@ -3,7 +3,7 @@ import { describe, it } from "@std/testing/bdd";
 import { setImmediate } from "node:timers/promises";
 import { majorityStore, runOf } from "../testing/stores.ts";
 import type { Adapter } from "../api/adapter.ts";
-import { Crowd } from "./crowd.ts";
+import { ConcurrentRuns } from "./crowd.ts";
 
 /**
  * The rules that a store violates if it commits nothing until `readyAt`, while another run is at work
@@ -11,9 +11,9 @@ import { Crowd } from "./crowd.ts";
  */
 async function rulesOfSlowStore(readyAt: number, aloneAt: number): Promise<string[]> {
   let now = 0;
-  const crowd = new Crowd(() => now);
-  const other = await crowd.enter();
-  using seat = await crowd.enter();
+  const concurrentRuns = new ConcurrentRuns(() => now);
+  const other = await concurrentRuns.enter();
+  using cpuShare = await concurrentRuns.enter();
   const store = majorityStore();
   const slow: Adapter = {
     ...store,
@@ -24,7 +24,7 @@ async function rulesOfSlowStore(readyAt: number, aloneAt: number): Promise<strin
     },
     transact: (request) => now < readyAt ? { outcome: "failed" } : store.transact(request),
   };
-  const { violated } = await runOf(slow, "commit 1", seat);
+  const { violated } = await runOf(slow, "commit 1", cpuShare);
   return violated.map(({ id }) => id);
 }
 
@@ -39,29 +39,29 @@ describe("a database that is slowed down by parallel test runs is not reported a
   });
 
   it("no new test run starts while another waits to see whether its slow database recovers", async () => {
-    const crowd = new Crowd();
-    const waiting = await crowd.enter();
+    const concurrentRuns = new ConcurrentRuns();
+    const waiting = await concurrentRuns.enter();
     waiting.claim();
-    const next = crowd.enter().then(() => "started");
+    const next = concurrentRuns.enter().then(() => "started");
     assertEquals(await Promise.race([next, setImmediate("held back")]), "held back");
     waiting[Symbol.dispose]();
     assertEquals(await next, "started");
   });
 
   it("a test run that has waited for its database lets new runs start once it takes another step", async () => {
-    const crowd = new Crowd();
-    using seat = await crowd.enter();
-    seat.claim();
-    const next = crowd.enter().then(() => "started");
-    await runOf(majorityStore(), "commit 1", seat);
+    const concurrentRuns = new ConcurrentRuns();
+    using cpuShare = await concurrentRuns.enter();
+    cpuShare.claim();
+    const next = concurrentRuns.enter().then(() => "started");
+    await runOf(majorityStore(), "commit 1", cpuShare);
     assertEquals(await Promise.race([next, setImmediate("held back")]), "started");
   });
 
   it("two parallel test runs that both wait for a slow database do not deadlock on each other", async () => {
     let now = 1;
-    const crowd = new Crowd(() => now);
-    using first = await crowd.enter();
-    using second = await crowd.enter();
+    const concurrentRuns = new ConcurrentRuns(() => now);
+    using first = await concurrentRuns.enter();
+    using second = await concurrentRuns.enter();
     first.claim();
     now = 2;
     second.claim();

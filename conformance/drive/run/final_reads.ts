@@ -8,7 +8,7 @@ import type { Schedule, Step } from "../schedule/step.ts";
 import { acknowledgedOn } from "./acknowledged.ts";
 import type { Completion } from "./clients.ts";
 import { NodeReads } from "./node_reads.ts";
-import { RETRY, type Session } from "./session.ts";
+import { type OperatorSession, RETRY } from "./session.ts";
 
 /**
  * Reads every key of a volume on which no transaction is open: on the writer, and then on each node.
@@ -17,7 +17,7 @@ import { RETRY, type Session } from "./session.ts";
  * @returns False if that time has passed.
  */
 export async function readAll(
-  session: Session,
+  session: OperatorSession,
   volume: string,
   patience: number,
 ): Promise<boolean> {
@@ -44,7 +44,7 @@ export async function readAll(
  * a final read and show a lost commit. No transaction may be open on the volume.
  */
 export async function compareNodes(
-  session: Session,
+  session: OperatorSession,
   volume: string,
 ): Promise<void> {
   const { health } = session;
@@ -59,7 +59,7 @@ export async function compareNodes(
  * an acknowledged write is repeated, until the store's time to recover has passed.
  */
 async function readOnWriter(
-  session: Session,
+  session: OperatorSession,
   volume: string,
   patience: number,
   onRead: (read: Completion) => void,

@@ -1,5 +1,5 @@
 /**
- * Checks that a store is fit to be tested. A store that fails one of these has a mistake in its
+ * Sanity checks of a store. A store that fails one of these has a mistake in its
  * adapter, and its runs could pass or fail for no good reason.
  *
  * @module
@@ -10,7 +10,7 @@ import { invocationOf } from "./workload/values.ts";
 import type { Completion } from "./clients.ts";
 import { awaitCommits } from "./commits.ts";
 import type { Nodes } from "./nodes.ts";
-import type { Session } from "./session.ts";
+import type { OperatorSession } from "./session.ts";
 
 /** The number of keys that must be empty after a reset. Every run writes to some of them. */
 const FIRST_KEYS = 4;
@@ -27,7 +27,11 @@ export interface BrokenShape {
   readonly error: string;
 }
 
-async function runAlone(session: Session, operations: readonly ListOperation[], volume: string) {
+async function runAlone(
+  session: OperatorSession,
+  operations: readonly ListOperation[],
+  volume: string,
+) {
   const { clients } = session;
   let result: Completion | undefined;
   clients.run({ volume, operations, ...clients.connections.next() }, (end) => result = end);
@@ -36,7 +40,7 @@ async function runAlone(session: Session, operations: readonly ListOperation[], 
 }
 
 /** @throws {AdapterError} If the store has values before the run has appended any. */
-export async function assertEmpty(session: Session): Promise<void> {
+export async function assertEmpty(session: OperatorSession): Promise<void> {
   const { connection } = session;
   const reads = Array.from({ length: FIRST_KEYS }, (_, key) => ["read", key] as const);
   while (reads.length > 0) {
@@ -57,7 +61,7 @@ export async function assertEmpty(session: Session): Promise<void> {
  * store that commits. The clients must be at rest.
  */
 export async function findBrokenShape(
-  session: Session,
+  session: OperatorSession,
   nodes: Nodes,
 ): Promise<BrokenShape | undefined> {
   const { clients, clients: { answers, workload } } = session;

@@ -7,18 +7,18 @@
 import { FIRST_VOLUME } from "../../../spec/history/mod.ts";
 import { crash } from "../testbed/faults/crash.ts";
 import type { OnConnection, Requests } from "../api/adapter.ts";
-import type { Act, Interception, VolumeOperation } from "../schedule/step.ts";
+import type { ConnectionStep, Interception, VolumeOperation } from "../schedule/step.ts";
 import { isRefusal, type Miss, unsupported } from "./miss.ts";
 import type { Nodes } from "./nodes.ts";
-import type { Session } from "./session.ts";
+import type { OperatorSession } from "./session.ts";
 import type { Volumes } from "./volumes.ts";
 
 /** The connection whose write meets the fault, and the one that acts in the gap. */
 const VICTIM = "c2";
-const RIVAL = "c1";
+const SECOND_CONNECTION = "c1";
 
 /** How an interception has ended. */
-export interface Outcome {
+export interface InterceptionEnd {
   /** Why the fault did not happen, if it did not. */
   readonly miss: Miss | undefined;
   /** The operations that the store did not carry out, which an operator would repeat. */
@@ -27,15 +27,15 @@ export interface Outcome {
 
 /** Takes a step with a fault of a request. The clients rest meanwhile. */
 export async function intercept(
-  { operation, write, fault, rival }: Interception,
-  session: Session,
+  { operation, write, fault, concurrent }: Interception,
+  session: OperatorSession,
   nodes: Nodes,
   volumes: Volumes,
-): Promise<Outcome> {
+): Promise<InterceptionEnd> {
   const { clients, connection } = session;
   const on = (name: string) => connection.store.connections ? { connection: name } : {};
   const unfinished: VolumeOperation[] = [];
-  const perform = async (act: Act, where: OnConnection) => {
+  const perform = async (act: ConnectionStep, where: OnConnection) => {
     if (act.do === "commit") return await transact(session, commitOf(session, where));
     if (isRefusal(await volumes.performOnce(act, where))) unfinished.push(act);
   };
@@ -51,11 +51,12 @@ export async function intercept(
     const isHit = isInGap;
     // As after an error of its disk, a store may give up until the operator restarts it.
     for (const node of isHit ? nodes.layout.all : []) session.noteFault(fault.name, node, "disk");
-    if (isHit && rival !== undefined) {
-      // Only a read can show that a backtrack has already taken effect when the rival acts.
-      if (operation.do === "backtrack") await readAll(session, on(RIVAL));
-      await perform(rival, on(RIVAL));
-      await readAll(session, on(RIVAL));
+    if (isHit && concurrent !== undefined) {
+      // Only a read can show that a backtrack has already taken effect when the second
+      // connection acts.
+      if (operation.do === "backtrack") await readAll(session, on(SECOND_CONNECTION));
+      await perform(concurrent, on(SECOND_CONNECTION));
+      await readAll(session, on(SECOND_CONNECTION));
     }
     if (isHit && fault.kills) await nodes.harm(crash, await nodes.select({ kind: "all" }));
     await session.ask("release", {});
@@ -70,7 +71,7 @@ export async function intercept(
 }
 
 /** Both connections write one key if the store allows that, so that their commits conflict. */
-function commitOf({ clients }: Session, where: OnConnection): Requests["transact"] {
+function commitOf({ clients }: OperatorSession, where: OnConnection): Requests["transact"] {
   return {
     volume: FIRST_VOLUME,
     operations: [clients.workload.writeTo(FIRST_VOLUME, 0)],
@@ -78,15 +79,15 @@ function commitOf({ clients }: Session, where: OnConnection): Requests["transact
   };
 }
 
-async function transact(session: Session, request: Requests["transact"]): Promise<void> {
+async function transact(session: OperatorSession, request: Requests["transact"]): Promise<void> {
   if (!session.clients.volumes.includes(request.volume)) return;
   let hasEnded = false;
   session.clients.run(request, () => hasEnded = true);
   await session.work(Infinity, () => hasEnded);
 }
 
-/** What the rival sees shows on which side of the gap each action has taken effect. */
-async function readAll(session: Session, where: OnConnection): Promise<void> {
+/** The reads of the second connection show on which side of the gap each action has taken effect. */
+async function readAll(session: OperatorSession, where: OnConnection): Promise<void> {
   for (const { volume, operations } of session.clients.readsOfAll(FIRST_VOLUME)) {
     await transact(session, { volume, operations, ...where });
   }

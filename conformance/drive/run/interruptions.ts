@@ -4,10 +4,10 @@
  *
  * @module
  */
-import type { Interruption, Operation } from "../schedule/step.ts";
+import type { Interruption, StepOperation } from "../schedule/step.ts";
 import type { Miss } from "./miss.ts";
 import type { Nodes } from "./nodes.ts";
-import type { Session } from "./session.ts";
+import type { OperatorSession } from "./session.ts";
 
 /** The duration that is assumed for an operation that has not run yet. Unit: timeouts. */
 const ASSUMED_DURATION = 0.02;
@@ -18,32 +18,32 @@ const FIRST_REQUESTS: Readonly<Record<string, readonly string[]>> = {
 };
 
 /** A new writer and a restarted node go on recovering after their request, until the next commit. */
-const endsWithCommit = (operation: Operation) => ["failover", "heal"].includes(operation.do);
+const endsWithCommit = (operation: StepOperation) => ["failover", "heal"].includes(operation.do);
 
 type Perform = () => Promise<Miss | undefined>;
 
 /** Measures the operations of one run, and interrupts them. */
 export class Interruptions {
-  readonly #session: Session;
+  readonly #session: OperatorSession;
   readonly #nodes: Nodes;
   /** How long each kind of operation took when it last ran without a fault. Unit: milliseconds. */
   readonly #durations = new Map<string, number>();
   /** The operation that ends with the first commit that begins after a history line. */
   #unfinished: { readonly kind: string; readonly began: number; readonly line: number } | undefined;
 
-  constructor(session: Session, nodes: Nodes) {
+  constructor(session: OperatorSession, nodes: Nodes) {
     this.#session = session;
     this.#nodes = nodes;
   }
 
-  #kindOf(operation: Operation): string {
+  #kindOf(operation: StepOperation): string {
     if (operation.do === "maintain") return `maintain ${operation.operation}`;
     if (operation.do !== "heal") return operation.do;
     return this.#session.health.erased.size > 0 ? "repair" : "recovery";
   }
 
   /** Calls `listener` once, as the first request of an operation is sent. */
-  #onFirstRequest(operation: Operation, listener: () => void): Disposable {
+  #onFirstRequest(operation: StepOperation, listener: () => void): Disposable {
     const session = this.#session;
     const requests = FIRST_REQUESTS[operation.do] ?? [operation.do];
     session.onAction = ({ f }) => {
@@ -55,7 +55,7 @@ export class Interruptions {
   }
 
   /** Performs an operation without a fault, and notes how long it takes. */
-  async measure(operation: Operation, perform: Perform): Promise<Miss | undefined> {
+  async measure(operation: StepOperation, perform: Perform): Promise<Miss | undefined> {
     const { connection, clients } = this.#session;
     const kind = this.#kindOf(operation);
     let began: number | undefined;

@@ -6,14 +6,14 @@
  */
 import { impossible, type Miss, missOf, unsupported } from "./miss.ts";
 import type { Nodes } from "./nodes.ts";
-import type { Session } from "./session.ts";
+import type { OperatorSession } from "./session.ts";
 
 /** The changes of members of one run. Each returns the reason if it did not happen. */
 export class Members {
-  readonly #session: Session;
+  readonly #session: OperatorSession;
   readonly #nodes: Nodes;
 
-  constructor(session: Session, nodes: Nodes) {
+  constructor(session: OperatorSession, nodes: Nodes) {
     this.#session = session;
     this.#nodes = nodes;
   }

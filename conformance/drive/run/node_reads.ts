@@ -8,7 +8,7 @@
 import type { Scalar } from "../../../spec/history/mod.ts";
 import type { Requests } from "../api/adapter.ts";
 import type { Completion } from "./clients.ts";
-import { RETRY, type Session } from "./session.ts";
+import { type OperatorSession, RETRY } from "./session.ts";
 
 type Transaction = Requests["transact"];
 
@@ -17,7 +17,7 @@ const MAX_PROBES = 12;
 
 /** The reads of one volume on some nodes. No other transaction may run on the volume. */
 export class NodeReads {
-  readonly #session: Session;
+  readonly #session: OperatorSession;
   readonly #volume: string;
   /** For each key, its last value on the writer and any value since. No value stands for an empty list. */
   readonly #ends = new Map<Scalar, Scalar[]>();
@@ -28,7 +28,7 @@ export class NodeReads {
   /** The key that the probes append to, and the value of the last one. */
   #probe: { readonly key: number; readonly value: number } | undefined;
 
-  constructor(session: Session, volume: string) {
+  constructor(session: OperatorSession, volume: string) {
     this.#session = session;
     this.#volume = volume;
   }

@@ -8,10 +8,10 @@ import { crash } from "../testbed/faults/crash.ts";
 import { type Fault, requestOf } from "../testbed/faults/mod.ts";
 import { wipe } from "../testbed/faults/wipe.ts";
 import type { Reply } from "../api/adapter.ts";
-import { Layout, type NodeSet } from "../schedule/node_sets.ts";
+import { NodeLayout, type NodeSet } from "../schedule/node_sets.ts";
 import { admits } from "../schedule/world.ts";
 import { impossible, type Miss, missOf, missOfNodes, unsupported } from "./miss.ts";
-import type { Session } from "./session.ts";
+import type { OperatorSession } from "./session.ts";
 
 /** The number of timeouts without progress after which nodes that may have given up are revived. */
 const TIMEOUTS_BEFORE_REVIVAL = 3;
@@ -24,12 +24,12 @@ export class Nodes {
   hitSomeAt = Infinity;
   /** True once a fault has been requested. */
   hasHadFault = false;
-  layout: Layout;
+  layout: NodeLayout;
   /** The last history line at which the first writer was seen, before any other. */
   #firstWriterSeenAt = 0;
   /** The last node that a step has meant by `writer`. */
   #harmedWriter: string | undefined;
-  readonly #session: Session;
+  readonly #session: OperatorSession;
   readonly #health: Health;
   readonly #seed: number;
   readonly #finishBacktracks: () => Promise<boolean>;
@@ -38,19 +38,19 @@ export class Nodes {
    * @param finishBacktracks Repeats the backtracks that may be half done, and returns whether one has
    * succeeded. A server that is restored offline does not start before that.
    */
-  constructor(session: Session, seed: number, finishBacktracks: () => Promise<boolean>) {
+  constructor(session: OperatorSession, seed: number, finishBacktracks: () => Promise<boolean>) {
     this.#session = session;
     this.#health = session.health;
     this.#seed = seed;
     this.#finishBacktracks = finishBacktracks;
-    this.layout = new Layout(session.connection.store);
+    this.layout = new NodeLayout(session.connection.store);
   }
 
   /** Numbers the nodes starting with the writer. */
   async begin(): Promise<void> {
     const { connection: { store }, recovery } = this.#session;
     const writer = await this.#session.retry(() => recovery, () => this.writer());
-    this.layout = new Layout(store, writer ?? store.fixedLeader);
+    this.layout = new NodeLayout(store, writer ?? store.fixedLeader);
   }
 
   /** Repeats an action while its outcome is one of `retried`, and returns the last reply. */

@@ -6,13 +6,13 @@
 import { FIRST_VOLUME } from "../../../spec/history/mod.ts";
 import { crash } from "../testbed/faults/crash.ts";
 import type { Plan } from "../schedule/plan.ts";
-import type { Interruption, LoadStep, Operation, Schedule, Step } from "../schedule/step.ts";
+import type { Interruption, LoadStep, Schedule, Step, StepOperation } from "../schedule/step.ts";
 import { whyUnsupported } from "../schedule/support.ts";
-import type { Connection } from "../protocol/connection.ts";
+import type { AdapterConnection } from "../protocol/connection.ts";
 import { sendInBulk } from "./bulk.ts";
 import { Clients } from "./clients.ts";
 import { awaitCommits, NO_INSTANCE, outlast } from "./commits.ts";
-import type { Seat } from "./crowd.ts";
+import type { CpuShare } from "./crowd.ts";
 import { assertEmpty, type BrokenShape, findBrokenShape } from "./fitness.ts";
 import { discardedDuring, readAll } from "./final_reads.ts";
 import { intercept } from "./interceptions.ts";
@@ -21,7 +21,7 @@ import type { Journal } from "./journal.ts";
 import { Members } from "./members.ts";
 import { impossible, isRefusal, type Miss, missOf, unsupported } from "./miss.ts";
 import { Nodes } from "./nodes.ts";
-import { Session } from "./session.ts";
+import { OperatorSession } from "./session.ts";
 import { Volumes } from "./volumes.ts";
 
 /** A step that did not happen. */
@@ -32,11 +32,12 @@ export interface MissedStep extends Miss {
 }
 
 /** A removal is not repeated, because nothing is promised of its subject once it has begun. */
-const isRemoval = (operation: Operation) => operation.do === "delete" || operation.do === "expire";
+const isRemoval = (operation: StepOperation) =>
+  operation.do === "delete" || operation.do === "expire";
 
 /** Drives a store that was just reset. */
 export class Operator {
-  readonly session: Session;
+  readonly session: OperatorSession;
   readonly nodes: Nodes;
   readonly misses: MissedStep[] = [];
   /** A shape of transaction that the store fails even alone, while it commits others. */
@@ -46,12 +47,12 @@ export class Operator {
   readonly #members: Members;
   readonly #interruptions: Interruptions;
   /** The operations that a fault has interrupted. They are repeated once all faults have ended. */
-  #interrupted: Operation[] = [];
+  #interrupted: StepOperation[] = [];
 
-  constructor(connection: Connection, plan: Plan, history: Journal, seat: Seat) {
+  constructor(connection: AdapterConnection, plan: Plan, history: Journal, cpuShare: CpuShare) {
     const onCommit = (line: number) => this.#interruptions.noteCommit(line);
     this.#clients = new Clients(connection, history, plan, onCommit);
-    this.session = new Session(connection, this.#clients, seat);
+    this.session = new OperatorSession(connection, this.#clients, cpuShare);
     this.nodes = new Nodes(this.session, plan.seed, () => this.#volumes.finishBacktracks());
     this.#volumes = new Volumes(this.session, this.nodes);
     this.#members = new Members(this.session, this.nodes);
@@ -185,7 +186,7 @@ export class Operator {
     return undefined;
   }
 
-  async #perform(operation: Operation): Promise<Miss | undefined> {
+  async #perform(operation: StepOperation): Promise<Miss | undefined> {
     const { nodes } = this;
     switch (operation.do) {
       case "heal":
@@ -241,7 +242,7 @@ export class Operator {
     }
   }
 
-  async #repeat(operation: Operation): Promise<Miss | undefined> {
+  async #repeat(operation: StepOperation): Promise<Miss | undefined> {
     if (!("volume" in operation)) return await this.#perform(operation);
     const isUsable = this.#clients.volumes.includes(operation.volume);
     if (operation.do === "backtrack") {

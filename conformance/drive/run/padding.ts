@@ -7,7 +7,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { FIRST_VOLUME } from "../../../spec/history/mod.ts";
 import { AdapterError, type ListOperation } from "../api/adapter.ts";
 import { MAX_VALUE_SIZE } from "../schedule/plan.ts";
-import type { Connection } from "../protocol/connection.ts";
+import type { AdapterConnection } from "../protocol/connection.ts";
 import { SIZE_COUNT, Values } from "./workload/values.ts";
 
 /** What a store does with padding. `rejected` padding may have broken the adapter. */
@@ -27,7 +27,7 @@ const PAUSE_MS = 200;
  *
  * @throws {AdapterError} If the adapter is at fault before it has seen any padding.
  */
-export async function tryPadding(connection: Connection, logs: string): Promise<Padding> {
+export async function tryPadding(connection: AdapterConnection, logs: string): Promise<Padding> {
   // In a slot, the run needs no disk of its own, which would take longer than the run.
   const cheap = connection.store.batches ? connection.inSlot(0) : connection;
   const fields = { volume: FIRST_VOLUME, seed: 1, logs, events: false, faults: [] };
@@ -41,7 +41,7 @@ export async function tryPadding(connection: Connection, logs: string): Promise<
 }
 
 /** A slow or starting store fails writes of any size, so each large write follows a small commit. */
-async function writeLargeValue(connection: Connection): Promise<Padding> {
+async function writeLargeValue(connection: AdapterConnection): Promise<Padding> {
   const transact = (operation: ListOperation) =>
     connection.call("transact", { volume: FIRST_VOLUME, operations: [operation] });
   const large = new Values({ maxValueSize: MAX_VALUE_SIZE });

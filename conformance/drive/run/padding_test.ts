@@ -6,7 +6,7 @@ import type { Adapter, Reply } from "../api/adapter.ts";
 import { driveReport } from "../suite/report/report.ts";
 import { omissionsText } from "../suite/report/text.ts";
 import type { ScenarioResult } from "../suite/result.ts";
-import { Connection } from "../protocol/connection.ts";
+import { AdapterConnection } from "../protocol/connection.ts";
 import { tryPadding } from "./padding.ts";
 
 /** A store in real time, which keeps the padding, unless it answers a large value with `onLarge`. */
@@ -48,7 +48,7 @@ describe("a trial run finds out whether a store takes large values", () => {
 
   it("a malformed reply to a large value counts as a rejection of padding", async () => {
     const store = storeWithBytes({ outcome: "too large" } as unknown as Reply);
-    await using connection = await Connection.open(store);
+    await using connection = await AdapterConnection.open(store);
     await using logs = await temporaryFolder();
     assertEquals(await tryPadding(connection, logs.path), "rejected");
   });

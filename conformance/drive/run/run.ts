@@ -15,10 +15,10 @@ import type { Plan } from "../schedule/plan.ts";
 import type { Mechanism } from "../schedule/scenario.ts";
 import { faultsIn, type Schedule, type Step } from "../schedule/step.ts";
 import { withNamedMaintenance } from "../schedule/support.ts";
-import type { Connection } from "../protocol/connection.ts";
+import type { AdapterConnection } from "../protocol/connection.ts";
 import { type Positions, positionsIn } from "../testbed/strace.ts";
 import { Answers } from "./answers.ts";
-import { ALONE, type Seat } from "./crowd.ts";
+import { type CpuShare, WHOLE_CPU } from "./crowd.ts";
 import { brokenShapeText, UNUSED_BUCKET, unusedDisksText } from "./fitness.ts";
 import { Journal } from "./journal.ts";
 import { mechanismsOf } from "./mechanisms.ts";
@@ -37,7 +37,7 @@ export interface RunOptions {
   /** True if the monitor checks the protocol events that an adapter offers. */
   readonly wantsEvents?: boolean;
   /** The run's share of the machine, if other runs are beside it. */
-  readonly seat?: Seat | undefined;
+  readonly cpuShare?: CpuShare | undefined;
   /** Receives each place that the run reaches, such as "step 5" or "final reads". */
   readonly onPlace?: ((place: string) => void) | undefined;
 }
@@ -121,21 +121,21 @@ export class Run {
    * @throws {AdapterError} If the adapter cannot reset, hangs, dies, breaks the protocol, or is unfit
    * to be tested.
    */
-  async execute(connection: Connection, options: RunOptions = {}): Promise<void> {
+  async execute(connection: AdapterConnection, options: RunOptions = {}): Promise<void> {
     await this.record(connection, options);
     await this.recover();
     this.check();
   }
 
   /** Resets the store, takes the schedule, heals every node and reads everything. */
-  async record(connection: Connection, options: RunOptions = {}): Promise<void> {
-    const { seat = ALONE } = options;
+  async record(connection: AdapterConnection, options: RunOptions = {}): Promise<void> {
+    const { cpuShare = WHOLE_CPU } = options;
     const steps = withNamedMaintenance(this.plan.steps, connection.store);
     this.plan = { ...this.plan, steps };
     this.#options = { ...options, wantsEvents: !!options.wantsEvents && connection.can("events") };
-    connection.claimMachine = () => seat.claim();
+    connection.claimMachine = () => cpuShare.claim();
     await this.#reset(connection);
-    const operator = new Operator(connection, this.plan, this.history, seat);
+    const operator = new Operator(connection, this.plan, this.history, cpuShare);
     const { session, nodes } = operator;
     this.#operator = operator;
     this.answers = session.clients.answers;
@@ -156,7 +156,7 @@ export class Run {
     await connection.call("inspect", { keep: this.recording.folder });
   }
 
-  async #reset(connection: Connection): Promise<void> {
+  async #reset(connection: AdapterConnection): Promise<void> {
     const { seed, steps, isRecorded, variant } = this.plan;
     const folder = join(dirname(this.logs), "recording");
     if (isRecorded) mkdirSync(folder);
@@ -186,7 +186,7 @@ export class Run {
     for (const [i, step] of plan.steps.entries()) {
       const passed = (session.connection.now - began) / 1000;
       if (passed >= (seconds ?? Infinity) || session.hasStalled) break;
-      this.#options.seat?.release();
+      this.#options.cpuShare?.release();
       const place = seconds === undefined
         ? `step ${i + 1}`
         : `${Math.floor(passed)} of ${seconds} s`;
@@ -300,7 +300,7 @@ async function traceOf(lines: readonly string[]): Promise<string | Blob> {
  *
  * @throws The connection's error, if the adapter announces more lines and sends none.
  */
-async function eventsOf(connection: Connection): Promise<readonly string[] | undefined> {
+async function eventsOf(connection: AdapterConnection): Promise<readonly string[] | undefined> {
   let { events: lines, hasMore } = await connection.call("events", {});
   while (lines !== undefined && hasMore) {
     const { events = [], ...reply } = await connection.call("events", { from: lines.length });
@@ -311,7 +311,7 @@ async function eventsOf(connection: Connection): Promise<readonly string[] | und
   return lines;
 }
 
-async function monitored(connection: Connection): Promise<Run["protocol"]> {
+async function monitored(connection: AdapterConnection): Promise<Run["protocol"]> {
   const events = await eventsOf(connection);
   if (events === undefined) return undefined;
   const { checkTrace } = await import("../../check/check_trace.ts");

@@ -8,15 +8,15 @@ import { dirname, join } from "node:path";
 import { temporaryFolder } from "../../cli/file_system.ts";
 import { Interrupted } from "../../cli/processes.ts";
 import { AdapterError } from "../api/adapter.ts";
-import { ALONE, type Crowd } from "./crowd.ts";
+import { type ConcurrentRuns, WHOLE_CPU } from "./crowd.ts";
 import { DISKS, keepRun, type KeptRun } from "./folder.ts";
 import { Journal } from "./journal.ts";
 import { tryPadding } from "./padding.ts";
 import { Run } from "./run.ts";
-import { inWaves } from "./waves.ts";
+import { withSlowStart } from "./waves.ts";
 import { MAX_VALUE_SIZE, type Plan } from "../schedule/plan.ts";
 import { faultsIn } from "../schedule/step.ts";
-import { Connection, type Target } from "../protocol/connection.ts";
+import { AdapterConnection, type Target } from "../protocol/connection.ts";
 
 /** How runs are carried out and saved. */
 export interface RunnerOptions {
@@ -32,7 +32,7 @@ export interface RunnerOptions {
 
 /** What the runners that work side by side have in common. */
 export interface Group {
-  readonly crowd: Crowd;
+  readonly concurrentRuns: ConcurrentRuns;
   /** The adapter, with the testbed around it if it needs one. */
   readonly target: Target;
   /** The seed of the first run in which the store has committed and read. */
@@ -60,7 +60,7 @@ export function fitsInBatch({ steps, isRecorded }: Plan): boolean {
 
 /** One instance of an adapter. `scenario` names the runs in errors and in saved folders. */
 export class Runner implements AsyncDisposable {
-  connection: Connection;
+  connection: AdapterConnection;
   readonly #group: Group;
   readonly #options: RunnerOptions;
   readonly #scratch: Awaited<ReturnType<typeof temporaryFolder>>;
@@ -72,7 +72,7 @@ export class Runner implements AsyncDisposable {
   #mayBatch: boolean;
 
   private constructor(
-    connection: Connection,
+    connection: AdapterConnection,
     group: Group,
     options: RunnerOptions,
     scratch: Awaited<ReturnType<typeof temporaryFolder>>,
@@ -89,7 +89,7 @@ export class Runner implements AsyncDisposable {
     const scratch = await temporaryFolder();
     try {
       return new Runner(
-        await Connection.open(group.target, options.signal),
+        await AdapterConnection.open(group.target, options.signal),
         group,
         options,
         scratch,
@@ -145,9 +145,9 @@ export class Runner implements AsyncDisposable {
   }
 
   /** Works on the connection as a run does, with a share of the machine. */
-  async seated<Result>(work: () => Promise<Result>): Promise<Result> {
-    using seat = await this.#group.crowd.enter();
-    this.connection.claimMachine = () => seat.claim();
+  async withCpuShare<Result>(work: () => Promise<Result>): Promise<Result> {
+    using cpuShare = await this.#group.concurrentRuns.enter();
+    this.connection.claimMachine = () => cpuShare.claim();
     return await work();
   }
 
@@ -162,7 +162,7 @@ export class Runner implements AsyncDisposable {
 
   async #takesPadding(): Promise<boolean> {
     try {
-      const padding = await this.seated(() => tryPadding(this.connection, this.newFolder()));
+      const padding = await this.withCpuShare(() => tryPadding(this.connection, this.newFolder()));
       if (padding === "rejected") await this.#restartAdapter();
       return padding === "kept";
     } catch (error) {
@@ -192,20 +192,20 @@ export class Runner implements AsyncDisposable {
     const batch = end < 0 ? some : some.slice(0, end);
     if (batch.length < 2) return;
     const fitted = await Promise.all(batch.map((plan) => this.#fitted(plan)));
-    using seat = await this.#group.crowd.enter();
+    using cpuShare = await this.#group.concurrentRuns.enter();
     const runs: Run[] = [];
     const deadline = performance.now() + BATCH_MS;
     try {
       const { timeoutSeconds } = this.connection.store;
       const isOver = () => performance.now() > deadline;
-      await inWaves(fitted, { timeoutSeconds, isOver }, (plan, slot) => {
+      await withSlowStart(fitted, { timeoutSeconds, isOver }, (plan, slot) => {
         runs[slot] = this.#newRun(plan);
         return runs[slot].record(this.connection.inSlot(slot), {
-          seat,
+          cpuShare,
           onPlace: (place) => onPlace(`run ${slot + 1}, ${place}`),
         });
       });
-      await inWaves(runs, { timeoutSeconds }, (run) => run.recover());
+      await withSlowStart(runs, { timeoutSeconds }, (run) => run.recover());
       for (const run of runs) run.check();
       for (const [i, run] of runs.entries()) this.#ahead.set(batch[i]!, run);
     } catch (error) {
@@ -228,15 +228,21 @@ export class Runner implements AsyncDisposable {
     const { target } = this.#group;
     if (!Array.isArray(target)) return;
     await this.connection[Symbol.asyncDispose]();
-    this.connection = await Connection.open(target, this.#options.signal);
+    this.connection = await AdapterConnection.open(target, this.#options.signal);
   }
 
   async #execute(scenario: string, plan: Plan, onPlace?: OnPlace): Promise<Run> {
     const run = this.#newRun(await this.#fitted(plan));
     try {
       // Load on the machine does not slow down virtual time.
-      using seat = this.connection.can("tick") ? ALONE : await this.#group.crowd.enter();
-      await run.execute(this.connection, { wantsEvents: !this.#options.valuesOnly, seat, onPlace });
+      using cpuShare = this.connection.can("tick")
+        ? WHOLE_CPU
+        : await this.#group.concurrentRuns.enter();
+      await run.execute(this.connection, {
+        wantsEvents: !this.#options.valuesOnly,
+        cpuShare,
+        onPlace,
+      });
       return run;
     } catch (error) {
       // A run that is limited by time may have hours of history, which `check` can still read.

@@ -6,12 +6,12 @@
  */
 import { type Effect, Health, type HistoryEvent } from "../../../spec/history/mod.ts";
 import type { Reply, Requests } from "../api/adapter.ts";
-import type { Connection } from "../protocol/connection.ts";
+import type { AdapterConnection } from "../protocol/connection.ts";
 import type { Clients } from "./clients.ts";
-import type { Seat } from "./crowd.ts";
+import type { CpuShare } from "./crowd.ts";
 
 /** A request that is recorded in the history. */
-export interface Action {
+export interface RecordedRequest {
   /** The name of the request. */
   readonly f: string;
   readonly fields: object;
@@ -26,7 +26,7 @@ export const RETRY = 0.2;
 const PATIENCE_WITHOUT_NODES = 0.05;
 
 /** The requests of one run. All times are in milliseconds, on the clock of the connection. */
-export class Session {
+export class OperatorSession {
   /** The health of the nodes, by the requests that are recorded so far. */
   readonly health: Health;
   /** How often each fault, and each operation, has happened. */
@@ -34,16 +34,20 @@ export class Session {
   /** True once the store has missed a deadline that its claims promise. */
   hasStalled = false;
   /** Called whenever a recorded request is sent. */
-  onAction: ((action: Action) => void) | undefined;
+  onAction: ((action: RecordedRequest) => void) | undefined;
   /** A time at which the present wait must end, if it is in the future. */
   alarm = -Infinity;
-  readonly #seat: Seat;
+  readonly #cpuShare: CpuShare;
   /** The processes of the history that have an open request of the operator. */
   readonly #busy = new Set<string>();
   /** The one wait for replies, which overlapping waits share. */
   #waiting: Promise<void> | undefined;
 
-  constructor(readonly connection: Connection, readonly clients: Clients, seat: Seat) {
+  constructor(
+    readonly connection: AdapterConnection,
+    readonly clients: Clients,
+    cpuShare: CpuShare,
+  ) {
     const { consistency, nodes, instances, fixedLeader, tolerates, recoverySeconds } =
       connection.store;
     const claims = { consistency, nodes, instances, fixedLeader, tolerates, recoverySeconds };
@@ -53,7 +57,7 @@ export class Session {
       claims: { ...claims, ...bucket && connections && { backtracksOnline: true } },
     });
     this.health = new Health(claims);
-    this.#seat = seat;
+    this.#cpuShare = cpuShare;
   }
 
   /** The timeout of a client. */
@@ -89,7 +93,7 @@ export class Session {
   isOverdue(since: number, patience: number): boolean {
     const { now } = this.connection;
     if (now - since < patience) return false;
-    return patience < this.recovery || now - this.#seat.claim() >= patience;
+    return patience < this.recovery || now - this.#cpuShare.claim() >= patience;
   }
 
   /** Runs the workload for `duration`, or until `isDone`. Returns whether `isDone` became true. */
@@ -159,14 +163,14 @@ export class Session {
   }
 
   /** Sends requests concurrently, records them, and returns the replies in order. */
-  async actAtOnce(actions: readonly Action[]): Promise<Reply[]> {
-    const replies = new Map<Action, Reply>();
+  async actAtOnce(actions: readonly RecordedRequest[]): Promise<Reply[]> {
+    const replies = new Map<RecordedRequest, Reply>();
     for (const action of actions) this.#send(action, (reply) => replies.set(action, reply));
     await this.work(Infinity, () => replies.size === actions.length);
     return actions.map((action) => replies.get(action)!);
   }
 
-  #send(action: Action, onReply: (reply: Reply) => void): void {
+  #send(action: RecordedRequest, onReply: (reply: Reply) => void): void {
     const { f, fields, effect } = action;
     const process = this.#freeProcess();
     const request = { process, f, ...fields, ...effect && { effect } };

@@ -11,7 +11,7 @@ import type { Clients } from "./clients.ts";
 import { compareNodes, readAll } from "./final_reads.ts";
 import { impossible, isRefusal, type Miss, missOf } from "./miss.ts";
 import type { Nodes } from "./nodes.ts";
-import type { Session } from "./session.ts";
+import type { OperatorSession } from "./session.ts";
 
 /** A mark that has been set. */
 interface Mark {
@@ -29,7 +29,7 @@ type Of<Verb> = VolumeOperation & { readonly do: Verb };
 
 /** The volumes of one run. Each operation returns the reason if it did not happen. */
 export class Volumes {
-  readonly #session: Session;
+  readonly #session: OperatorSession;
   readonly #clients: Clients;
   readonly #nodes: Nodes;
   /** The marks that were requested. One that has not succeeded, or has expired, has only its name. */
@@ -40,7 +40,7 @@ export class Volumes {
   readonly #halfDone = new Map<string, VolumeOperation>();
   #spareNames = 0;
 
-  constructor(session: Session, nodes: Nodes) {
+  constructor(session: OperatorSession, nodes: Nodes) {
     this.#session = session;
     this.#clients = session.clients;
     this.#nodes = nodes;

@@ -100,7 +100,7 @@ export function brokenChains(plan: Plan, known: KnownFailure): Plan[] {
 }
 
 /** Describes the first link of some known failures that is no fault and no operation, if any. */
-export function mistakeIn(all: readonly KnownFailure[], store: Store): string | undefined {
+export function mistakeInChains(all: readonly KnownFailure[], store: Store): string | undefined {
   const links = linksFor(store);
   for (const { kind, after } of all) {
     if (!["loss", "stall"].includes(kind) || !Array.isArray(after) || after.length === 0) {

@@ -43,7 +43,7 @@ function nth<T>(items: readonly T[], number: number): T[] {
 const namesOf = (nodes: readonly Placement[]) => nodes.map(({ name }) => name);
 
 /** The nodes of a store, numbered starting with the first writer and its availability zone (AZ). */
-export class Layout {
+export class NodeLayout {
   /** The names of the storage nodes. */
   readonly storage: readonly string[];
   /** The names of the storage nodes, and then of the named instances. */

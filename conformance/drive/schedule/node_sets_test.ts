@@ -2,7 +2,7 @@ import { assert, assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { type Claims, covers, type Tolerance } from "../../../spec/history/mod.ts";
 import { diskStore, majorityStore, resultOf, runOf } from "../testing/stores.ts";
-import { Layout, type NumberedSet } from "./node_sets.ts";
+import { NodeLayout, type NumberedSet } from "./node_sets.ts";
 import type { Injection } from "./step.ts";
 import { parseStep } from "./step_grammar.ts";
 
@@ -10,10 +10,10 @@ import { parseStep } from "./step_grammar.ts";
 const placed = (names: string) => names.split(" ").map((name) => ({ name, az: name[0]! }));
 const SIX = placed("a1 a2 b1 b2 c1 c2");
 
-function layoutOf(claims: Partial<Claims>, writer?: string): Layout {
+function layoutOf(claims: Partial<Claims>, writer?: string): NodeLayout {
   const tolerates = { down: "az", wiped: "az+1" } as const;
   const defaults = { consistency: "serializable", instances: 1, recoverySeconds: 1 } as const;
-  return new Layout({ ...defaults, nodes: SIX, tolerates, ...claims }, writer);
+  return new NodeLayout({ ...defaults, nodes: SIX, tolerates, ...claims }, writer);
 }
 
 const setNamed = (text: string) => (parseStep(`crash ${text}`) as Injection).on as NumberedSet;

@@ -7,7 +7,7 @@ import { losesData } from "../../../spec/history/mod.ts";
 import type { Random } from "../../../checker/mod.ts";
 import { type Fault, FAULTS } from "../testbed/faults/mod.ts";
 import { nodeSetText } from "./node_sets.ts";
-import type { World } from "./world.ts";
+import type { ScheduleState } from "./world.ts";
 
 /** One of some items, or undefined if there are none. */
 export function pick<T>(random: Random, items: readonly T[]): T | undefined {
@@ -15,17 +15,17 @@ export function pick<T>(random: Random, items: readonly T[]): T | undefined {
 }
 
 /** Draws a value for each blank. Each set of nodes that a claim covers can be drawn. */
-export function drawBlanks(world: World, random: Random) {
-  const { layout, volumes, store: { tolerates, maintenance } } = world;
+export function drawBlanks(state: ScheduleState, random: Random) {
+  const { layout, volumes, store: { tolerates, maintenance } } = state;
   const upTo = (limit: number) => 1 + Math.floor(random.fraction() * limit);
   const setOf = (tolerance: "node" | "az" | "az+1") =>
     nodeSetText(pick(random, layout.setsOf(tolerance)) ?? { kind: "node", number: 1 });
   const volume = pick(random, [...volumes.keys()])!;
   return {
     volume,
-    mark: pick(random, volumes.get(volume)!) ?? world.newMark,
-    newMark: world.newMark,
-    newVolume: world.newVolume,
+    mark: pick(random, volumes.get(volume)!) ?? state.newMark,
+    newMark: state.newMark,
+    newVolume: state.newVolume,
     maintenance: pick(random, maintenance) ?? "next",
     count: upTo(6),
     moment: upTo(100) - 1,

@@ -20,7 +20,7 @@ import {
 import { actionsIn, type Schedule } from "./step.ts";
 import { parseSchedule } from "./step_grammar.ts";
 import { whyUnsupported } from "./support.ts";
-import { World } from "./world.ts";
+import { ScheduleState } from "./world.ts";
 
 const [QUORUM, ORDER, FAILOVER, BACKTRACK, CLONES] = MECHANISMS;
 
@@ -97,7 +97,7 @@ function defaultRuns(store: Store): number {
 
 /** The steps of a phrase at the start of a run. */
 function exampleOf(phrase: Phrase, store: Store): Schedule {
-  return parseSchedule(phrase(drawBlanks(new World(store), new Random(1))));
+  return parseSchedule(phrase(drawBlanks(new ScheduleState(store), new Random(1))));
 }
 
 function usable(all: readonly Phrase[], store: Store): Phrase[] {
@@ -116,9 +116,9 @@ function vocabularyOf(own: Topic, store: Store): Vocabulary {
   const earlier = TOPICS.slice(0, TOPICS.indexOf(own)).flatMap((one) => one.phrases);
   const supported = usable(own.phrases, store);
   const isLeading = (phrase: Phrase) => {
-    const world = new World(store);
-    for (const step of exampleOf(phrase, store)) world.offer(step);
-    return actionsIn(world.steps).some((action) => own.about.includes(action));
+    const state = new ScheduleState(store);
+    for (const step of exampleOf(phrase, store)) state.offer(step);
+    return actionsIn(state.steps).some((action) => own.about.includes(action));
   };
   return { leading: supported.filter(isLeading), own: supported, others: usable(earlier, store) };
 }
@@ -136,16 +136,16 @@ function drawSchedule(
   const ownKinds = [first, ...some(own, 0, MAX_KINDS - 1)];
   const kinds = [...ownKinds, ...ownKinds, ...some(others, 0, MAX_KINDS)];
   const pauses = some(phrases.PAUSES, 2, phrases.PAUSES.length);
-  const world = new World(store);
+  const state = new ScheduleState(store);
   const add = (phrase: Phrase) => {
-    for (const step of parseSchedule(phrase(drawBlanks(world, random)))) world.offer(step);
+    for (const step of parseSchedule(phrase(drawBlanks(state, random)))) state.offer(step);
   };
   add(() => "commit 3");
   for (const phrase of [first, ...some(kinds, 1, MAX_PHRASES - 1)]) {
     add(phrase);
     add(pick(random, pauses)!);
   }
-  return world.steps;
+  return state.steps;
 }
 
 /** The scenarios with random schedules. */

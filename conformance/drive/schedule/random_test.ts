@@ -4,7 +4,7 @@ import { diskStore, resultOf, rulesOf, runOfPlan } from "../testing/stores.ts";
 import { FAULTS } from "../testbed/faults/mod.ts";
 import { type Hello, NEEDS_ROOT } from "../api/adapter.ts";
 import { Suite, type SuiteOptions } from "../suite/suite.ts";
-import { Layout } from "./node_sets.ts";
+import { NodeLayout } from "./node_sets.ts";
 import type { Plan } from "./plan.ts";
 import { RANDOM } from "./random.ts";
 import { faultsIn, stepText } from "./step.ts";
@@ -74,7 +74,7 @@ describe("randomly generated fault schedules contain only steps that the store u
   it("random schedules wipe each of the 12 sets of an AZ and a node, on six nodes in three AZs", async () => {
     const nodes = ["a1", "a2", "b1", "b2", "c1", "c2"].map((name) => ({ name, az: name[0]! }));
     const { store, steps } = await drawn({ nodes, tolerates: { down: "az", wiped: "az+1" } }, 30);
-    const layout = new Layout(store);
+    const layout = new NodeLayout(store);
     const wiped = steps.flatMap((step) =>
       step.do === "inject" && step.fault.name === "wipe" && step.on.kind === "losable"
         ? layout.select(step.on).join()

@@ -18,7 +18,7 @@ const MOST_WRITES = 40;
 const START = "clients 0; use c2; commit 1; use c1; commit 1; mark v1 m1; commit 1";
 
 /** An operation whose writes meet the faults, and what a second connection does in the gap. */
-type Pair = readonly [operation: string, rival: string];
+type Pair = readonly [operation: string, concurrent: string];
 
 function requestsOf(
   subject: string,
@@ -54,10 +54,10 @@ function requestsOf(
 /** The plans for one fault at the first write, at the second, and so on. */
 function familyOf(
   fault: string,
-  [operation, rival]: Pair,
+  [operation, concurrent]: Pair,
   { connections }: Store,
 ): Omit<Plan, "seed">[] {
-  const meanwhile = connections ? ` while ${rival}` : "";
+  const meanwhile = connections ? ` while ${concurrent}` : "";
   const family = `${fault} ${operation} ${meanwhile}`;
   const [step] = parseSchedule(`during ${operation} at write 1 ${fault}${meanwhile}`);
   return Array.from(
@@ -70,10 +70,10 @@ const COMMIT = "commit 1";
 const BACKTRACK = "backtrack v1 m1";
 const maintenanceOf = ({ maintenance }: Store) => maintenance.map((name) => `maintain v1 ${name}`);
 
-/** A store with one connection has no rival, so the pairs that differ only by their rival are left out. */
+/** Leaves out the pairs that differ only in their concurrent step, if the store has one connection. */
 const ifShared = ({ connections }: Store, pairs: readonly Pair[]) => connections ? pairs : [];
 
-export const REQUESTS: readonly Scenario[] = [
+export const REQUEST_SCENARIOS: readonly Scenario[] = [
   requestsOf("commits", "ordered commit", () => [[COMMIT, COMMIT]]),
   requestsOf(
     "opening",

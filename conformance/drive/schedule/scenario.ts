@@ -6,7 +6,7 @@
  */
 import type { RuleName, Tolerance } from "../../../spec/history/mod.ts";
 import type { Store } from "../api/adapter.ts";
-import { Layout } from "./node_sets.ts";
+import { NodeLayout } from "./node_sets.ts";
 import type { Plan } from "./plan.ts";
 import { actionsIn, type Schedule } from "./step.ts";
 import { parseSchedule } from "./step_grammar.ts";
@@ -135,6 +135,6 @@ export function whyNoMechanism(store: Store, mechanisms: readonly Mechanism[]): 
 
 /** Says that a store does not claim to commit with some nodes down, if that is so. */
 export function whyNotTolerated(store: Store, down: Tolerance): string | undefined {
-  if (new Layout(store).toleratesDown(down)) return undefined;
+  if (new NodeLayout(store).toleratesDown(down)) return undefined;
   return `the store does not claim to commit with "${down}" down`;
 }

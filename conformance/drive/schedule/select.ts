@@ -8,7 +8,7 @@ import { ACTIONS } from "./actions.ts";
 import { CRASH_STATES } from "./crash_states.ts";
 import { MATRIX } from "./matrix.ts";
 import { RANDOM } from "./random.ts";
-import { REQUESTS } from "./requests.ts";
+import { REQUEST_SCENARIOS } from "./requests.ts";
 import { MECHANISMS, type Scenario } from "./scenario.ts";
 import { SHORT_SEQUENCES } from "./sequences.ts";
 import { OF_BACKUPS } from "./stories/backups.ts";
@@ -28,7 +28,7 @@ export const SCENARIOS: readonly Scenario[] = [
   ...WITH_MAINTENANCE,
   ...WITH_MEMBER_CHANGES,
   ...MATRIX,
-  ...REQUESTS,
+  ...REQUEST_SCENARIOS,
   ...RANDOM,
   SHORT_SEQUENCES,
 ];

@@ -14,7 +14,7 @@ export interface Recurrence {
 }
 
 /** The result of shrinking a failing schedule. */
-export interface Shrunk {
+export interface ShrunkSchedule {
   /** The number of steps before shrinking. */
   readonly from: number;
   /** True if removing any one remaining step made the failure disappear. */
@@ -51,7 +51,7 @@ export async function shrunk(
   first: Plan,
   fails: (plan: Plan, isKept: boolean) => Promise<boolean>,
   { isVirtual, seconds }: { readonly isVirtual: boolean; readonly seconds: number },
-): Promise<Shrunk> {
+): Promise<ShrunkSchedule> {
   const began = performance.now();
   const hasTime = (share: number) =>
     isVirtual || performance.now() < began + share * seconds * 1000;

@@ -8,7 +8,7 @@ import { Random } from "../../../checker/mod.ts";
 import { FAULTS } from "../testbed/faults/mod.ts";
 import type { Store } from "../api/adapter.ts";
 import { chainOf } from "./known_failures.ts";
-import { Layout, nodeSetText } from "./node_sets.ts";
+import { NodeLayout, nodeSetText } from "./node_sets.ts";
 import { pick } from "./phrases.ts";
 import { MECHANISMS, type Scenario } from "./scenario.ts";
 import type { Schedule } from "./step.ts";
@@ -32,7 +32,7 @@ const ON_DISKS = FAULTS.filter(({ effect }) => effect === "disk").map(({ name })
  * after each. A power cut of all nodes shows the most, so even the shortest soak begins with one.
  */
 function faultsOf(store: Store): Schedule[][] {
-  const layout = new Layout(store);
+  const layout = new NodeLayout(store);
   const tolerated = layout.setsOf(store.tolerates.down).map(nodeSetText);
   const sets = tolerated.length > 0 ? ["writer", ...tolerated] : [];
   const on = (verb: string, some = sets) => some.map((set) => `${verb} ${set}`);

@@ -32,7 +32,7 @@ export type VolumeOperation =
   | { readonly do: "maintain"; readonly volume: string; readonly operation: string };
 
 /** Something that the operator asks of the store, and that takes time. */
-export type Operation =
+export type StepOperation =
   | VolumeOperation
   | { readonly do: "failover"; readonly to?: NodeSet }
   | { readonly do: "heal" | "remove-member" | "add-member"; readonly on: NodeSet };
@@ -47,30 +47,30 @@ export interface Injection {
 /** An operation with a fault inside it. The fault is then healed, and the operation repeated. */
 export interface Interruption {
   readonly do: "interrupt";
-  readonly operation: Operation;
+  readonly operation: StepOperation;
   /** When the fault begins. Unit: percent of the time that the operation last took in the run. */
   readonly at: number;
   readonly by: Injection;
 }
 
 /** What one connection does in one request. */
-export type Act = { readonly do: "commit"; readonly count: 1 } | VolumeOperation;
+export type ConnectionStep = { readonly do: "commit"; readonly count: 1 } | VolumeOperation;
 
 /** An operation with a fault at one of its writes to object storage. */
 export interface Interception {
   readonly do: "intercept";
-  readonly operation: Act;
+  readonly operation: ConnectionStep;
   /** The number of the write, from 1, among those that the fault can meet. */
   readonly write: number;
   readonly fault: RequestFault;
   /** What a second connection does while the write is in its gap. It then reads every key. */
-  readonly rival?: Act;
+  readonly concurrent?: ConnectionStep;
 }
 
 /** One step of a schedule. */
 export type Step =
   | LoadStep
-  | Operation
+  | StepOperation
   | Injection
   | Interruption
   | Interception
@@ -87,7 +87,7 @@ export function stepText(step: Step): string {
     case "interrupt":
       return `during ${stepText(step.operation)} at ${step.at}% ${stepText(step.by)}`;
     case "intercept": {
-      const meanwhile = step.rival ? ` while ${stepText(step.rival)}` : "";
+      const meanwhile = step.concurrent ? ` while ${stepText(step.concurrent)}` : "";
       return `during ${
         stepText(step.operation)
       } at write ${step.write} ${step.fault.name}${meanwhile}`;
@@ -133,7 +133,7 @@ export function hasKinds(step: Step): step is KindedOperation {
 export function partsOf(step: Step): Exclude<Step, Interruption>[] {
   if (step.do === "intercept") {
     const parts: Exclude<Step, Interruption>[] = [step.operation, step];
-    if (step.rival) parts.push(step.rival);
+    if (step.concurrent) parts.push(step.concurrent);
     const on = { kind: "all" } as const;
     if (step.fault.kills) parts.push({ do: "inject", fault: crash, on }, { do: "heal", on });
     return parts;

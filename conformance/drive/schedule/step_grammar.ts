@@ -13,7 +13,7 @@ const FAULT_NAMES = FAULTS.map(({ name }) => `"${name}"`).sort().reverse();
 
 const GRAMMAR = `Schedule {
   Step      = "during" Operation "at" number "%" Injection  -- interrupt
-            | "during" Act "at" "write" ordinal tampering Rival? -- intercept
+            | "during" Act "at" "write" ordinal requestFault Concurrent? -- intercept
             | ("commit" | "wait" | "clients" | "bulk-insert") number -- count
             | ("outlast" | "cross-reads" | "full-load" | "bulk-delete") -- word
             | "client-on" set                               -- client
@@ -22,7 +22,7 @@ const GRAMMAR = `Schedule {
             | Injection
             | Operation
   Injection = (${FAULT_NAMES.join(" | ")}) set
-  Rival     = "while" Act
+  Concurrent     = "while" Act
   Act       = "commit" "1"                                  -- commit
             | OnVolume
   OnVolume  = ("mark" | "backtrack") volume mark Kind?      -- mark
@@ -44,7 +44,7 @@ const GRAMMAR = `Schedule {
   numbered  = "az" ordinal "+" ordinal                      -- plus
             | ("node" | "az" | "losable" | "revertible") ordinal -- plain
 
-  tampering = ${REQUEST_FAULTS.map(({ name }) => `"${name}"`).join(" | ")}
+  requestFault = ${REQUEST_FAULTS.map(({ name }) => `"${name}"`).join(" | ")}
   volume (a volume, such as v1) = "v" digit+
   mark (a mark, such as m1)     = "m" digit+
   name (a name)                 = (lower | digit | "-")+
@@ -61,14 +61,22 @@ function createParser() {
     Step_interrupt: (_during, operation, _at, at, _percent, by) => (
       { do: "interrupt", operation: value(operation), at: value(at), by: value(by) }
     ),
-    Step_intercept: (_during, operation, _at, _write, write, fault, { children: [rival] }) => ({
+    Step_intercept: (
+      _during,
+      operation,
+      _at,
+      _write,
+      write,
+      fault,
+      { children: [concurrent] },
+    ) => ({
       do: "intercept",
       operation: value(operation),
       write: value(write),
       fault: requestFaultNamed(text(fault)),
-      ...rival && { rival: value(rival) },
+      ...concurrent && { concurrent: value(concurrent) },
     }),
-    Rival: (_, act) => value(act),
+    Concurrent: (_, act) => value(act),
     Act_commit: (_commit, _one) => ({ do: "commit", count: 1 }),
     Step_count: (verb, count) => ({ do: text(verb), count: value(count) }),
     Step_word: (verb) => ({ do: text(verb) }),

@@ -7,7 +7,7 @@ import { Health, losesData } from "../../../spec/history/mod.ts";
 import { type Fault, faultNamed, requestOf } from "../testbed/faults/mod.ts";
 import { requestFaultNamed } from "../testbed/faults/of_requests.ts";
 import type { Store } from "../api/adapter.ts";
-import { Layout, type NodeSet } from "./node_sets.ts";
+import { NodeLayout, type NodeSet } from "./node_sets.ts";
 import type { Plan } from "./plan.ts";
 import { faultsIn, type KindedOperation, partsOf, type Schedule, type Step } from "./step.ts";
 
@@ -44,7 +44,7 @@ function whyNoTarget(set: NodeSet, fault: Fault, store: Store): string | undefin
   if (set.kind === "losable" && store.tolerates.wiped === "none") {
     return "the store does not claim to survive a wiped disk";
   }
-  const layout = new Layout(store);
+  const layout = new NodeLayout(store);
   const nodes = layout.select(set);
   const spared = layout.storage.filter((node) => !nodes.includes(node));
   if (nodes.length === 0 || spared.length < (fault.spares ?? 0)) return TOO_FEW_NODES;
@@ -59,7 +59,7 @@ function whyNoKind({ do: verb, kind }: KindedOperation, { kinds }: Store): strin
 
 function whyNoClientOn(set: NodeSet, store: Store): string | undefined {
   if (store.fixedLeader !== undefined) return "the store has a fixed leader";
-  const layout = new Layout(store);
+  const layout = new NodeLayout(store);
   const hasFrontend = set.kind === "writer" || layout.frontendsAmong(layout.select(set)).length > 0;
   return hasFrontend ? undefined : "the store's storage nodes take no transactions";
 }
@@ -69,7 +69,8 @@ function whyUnsupportedAlone(step: Step, store: Store): string | undefined {
     case "inject":
       return whyUnavailable(step.fault.name, store) ?? whyNoTarget(step.on, step.fault, store);
     case "intercept":
-      return whyUnavailable(step.fault.name, store) ?? (step.rival && whyUnavailable("use", store));
+      return whyUnavailable(step.fault.name, store) ??
+        (step.concurrent && whyUnavailable("use", store));
     case "remove-member":
       return whyUnavailable(step.do, store) ?? whyNoTarget(step.on, faultNamed("wipe")!, store);
     case "maintain": {

@@ -28,8 +28,8 @@ function withKinds(steps: Schedule, store: Store, choose: Chooser): Schedule {
   const markKinds = new Map<string | undefined, string | undefined>();
   const named = (step: Step): Step => {
     if (step.do === "interrupt" || step.do === "intercept") {
-      const rival = "rival" in step && { rival: named(step.rival!) };
-      return { ...step, operation: named(step.operation), ...rival } as Step;
+      const concurrent = "concurrent" in step && { concurrent: named(step.concurrent!) };
+      return { ...step, operation: named(step.operation), ...concurrent } as Step;
     }
     if (!hasKinds(step)) return step;
     const kinds = step.do === "mark"

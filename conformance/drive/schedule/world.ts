@@ -7,7 +7,7 @@
 import { FIRST_VOLUME, Health, losesData } from "../../../spec/history/mod.ts";
 import type { Fault } from "../testbed/faults/mod.ts";
 import type { Store } from "../api/adapter.ts";
-import { Layout, type NodeSet } from "./node_sets.ts";
+import { NodeLayout, type NodeSet } from "./node_sets.ts";
 import { type Injection, partsOf, type Step, type VolumeOperation } from "./step.ts";
 import { whyUnsupported } from "./support.ts";
 
@@ -21,9 +21,9 @@ export function admits({ faulty }: Health, node: string, { name, follows = [] }:
 }
 
 /** The volumes, marks and faults that the steps so far have made. */
-export class World {
+export class ScheduleState {
   readonly steps: Step[] = [];
-  readonly layout: Layout;
+  readonly layout: NodeLayout;
   /** The volumes, each with the marks that it can go back to. */
   readonly volumes = new Map<string, readonly string[]>([[FIRST_VOLUME, []]]);
   readonly #health: Health;
@@ -35,7 +35,7 @@ export class World {
   #clones = 0;
 
   constructor(readonly store: Store) {
-    this.layout = new Layout(store);
+    this.layout = new NodeLayout(store);
     this.#health = new Health(store);
   }
 

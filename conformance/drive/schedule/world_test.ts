@@ -5,14 +5,14 @@ import { declarationsOf, diskStore } from "../testing/stores.ts";
 import { faultNamed, FAULTS } from "../testbed/faults/mod.ts";
 import { stepText } from "./step.ts";
 import { parseSchedule } from "./step_grammar.ts";
-import { admits, World } from "./world.ts";
+import { admits, ScheduleState } from "./world.ts";
 
 const store = await declarationsOf(diskStore());
 
 /** The steps that a generator may not add to a schedule, when it offers all of them in order. */
 function rejectedOf(schedule: string): string[] {
-  const world = new World(store);
-  return parseSchedule(schedule).filter((step) => !world.offer(step)).map(stepText);
+  const state = new ScheduleState(store);
+  return parseSchedule(schedule).filter((step) => !state.offer(step)).map(stepText);
 }
 
 describe("a generator of schedules takes only the steps that a store can carry out after the earlier ones", () => {

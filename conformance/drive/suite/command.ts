@@ -29,7 +29,7 @@ import { AdapterError, type KnownFailure, type Variant } from "../api/adapter.ts
 import { failureLines } from "./report/failure.ts";
 import { type DriveReport, driveReport, type Findings } from "./report/report.ts";
 import { reportSheet } from "./report/sheet.ts";
-import { testCasesOf } from "./report/test_cases.ts";
+import { scenarioCasesOf } from "./report/test_cases.ts";
 import { driveReportText, scenarioText } from "./report/text.ts";
 import type { ScenarioResult } from "./result.ts";
 import { ACTIONS } from "../schedule/actions.ts";
@@ -418,7 +418,7 @@ async function printReport(
     await writeFile(join(scenario.folder, "explanation.txt"), explanation);
   }
   if (junit !== undefined) {
-    const cases = testCasesOf(report, { allowUnknown, replayOf }, interruption?.message);
+    const cases = scenarioCasesOf(report, { allowUnknown, replayOf }, interruption?.message);
     await writeOutput(junit, "JUnit report", toJunit([cases]), io);
   }
   if (json) io.out(resultsAsJson(report));

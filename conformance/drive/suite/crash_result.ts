@@ -11,10 +11,10 @@ import { UsageError } from "../../cli/command.ts";
 import { callsText, type CrashCause, crashCauseOf } from "../crash_states/cause.ts";
 import { PAGE } from "../crash_states/contents.ts";
 import type { Tree } from "../crash_states/disk.ts";
-import { Laboratory, reportOn, treeOf, type Trial } from "../crash_states/laboratory.ts";
-import { readDisk, Stage } from "../crash_states/real_folders.ts";
+import { CrashTester, reportOn, treeOf, type Trial } from "../crash_states/laboratory.ts";
+import { readDisk, StagingFolder } from "../crash_states/real_folders.ts";
 import { type CrashState, readCalls, Recording } from "../crash_states/recording.ts";
-import type { Heritage } from "../crash_states/recovery.ts";
+import type { RecoveryContext } from "../crash_states/recovery.ts";
 import { type Limits, Search } from "../crash_states/search.ts";
 import { situationAfter } from "../crash_states/situation.ts";
 import type { KnownFailure, NodeReport, Store } from "../api/adapter.ts";
@@ -56,7 +56,10 @@ export interface CrashOptions {
 }
 
 /** The keys of a history and one more, and values that are new to it and to a repeat of its run. */
-function heritageOf(events: readonly HistoryEvent[], { workload = {}, variant }: Plan): Heritage {
+function recoveryContextOf(
+  events: readonly HistoryEvent[],
+  { workload = {}, variant }: Plan,
+): RecoveryContext {
   const steps = events.flatMap(({ value = [] }) => value);
   const values = new Values(workload);
   values.continueAfter(steps);
@@ -94,21 +97,21 @@ export async function withCrashStates(
   const recording = recordingOf(run, store);
   const unknown = (reason: string) => ({ ...passed, verdict: "unknown", reason } as const);
   if (recording.doubt !== undefined) return unknown(recording.doubt);
-  const heritage = heritageOf(recording.events, run.plan);
+  const context = recoveryContextOf(recording.events, run.plan);
   const mayBatch = store.batches && !recording.isBoundToPath;
-  const laboratory = new Laboratory(runner.connection, heritage, dirname(run.logs), mayBatch);
+  const tester = new CrashTester(runner.connection, context, dirname(run.logs), mayBatch);
   const last = recording.points.at(-1)!.states[0]!;
-  const doubt = await doubtAboutCopies(laboratory, last, run, passed.name, runner);
+  const doubt = await doubtAboutCopies(tester, last, run, passed.name, runner);
   if (doubt !== undefined) return unknown(doubt);
-  const search = new Search(laboratory, {
+  const search = new Search(tester, {
     ...limitsFor(mayBatch, treeOf(last)),
     ...states && { folders: states },
     survivesPowerCuts: store.survivesPowerCuts,
     isExpected: (trial) => knownFailureOf(trial, store) !== undefined,
     onProgress,
   });
-  await runner.seated(() => search.run(recording));
-  return await resultOf(passed, search, laboratory.folders.size, run.plan, options);
+  await runner.withCpuShare(() => search.run(recording));
+  return await resultOf(passed, search, tester.folders.size, run.plan, options);
 }
 
 /**
@@ -116,16 +119,16 @@ export async function withCrashStates(
  * store's file has kept in memory. If that fails where a plain restart does not, no state is evidence.
  */
 async function doubtAboutCopies(
-  laboratory: Laboratory,
+  tester: CrashTester,
   last: CrashState,
   { plan }: Run,
   scenario: string,
   runner: Runner,
 ): Promise<string | undefined> {
-  const { report, rules } = await runner.seated(() => laboratory.checkAlone(last));
+  const { report, rules } = await runner.withCpuShare(() => tester.checkAlone(last));
   if (rules.length === 0) return undefined;
   const again = [...(await runner.run(scenario, { ...plan, isRecorded: false })).history];
-  const { events } = await runner.seated(() => laboratory.open(undefined, situationAfter(again)));
+  const { events } = await runner.withCpuShare(() => tester.open(undefined, situationAfter(again)));
   if (violatedIn(reportOn([...again, ...events])).length > 0) return undefined;
   const { why } = violatedIn(report)[0]!.violation!;
   return `the store works after a restart, but not on a copy of its folder (${why}). Keep all ` +
@@ -227,7 +230,7 @@ async function save(runner: Runner, scenario: string, label: string, plan: Plan,
   const { events: history, state, line, alone } = trial;
   const folder = await runner.keep(scenario, { plan, history, logs: alone!.logs }, label);
   if (folder === undefined) return {};
-  new Stage(join(folder, DISKS, encodeURIComponent(alone!.node.name))).show(treeOf(state));
+  new StagingFolder(join(folder, DISKS, encodeURIComponent(alone!.node.name))).show(treeOf(state));
   const crash: SavedCrash = { ...crashCauseOf(trial), line };
   writeFileSync(join(folder, CRASH_FILE), `${JSON.stringify(crash, null, 2)}\n`);
   writeFileSync(join(folder, CALLS_FILE), callsText(state));
@@ -246,10 +249,10 @@ export async function openSaved(
   { runner, store }: CrashOptions,
 ): Promise<ScenarioResult> {
   const { crash: { line, ...crash }, before, tree } = readSaved(folder, store);
-  const heritage = heritageOf(before, plan);
-  const laboratory = new Laboratory(runner.connection, heritage, runner.newFolder(), false);
-  const { events, alone } = await runner.seated(() =>
-    laboratory.open(tree, situationAfter(before))
+  const context = recoveryContextOf(before, plan);
+  const tester = new CrashTester(runner.connection, context, runner.newFolder(), false);
+  const { events, alone } = await runner.withCpuShare(() =>
+    tester.open(tree, situationAfter(before))
   );
   const history = [...before, ...events];
   const failure = failureOf(plan, history, line, alone.node, crash);

@@ -8,7 +8,7 @@ import type { CrashCause } from "../crash_states/cause.ts";
 import type { BucketReport, KnownFailure, NodeReport } from "../api/adapter.ts";
 import type { Plan } from "../schedule/plan.ts";
 import type { Mechanism } from "../schedule/scenario.ts";
-import type { Recurrence, Shrunk } from "../schedule/shrink.ts";
+import type { Recurrence, ShrunkSchedule } from "../schedule/shrink.ts";
 
 /**
  * - `passed`: the scenario's faults have happened, and no rule is violated.
@@ -18,7 +18,7 @@ import type { Recurrence, Shrunk } from "../schedule/shrink.ts";
  * - `untested`: the store claims what the scenario tests, but this machine lacks one of its faults.
  * - `skipped`: the store does not claim what the scenario tests.
  */
-export type Verdict = "passed" | "failed" | "expected" | "unknown" | "untested" | "skipped";
+export type ScenarioVerdict = "passed" | "failed" | "expected" | "unknown" | "untested" | "skipped";
 
 /** The run that failed a scenario. */
 export interface Failure extends Omit<Plan, "steps"> {
@@ -48,7 +48,7 @@ export interface Failure extends Omit<Plan, "steps"> {
   /** What has happened in the run's bucket, if the store has one. */
   readonly bucket?: BucketReport;
   /** Present if the run was shrunk. */
-  readonly shrunk?: Shrunk;
+  readonly shrunk?: ShrunkSchedule;
   /** Present if the history is that of a crash state. */
   readonly crash?: CrashCause;
 }
@@ -85,7 +85,7 @@ export interface ScenarioResult {
   readonly store: string;
   /** The mechanisms that the verdict counts for. A pass or a failure needs a run that used them. */
   readonly mechanisms: readonly Mechanism[];
-  readonly verdict: Verdict;
+  readonly verdict: ScenarioVerdict;
   /** Why the scenario is unknown, untested or skipped. */
   readonly reason?: string;
   /** The number of runs that count towards the verdict: those that passed or violated a rule. */

@@ -5,7 +5,7 @@
  */
 import { UsageError } from "../../cli/command.ts";
 import { type Io, PLAIN_PAGE } from "../../cli/terminal.ts";
-import { type JobResult, openShard, placeOf, type ShardValues } from "../../cli/shards.ts";
+import { type JobResult, openShard, shardPlaceOf, type ShardValues } from "../../cli/shards.ts";
 import { failureLines } from "./report/failure.ts";
 import type { DriveReport } from "./report/report.ts";
 import { scenarioLine } from "./report/text.ts";
@@ -39,7 +39,7 @@ export async function openPart(
   scenarios: readonly Scenario[],
 ): Promise<Part> {
   const { seed: first = 1, campaign } = values;
-  const length = campaign ? placeOf("drive", values)?.of : 1;
+  const length = campaign ? shardPlaceOf("drive", values)?.of : 1;
   if (length === undefined || length > SEED_STRIDE) {
     throw new UsageError(`--campaign needs --shard I/N with N up to ${SEED_STRIDE}`);
   }

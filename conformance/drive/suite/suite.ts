@@ -10,11 +10,11 @@ import type { StoreSource } from "../host/task.ts";
 import { testbedCommand } from "./launch.ts";
 import { AdapterError, type KnownFailure, type Store, type Variant } from "../api/adapter.ts";
 import { decisiveRules, type Failure, type ScenarioResult } from "./result.ts";
-import { Crowd } from "../run/crowd.ts";
+import { ConcurrentRuns } from "../run/crowd.ts";
 import type { Run } from "../run/run.ts";
 import { type Group, Runner, type RunnerOptions } from "../run/runner.ts";
 import { withoutGroups } from "../schedule/actions.ts";
-import { chainOf, kindOf, mistakeIn } from "../schedule/known_failures.ts";
+import { chainOf, kindOf, mistakeInChains } from "../schedule/known_failures.ts";
 import type { Plan, WorkloadSettings } from "../schedule/plan.ts";
 import { type Budget, hasVirtualTime, type Scenario } from "../schedule/scenario.ts";
 import { shrunk } from "../schedule/shrink.ts";
@@ -100,9 +100,9 @@ export class Suite implements AsyncDisposable {
     const target = isSource
       ? await testbedCommand(subject as StoreSource, options.fileSystem)
       : subject as Target;
-    const team = { crowd: new Crowd(), target, hasShrunk: false };
+    const team = { concurrentRuns: new ConcurrentRuns(), target, hasShrunk: false };
     const suite = new Suite(await Runner.open(team, options), options, team);
-    const mistake = mistakeIn(suite.store.knownFailures, suite.store);
+    const mistake = mistakeInChains(suite.store.knownFailures, suite.store);
     if (mistake === undefined && !suite.#runner.connection.can("start")) return suite;
     await suite[Symbol.asyncDispose]();
     if (mistake !== undefined) throw new AdapterError(`in the known failures: ${mistake}`);

@@ -21,7 +21,7 @@ import { giveTo } from "./files.ts";
 import { isWithin } from "./mounts.ts";
 import { SETS_OWN_USER } from "./own_user.ts";
 import type { SpawnOptions } from "./processes.ts";
-import { attempt, PATH, run, shell } from "./system.ts";
+import { PATH, runTool, shell, unlessThrows } from "./system.ts";
 
 /** The folders of one machine. */
 export interface MachineFolders {
@@ -128,7 +128,7 @@ export async function inSandbox(
       view.apply();
       return { command: [...prefix, ...tracer, ...command], cwd: "/", env };
     },
-    clearSharedMemory: () => run("nsenter", ipc, "ipcrm", "--all"),
+    clearSharedMemory: () => runTool("nsenter", ipc, "ipcrm", "--all"),
   };
 }
 
@@ -140,7 +140,9 @@ function viewFor(folders: MachineFolders, user: number, readable: Readable): Fil
   // A closed folder gets a cover, so the node sees only the entries that are shared below.
   chmodSync(folders.own, 0o700);
   const view = new FileView(`${folders.own}/view`, folders.home);
-  for (const path of TEMPORARY_FOLDERS.filter((one) => attempt(() => realpathSync(one)) === one)) {
+  for (
+    const path of TEMPORARY_FOLDERS.filter((one) => unlessThrows(() => realpathSync(one)) === one)
+  ) {
     view.share(folders.temporary + path, path);
   }
   for (const path of [folders.disk, folders.logs]) view.share(path, path);
@@ -174,7 +176,7 @@ function makeCodeCache({ logs }: MachineFolders, user: number, { denoDir }: Read
 
 function showProgram(program: string, view: FileView, home: string): void {
   const places = PATH.split(":").map((folder) => resolve(folder, program));
-  const found = places.find((path) => attempt(() => statSync(path).isFile()));
+  const found = places.find((path) => unlessThrows(() => statSync(path).isFile()));
   if (found !== undefined && !isWithin(found, home)) view.showFile(found);
 }
 
@@ -182,7 +184,7 @@ function showProgram(program: string, view: FileView, home: string): void {
 function showPathIn(word: string, view: FileView, home: string): void {
   const path = /^(?:[\w-]+=)?(?<path>\/.*)$/.exec(word)?.groups?.path;
   if (path === undefined || [home, "/proc", "/sys"].some((one) => isWithin(path, one))) return;
-  const stats = attempt(() => statSync(path));
+  const stats = unlessThrows(() => statSync(path));
   if (!stats?.isFile() && !stats?.isDirectory()) return;
   view.show(resolve(path));
   const folder = resolve(stats.isFile() ? dirname(path) : path);

@@ -7,7 +7,7 @@ import { chmodSync, existsSync, mkdirSync, rmSync, statfsSync, writeFileSync } f
 import process from "node:process";
 import { removeEntries } from "./files.ts";
 import { LoopFileSystem, type MountSite } from "./loop_file_system.ts";
-import { attempt, run, shell } from "./system.ts";
+import { runTool, shell, unlessThrows } from "./system.ts";
 
 export { DISK_GIB, FILE_SYSTEMS, type FileSystem } from "./loop_file_system.ts";
 
@@ -61,18 +61,18 @@ export class Disk {
       this.fileSystem = await LoopFileSystem.create(this.#site, this.kind === "strict");
       chmodSync(this.root, 0o755);
     }
-    if (existsSync(this.#copy(name))) await run("cp", ...COPY, this.#copy(name), this.dir);
+    if (existsSync(this.#copy(name))) await runTool("cp", ...COPY, this.#copy(name), this.dir);
     else {
       mkdirSync(this.dir);
       chmodSync(this.dir, DATA_MODE);
     }
-    if (this.fileSystem !== undefined) await run("sync", "-f", this.dir);
+    if (this.fileSystem !== undefined) await runTool("sync", "-f", this.dir);
   }
 
   /** Saves the contents, synced or not, under a name. No process may be writing. */
   async save(name: string): Promise<void> {
     rmSync(this.#copy(name), { recursive: true, force: true });
-    await run("cp", ...COPY, this.dir, this.#copy(name));
+    await runTool("cp", ...COPY, this.dir, this.#copy(name));
   }
 
   /** Discards the contents. The saved copies stay. */
@@ -112,7 +112,7 @@ export class Disk {
 
   /** Has the store's own data taken all the space? */
   get isOutgrown(): boolean {
-    return this.fileSystem !== undefined && !this.#wasFilled && isFull(this.root);
+    return this.fileSystem !== undefined && !this.#wasFilled && isNearlyFull(this.root);
   }
 
   /**
@@ -136,7 +136,7 @@ export class Disk {
 }
 
 /** Has the file system of a path almost no free space? */
-export function isFull(path: string): boolean {
-  const space = attempt(() => statfsSync(path));
+export function isNearlyFull(path: string): boolean {
+  const space = unlessThrows(() => statfsSync(path));
   return space !== undefined && space.bavail < MIN_FREE * space.blocks;
 }

@@ -23,7 +23,7 @@ import {
 import { basename, dirname, join, resolve } from "node:path";
 import { AdapterError } from "../api/adapter.ts";
 import { bindLine, isWithin, mountsHere } from "./mounts.ts";
-import { attempt, SYSTEM_ENV } from "./system.ts";
+import { SYSTEM_ENV, unlessThrows } from "./system.ts";
 
 /** The entries of `/dev` that a node has. None of them is a disk. */
 const DEVICES = ["null", "zero", "full", "random", "urandom"];
@@ -109,10 +109,10 @@ export class FileView {
   /** Shows a folder with its entries, except those that begin with a dot or are closed. */
   showFolder(path: string): void {
     this.show(path);
-    const real = attempt(() => realpathSync(path));
+    const real = unlessThrows(() => realpathSync(path));
     if (real === undefined || !this.#covers.has(real)) return;
     for (const name of readdirSync(real).filter((one) => !one.startsWith("."))) {
-      const stats = attempt(() => statSync(join(real, name)));
+      const stats = unlessThrows(() => statSync(join(real, name)));
       const isOrdinary = stats?.isFile() || stats?.isDirectory();
       if (isOrdinary && stats!.mode & READ) this.show(join(real, name));
     }
@@ -164,7 +164,7 @@ export class FileView {
   /** Makes the entry of a path in a cover. Returns false if there is no cover, or the name is taken. */
   #makeEntry(path: string, make: (entry: string) => void): boolean {
     const entry = this.#entryOf(path);
-    if (entry === undefined || attempt(() => lstatSync(entry))) return false;
+    if (entry === undefined || unlessThrows(() => lstatSync(entry))) return false;
     make(entry);
     this.#made.add(entry);
     return true;

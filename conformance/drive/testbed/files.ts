@@ -24,17 +24,17 @@ import {
   writeSync,
 } from "node:fs";
 import { dirname } from "node:path";
-import { attempt } from "./system.ts";
+import { unlessThrows } from "./system.ts";
 
 /** Says whether a walk leaves out an entry, with all that is below it. */
 export type IsSkipped = (path: string) => boolean;
 
 /** All that is below a folder, by relative path. Symbolic links are not followed. */
 function* entriesOf(folder: string, isSkipped?: IsSkipped, prefix = ""): Iterable<[string, Stats]> {
-  for (const name of attempt(() => readdirSync(`${folder}/${prefix}`)) ?? []) {
+  for (const name of unlessThrows(() => readdirSync(`${folder}/${prefix}`)) ?? []) {
     const path = prefix + name;
     if (isSkipped?.(`${folder}/${path}`)) continue;
-    const stats = attempt(() => lstatSync(`${folder}/${path}`));
+    const stats = unlessThrows(() => lstatSync(`${folder}/${path}`));
     if (stats === undefined) continue;
     yield [path, stats];
     if (stats.isDirectory()) yield* entriesOf(folder, isSkipped, `${path}/`);
@@ -49,7 +49,7 @@ export function filesOf(folder: string, isSkipped?: IsSkipped): Map<string, Stat
 /** Makes a user the owner of a folder and of all that is below it. */
 export function giveTo(user: number, folder: string): void {
   for (const [path, { uid }] of [[".", lstatSync(folder)] as const, ...entriesOf(folder)]) {
-    if (uid !== user) attempt(() => lchownSync(`${folder}/${path}`, user, user));
+    if (uid !== user) unlessThrows(() => lchownSync(`${folder}/${path}`, user, user));
   }
 }
 
@@ -82,11 +82,11 @@ const ZEROS = Buffer.alloc(CHUNK.length);
 /** Reads a file piece by piece. Each piece is overwritten by the next. */
 export function* chunksOf(path: string): Iterable<Uint8Array> {
   const flags = constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK;
-  const file = attempt(() => openSync(path, flags));
+  const file = unlessThrows(() => openSync(path, flags));
   if (file === undefined) return;
   try {
     for (;;) {
-      const length = attempt(() => readSync(file, CHUNK, 0, CHUNK.length, null));
+      const length = unlessThrows(() => readSync(file, CHUNK, 0, CHUNK.length, null));
       if (!length) return;
       yield CHUNK.subarray(0, length);
     }

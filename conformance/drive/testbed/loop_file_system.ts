@@ -6,9 +6,9 @@
 import { existsSync, readlinkSync, rmSync } from "node:fs";
 import { basename, dirname } from "node:path";
 import { mountsHere } from "./mounts.ts";
-import { backingFileOf, shutDown } from "./shutdown.ts";
+import { backingFileOf, shutDownFileSystem } from "./shutdown.ts";
 import { StrictDevice } from "./strict_device.ts";
-import { run, shell, until } from "./system.ts";
+import { runTool, shell, until } from "./system.ts";
 
 /** The file systems that a disk can have. */
 export const FILE_SYSTEMS = ["ext4", "xfs"] as const;
@@ -63,14 +63,14 @@ export class LoopFileSystem {
         fallocate --dig-holes "$1"`;
       await shell(script, blank);
     }
-    await run("cp", "--sparse=always", blank, made.#image);
+    await runTool("cp", "--sparse=always", blank, made.#image);
     await made.#mount();
     return made;
   }
 
   /** Loses all that was not synced, and replays the journal. No process may be using the files. */
   async cutPower(): Promise<void> {
-    if (!this.#isStrict) await shutDown({ ...this.#site, image: this.#image });
+    if (!this.#isStrict) await shutDownFileSystem({ ...this.#site, image: this.#image });
     await this.#unmount();
     await this.#mount();
   }
@@ -88,10 +88,10 @@ export class LoopFileSystem {
     }
     const file = this.strictDevice?.path ?? this.#image;
     const options = `loop,nosuid,nodev,${OPTIONS[fileSystem]}`;
-    await run("mount", "-n", "-t", fileSystem, "-o", options, file, mountPoint);
+    await runTool("mount", "-n", "-t", fileSystem, "-o", options, file, mountPoint);
     this.#loop = mountsHere().findLast((one) => one.path === mountPoint)!.device;
     if (this.#isStrict) await this.#bypassPageCache();
-    if (mirror !== undefined) await run("mount", "-n", "--bind", mountPoint, mirror);
+    if (mirror !== undefined) await runTool("mount", "-n", "--bind", mountPoint, mirror);
   }
 
   /**
@@ -100,7 +100,7 @@ export class LoopFileSystem {
    */
   async #bypassPageCache(): Promise<void> {
     const name = basename(readlinkSync(`/sys/dev/block/${this.#loop}`));
-    await run("losetup", "--direct-io=on", `/dev/${name}`);
+    await runTool("losetup", "--direct-io=on", `/dev/${name}`);
   }
 
   async #unmount(): Promise<void> {
@@ -109,7 +109,7 @@ export class LoopFileSystem {
     const file = backingFileOf(loop);
     await this.strictDevice?.unplug();
     // A process that was ending by itself has left its node, but may hold files for a moment.
-    await run("umount", "-n", "--lazy", ...mirror === undefined ? [] : [mirror], mountPoint);
+    await runTool("umount", "-n", "--lazy", ...mirror === undefined ? [] : [mirror], mountPoint);
     // While the loop device exists, mounting its file again could revive the old file system.
     await until("a loop device to detach", () => !file || backingFileOf(loop) !== file);
     await this.strictDevice?.remove();

@@ -23,7 +23,7 @@ import {
 } from "./confinement.ts";
 import type { Disk, DiskKind } from "./disk.ts";
 import { copyFiles, copyTree, filesOf, type IsSkipped, removeEntries } from "./files.ts";
-import type { Network } from "./network.ts";
+import type { TestbedNetwork } from "./network.ts";
 import type { Processes } from "./processes.ts";
 import { BEFORE, openOutput, STRACE } from "./strace.ts";
 
@@ -47,7 +47,7 @@ export interface MachineParts {
   readonly disk: Disk;
   readonly processes: Processes;
   readonly confinement: Confinement;
-  readonly network: Network | undefined;
+  readonly network: TestbedNetwork | undefined;
 }
 
 /** Makes the folders of the machine with a number. Only its user, if it has one, may write there. */
@@ -77,7 +77,7 @@ export class Machine {
   readonly disk: Disk;
   readonly processes: Processes;
   /** Undefined without namespaces. */
-  readonly network: Network | undefined;
+  readonly network: TestbedNetwork | undefined;
   /** For each power cut of this run, the files that it has changed. */
   cuts: ChangedFile[][] = [];
   /** When this run began. Unit: milliseconds since 1970. */

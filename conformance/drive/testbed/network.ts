@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { run, shell } from "./system.ts";
+import { runTool, shell } from "./system.ts";
 
 const SUBNET = "10.0.0";
 
@@ -20,14 +20,14 @@ const FILTER = `add table bridge testbed
 export type Direction = "in" | "out" | "both";
 
 /** A node's place in the network. */
-export interface Link {
+export interface NetworkInterface {
   readonly host: string;
   /** The file that keeps the node's network namespace. */
   readonly namespace: string;
 }
 
 /** A network inside the testbed's own namespace. */
-export class Network {
+export class TestbedNetwork {
   readonly #home: string;
   /** For each address with a partition, the directions that are cut, as `FROM . TO`. */
   readonly #cuts = new Map<string, readonly string[]>();
@@ -37,14 +37,14 @@ export class Network {
     this.#home = home;
   }
 
-  static async create(home: string): Promise<Network> {
+  static async create(home: string): Promise<TestbedNetwork> {
     await shell(`ip link set lo up; ip link add switch up type bridge
       ip address add ${OWN_ADDRESS}/24 dev switch`);
-    return new Network(home);
+    return new TestbedNetwork(home);
   }
 
   /** Adds the node with a number from 1 to 253. */
-  async plugIn(number: number): Promise<Link> {
+  async plugIn(number: number): Promise<NetworkInterface> {
     const link = { host: `${SUBNET}.${number}`, namespace: `${this.#home}/net${number}` };
     const script = `touch "$2"; unshare --net="$2" true
       ip link add "port$1" master switch up type veth peer name eth0 netns "$2"
@@ -75,7 +75,7 @@ export class Network {
       const cuts = [...new Set([...this.#cuts.values()].flat())];
       const elements = cuts.length > 0 ? `add element bridge testbed cut { ${cuts} }` : "";
       const clear = "add table bridge testbed; delete table bridge testbed";
-      return run("nft", [clear, FILTER, elements].join("\n"));
+      return runTool("nft", [clear, FILTER, elements].join("\n"));
     });
     return this.#updates;
   }

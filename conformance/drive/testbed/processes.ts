@@ -8,7 +8,7 @@ import { existsSync, readdirSync, readFileSync, readlinkSync, statSync } from "n
 import process from "node:process";
 import { allStopped } from "../../cli/processes.ts";
 import type { Command } from "../api/adapter.ts";
-import { attempt, shell, until } from "./system.ts";
+import { shell, unlessThrows, until } from "./system.ts";
 
 /** The surroundings in which a program starts. */
 export interface SpawnOptions {
@@ -31,7 +31,7 @@ export interface Processes {
 }
 
 function signal(pids: Iterable<number>, name: NodeJS.Signals): void {
-  for (const pid of pids) attempt(() => process.kill(pid, name));
+  for (const pid of pids) unlessThrows(() => process.kill(pid, name));
 }
 
 /** The processes in a node's network namespace, daemons included. */
@@ -56,7 +56,7 @@ export class NamespaceProcesses implements Processes {
 
   #list(): number[] {
     const inside = readdirSync("/proc").map(Number).filter((pid) =>
-      pid > 0 && attempt(() => readlinkSync(`/proc/${pid}/ns/net`)) === this.#name
+      pid > 0 && unlessThrows(() => readlinkSync(`/proc/${pid}/ns/net`)) === this.#name
     );
     return [...new Set([...this.#children, ...inside])];
   }
@@ -75,7 +75,7 @@ export class NamespaceProcesses implements Processes {
 
   async pause(): Promise<void> {
     await until("processes to pause", () => {
-      const running = this.#list().filter((pid) => attempt(() => isStopped(pid)) === false);
+      const running = this.#list().filter((pid) => unlessThrows(() => isStopped(pid)) === false);
       signal(running, "SIGSTOP");
       return running.length === 0;
     });

@@ -2,7 +2,7 @@
  * Shuts a file system down without flushing its log, which loses all that was not synced.
  *
  * A shutdown hits whichever file system holds the path. Aimed wrongly, it would stop the user's own
- * disk. So only {@link shutDown} makes the call, and only after {@link whyUnsafe} finds nothing.
+ * disk. So only {@link shutDownFileSystem} makes the call, and only after {@link whyUnsafe} finds nothing.
  *
  * @module
  */
@@ -84,7 +84,7 @@ export function backingFileOf(device: string): string | undefined {
  *
  * @throws {AdapterError} If the mount is not certainly the run's own, or the call fails.
  */
-export async function shutDown(own: OwnMount): Promise<void> {
+export async function shutDownFileSystem(own: OwnMount): Promise<void> {
   const folder = openSync(own.mountPoint, "r");
   try {
     const why = whyUnsafe(own, factsAbout(folder));

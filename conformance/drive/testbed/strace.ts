@@ -9,7 +9,7 @@ import { join } from "node:path";
 import process from "node:process";
 import { runToEnd } from "../../cli/processes.ts";
 import type { Command } from "../api/adapter.ts";
-import { attempt, missingTools, SYSTEM_ENV } from "./system.ts";
+import { missingTools, SYSTEM_ENV, unlessThrows } from "./system.ts";
 
 /** The folder in a recording that has the node's data as it was before the first program started. */
 export const BEFORE = "before";
@@ -69,6 +69,6 @@ export function positionsIn(folder: string): Positions {
 /** Creates the output file for the next program, which runs as `user`. The caller closes it. */
 export function openOutput(folder: string, user: number | undefined): number {
   const file = openSync(join(folder, outputOf(programsIn(folder).length)), "w");
-  if (user !== undefined) attempt(() => fchownSync(file, user, user));
+  if (user !== undefined) unlessThrows(() => fchownSync(file, user, user));
   return file;
 }

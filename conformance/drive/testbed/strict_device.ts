@@ -9,7 +9,7 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { existsSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import process from "node:process";
 import { AdapterError } from "../api/adapter.ts";
-import { PATH, run, until } from "./system.ts";
+import { PATH, runTool, until } from "./system.ts";
 
 /**
  * nbdfuse runs in a mount namespace without the disks. If it held the last reference to a disk, its
@@ -66,6 +66,6 @@ export class StrictDevice {
 
   /** Removes the file of an unplugged device, once nothing is mounted on it. */
   async remove(): Promise<void> {
-    await run("umount", "-n", "--lazy", this.#folder);
+    await runTool("umount", "-n", "--lazy", this.#folder);
   }
 }

@@ -58,19 +58,19 @@ export function missingTools(tools: readonly Tool[], path = PATH): string | unde
  *
  * @throws {AdapterError} If the program fails.
  */
-export async function run(program: string, ...args: readonly string[]): Promise<string> {
+export async function runTool(program: string, ...args: readonly string[]): Promise<string> {
   const { success, stdout, stderr } = await runToEnd(program, args, { env: SYSTEM_ENV });
   if (!success) throw new AdapterError(`a command of the testbed failed: ${stderr.trim()}`);
   return stdout;
 }
 
-/** Like {@link run}, for a shell script that sees `args` as `$1`, `$2` and so on. */
+/** Like {@link runTool}, for a shell script that sees `args` as `$1`, `$2` and so on. */
 export function shell(script: string, ...args: readonly string[]): Promise<string> {
-  return run("sh", "-ec", script, "sh", ...args);
+  return runTool("sh", "-ec", script, "sh", ...args);
 }
 
 /** Returns undefined if `action` throws, as it does for a file or a process that is gone. */
-export function attempt<T>(action: () => T): T | undefined {
+export function unlessThrows<T>(action: () => T): T | undefined {
   try {
     return action();
   } catch {

@@ -26,11 +26,11 @@ import {
   type MachineFolders,
   type Readable,
 } from "./confinement.ts";
-import { Disk, type FileSystem, isFull } from "./disk.ts";
+import { Disk, type FileSystem, isNearlyFull } from "./disk.ts";
 import { type Feature, Machine, makeFolders } from "./machine.ts";
-import { Network, OWN_ADDRESS } from "./network.ts";
+import { OWN_ADDRESS, TestbedNetwork } from "./network.ts";
 import { NamespaceProcesses, PlainProcesses } from "./processes.ts";
-import { type Isolation, missingTools, NAMESPACE_TOOLS, run, shell } from "./system.ts";
+import { type Isolation, missingTools, NAMESPACE_TOOLS, runTool, shell } from "./system.ts";
 
 /** How the testbed's process was started. */
 export interface TestbedOptions {
@@ -93,7 +93,7 @@ export class Testbed {
   readonly #home: string;
   readonly #memoryMib: number;
   /** Undefined without namespaces. */
-  #network: Network | undefined;
+  #network: TestbedNetwork | undefined;
   readonly #machines: Promise<Machine>[] = [];
   #service: Machine | undefined;
   /** Testbeds without namespaces share their ports, and those without root share `/tmp`. */
@@ -130,9 +130,9 @@ export class Testbed {
     await shell(script, home, `${this.#memoryMib}`);
     // Killed servers leave their shared memory behind.
     if (this.options.isolation === "user" && !home.startsWith("/dev/shm/")) {
-      await run("mount", "-n", "-t", "tmpfs", "testbed", "/dev/shm");
+      await runTool("mount", "-n", "-t", "tmpfs", "testbed", "/dev/shm");
     }
-    this.#network = await Network.create(home);
+    this.#network = await TestbedNetwork.create(home);
   }
 
   /** Returns the machine with an index from 0, and builds it on first use. */
@@ -182,7 +182,7 @@ export class Testbed {
   /** Throws an {@link AdapterError} if the machines have used up their memory, so that writes fail. */
   assertMemorySuffices(): void {
     const mounts = [this.#home, `${this.#home}/temporary`];
-    if (this.#network === undefined || !mounts.some(isFull)) return;
+    if (this.#network === undefined || !mounts.some(isNearlyFull)) return;
     throw new AdapterError(
       `the store's disks, their copies, its temporary files or its logs have filled the ` +
         `${this.#memoryMib} MiB of memory that one run may use; let the store allocate less, ` +
@@ -202,7 +202,7 @@ export class Testbed {
   /** Removes the testbed. If this is never called, the kernel removes all but an empty folder. */
   async close(): Promise<void> {
     await Promise.all([this.clear(), this.#service?.processes.kill()]);
-    if (this.#network !== undefined) await run("umount", "-n", "--lazy", this.#home);
+    if (this.#network !== undefined) await runTool("umount", "-n", "--lazy", this.#home);
     rmSync(this.#home, { recursive: true });
   }
 }

@@ -163,8 +163,8 @@ async function tracesOf(folder: string): Promise<string[]> {
   return [...stdout.split("\n").filter(Boolean), ...processes];
 }
 
-for (const victim of ["`drive`", "`drive` and its testbed"]) {
-  Deno.test(`no process, mount or loop device remains after SIGKILL of ${victim}`, async () => {
+for (const target of ["`drive`", "`drive` and its testbed"]) {
+  Deno.test(`no process, mount or loop device remains after SIGKILL of ${target}`, async () => {
     await using temp = await emptyTempFolder();
     const args = ["run", "-A", CLI, "drive", "etcd", "--only", "sync-fails", "--out", temp.folder];
     const drive = new Deno.Command(Deno.execPath(), { args, stdout: "null" }).spawn();
@@ -175,7 +175,7 @@ for (const victim of ["`drive`", "`drive` and its testbed"]) {
     assert((await tracesOf(temp.folder)).some((one) => one.startsWith("/sys/block/")));
     const { stdout: children } = await runToEnd("ps", ["-o", "pid=", "--ppid", `${drive.pid}`]);
     drive.kill("SIGKILL");
-    if (victim !== "`drive`") Deno.kill(-Number(children), "SIGKILL");
+    if (target !== "`drive`") Deno.kill(-Number(children), "SIGKILL");
     await drive.status;
     await until("the testbed to vanish", async () => (await tracesOf(temp.folder)).length === 0);
   });

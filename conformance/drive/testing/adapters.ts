@@ -32,7 +32,7 @@ export async function resultsOf(
 }
 
 /** Runs a schedule once on a store for the testbed. */
-export async function resultOfSchedule(
+export async function resultOnTestbed(
   source: StoreSource,
   schedule: string,
   options: Partial<JobOptions> = {},

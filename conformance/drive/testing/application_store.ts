@@ -5,7 +5,7 @@
  * @module
  */
 import type { Adapter, Hello, Reply, Requests } from "../api/adapter.ts";
-import type { Lists } from "./stores.ts";
+import type { ListsByKey } from "./stores.ts";
 
 /**
  * - `deleted-keys-return`: a restart brings the deleted keys back.
@@ -30,9 +30,9 @@ const OK: Reply = { outcome: "ok" };
 /** One run of an {@link applicationStore}. */
 class Application {
   readonly #bug: Bug | undefined;
-  #lists: Lists = new Map();
-  readonly #deleted: Lists = new Map();
-  readonly #marks = new Map<string, Lists>();
+  #lists: ListsByKey = new Map();
+  readonly #deleted: ListsByKey = new Map();
+  readonly #marks = new Map<string, ListsByKey>();
   /** The keys that each connection has seen. */
   readonly #seen = new Map<string | undefined, Set<number>>();
   readonly #down = new Set<string>();

@@ -6,7 +6,7 @@
 import { assertEquals } from "@std/assert";
 import { emptyTempFolder } from "../../cli/testing/commands.ts";
 import type { Requests } from "../api/adapter.ts";
-import { Connection } from "../protocol/connection.ts";
+import { AdapterConnection } from "../protocol/connection.ts";
 
 /**
  * Starts an adapter and resets it. `ask` sends a request that must succeed, `read` reads a key on
@@ -15,7 +15,7 @@ import { Connection } from "../protocol/connection.ts";
 export async function openProbe(command: readonly string[], faults: string[] = []) {
   await using stack = new AsyncDisposableStack();
   const { folder: logs } = stack.use(await emptyTempFolder());
-  const connection = stack.use(await Connection.open(command));
+  const connection = stack.use(await AdapterConnection.open(command));
   const ask = async <Name extends keyof Requests>(
     op: Name,
     fields: Requests[Name],

@@ -5,7 +5,7 @@
  * @module
  */
 import type { Adapter, Hello, Reply, Requests } from "../api/adapter.ts";
-import { applied, type Lists } from "./stores.ts";
+import { applied, type ListsByKey } from "./stores.ts";
 
 const OK: Reply = { outcome: "ok" };
 const NO_QUORUM: Reply = { outcome: "failed", error: "no quorum" };
@@ -28,7 +28,7 @@ export type MemberQuirk =
 
 /** The data of a node. The copy with the highest version has all commits. */
 interface Copy {
-  readonly lists: Lists;
+  readonly lists: ListsByKey;
   version: number;
 }
 

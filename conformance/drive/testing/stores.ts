@@ -4,9 +4,9 @@
  *
  * @module
  */
-import { Connection, type Store } from "../protocol/connection.ts";
+import { AdapterConnection, type Store } from "../protocol/connection.ts";
 import type { Adapter, Hello, ListOperation, Reply, Requests } from "../api/adapter.ts";
-import type { Seat } from "../run/crowd.ts";
+import type { CpuShare } from "../run/crowd.ts";
 import { Run } from "../run/run.ts";
 import type { Plan } from "../schedule/plan.ts";
 import { MECHANISMS, type Scenario, story } from "../schedule/scenario.ts";
@@ -24,10 +24,10 @@ const THREE_NODES = {
 } as const;
 
 /** The list of each key. A list is replaced, and never changed. */
-export type Lists = Map<number, readonly number[]>;
+export type ListsByKey = Map<number, readonly number[]>;
 
 /** Runs operations on some lists. */
-export function applied(operations: readonly ListOperation[], lists: Lists): Reply {
+export function applied(operations: readonly ListOperation[], lists: ListsByKey): Reply {
   const reads = operations.flatMap(([kind, key, value]) => {
     if (kind === "append") lists.set(key, [...lists.get(key) ?? [], value]);
     return kind === "read" ? [lists.get(key) ?? []] : [];
@@ -36,16 +36,16 @@ export function applied(operations: readonly ListOperation[], lists: Lists): Rep
 }
 
 /** Carries out a plan on an adapter. */
-export async function runOfPlan(adapter: Adapter, plan: Plan, seat?: Seat): Promise<Run> {
-  await using connection = await Connection.open(adapter);
+export async function runOfPlan(adapter: Adapter, plan: Plan, cpuShare?: CpuShare): Promise<Run> {
+  await using connection = await AdapterConnection.open(adapter);
   const run = new Run(plan, "");
-  await run.execute(connection, { seat });
+  await run.execute(connection, { cpuShare });
   return run;
 }
 
 /** Takes a schedule, whose steps are separated by semicolons, on an adapter. */
-export function runOf(adapter: Adapter, schedule: string, seat?: Seat): Promise<Run> {
-  return runOfPlan(adapter, { seed: 1, steps: parseSchedule(schedule) }, seat);
+export function runOf(adapter: Adapter, schedule: string, cpuShare?: CpuShare): Promise<Run> {
+  return runOfPlan(adapter, { seed: 1, steps: parseSchedule(schedule) }, cpuShare);
 }
 
 /** The names of the rules that a run violates. */
@@ -55,7 +55,7 @@ export function rulesOf({ violated }: Run): string[] {
 
 /** What an adapter says about itself, with the defaults filled in. */
 export async function declarationsOf(adapter: Adapter): Promise<Store> {
-  await using connection = await Connection.open(adapter);
+  await using connection = await AdapterConnection.open(adapter);
   return connection.store;
 }
 
@@ -95,7 +95,7 @@ export async function resultOfSchedule(
 
 /** A correct store of one volume on three nodes, in virtual time. It commits while two of them run. */
 export function majorityStore(hello: Partial<Hello> = {}): Adapter {
-  const lists: Lists = new Map();
+  const lists: ListsByKey = new Map();
   const down = new Set<string>();
   return {
     hello: () => ({ name: "majority", ...THREE_NODES, ...hello }),
@@ -153,8 +153,8 @@ export interface Quirks {
 }
 
 interface Files {
-  readonly volumes: Map<string, Lists>;
-  readonly marks: Map<string, Lists>;
+  readonly volumes: Map<string, ListsByKey>;
+  readonly marks: Map<string, ListsByKey>;
 }
 
 /** The files of a store: a cache, which a crash keeps, and a disk, which a power cut keeps. */

@@ -4,7 +4,7 @@
  * @module
  */
 import type { Adapter, Reply } from "../api/adapter.ts";
-import { applied, type Lists } from "./stores.ts";
+import { applied, type ListsByKey } from "./stores.ts";
 
 const OK: Reply = { outcome: "ok" };
 
@@ -24,21 +24,25 @@ export type VersionQuirk =
 
 /** One volume whose commits are versions, as in a table format, with marks and a collector. */
 export function versionedStore(quirk?: VersionQuirk): Adapter {
-  let latest: Lists;
-  const marks = new Map<string, Lists>();
-  const seen = new Map<string, Lists>();
-  const serve = ({ connection }: { connection?: string }, request: (cached: Lists) => Reply) => {
+  let latest: ListsByKey;
+  const marks = new Map<string, ListsByKey>();
+  const seen = new Map<string, ListsByKey>();
+  const serve = (
+    { connection }: { connection?: string },
+    request: (cached: ListsByKey) => Reply,
+  ) => {
     const cached = seen.get(connection!) ?? latest;
     if (quirk === "rejects-when-stale" && cached !== latest) return { outcome: "failed" } as const;
     const reply = request(cached);
     seen.set(connection!, latest);
     return reply;
   };
-  const change = (to: (cached: Lists) => Lists | undefined) => (cached: Lists): Reply => {
-    const next = to(cached);
-    latest = next ?? latest;
-    return next ? OK : { outcome: "failed", error: "no such version" };
-  };
+  const change =
+    (to: (cached: ListsByKey) => ListsByKey | undefined) => (cached: ListsByKey): Reply => {
+      const next = to(cached);
+      latest = next ?? latest;
+      return next ? OK : { outcome: "failed", error: "no such version" };
+    };
   return {
     hello: () => ({
       name: "versions",

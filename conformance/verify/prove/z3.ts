@@ -8,10 +8,10 @@ import { reasonOf, UsageError } from "../../cli/command.ts";
 import { installing } from "../../cli/installation.ts";
 
 /** The answer of a solver. `unknown` includes a timeout. */
-export type Answer = "unsat" | "unknown" | "sat";
+export type SolverAnswer = "unsat" | "unknown" | "sat";
 
 /** The answers, indexed by Z3's result (-1, 0 or 1) plus one. */
-const ANSWERS: readonly Answer[] = ["unsat", "unknown", "sat"];
+const ANSWERS: readonly SolverAnswer[] = ["unsat", "unknown", "sat"];
 
 type Loaded = Awaited<ReturnType<typeof init>>;
 type Context = ReturnType<Loaded["Z3"]["mk_context"]>;
@@ -56,7 +56,7 @@ export class Solver implements Disposable {
   }
 
   /** Is an SMT-LIB script satisfiable? */
-  check(script: string): Promise<Answer> {
+  check(script: string): Promise<SolverAnswer> {
     return this.#inContext(async (context) => (await this.#solve(context, script)).answer);
   }
 

@@ -49,7 +49,7 @@ export function runOptionsOf(
 const CLOSED = -(2 ** 30);
 
 /** Takes and runs one seed after another, until none is left or the swarm ends. */
-export function* runsOf(
+export function* runSeeds(
   { seeds: { first, stride, count }, taken }: SwarmTask,
   options: SimulationOptions,
 ): Generator<TriedSeed> {
@@ -95,7 +95,7 @@ export async function runOnAllCores(
         .on("message", note).on("error", (error) => errors.push(error)),
   );
   try {
-    for (const run of runsOf(task, options)) {
+    for (const run of runSeeds(task, options)) {
       note(run);
       // Lets the results of the other threads in.
       await setImmediate();

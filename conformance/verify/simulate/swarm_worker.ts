@@ -7,7 +7,7 @@ import { parentPort, workerData } from "node:worker_threads";
 import { UsageError } from "../../cli/command.ts";
 import { mutantNamed } from "../../cli/model_names.ts";
 import { loadOwnInvariants } from "../search/own_invariants.ts";
-import { runsOf, type SwarmMessage, type SwarmTask } from "./swarm_threads.ts";
+import { runSeeds, type SwarmMessage, type SwarmTask } from "./swarm_threads.ts";
 
 const task: SwarmTask = workerData;
 const send = (message: SwarmMessage) => parentPort!.postMessage(message);
@@ -16,7 +16,7 @@ try {
   const mutant = task.mutant === undefined ? undefined : mutantNamed(task.mutant);
   const { files, only } = task;
   const own = await loadOwnInvariants(files, only);
-  for (const run of runsOf(task, { mutant, own, only })) send(run);
+  for (const run of runSeeds(task, { mutant, own, only })) send(run);
 } catch (error) {
   send({ error, isUsageError: error instanceof UsageError });
 }

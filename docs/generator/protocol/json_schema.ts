@@ -4,9 +4,9 @@
  * @module
  */
 import * as z from "zod";
-import { Hello } from "../../../conformance/drive/protocol/schema/hello.ts";
+import { helloSchema } from "../../../conformance/drive/protocol/schema/hello.ts";
 import * as onTestbed from "../../../conformance/drive/protocol/schema/on_testbed.ts";
-import { Reply } from "../../../conformance/drive/protocol/schema/reply.ts";
+import { replySchema } from "../../../conformance/drive/protocol/schema/reply.ts";
 import { REQUESTS } from "../../../conformance/drive/protocol/schema/requests.ts";
 
 /** The part of JSON Schema that the protocol uses. */
@@ -50,14 +50,14 @@ export function publishedSchema(): string {
   const requests = kinds.map(([op, { summary, fields }]) =>
     z.object({ id, op: z.literal(op), ...fields }).describe(summary)
   );
-  const request = z.union(requests).and(onTestbed.Surroundings.partial());
+  const request = z.union(requests).and(onTestbed.addedFieldsSchema.partial());
   const line = z.union([
     request.meta({ id: "request" }),
-    Hello.extend({ id, outcome: Reply.shape.outcome.extract(["ok"]).optional() })
+    helloSchema.extend({ id, outcome: replySchema.shape.outcome.extract(["ok"]).optional() })
       .meta({ id: "hello" }),
-    onTestbed.ReplyOnTestbed.extend({ id }).meta({ id: "reply" }),
-    onTestbed.Call.meta({ id: "call" }),
-    onTestbed.CallResult.meta({ id: "result" }),
+    onTestbed.testbedReplySchema.extend({ id }).meta({ id: "reply" }),
+    onTestbed.callSchema.meta({ id: "call" }),
+    onTestbed.callResultSchema.meta({ id: "result" }),
   ]);
   const title = "One line of the adapter protocol of Redoubt, version 1";
   const schema = { $id: "redoubt-adapter-1", title, ...jsonSchemaOf(line) };

@@ -5,13 +5,13 @@
  */
 import * as z from "zod";
 import {
-  Hello,
-  KnownFailure,
-  RoleDeclaration,
-  Tolerances,
+  helloSchema,
+  knownFailureSchema,
+  roleDeclarationSchema,
+  tolerancesSchema,
 } from "../../../conformance/drive/protocol/schema/hello.ts";
 import * as onTestbed from "../../../conformance/drive/protocol/schema/on_testbed.ts";
-import { NodeReport, Reply } from "../../../conformance/drive/protocol/schema/reply.ts";
+import { nodeReportSchema, replySchema } from "../../../conformance/drive/protocol/schema/reply.ts";
 import {
   type RequestKinds,
   REQUESTS,
@@ -28,26 +28,26 @@ export function protocolPage(): string {
       "[adapter.schema.json](../../conformance/drive/protocol/adapter.schema.json) is their JSON " +
       "Schema. A field with `?` is optional.",
     "## Hello",
-    fieldsTable(Hello.shape),
+    fieldsTable(helloSchema.shape),
     `A \`StorageNode\` has a \`name\` and an \`az\`. A \`Tolerance\` is \`none\`, \`node\`, \`az\` or \`az+1\`.`,
-    ...[Tolerances, KnownFailure, RoleDeclaration].flatMap(namedType),
+    ...[tolerancesSchema, knownFailureSchema, roleDeclarationSchema].flatMap(namedType),
     "## Requests",
     "Every adapter answers `reset` and `transact`. It lists the others in `capabilities`.",
     requestsTable(REQUESTS),
     "## Replies",
-    fieldsTable(Reply.shape),
-    ...namedType(NodeReport),
+    fieldsTable(replySchema.shape),
+    ...namedType(nodeReportSchema),
     "## On the testbed",
     "The testbed adds these fields to every request:",
-    fieldsTable(onTestbed.Surroundings.shape),
+    fieldsTable(onTestbed.addedFieldsSchema.shape),
     "It also makes these requests, if they are among the `capabilities`:",
     requestsTable(onTestbed.TESTBED_REQUESTS),
-    ...namedType(onTestbed.Place),
+    ...namedType(onTestbed.placeSchema),
     "### Calls",
     "In place of a reply, the adapter may write a call:",
-    fieldsTable(onTestbed.Call.shape),
+    fieldsTable(onTestbed.callSchema.shape),
     "The testbed answers with a result, and the request stays open:",
-    fieldsTable(onTestbed.CallResult.shape),
+    fieldsTable(onTestbed.callResultSchema.shape),
   );
 }
 

@@ -6,10 +6,13 @@
  */
 import * as z from "zod";
 import { wrap } from "../../../conformance/cli/terminal.ts";
-import { Hello } from "../../../conformance/drive/protocol/schema/hello.ts";
-import { Command } from "../../../conformance/drive/protocol/schema/parts.ts";
-import { Reply } from "../../../conformance/drive/protocol/schema/reply.ts";
-import { OnConnection, REQUESTS } from "../../../conformance/drive/protocol/schema/requests.ts";
+import { helloSchema } from "../../../conformance/drive/protocol/schema/hello.ts";
+import { commandSchema } from "../../../conformance/drive/protocol/schema/parts.ts";
+import { replySchema } from "../../../conformance/drive/protocol/schema/reply.ts";
+import {
+  onConnectionSchema,
+  REQUESTS,
+} from "../../../conformance/drive/protocol/schema/requests.ts";
 import { jsonSchemaOf, type Schema } from "./json_schema.ts";
 
 const HEADER = `// deno-fmt-ignore-file
@@ -24,7 +27,7 @@ export function messagesModule(): string {
   const requests = Object.entries(REQUESTS)
     .map(([name, { summary, fields }]) => [name, z.object(fields).describe(summary)]);
   const { definitions, properties } = jsonSchemaOf(z.object({
-    named: z.tuple([Hello, Reply, Command, OnConnection]),
+    named: z.tuple([helloSchema, replySchema, commandSchema, onConnectionSchema]),
     Requests: z.object(Object.fromEntries(requests))
       .describe("The requests by name, each with its fields."),
   }));

@@ -5,7 +5,7 @@
  */
 import { Buffer } from "node:buffer";
 import type { HistoryEvent } from "../../../../spec/history/mod.ts";
-import { Disk } from "../disk.ts";
+import { DiskState } from "../disk.ts";
 import { Interpreter } from "../interpreter.ts";
 import { Recording } from "../recording.ts";
 import { parseCalls } from "../system_calls.ts";
@@ -27,7 +27,7 @@ function outputOf(lines: readonly string[]): Buffer {
 export function recordingOf(
   script: readonly string[],
   scratch: string[] = [],
-  end?: Disk,
+  end?: DiskState,
 ): Recording {
   const isCall = (line: string) => line !== "ACK";
   const calls = parseCalls(outputOf(script.filter(isCall)), 0);
@@ -39,8 +39,8 @@ export function recordingOf(
     f: "txn",
     value: [["append", 0, i]],
   }));
-  end ??= new Interpreter("/d", Disk.EMPTY, calls).disk;
-  return new Recording(Disk.EMPTY, { dir: "/d", calls, events, positions, end, scratch });
+  end ??= new Interpreter("/d", DiskState.EMPTY, calls).disk;
+  return new Recording(DiskState.EMPTY, { dir: "/d", calls, events, positions, end, scratch });
 }
 
 export const open = (name: string, fd: number, flags = "O_RDWR|O_CREAT") =>

@@ -13,7 +13,7 @@ server = socket.create_server((sys.argv[1], int(sys.argv[2])))
 signal.pause()`;
 
 /** The command of a server that only accepts connections. */
-export function listen({ host, port }: Node): Command {
+export function listenerCommand({ host, port }: Node): Command {
   return ["/usr/bin/python3", "-c", LISTEN, host, `${port}`];
 }
 

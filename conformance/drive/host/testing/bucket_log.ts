@@ -103,12 +103,12 @@ function storeWith(bug?: Bug): StoreDefinition {
   });
 }
 
-export const correct: StoreDefinition = storeWith();
+export const correctLog: StoreDefinition = storeWith();
 export const doubledCommit: StoreDefinition = storeWith("repeats a commit whose answer was lost");
 export const doubledBacktrack: StoreDefinition = storeWith(
   "repeats a backtrack whose answer was lost",
 );
-export const unchecked: StoreDefinition = storeWith("ignores the status of a write");
+export const ignoresStatus: StoreDefinition = storeWith("ignores the status of a write");
 export const unconditional: StoreDefinition = storeWith("writes without a condition");
 
 /** Asks for a bucket, and keeps its log on its disk. */

@@ -6,26 +6,28 @@
 import * as z from "zod";
 import { DEFAULT_LEVEL, LEVELS } from "../../../../spec/history/levels.ts";
 import { TESTBED_REQUESTS } from "./on_testbed.ts";
-import { Name, only, StorageNode } from "./parts.ts";
+import { nameSchema, only, storageNodeSchema } from "./parts.ts";
 import { REQUESTS } from "./requests.ts";
 
-export const Tolerance = z.enum(["none", "node", "az", "az+1"]).meta({
+export const toleranceSchema = z.enum(["none", "node", "az", "az+1"]).meta({
   id: "Tolerance",
   description:
     "How many nodes fail together: none, any one, any availability zone (AZ), or an AZ and a node.",
 });
 
-export const Tolerances = only({
-  down: Tolerance.describe("The store commits while these nodes are out of service."),
-  wiped: Tolerance.describe("The store loses no commit if these nodes return with empty disks."),
-  reverted: Tolerance.optional().describe(
+export const tolerancesSchema = only({
+  down: toleranceSchema.describe("The store commits while these nodes are out of service."),
+  wiped: toleranceSchema.describe(
+    "The store loses no commit if these nodes return with empty disks.",
+  ),
+  reverted: toleranceSchema.optional().describe(
     "The store loses no commit if these nodes return with older contents. Default: `none`.",
   ),
 }).meta({ id: "Tolerances", description: "The faults that a store claims to tolerate." });
 
-export const KnownFailure = only({
+export const knownFailureSchema = only({
   kind: z.enum(["loss", "stall"]).describe("Whether the store loses data, or stops committing."),
-  after: z.array(Name).min(1).describe(
+  after: z.array(nameSchema).min(1).describe(
     "The faults and operations that lead to it, in order, such as `fail-sync` and `cut-power`.",
   ),
   cause: z.string().describe("Why the store fails. The report shows it."),
@@ -34,8 +36,11 @@ export const KnownFailure = only({
   description: "A loss or a stall that a store is known to have, in any scenario with its cause.",
 });
 
-export const RoleDeclaration = only({
-  nodes: z.union([z.int().min(1), z.array(StorageNode)], "must be a number, or a list of nodes")
+export const roleDeclarationSchema = only({
+  nodes: z.union(
+    [z.int().min(1), z.array(storageNodeSchema)],
+    "must be a number, or a list of nodes",
+  )
     .optional()
     .describe(
       "The role's nodes, or their number if each has its own AZ. A node that several roles " +
@@ -45,7 +50,7 @@ export const RoleDeclaration = only({
     "False if the role keeps none of the clients' data. A node with only such roles is an instance, and the " +
       "instances then take all transactions. Default: true.",
   ),
-  tolerates: Tolerances.optional().describe(
+  tolerates: tolerancesSchema.optional().describe(
     "What the role tolerates. The store claims only what all of its roles tolerate.",
   ),
 }).meta({ id: "RoleDeclaration", description: "A further kind of server, and where it runs." });
@@ -62,7 +67,7 @@ const Maintenance = z.string().regex(
 const Word = z.string().regex(/^[a-z0-9-]+$/, "must consist of small letters, digits and hyphens");
 const Words = z.array(Word).min(1);
 
-export const Kinds = only({
+export const kindsSchema = only({
   mark: Words.optional().describe("The kinds of mark, such as `full` and `incremental`."),
   backtrack: Words.optional().describe("The kinds of backtrack."),
   clone: Words.optional().describe("The kinds of clone."),
@@ -74,25 +79,28 @@ export const Kinds = only({
 
 const flag = (description: string) => z.boolean().default(false).describe(description);
 
-export const Hello = only({
-  name: Name.describe("The name of the store, for reports."),
-  nodes: z.array(StorageNode).describe("The nodes that hold data. The list may be empty."),
-  instances: z.union([z.int().min(1), z.array(StorageNode)], "must be a number, or a list of nodes")
+export const helloSchema = only({
+  name: nameSchema.describe("The name of the store, for reports."),
+  nodes: z.array(storageNodeSchema).describe("The nodes that hold data. The list may be empty."),
+  instances: z.union(
+    [z.int().min(1), z.array(storageNodeSchema)],
+    "must be a number, or a list of nodes",
+  )
     .default(1)
     .describe(
       "Where writers hold no data: the instances that can be the writer, or their number if they " +
         "have no fixed names. The store must commit while one of them has no fault.",
     ),
-  roles: z.record(Name, RoleDeclaration).default({}).describe(
+  roles: z.record(nameSchema, roleDeclarationSchema).default({}).describe(
     "Only with the capability `start`: the roles besides `server`, which runs on `nodes`.",
   ),
-  fixedLeader: Name.optional().describe(
+  fixedLeader: nameSchema.optional().describe(
     "The node that is always the writer. The store need not commit while that node has a fault.",
   ),
   capabilities: z.array(Capability).optional().describe(
     "The optional requests that the adapter answers. Default: none; for an object, its methods.",
   ),
-  tolerates: Tolerances.describe("The faults that the store claims to tolerate."),
+  tolerates: tolerancesSchema.describe("The faults that the store claims to tolerate."),
   consistency: z.enum(LEVELS).default(DEFAULT_LEVEL).describe(
     "The consistency level of transactions on the writer.",
   ),
@@ -103,7 +111,7 @@ export const Hello = only({
     "The files in a node's folder that hold no data, such as `*-shm` or `logs/*`. Crash states " +
       "leave them out. A pattern without a slash matches in every folder.",
   ),
-  knownFailures: z.array(KnownFailure).default([]).describe(
+  knownFailures: z.array(knownFailureSchema).default([]).describe(
     "The failures that the store is known to have. They do not fail the suite.",
   ),
   unavailable: Reasons.default({}).describe(
@@ -131,7 +139,7 @@ export const Hello = only({
   maintenance: z.array(Maintenance).default([]).describe(
     "The operations that `maintain` accepts, such as `compact`: small letters, digits, hyphens.",
   ),
-  kinds: Kinds.default({}).describe("The kinds of mark, backtrack and clone."),
+  kinds: kindsSchema.default({}).describe("The kinds of mark, backtrack and clone."),
   variants: z.record(Word, Words).default({}).describe(
     "The settings, layouts or calls among which each run draws, each with its values.",
   ),

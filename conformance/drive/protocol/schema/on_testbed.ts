@@ -6,13 +6,13 @@
  * @module
  */
 import * as z from "zod";
-import { Command, Name, only, StorageNode } from "./parts.ts";
-import { Reply } from "./reply.ts";
-import { type RequestKinds, Variant } from "./requests.ts";
+import { commandSchema, nameSchema, only, storageNodeSchema } from "./parts.ts";
+import { replySchema } from "./reply.ts";
+import { type RequestKinds, variantSchema } from "./requests.ts";
 
-export const Place = z.object({
-  ...StorageNode.shape,
-  roles: z.array(Name).describe("The names of the node's roles."),
+export const placeSchema = z.object({
+  ...storageNodeSchema.shape,
+  roles: z.array(nameSchema).describe("The names of the node's roles."),
   host: z.string().describe("The address at which clients and the other nodes reach the node."),
   port: z.int().describe("The port for clients. The next nine ports are also free."),
   dir: z.string().describe("The data folder, and the working folder of the node's programs."),
@@ -22,21 +22,21 @@ export const Place = z.object({
   isWiped: z.boolean().describe("True from the loss of the node's disk until it is repaired."),
 }).meta({ id: "Place", description: "A node of the testbed, as it is now." });
 
-const at = Place.describe("The node that the request is for.");
+const at = placeSchema.describe("The node that the request is for.");
 
 /** The fields that the testbed adds to every request. */
-export const Surroundings = z.object({
+export const addedFieldsSchema = z.object({
   run: z.int().describe("The number of the run. With a new number, drop the state of the last."),
-  variant: Variant.describe("The variant of the run."),
-  nodes: z.array(Place).describe("The nodes of all roles."),
-  at: Place.optional().describe("The node that the request is for, if it is for one."),
+  variant: variantSchema.describe("The variant of the run."),
+  nodes: z.array(placeSchema).describe("The nodes of all roles."),
+  at: placeSchema.optional().describe("The node that the request is for, if it is for one."),
 });
 
 /** The requests that only the testbed makes. Each is a capability. */
 export const TESTBED_REQUESTS: RequestKinds = {
   start: {
     summary: "Asks for the `command` of a server, which is `null` if none is to run now.",
-    fields: { at, role: Name.describe("The server's role: `server`, or one of `roles`.") },
+    fields: { at, role: nameSchema.describe("The server's role: `server`, or one of `roles`.") },
     answer: "command",
   },
   install: {
@@ -61,19 +61,19 @@ export const TESTBED_REQUESTS: RequestKinds = {
   },
 };
 
-export const ReplyOnTestbed = z.object({
-  ...Reply.shape,
-  command: Command.nullable().optional().describe("For `start`: the command of the server."),
+export const testbedReplySchema = z.object({
+  ...replySchema.shape,
+  command: commandSchema.nullable().optional().describe("For `start`: the command of the server."),
 });
 
-export const Call = only({
+export const callSchema = only({
   id: z.int().describe("The id of the open request that the call is part of."),
   call: z.enum(["start", "stop", "run", "spare"]).describe(
     "`start` starts the node's servers, `stop` kills its processes, and `run` runs a program on " +
       "it. `spare` makes the spare node of that name, unless it exists.",
   ),
-  node: Name.describe("The name of a node, or of a spare node."),
-  command: Command.optional().describe(
+  node: nameSchema.describe("The name of a node, or of a spare node."),
+  command: commandSchema.optional().describe(
     "For `run`: the program. For `start`, optionally: the command of the node's first role.",
   ),
 }).refine(({ call, command }) => call !== "run" || command !== undefined, {
@@ -81,11 +81,11 @@ export const Call = only({
   error: "is missing",
 });
 
-export const CallResult = z.object({
+export const callResultSchema = z.object({
   id: z.int().describe("The id of the call."),
   op: z.literal("result").describe("Tells a result from a request."),
   error: z.string().optional().describe("Why the call has failed, if it has."),
   output: z.string().optional().describe("For `run`: the program's standard output."),
-  at: Place.optional().describe("The node after the call, unless that has failed."),
-  nodes: z.array(Place).describe("The nodes of all roles, after the call."),
+  at: placeSchema.optional().describe("The node after the call, unless that has failed."),
+  nodes: z.array(placeSchema).describe("The nodes of all roles, after the call."),
 });

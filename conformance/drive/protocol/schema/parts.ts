@@ -19,14 +19,14 @@ export function only<Shape extends z.ZodRawShape>(shape: Shape) {
   });
 }
 
-export const Name = z.string().min(1);
+export const nameSchema = z.string().min(1);
 
-export const Command = z.array(z.string()).min(1).meta({
+export const commandSchema = z.array(z.string()).min(1).meta({
   id: "Command",
   description: "A program and its arguments. No shell reads them.",
 });
 
-export const StorageNode = z.object({
-  name: Name.describe("The node's name in requests."),
-  az: Name.describe("The node's availability zone (AZ)."),
+export const storageNodeSchema = z.object({
+  name: nameSchema.describe("The node's name in requests."),
+  az: nameSchema.describe("The node's availability zone (AZ)."),
 }).meta({ id: "StorageNode", description: "A machine and its availability zone." });

@@ -4,9 +4,9 @@
  * @module
  */
 import * as z from "zod";
-import { Name } from "./parts.ts";
+import { nameSchema } from "./parts.ts";
 
-export const ChangedFile = z.object({
+export const changedFileSchema = z.object({
   path: z.string().describe("The path, relative to the node's data folder if it is inside that."),
   before: z.int().optional().describe("The size before the cut."),
   after: z.int().optional().describe("The size after the cut."),
@@ -16,8 +16,8 @@ export const ChangedFile = z.object({
     "A file that a power cut has changed. A size is absent if the file was. Unit: bytes.",
 });
 
-export const NodeReport = z.object({
-  name: Name.describe("The name of the node."),
+export const nodeReportSchema = z.object({
+  name: nameSchema.describe("The name of the node."),
   hasWritten: z.boolean().describe(
     "True if the store has changed a file on the node's disk while it was serving.",
   ),
@@ -30,12 +30,12 @@ export const NodeReport = z.object({
   log: z.array(z.string()).optional().describe(
     "The last lines that the node's programs have printed.",
   ),
-  cuts: z.array(z.array(ChangedFile)).optional().describe(
+  cuts: z.array(z.array(changedFileSchema)).optional().describe(
     "For each power cut in order, the files that it has changed.",
   ),
 }).meta({ id: "NodeReport", description: "What has become of a node since `reset`." });
 
-export const BucketReport = z.object({
+export const bucketReportSchema = z.object({
   hasWritten: z.boolean().describe(
     "True if the store has written to the bucket while it was serving.",
   ),
@@ -50,7 +50,7 @@ const AS_APPENDED = "must be a whole number: return numbers, as they were append
 /** A value that was read. Only a padded value is text, and it never consists of digits alone. */
 const Value = z.union([z.int(), z.string().regex(/^(?!\d+$)/, AS_APPENDED)], AS_APPENDED);
 
-export const Reply = z.object({
+export const replySchema = z.object({
   outcome: z.enum(["ok", "failed", "unknown", "unsupported"]).describe(
     "`ok`: the request took effect. `failed`: it did not take effect, and never will; `drive` " +
       "may ask again. `unknown`: it may take effect, now or later. `unsupported`: the store " +
@@ -60,14 +60,14 @@ export const Reply = z.object({
   reads: z.array(z.array(Value)).optional().describe(
     "For `transact`: the list that each read returned, in order. An absent key reads as `[]`.",
   ),
-  node: Name.optional().describe(
+  node: nameSchema.optional().describe(
     "For `writer`: the node that is the writer. For `transact` on a replica, optionally: the " +
       "node that answered, which must then never go back to an earlier state while it has no fault.",
   ),
-  nodes: z.array(NodeReport).optional().describe(
+  nodes: z.array(nodeReportSchema).optional().describe(
     "For `inspect`: every node, with instances and spares.",
   ),
-  bucket: BucketReport.optional().describe("For `inspect`, if the store has a bucket."),
+  bucket: bucketReportSchema.optional().describe("For `inspect`, if the store has a bucket."),
   runsAs: z.string().optional().describe(
     "For `inspect`: whose rights the store has, such as `a user of its own on each node`.",
   ),

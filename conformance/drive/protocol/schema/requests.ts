@@ -7,7 +7,7 @@ import * as z from "zod";
 import { kills } from "../../../../spec/history/effects.ts";
 import { type Fault, FAULTS, requestOf } from "../../testbed/faults/mod.ts";
 import { REQUEST_FAULTS } from "../../testbed/faults/of_requests.ts";
-import { Name } from "./parts.ts";
+import { nameSchema } from "./parts.ts";
 
 /** One kind of request. */
 export interface RequestKind {
@@ -25,7 +25,7 @@ export type RequestKinds = Readonly<Record<string, RequestKind>>;
 
 const Key = z.int().meta({ title: "key" });
 
-export const ListOperation = z.union([
+export const listOperationSchema = z.union([
   z.tuple([
     z.literal("append").meta({ title: "kind" }),
     Key,
@@ -48,24 +48,28 @@ export const ListOperation = z.union([
     "list as JSON, which a read must parse. With `deletes`, a delete removes the list of a key.",
 });
 
-export const Variant = z.record(Name, Name).meta({
+export const variantSchema = z.record(nameSchema, nameSchema).meta({
   id: "Variant",
   description: "One value for each of the store's `variants`.",
 });
 
-export const OnConnection = z.object({
-  connection: Name.optional().describe(
+export const onConnectionSchema = z.object({
+  connection: nameSchema.optional().describe(
     "The client connection, if the hello has `connections`. Open it when it is first named, and " +
       "keep it open, with all that it has cached, until the process that holds it dies.",
   ),
 }).meta({ id: "OnConnection", description: "The field of a request that a client makes." });
 
-const node = Name.describe("The name of the node.");
-const volume = Name.describe("The name of the volume.");
-const mark = Name.describe("The name of the mark.");
-const onVolume = { ...OnConnection.shape, volume };
-const kind = Name.optional().describe("One of the hello's `kinds` of this request, if it has any.");
-const variant = Variant.optional().describe("The variant of the run, if the hello has `variants`.");
+const node = nameSchema.describe("The name of the node.");
+const volume = nameSchema.describe("The name of the volume.");
+const mark = nameSchema.describe("The name of the mark.");
+const onVolume = { ...onConnectionSchema.shape, volume };
+const kind = nameSchema.optional().describe(
+  "One of the hello's `kinds` of this request, if it has any.",
+);
+const variant = variantSchema.optional().describe(
+  "The variant of the run, if the hello has `variants`.",
+);
 
 const logs = z.string().describe(
   "A folder for the store's logs. It is kept if the scenario fails.",
@@ -99,8 +103,8 @@ export const REQUIRED_REQUESTS: RequestKinds = {
     summary: "Runs a transaction on the writer of a volume. The reply has `reads`.",
     fields: {
       ...onVolume,
-      operations: z.array(ListOperation).min(1).describe("The operations, in order."),
-      node: Name.optional().describe(
+      operations: z.array(listOperationSchema).min(1).describe("The operations, in order."),
+      node: nameSchema.optional().describe(
         "The node to which this client is connected, such as a former writer, which may reject it; " +
           "with `replica`, the node to read.",
       ),
@@ -121,7 +125,7 @@ const OPERATIONS: RequestKinds = {
     summary: "Replaces the writer, which may be alive, by another one.",
     fields: {
       volume,
-      to: Name.optional().describe(
+      to: nameSchema.optional().describe(
         "The node to promote if it is eligible, even if another is ahead of it. If it is not " +
           "eligible, promote any node that is.",
       ),
@@ -146,15 +150,15 @@ const OPERATIONS: RequestKinds = {
     summary: "Makes a new volume from the current state of a volume, or from one of its marks.",
     fields: {
       ...onVolume,
-      as: Name.describe("The name of the new volume."),
-      mark: Name.optional().describe("The mark to clone. Default: the current state."),
+      as: nameSchema.describe("The name of the new volume."),
+      mark: nameSchema.optional().describe("The mark to clone. Default: the current state."),
       kind,
     },
   },
   delete: { summary: "Deletes a volume. Its clones stay.", fields: onVolume },
   maintain: {
     summary: "Runs an operation of maintenance. No read and no mark may change by it.",
-    fields: { ...onVolume, operation: Name.describe("One of the hello's `maintenance`.") },
+    fields: { ...onVolume, operation: nameSchema.describe("One of the hello's `maintenance`.") },
   },
   "remove-member": {
     summary: "Takes a node out of the members, unless it is out already. The node may have a " +
@@ -191,11 +195,11 @@ const ON_OBJECT_STORAGE: RequestKinds = {
       "Puts a fault at a later write to the store's bucket. It is `ok` once that write is in " +
       "its gap, and `failed` if `release` comes first. The testbed answers this request.",
     fields: {
-      ...OnConnection.shape,
+      ...onConnectionSchema.shape,
       write: z.int().min(1).describe(
         "The number of the write, among those that the fault can meet.",
       ),
-      fault: Name.describe(
+      fault: nameSchema.describe(
         REQUEST_FAULTS.map(({ name, summary }) => `\`${name}\`: ${summary}`).join(" "),
       ),
     },

@@ -7,8 +7,8 @@ import { inspect } from "node:util";
 import type * as z from "zod";
 import { mistakeInKinds } from "../../api/kinds.ts";
 import type { ListOperation, StorageNode, Store, Tolerance } from "../../api/adapter.ts";
-import { Hello } from "./hello.ts";
-import { Call, ReplyOnTestbed, TESTBED_REQUESTS } from "./on_testbed.ts";
+import { helloSchema } from "./hello.ts";
+import { callSchema, TESTBED_REQUESTS, testbedReplySchema } from "./on_testbed.ts";
 import { REQUESTS } from "./requests.ts";
 
 /** A request with its id and the name of its operation. */
@@ -20,26 +20,27 @@ export type Request = Readonly<Record<string, unknown>> & {
 const KINDS = { ...REQUESTS, ...TESTBED_REQUESTS };
 
 /** Describes what is wrong with a reply, in words that complete "The adapter ...". */
-export function mistakeIn(reply: unknown, request: Request | undefined): string | undefined {
+export function mistakeInReply(reply: unknown, request: Request | undefined): string | undefined {
   if (request === undefined) return 'wrote a line whose "id" is not that of an open request';
   if (request.op === "hello") {
-    const mistake = mistakeAgainst(Hello, declarationsIn(reply)) ?? mistakeInStore(storeOf(reply));
+    const mistake = mistakeAgainst(helloSchema, declarationsIn(reply)) ??
+      mistakeInStore(storeOf(reply));
     return mistake && `describes the store wrongly: ${mistake}`;
   }
-  const mistake = mistakeAgainst(ReplyOnTestbed, reply) ??
-    mistakeInAnswer(reply as z.infer<typeof ReplyOnTestbed>, request);
+  const mistake = mistakeAgainst(testbedReplySchema, reply) ??
+    mistakeInAnswer(reply as z.infer<typeof testbedReplySchema>, request);
   return mistake && `sent a wrong reply to ${request.op}: ${mistake}`;
 }
 
 /** Describes what is wrong with a call to the testbed, in words that complete "The adapter ...". */
 export function mistakeInCall(call: unknown): string | undefined {
-  const mistake = mistakeAgainst(Call, call);
+  const mistake = mistakeAgainst(callSchema, call);
   return mistake && `made a wrong call: ${mistake}`;
 }
 
 /** Fills in the defaults of a valid reply to `hello`. */
 export function storeOf(reply: unknown): Store {
-  const { capabilities = [], ...hello } = Hello.parse(declarationsIn(reply));
+  const { capabilities = [], ...hello } = helloSchema.parse(declarationsIn(reply));
   return { ...hello, capabilities } as Store;
 }
 
@@ -92,7 +93,7 @@ function plainMessage(issue: z.core.$ZodRawIssue): string {
 }
 
 function mistakeInAnswer(
-  reply: z.infer<typeof ReplyOnTestbed>,
+  reply: z.infer<typeof testbedReplySchema>,
   { op, operations }: Request,
 ): string | undefined {
   if (op === "transact" && reply.outcome === "unsupported") {

@@ -2,7 +2,7 @@ import { assertEquals, assertStringIncludes } from "@std/assert";
 import { it } from "@std/testing/bdd";
 import { FAULTS, requestOf } from "../../testbed/faults/mod.ts";
 import { REQUESTS } from "./requests.ts";
-import { mistakeIn, mistakeInCall, storeOf } from "./validate.ts";
+import { mistakeInCall, mistakeInReply, storeOf } from "./validate.ts";
 
 const nodes = ["a1", "a2", "b1"].map((name) => ({ name, az: name[0] }));
 const none = { down: "none", wiped: "none" };
@@ -44,13 +44,16 @@ const WRONG_HELLOS: Record<string, [object, string]> = {
 
 for (const [mistake, [fields, advice]] of Object.entries(WRONG_HELLOS)) {
   it(`a hello with ${mistake} is rejected with advice`, () => {
-    assertStringIncludes(mistakeIn({ ...HELLO, ...fields }, { id: 1, op: "hello" }) ?? "", advice);
+    assertStringIncludes(
+      mistakeInReply({ ...HELLO, ...fields }, { id: 1, op: "hello" }) ?? "",
+      advice,
+    );
   });
 }
 
 it("a valid hello is accepted, and gets the defaults of the fields that it leaves out", () => {
   const hello = { ...HELLO, tolerates: { down: "az", wiped: "node" }, clients: undefined };
-  assertEquals(mistakeIn(hello, { id: 1, op: "hello" }), undefined);
+  assertEquals(mistakeInReply(hello, { id: 1, op: "hello" }), undefined);
   const { clients, capabilities } = storeOf(hello);
   assertEquals([clients, capabilities], [4, []]);
 });
@@ -68,12 +71,12 @@ const TRANSACT = { id: 1, op: "transact", operations: [["append", 0, 1], ["read"
 
 for (const [mistake, [reads, advice]] of Object.entries(WRONG_READS)) {
   it(`a reply to a transaction with ${mistake} is rejected with advice`, () => {
-    assertStringIncludes(mistakeIn({ outcome: "ok", reads }, TRANSACT) ?? "", advice);
+    assertStringIncludes(mistakeInReply({ outcome: "ok", reads }, TRANSACT) ?? "", advice);
   });
 }
 
 it("a reply to a transaction may hold numbers and padded values", () => {
-  assertEquals(mistakeIn({ outcome: "ok", reads: [[1, "2:padding"]] }, TRANSACT), undefined);
+  assertEquals(mistakeInReply({ outcome: "ok", reads: [[1, "2:padding"]] }, TRANSACT), undefined);
 });
 
 it("a call that runs a program on a node is rejected without a command", () => {

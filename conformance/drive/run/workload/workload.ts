@@ -46,10 +46,10 @@ const LEAST_RARITY = 0.01;
 const LARGE_ON_HOT = { most: 1 / 3, writes: 2 };
 
 /** What a workload needs to know of its store. */
-export type Abilities = Pick<Store, "transactionSize" | "deletes" | "overwrites">;
+export type WorkloadClaims = Pick<Store, "transactionSize" | "deletes" | "overwrites">;
 
 /** A transaction that has been sent. */
-export interface Begun {
+export interface SentTransaction {
   /** The list that each written key had before, if that is known. */
   readonly known: ReadonlyMap<number, readonly Scalar[] | undefined>;
   end(outcome: Reply["outcome"]): void;
@@ -60,7 +60,7 @@ export class Workload {
   readonly values: Values;
   /** The number of keys so far, on all volumes. Keys count from 0. */
   keys: number;
-  readonly #store: Abilities;
+  readonly #store: WorkloadClaims;
   readonly #hasOneWriter: boolean;
   readonly #volumes = new Map<string, Keys>();
   readonly #marks = new Map<string, Keys>();
@@ -68,7 +68,7 @@ export class Workload {
   readonly #attempts = new Map<string, number>();
   #now = 0;
 
-  constructor(seed: number, store: Abilities, settings: WorkloadSettings) {
+  constructor(seed: number, store: WorkloadClaims, settings: WorkloadSettings) {
     this.values = new Values(settings);
     this.keys = settings.keys ?? 4;
     this.#store = store;
@@ -175,7 +175,7 @@ export class Workload {
   }
 
   /** Notes that a transaction is sent. */
-  begin(volume: string, operations: readonly ListOperation[]): Begun {
+  begin(volume: string, operations: readonly ListOperation[]): SentTransaction {
     const keys = this.#on(volume);
     const writes = Map.groupBy(operations.filter(isWrite), ([, key]) => key);
     const known = new Map(writes.keys().map((key) => [key, keys.get(key).list]));
@@ -184,7 +184,7 @@ export class Workload {
   }
 
   /** Notes the writes of one transaction to one key. Returns the function for their outcome. */
-  #beginWrites(keys: Keys, key: number, own: readonly ListOperation[]): Begun["end"] {
+  #beginWrites(keys: Keys, key: number, own: readonly ListOperation[]): SentTransaction["end"] {
     const before = keys.get(key);
     const isDelete = own[0]![0] === "delete";
     const writes = before.writes + own.length;

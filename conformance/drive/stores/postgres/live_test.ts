@@ -3,7 +3,7 @@
  * runs it.
  */
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
-import { assertCaught, assertPasses, resultOfSchedule } from "../../testing/adapters.ts";
+import { assertCaught, assertPasses, resultOnTestbed } from "../../testing/adapters.ts";
 import { inTempFolder } from "../../../cli/testing/commands.ts";
 import { MISCONFIGURATIONS } from "./mod.ts";
 
@@ -27,18 +27,18 @@ Deno.test("PostgreSQL passes a sample of the fault scenarios when it is configur
 
 Deno.test("a cloned PostgreSQL database keeps committing if its source is deleted while a node is down", async () => {
   const schedule = "commit 3; clone v1 v2; wipe node2; delete v1; commit 3";
-  assertEquals((await resultOfSchedule({ shipped: "postgres" }, schedule)).verdict, "passed");
+  assertEquals((await resultOnTestbed({ shipped: "postgres" }, schedule)).verdict, "passed");
 });
 
 Deno.test("PostgreSQL's nodes return after a crash while a backtrack replaces their data", async () => {
   const schedule = "commit 2; mark v1 m1; backtrack v1 m1; during backtrack v1 m1 at 65% crash all";
-  assertEquals((await resultOfSchedule({ shipped: "postgres" }, schedule)).verdict, "passed");
+  assertEquals((await resultOnTestbed({ shipped: "postgres" }, schedule)).verdict, "passed");
 });
 
 Deno.test("a former PostgreSQL primary is rewound without a new backup, and survives a power cut", () =>
   inTempFolder(async (out) => {
     const schedule = "commit 3; isolate writer; commit 3; heal all; cut-power all";
-    const result = await resultOfSchedule({ shipped: "postgres" }, schedule, { out, keep: true });
+    const result = await resultOnTestbed({ shipped: "postgres" }, schedule, { out, keep: true });
     assertEquals(result.verdict, "passed");
     const log = Deno.readTextFileSync(`${result.folder}/logs/a1.log`);
     assertStringIncludes(log, "pg_rewind");

@@ -1,6 +1,6 @@
 /**
- * The duties of a store's file whose neglect would look like a failure. A history cannot tell such a
- * mistake from a bug of the store, so the report asks the user to rule it out.
+ * Hints on the mistakes in a store's file that would look like a failure. A history cannot tell such
+ * a mistake from a bug of the store, so the report asks the user to rule it out.
  *
  * @module
  */
@@ -22,23 +22,23 @@ const OF_TRANSACTIONS =
   "return each list in the order of its appends";
 
 /** The mistakes in a store's file that could explain a failure's first rule. */
-export function dutiesFor(failure: Failure): string[] {
+export function storeFileHints(failure: Failure): string[] {
   const { rules: [rule], values, unprovoked, chain, steps, endOfSchedule } = failure;
   const violation = values.invariants.find(({ id }) => id === rule)?.violation;
   if (violation === undefined || rule === "store-makes-progress" || failure.crash) return [];
-  const duties: string[] = [];
+  const hints: string[] = [];
   const hasNoFault = !chain.some((link) => faultNamed(link) ?? requestFaultNamed(link)) &&
     violation.line <= endOfSchedule;
   if (hasNoFault || unprovoked.includes(rule!)) {
-    duties.push(`No fault came first. ${WITHOUT_FAULTS[rule!] ?? OF_TRANSACTIONS}.`);
+    hints.push(`No fault came first. ${WITHOUT_FAULTS[rule!] ?? OF_TRANSACTIONS}.`);
   }
   if (steps.some((step) => /^during .*%/.test(step))) {
-    duties.push(
+    hints.push(
       "An interrupted operation is called again, and must cope with what it has left behind.",
     );
   }
   if (rule === "failed-never-appears") {
-    duties.push("`transact` may throw a `Rejected` only if the transaction can never take effect.");
+    hints.push("`transact` may throw a `Rejected` only if the transaction can never take effect.");
   }
-  return duties;
+  return hints;
 }

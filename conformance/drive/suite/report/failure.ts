@@ -26,10 +26,10 @@ import { REQUEST_FAULTS } from "../../testbed/faults/of_requests.ts";
 import type { ChangedFile, NodeReport } from "../../api/adapter.ts";
 import type { Failure, ScenarioResult } from "../result.ts";
 import { DISKS } from "../../run/folder.ts";
-import type { Recurrence, Shrunk } from "../../schedule/shrink.ts";
+import type { Recurrence, ShrunkSchedule } from "../../schedule/shrink.ts";
 import { variantText } from "../../schedule/variety.ts";
 import { causeRows } from "./crash_states.ts";
-import { dutiesFor } from "./duties.ts";
+import { storeFileHints } from "./duties.ts";
 
 /** The most steps that a failure shows. Its folder has all. */
 const STEPS_SHOWN = 80;
@@ -54,7 +54,7 @@ export function recurrenceText({ runs, failures }: Recurrence): string {
   return `${failures} of ${countOf(runs, "time")}`;
 }
 
-function shrunkText({ steps }: Failure, { from, isMinimal, again }: Shrunk): string {
+function shrunkText({ steps }: Failure, { from, isMinimal, again }: ShrunkSchedule): string {
   const size = `from ${from} to ${countOf(steps.length, "step")}`;
   return `${size}${isMinimal ? ", none of which can be left out" : "; fewer may do"}. ` +
     `Run again, it failed ${recurrenceText(again)}.`;
@@ -94,7 +94,7 @@ function evidenceRows(failure: Failure, isHarm: boolean): Row[] {
   const broken = causes.map((one) =>
     `${titleOf(one)}: ${printable(one.violation!.why)} (${protocol!.file}:${one.violation!.line})`
   );
-  const duties = dutiesFor(failure);
+  const hints = storeFileHints(failure);
   const all = countOf(commits, "acknowledged commit");
   return [
     ["Lost", values.lost ? `${formatCount(values.lost)} of ${all}` : []],
@@ -105,7 +105,7 @@ function evidenceRows(failure: Failure, isHarm: boolean): Row[] {
     ["Usual fix", REQUEST_FAULTS.find(({ name }) => failure.chain.includes(name))?.fix ?? []],
     ["Logs", nodes.flatMap(nodeLines)],
     // Only a store on the testbed has a file, and only that reports its nodes.
-    ["Rule out", duties.length > 0 && nodes.length > 0 ? [MISTAKE_IN_FILE, ...duties] : []],
+    ["Rule out", hints.length > 0 && nodes.length > 0 ? [MISTAKE_IN_FILE, ...hints] : []],
   ];
 }
 

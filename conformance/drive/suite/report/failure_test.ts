@@ -56,7 +56,7 @@ describe("a failure explains itself", () => {
     assert(!text.includes("in service"), text);
   });
 
-  it("a failure without a fault names the duties of the store's file, and one after a fault does not", async () => {
+  it("a failure without a fault has hints on mistakes in the store's file, and one after a fault does not", async () => {
     const textOf = async (cause: string, schedule: string) => {
       const result = await resultOfSchedule({ ...losingStore([cause]), inspect }, schedule);
       return failureLines(result, PLAIN_PAGE).join("\n");

@@ -5,7 +5,7 @@
  */
 import type { Level } from "../../../../spec/history/mod.ts";
 import { type KnownFailure, NEEDS_ROOT, type Store } from "../../api/adapter.ts";
-import { decisiveRules, type ScenarioResult, type Verdict } from "../result.ts";
+import { decisiveRules, type ScenarioResult, type ScenarioVerdict } from "../result.ts";
 import { ACTIONS } from "../../schedule/actions.ts";
 import { type Mechanism, MECHANISMS, type Scenario } from "../../schedule/scenario.ts";
 import { lackFor, whyUnavailable } from "../../schedule/support.ts";
@@ -25,12 +25,12 @@ export interface DriveReport {
    * The worst verdict. It is `unknown` if every scenario is skipped or one was not run, and `error` if
    * there is an `error`.
    */
-  readonly verdict: Verdict | "error";
+  readonly verdict: ScenarioVerdict | "error";
   /** The adapter's error that ended the suite. */
   readonly error?: string;
   /** The scenarios that have no result, because of an error, an interrupt or `--fail-fast`. */
   readonly notRun: readonly string[];
-  readonly mechanisms: readonly { readonly name: Mechanism; readonly verdict: Verdict }[];
+  readonly mechanisms: readonly { readonly name: Mechanism; readonly verdict: ScenarioVerdict }[];
   /** Every kind of fault, so that a pass says what it is worth. */
   readonly faults: readonly ReportedFault[];
   /** The store's claims that this machine could not test. */
@@ -57,7 +57,7 @@ export interface UntestedClaim {
 }
 
 /** The verdicts, worst first. */
-export const BY_SEVERITY: readonly Verdict[] = [
+export const BY_SEVERITY: readonly ScenarioVerdict[] = [
   "failed",
   "unknown",
   "untested",
@@ -66,7 +66,7 @@ export const BY_SEVERITY: readonly Verdict[] = [
   "skipped",
 ];
 
-function worstOf(scenarios: readonly ScenarioResult[]): Verdict {
+function worstOf(scenarios: readonly ScenarioResult[]): ScenarioVerdict {
   return BY_SEVERITY.find((one) => scenarios.some(({ verdict }) => verdict === one)) ?? "skipped";
 }
 

@@ -42,7 +42,7 @@ export function testCaseOf(
  *
  * @param interruption The message of an interrupt that ended the suite.
  */
-export function testCasesOf(
+export function scenarioCasesOf(
   report: DriveReport,
   options: CaseOptions,
   interruption?: string,

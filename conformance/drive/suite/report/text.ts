@@ -14,7 +14,7 @@ import {
   textOf,
   unwrappedRow,
 } from "../../../cli/terminal.ts";
-import type { ScenarioResult, Verdict } from "../result.ts";
+import type { ScenarioResult, ScenarioVerdict } from "../result.ts";
 import { kindOf, knownFailureText } from "../../schedule/known_failures.ts";
 import type { Mechanism, Scenario } from "../../schedule/scenario.ts";
 import { SCENARIOS } from "../../schedule/select.ts";
@@ -24,7 +24,7 @@ import { checkRow, recurrenceText } from "./failure.ts";
 import { BY_SEVERITY, type DriveReport, knownFailuresIn, testing } from "./report.ts";
 
 /** The word and style of each verdict. */
-const VERDICTS: Readonly<Record<Verdict, readonly [word: string, look: keyof Style]>> = {
+const VERDICTS: Readonly<Record<ScenarioVerdict, readonly [word: string, look: keyof Style]>> = {
   failed: ["FAILED", "bad"],
   unknown: ["unknown", "unsure"],
   untested: ["untested", "unsure"],
@@ -33,7 +33,7 @@ const VERDICTS: Readonly<Record<Verdict, readonly [word: string, look: keyof Sty
   skipped: ["skipped", "faint"],
 };
 
-function verdictWord(verdict: Verdict, style: Style): string {
+function verdictWord(verdict: ScenarioVerdict, style: Style): string {
   const [word, look] = VERDICTS[verdict];
   return style[look](word.padEnd(8));
 }

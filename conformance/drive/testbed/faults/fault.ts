@@ -10,7 +10,7 @@ import type { Store } from "../../api/adapter.ts";
 import type { Feature, Machine } from "../machine.ts";
 
 /** A node of the testbed, as a fault sees it. */
-export interface Victim {
+export interface FaultTarget {
   readonly machine: Machine;
   /** The address of each other node, by name. */
   readonly peers: ReadonlyMap<string, string>;
@@ -23,7 +23,7 @@ export interface Victim {
 }
 
 /** The circumstances of one injection. */
-export interface Occasion {
+export interface InjectionContext {
   /** The nodes that the step spares. */
   readonly others: readonly string[];
   /** A number for random choices. A replay has the same. */
@@ -60,18 +60,18 @@ export interface Fault<Fields extends object = object> {
   /** The schema of each field of the request. The library is passed in, because it loads slowly. */
   fields?(z: typeof Zod): { readonly [Name in keyof Fields]: Zod.ZodType<Fields[Name]> };
   /** The fields of the request. */
-  fieldsFor?(occasion: Occasion): Fields;
+  fieldsFor?(context: InjectionContext): Fields;
   /** What the testbed needs for the fault, beyond processes and a folder. */
   readonly needs?: Feature;
   /** True if the spare nodes get the fault too, once all other nodes have it. */
   readonly reachesSpares?: boolean;
   /** Called for each node at the end of a `reset` that announces the fault. */
-  prepare?(victim: Victim): unknown;
+  prepare?(target: FaultTarget): unknown;
   /**
    * Begins the fault on the testbed. If the effect kills, the node's processes have just been killed.
    * An exception means that the fault has not begun.
    */
-  inject(victim: Victim, fields: Fields): unknown;
+  inject(target: FaultTarget, fields: Fields): unknown;
   /** Undoes what outlasts `inject`. The node may have had other faults since. */
-  heal?(victim: Victim): unknown;
+  heal?(target: FaultTarget): unknown;
 }

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { Fault, Victim } from "./fault.ts";
+import type { Fault, FaultTarget } from "./fault.ts";
 
 const whyUnclaimed: NonNullable<Fault["whyUnclaimed"]> = ({ tolerates: { reverted = "none" } }) =>
   reverted === "none"
@@ -13,7 +13,7 @@ const whyUnclaimed: NonNullable<Fault["whyUnclaimed"]> = ({ tolerates: { reverte
 const SNAPSHOT = "snapshot";
 
 /** Saves the files as a crash would leave them. Nothing is synced, so a later power cut loses as much. */
-async function takeSnapshot({ machine: { processes, disk } }: Victim): Promise<void> {
+async function takeSnapshot({ machine: { processes, disk } }: FaultTarget): Promise<void> {
   await processes.pause();
   try {
     await disk.save(SNAPSHOT);

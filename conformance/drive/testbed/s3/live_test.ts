@@ -1,6 +1,6 @@
 /** Puts faults at the requests of small stores to a real S3 server. Needs MinIO on the path. */
 import { assertEquals, assertMatch, assertRejects } from "@std/assert";
-import { resultOfSchedule, resultsOf } from "../../testing/adapters.ts";
+import { resultOnTestbed, resultsOf } from "../../testing/adapters.ts";
 import { inTempFolder, runCli } from "../../../cli/testing/commands.ts";
 import { REQUEST_FAULTS } from "../faults/of_requests.ts";
 import { sourceOf } from "../../stores/import_store.ts";
@@ -12,7 +12,7 @@ const storeNamed = (name: string) =>
 const START = "clients 0; use c2; commit 1; mark v1 m1; commit 1";
 
 Deno.test("a correct log in a bucket survives each fault at each write of its backtracks", async () => {
-  const [result] = await resultsOf(storeNamed("correct"), ["requests-of-backtracks"]);
+  const [result] = await resultsOf(storeNamed("correctLog"), ["requests-of-backtracks"]);
   const { verdict, faults, serverFlaws } = result!;
   assertEquals(
     [verdict, ...REQUEST_FAULTS.map(({ name }) => faults[name])],
@@ -29,7 +29,11 @@ const BUGS = {
     "commit-is-never-lost",
     /ANSWERED 500/,
   ],
-  unchecked: ["commit 1 at write 1 drop", "commit-is-never-lost", /not applied, but ANSWERED 500/],
+  ignoresStatus: [
+    "commit 1 at write 1 drop",
+    "commit-is-never-lost",
+    /not applied, but ANSWERED 500/,
+  ],
   unconditional: [
     "commit 1 at write 1 hold",
     "commit-is-never-lost",
@@ -41,7 +45,7 @@ for (const [bug, [step, rule, request]] of Object.entries(BUGS)) {
   Deno.test(`a log in a bucket with the planted bug ${bug} violates ${rule}, in \`drive\` and in \`check\``, () =>
     inTempFolder(async (out) => {
       const schedule = `${START}; during ${step} while commit 1`;
-      const { failure, folder } = await resultOfSchedule(storeNamed(bug), schedule, { out });
+      const { failure, folder } = await resultOnTestbed(storeNamed(bug), schedule, { out });
       assertEquals(failure?.rules.includes(rule), true, `${failure?.rules}`);
       assertMatch(failure!.bucket!.writes.join("\n"), request);
       assertEquals((await runCli("check", folder!)).code, 1);
@@ -49,6 +53,6 @@ for (const [bug, [step, rule, request]] of Object.entries(BUGS)) {
 }
 
 Deno.test("a store that commits without a write to its bucket does not pass", async () => {
-  const run = () => resultOfSchedule(storeNamed("elsewhere"), "commit 2");
+  const run = () => resultOnTestbed(storeNamed("elsewhere"), "commit 2");
   await assertRejects(run, AdapterError, "wrote nothing to its bucket");
 });
