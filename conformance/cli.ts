@@ -104,7 +104,7 @@ export const commands: readonly CliCommand[] = [
     summary: "Injects bugs into the model, and shows what catches each.",
     usage: "[NAME...] [options]",
     example: "mutants",
-    load: async () => (await import("./verify/mutants/command.ts")).mutantsCommand,
+    load: async () => (await import("./verify/mutants.ts")).mutantsCommand,
   },
   {
     name: "claims",
@@ -112,7 +112,7 @@ export const commands: readonly CliCommand[] = [
     summary: "Tests published claims about this storage design.",
     usage: "[ID...|WORD...] [options]",
     example: "claims 1-7",
-    load: async () => (await import("./verify/claims/command.ts")).claimsCommand,
+    load: async () => (await import("./verify/claims.ts")).claimsCommand,
   },
   {
     name: "compare",
@@ -120,7 +120,7 @@ export const commands: readonly CliCommand[] = [
     summary: "Compares the costs of Aurora, PostgreSQL, MySQL, DSQL and others.",
     usage: "[options]",
     example: "compare",
-    load: async () => (await import("./verify/compare/command.ts")).compareCommand,
+    load: async () => (await import("./verify/compare.ts")).compareCommand,
   },
   {
     name: "chart",

@@ -11,7 +11,7 @@ import { outputOf, STRACE } from "../testbed/strace.ts";
 import { runTool } from "../testbed/system.ts";
 import { PAGE } from "./contents.ts";
 import { DiskState, hashOfTree } from "./disk.ts";
-import { treeOf } from "./laboratory.ts";
+import { treeOf } from "./tester.ts";
 import { type Damage, isBinding, TIERS } from "./persistence.ts";
 import { readDisk } from "./real_folders.ts";
 import { readCalls, Recording } from "./recording.ts";

@@ -5,7 +5,7 @@
  */
 import { dirname } from "node:path";
 import { type Act, actText } from "./interpreter.ts";
-import type { Trial } from "./laboratory.ts";
+import type { Trial } from "./tester.ts";
 import type { Tier } from "./persistence.ts";
 import { type CrashState, operationText, type Recording } from "./recording.ts";
 import { situationAfter } from "./situation.ts";

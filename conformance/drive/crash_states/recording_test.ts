@@ -5,7 +5,7 @@ import fc from "fast-check";
 import { open, recordingOf, sync, write } from "./testing/recordings.ts";
 import { FileContents } from "./contents.ts";
 import { DiskState, type Tree } from "./disk.ts";
-import { treeOf } from "./laboratory.ts";
+import { treeOf } from "./tester.ts";
 import type { Tier } from "./persistence.ts";
 
 function textOf(tree: Tree): string {

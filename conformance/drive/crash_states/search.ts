@@ -9,7 +9,7 @@
  */
 import { kindOf } from "../schedule/known_failures.ts";
 import { shapeOf } from "./interpreter.ts";
-import { type CrashTester, type Trial } from "./laboratory.ts";
+import { type CrashTester, type Trial } from "./tester.ts";
 import { isBinding } from "./persistence.ts";
 import type { CrashState, Recording } from "./recording.ts";
 

@@ -1,7 +1,7 @@
 import { assert, assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { open, recordingOf, write } from "./testing/recordings.ts";
-import type { CrashTester } from "./laboratory.ts";
+import type { CrashTester } from "./tester.ts";
 import type { CrashState } from "./recording.ts";
 import { Search } from "./search.ts";
 

@@ -5,8 +5,8 @@
  * @module
  */
 import { bufferWrites } from "../protocol/gathering.ts";
-import { splitLines } from "../protocol/lines.ts";
-import { SerialQueue } from "../protocol/turns.ts";
+import { splitLines } from "../protocol/json_lines.ts";
+import { SerialQueue } from "../protocol/serial_queue.ts";
 import type { ServingPlace } from "./calls.ts";
 
 /** Returns the answer to a line. Calls overlap, and never throw. */

@@ -7,7 +7,7 @@ import { type EmbeddedStore, Rejected } from "../api/define_store.ts";
 import { messageWithCauses } from "../protocol/errors.ts";
 import { stringifyWithBigints } from "../protocol/json.ts";
 import { performOn } from "../api/operations.ts";
-import { SerialQueue } from "../protocol/turns.ts";
+import { SerialQueue } from "../protocol/serial_queue.ts";
 import {
   type CallReply,
   type CallRequest,

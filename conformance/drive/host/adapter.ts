@@ -21,7 +21,7 @@ import { presentSlot } from "./batch.ts";
 import { type Beginning, TestbedCluster } from "./cluster.ts";
 import { crash } from "../testbed/faults/crash.ts";
 import { assertReconnects, assertSilent, type ProbeSite } from "./probes.ts";
-import { withTimeout } from "./within.ts";
+import { withTimeout } from "./timeout.ts";
 import { type Fault, FAULTS, requestOf } from "../testbed/faults/mod.ts";
 import { FIRST_CONNECTION } from "../embedded/calls.ts";
 import { declareFaults } from "./declare_faults.ts";

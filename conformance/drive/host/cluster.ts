@@ -16,9 +16,9 @@ import { DISK_GIB, type DiskKind } from "../testbed/disk.ts";
 import { TEMPLATE } from "../testbed/machine.ts";
 import { presentSlot } from "./batch.ts";
 import { TestbedNode } from "./node.ts";
-import { AdminCalls } from "./operator.ts";
+import { AdminCalls } from "./admin_calls.ts";
 import { frontendsAmong, MAIN_ROLE, nodesOf, type Placement, rolesOf } from "./roles.ts";
-import { SerialQueue } from "../protocol/turns.ts";
+import { SerialQueue } from "../protocol/serial_queue.ts";
 import {
   type Cluster,
   type Eventually,

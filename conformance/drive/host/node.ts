@@ -15,9 +15,9 @@ import type { Bucket, Command, Eventually, Node } from "../api/define_store.ts";
 import { FIRST_CONNECTION } from "../embedded/calls.ts";
 import { NodeFaults } from "./node_faults.ts";
 import type { NodeRecord } from "./node_record.ts";
-import { isInCallFromBefore } from "./operator.ts";
+import { isInCallFromBefore } from "./admin_calls.ts";
 import type { Placement } from "./roles.ts";
-import { withTimeout } from "./within.ts";
+import { withTimeout } from "./timeout.ts";
 
 /** How long `start` waits for a server that neither listens on its port nor exits. */
 const START_MS = 2000;

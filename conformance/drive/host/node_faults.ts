@@ -5,7 +5,7 @@
  */
 import { kills } from "../../../spec/history/effects.ts";
 import type { Fault, FaultTarget } from "../testbed/faults/fault.ts";
-import { SerialQueue } from "../protocol/turns.ts";
+import { SerialQueue } from "../protocol/serial_queue.ts";
 
 /** The faults that a node has, and what they have left for the store to do. */
 export class NodeFaults {

@@ -5,7 +5,7 @@
  */
 import { AdapterError } from "../api/adapter.ts";
 import type { Cluster, Node, ServerStore } from "../api/define_store.ts";
-import { withTimeout } from "./within.ts";
+import { withTimeout } from "./timeout.ts";
 
 /** How long a read on a dead store is waited for. A client may go on trying to connect. */
 const SILENCE_MS = 500;

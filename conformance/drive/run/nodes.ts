@@ -9,7 +9,7 @@ import { type Fault, requestOf } from "../testbed/faults/mod.ts";
 import { wipe } from "../testbed/faults/wipe.ts";
 import type { Reply } from "../api/adapter.ts";
 import { NodeLayout, type NodeSet } from "../schedule/node_sets.ts";
-import { admits } from "../schedule/world.ts";
+import { admits } from "../schedule/state.ts";
 import { impossible, type Miss, missOf, missOfNodes, unsupported } from "./miss.ts";
 import type { OperatorSession } from "./session.ts";
 

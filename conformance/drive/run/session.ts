@@ -8,7 +8,7 @@ import { type Effect, Health, type HistoryEvent } from "../../../spec/history/mo
 import type { Reply, Requests } from "../api/adapter.ts";
 import type { AdapterConnection } from "../protocol/connection.ts";
 import type { Clients } from "./clients.ts";
-import type { CpuShare } from "./crowd.ts";
+import type { CpuShare } from "./concurrent_runs.ts";
 
 /** A request that is recorded in the history. */
 export interface RecordedRequest {

@@ -7,7 +7,7 @@ import { losesData } from "../../../spec/history/mod.ts";
 import type { Random } from "../../../checker/mod.ts";
 import { type Fault, FAULTS } from "../testbed/faults/mod.ts";
 import { nodeSetText } from "./node_sets.ts";
-import type { ScheduleState } from "./world.ts";
+import type { ScheduleState } from "./state.ts";
 
 /** One of some items, or undefined if there are none. */
 export function pick<T>(random: Random, items: readonly T[]): T | undefined {

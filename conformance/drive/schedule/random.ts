@@ -20,7 +20,7 @@ import {
 import { actionsIn, type Schedule } from "./step.ts";
 import { parseSchedule } from "./step_grammar.ts";
 import { whyUnsupported } from "./support.ts";
-import { ScheduleState } from "./world.ts";
+import { ScheduleState } from "./state.ts";
 
 const [QUORUM, ORDER, FAILOVER, BACKTRACK, CLONES] = MECHANISMS;
 

@@ -11,7 +11,7 @@ import { UsageError } from "../../cli/command.ts";
 import { callsText, type CrashCause, crashCauseOf } from "../crash_states/cause.ts";
 import { PAGE } from "../crash_states/contents.ts";
 import type { Tree } from "../crash_states/disk.ts";
-import { CrashTester, reportOn, treeOf, type Trial } from "../crash_states/laboratory.ts";
+import { CrashTester, reportOn, treeOf, type Trial } from "../crash_states/tester.ts";
 import { readDisk, StagingFolder } from "../crash_states/real_folders.ts";
 import { type CrashState, readCalls, Recording } from "../crash_states/recording.ts";
 import type { RecoveryContext } from "../crash_states/recovery.ts";

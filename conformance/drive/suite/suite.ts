@@ -10,7 +10,7 @@ import type { StoreSource } from "../host/task.ts";
 import { testbedCommand } from "./launch.ts";
 import { AdapterError, type KnownFailure, type Store, type Variant } from "../api/adapter.ts";
 import { decisiveRules, type Failure, type ScenarioResult } from "./result.ts";
-import { ConcurrentRuns } from "../run/crowd.ts";
+import { ConcurrentRuns } from "../run/concurrent_runs.ts";
 import type { Run } from "../run/run.ts";
 import { type Group, Runner, type RunnerOptions } from "../run/runner.ts";
 import { withoutGroups } from "../schedule/actions.ts";

@@ -6,7 +6,7 @@
  */
 import { AdapterConnection, type Store } from "../protocol/connection.ts";
 import type { Adapter, Hello, ListOperation, Reply, Requests } from "../api/adapter.ts";
-import type { CpuShare } from "../run/crowd.ts";
+import type { CpuShare } from "../run/concurrent_runs.ts";
 import { Run } from "../run/run.ts";
 import type { Plan } from "../schedule/plan.ts";
 import { MECHANISMS, type Scenario, story } from "../schedule/scenario.ts";

@@ -29,7 +29,7 @@ import { DISKS } from "../../run/folder.ts";
 import type { Recurrence, ShrunkSchedule } from "../../schedule/shrink.ts";
 import { variantText } from "../../schedule/variety.ts";
 import { causeRows } from "./crash_states.ts";
-import { storeFileHints } from "./duties.ts";
+import { storeFileHints } from "./hints.ts";
 
 /** The most steps that a failure shows. Its folder has all. */
 const STEPS_SHOWN = 80;

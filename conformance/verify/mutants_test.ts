@@ -1,6 +1,6 @@
 import { assertEquals, assertStringIncludes } from "@std/assert";
-import { counterexampleLengths } from "../../../spec/verification.ts";
-import { runCli } from "../../cli/testing/commands.ts";
+import { counterexampleLengths } from "../../spec/verification.ts";
+import { runCli } from "../cli/testing/commands.ts";
 
 Deno.test("`mutants NAME` model-checks only the planted bug of that name, and rejects an unknown name", async () => {
   assertStringIncludes((await runCli("mutants", "lal-ignored")).out, "1 mutant, all caught");

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { allClaims, trial } from "../../../spec/trial.ts";
+import { allClaims, trial } from "../../spec/trial.ts";
 import {
   type CommandModule,
   EXIT,
@@ -11,10 +11,10 @@ import {
   readArguments,
   resultsAsJson,
   UsageError,
-} from "../../cli/command.ts";
-import { type Io, pageFor, statusLine } from "../../cli/terminal.ts";
-import { claimListText, claimText } from "./report.ts";
-import { reportingBeside, reportWritten, tryOutput, writeOutput } from "../../cli/files.ts";
+} from "../cli/command.ts";
+import { type Io, pageFor, statusLine } from "../cli/terminal.ts";
+import { claimListText, claimText } from "./claims/report.ts";
+import { reportingBeside, reportWritten, tryOutput, writeOutput } from "../cli/files.ts";
 
 const options = {
   ledger: { type: "string", value: "FILE", summary: "Records the verdicts of all claims" },

@@ -1,9 +1,9 @@
 import { assertEquals, assertMatch } from "@std/assert";
-import { runCli } from "../../cli/testing/commands.ts";
+import { runCli } from "../cli/testing/commands.ts";
 
 Deno.test("`compare --out` prints cost tables of the database designs, and writes the chart shown in the docs", async () => {
   const chart = await Deno.readTextFile(
-    new URL("../../../docs/reference/comparison.svg", import.meta.url),
+    new URL("../../docs/reference/comparison.svg", import.meta.url),
   );
   const file = await Deno.makeTempFile({ suffix: ".svg" });
   try {

@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
-import { recordedClaims } from "../../../spec/trial.ts";
-import { runCli } from "../../cli/testing/commands.ts";
+import { recordedClaims } from "../../spec/trial.ts";
+import { runCli } from "../cli/testing/commands.ts";
 
 Deno.test("`claims WORD...` lists the published claims about Aurora that contain all the given words", async () => {
   const { code, out } = await runCli("claims", "Volume", "64");
@@ -10,7 +10,7 @@ Deno.test("`claims WORD...` lists the published claims about Aurora that contain
 
 Deno.test("the true/false verdicts on ten claims about Aurora in docs/surprising_claims.md match the saved results", async () => {
   const page = await Deno.readTextFile(
-    new URL("../../../docs/surprising_claims.md", import.meta.url),
+    new URL("../../docs/surprising_claims.md", import.meta.url),
   );
   const stated = [...page.matchAll(/^- `(\d-\d+)` .*\*\*(.+)\*\*/gm)].map(([, id, is]) => [id, is]);
   const found = stated.map(([id]) => [id, recordedClaims.find((one) => one.id === id)?.verdict]);

@@ -1,7 +1,7 @@
 import { assertEquals, assertStringIncludes } from "@std/assert";
-import { recordedClaims } from "../../../spec/trial.ts";
-import { EXIT } from "../../cli/command.ts";
-import { runCli } from "../../cli/testing/commands.ts";
+import { recordedClaims } from "../../spec/trial.ts";
+import { EXIT } from "../cli/command.ts";
+import { runCli } from "../cli/testing/commands.ts";
 
 Deno.test("the `claims` command explains why a published claim about Aurora is false, and how to replay it", async () => {
   const { code, out } = await runCli("claims", "1-7");

@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { splitLines } from "./lines.ts";
+import { splitLines } from "./json_lines.ts";
 
 Deno.test("the lines of an adapter are whole even if each byte arrives alone", () => {
   const lines: string[] = [];

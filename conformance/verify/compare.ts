@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { compare } from "../../../spec/trial.ts";
+import { compare } from "../../spec/trial.ts";
 import {
   type CommandModule,
   EXIT,
@@ -11,11 +11,11 @@ import {
   readArguments,
   resultsAsJson,
   UsageError,
-} from "../../cli/command.ts";
-import { type Io, pageFor, statusLine } from "../../cli/terminal.ts";
-import { comparisonText } from "./report.ts";
-import { comparisonSvg } from "../../explorer/chart/comparison.ts";
-import { reportingBeside, reportWritten, writeOutput } from "../../cli/files.ts";
+} from "../cli/command.ts";
+import { type Io, pageFor, statusLine } from "../cli/terminal.ts";
+import { comparisonText } from "./compare/report.ts";
+import { comparisonSvg } from "../explorer/chart/comparison.ts";
+import { reportingBeside, reportWritten, writeOutput } from "../cli/files.ts";
 
 const options = {
   out: { type: "string", value: "FILE", summary: "Also writes the figures as an SVG chart" },

@@ -6,7 +6,7 @@
  * @module
  */
 import { AsyncLocalStorage } from "node:async_hooks";
-import { SerialQueue } from "../protocol/turns.ts";
+import { SerialQueue } from "../protocol/serial_queue.ts";
 
 /** How long an open call may still take after a fault has begun. */
 const AFTER_FAULT_MS = 1000;

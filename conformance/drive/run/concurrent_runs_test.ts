@@ -3,7 +3,7 @@ import { describe, it } from "@std/testing/bdd";
 import { setImmediate } from "node:timers/promises";
 import { majorityStore, runOf } from "../testing/stores.ts";
 import type { Adapter } from "../api/adapter.ts";
-import { ConcurrentRuns } from "./crowd.ts";
+import { ConcurrentRuns } from "./concurrent_runs.ts";
 
 /**
  * The rules that a store violates if it commits nothing until `readyAt`, while another run is at work

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { counterexampleLengths } from "../../../spec/verification.ts";
+import { counterexampleLengths } from "../../spec/verification.ts";
 import {
   type CommandModule,
   EXIT,
@@ -13,13 +13,13 @@ import {
   readArguments,
   resultsAsJson,
   SHARD_OPTIONS,
-} from "../../cli/command.ts";
-import { type Io, pageFor } from "../../cli/terminal.ts";
-import { type MutantSearch, mutantTable, mutantToJson } from "./report.ts";
-import { reportingBeside, reportWritten, tryOutput, writeOutput } from "../../cli/files.ts";
-import { type JobResult, openShard } from "../../cli/shards.ts";
-import { searchMutant } from "./search.ts";
-import { allMutants, mutantNamed } from "../../cli/model_names.ts";
+} from "../cli/command.ts";
+import { type Io, pageFor } from "../cli/terminal.ts";
+import { type MutantSearch, mutantTable, mutantToJson } from "./mutants/report.ts";
+import { reportingBeside, reportWritten, tryOutput, writeOutput } from "../cli/files.ts";
+import { type JobResult, openShard } from "../cli/shards.ts";
+import { searchMutant } from "./mutants/search.ts";
+import { allMutants, mutantNamed } from "../cli/model_names.ts";
 
 const options = {
   ledger: { type: "string", value: "FILE", summary: "Records the counterexample lengths" },

@@ -5,7 +5,7 @@ import { declarationsOf, diskStore } from "../testing/stores.ts";
 import { faultNamed, FAULTS } from "../testbed/faults/mod.ts";
 import { stepText } from "./step.ts";
 import { parseSchedule } from "./step_grammar.ts";
-import { admits, ScheduleState } from "./world.ts";
+import { admits, ScheduleState } from "./state.ts";
 
 const store = await declarationsOf(diskStore());
 
