@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { compare } from "../../spec/trial.ts";
+import { type Column, compare, type Comparison, publishedRows } from "../../spec/trial.ts";
 import {
   type CommandModule,
   EXIT,
@@ -12,10 +12,10 @@ import {
   resultsAsJson,
   UsageError,
 } from "../cli/command.ts";
-import { type Io, pageFor, statusLine } from "../cli/terminal.ts";
-import { comparisonText } from "./compare/report.ts";
-import { comparisonSvg } from "../explorer/chart/comparison.ts";
+import { type Io, labelled, type Page, pageFor, statusLine, wrap } from "../cli/terminal.ts";
+import { comparisonSvg, tablesOf } from "../explorer/chart/comparison.ts";
 import { reportingBeside, reportWritten, writeOutput } from "../cli/files.ts";
+import { shipped } from "../cli/installation.ts";
 
 const options = {
   out: { type: "string", value: "FILE", summary: "Also writes the figures as an SVG chart" },
@@ -40,4 +40,46 @@ async function run(args: string[], terminal: Io): Promise<number> {
     reportWritten([out], io);
   }
   return EXIT.holds;
+}
+
+/** Formats the designs, the tables, and the published results that the models reproduce. */
+function comparisonText(comparison: Comparison, page: Page): string {
+  const { style, width } = page;
+  return [
+    ...wrap(`${comparison.workload} A dash: not in the model of that design.`, width),
+    "",
+    ...comparison.designs.flatMap(({ name, summary }) => hanging(`${name}: ${summary}`, page)),
+    ...tablesOf(comparison).flatMap(({ title, columns, rows }) => [
+      "",
+      style.strong(title),
+      ...tableLines(columns, rows, page),
+    ]),
+    "",
+    style.strong("Is what was published reproduced, in direction or structure?"),
+    ...publishedRows(comparison).flatMap(([answer, what, published, model]) => {
+      const says = [`${what}.`, `Published: ${published}. The models: ${model}.`];
+      return labelled(answer!, says, page, answer === "yes" ? "good" : "unsure");
+    }),
+    "",
+    `${shipped("docs/reference/comparison.md")} explains each column.`,
+    "",
+  ].join("\n");
+}
+
+function hanging(text: string, { width }: Page): string[] {
+  return wrap(text, width - 4).map((line, row) => `${row === 0 ? "  " : "    "}${line}`);
+}
+
+/** Formats a table, wrapping the column titles over several lines. */
+function tableLines(columns: Column[], rows: string[][], { style, width }: Page): string[] {
+  const room = Math.max(9, Math.min(13, Math.floor((width - 17) / columns.length)));
+  const heads = columns.map(({ title }) =>
+    title.split(/(?<=,) /).flatMap((part) => wrap(part, room - 1))
+  );
+  const height = Math.max(...heads.map(({ length }) => length));
+  const headRow = (row: number) => ["", ...heads.map((head) => head.at(row - height) ?? "")];
+  const line = ([name, ...cells]: string[]) =>
+    `  ${name!.padEnd(15)}${cells.map((cell) => cell.padStart(room)).join("")}`.trimEnd();
+  const head = Array.from({ length: height }, (_, row) => style.faint(line(headRow(row))));
+  return [...head, ...rows.map(line)];
 }

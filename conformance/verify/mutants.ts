@@ -3,7 +3,13 @@
  *
  * @module
  */
-import { counterexampleLengths } from "../../spec/verification.ts";
+import {
+  counterexampleLengths,
+  livenessMutants,
+  livenessRequirements,
+  verify,
+  verifyLiveness,
+} from "../../spec/verification.ts";
 import {
   type CommandModule,
   EXIT,
@@ -14,12 +20,12 @@ import {
   resultsAsJson,
   SHARD_OPTIONS,
 } from "../cli/command.ts";
-import { type Io, pageFor } from "../cli/terminal.ts";
-import { type MutantSearch, mutantTable, mutantToJson } from "./mutants/report.ts";
+import { countOf, type Io, type Page, pageFor } from "../cli/terminal.ts";
 import { reportingBeside, reportWritten, tryOutput, writeOutput } from "../cli/files.ts";
 import { type JobResult, openShard } from "../cli/shards.ts";
-import { searchMutant } from "./mutants/search.ts";
 import { allMutants, mutantNamed } from "../cli/model_names.ts";
+import { allInvariants, type Mutant } from "../../spec/mod.ts";
+import { withProgress } from "./search/progress.ts";
 
 const options = {
   ledger: { type: "string", value: "FILE", summary: "Records the counterexample lengths" },
@@ -78,4 +84,69 @@ function jobResultOf(search: MutantSearch): JobResult {
   const { mutant: { name, caughtBy, scope }, path } = search;
   const text = path ? "" : `${name} was not caught by ${caughtBy} in scope ${scope}`;
   return { job: name, verdict: path ? "holds" : "unknown", text, report: mutantToJson(search) };
+}
+
+/** Searches a mutant, and shows the progress. */
+function searchMutant(mutant: Mutant, io: Io): MutantSearch {
+  const { name, scope, caughtBy } = mutant;
+  if (livenessMutants.includes(mutant)) {
+    const requirements = livenessRequirements.filter(({ code }) => code === caughtBy);
+    const { states, verdicts } =
+      verifyLiveness(scope, { mutant, requirements }).findings[0]!.liveness;
+    const lasso = verdicts.find(({ lasso }) => lasso !== undefined)?.lasso;
+    return { mutant, states, path: lasso && [...lasso.stem, ...lasso.cycle] };
+  }
+  const invariants = allInvariants.filter(({ code }) => code === caughtBy);
+  const { exploration } = withProgress(
+    name,
+    io,
+    (onProgress) => verify(scope, { mutant, invariants, onProgress }),
+  );
+  return { mutant, states: exploration.states, path: exploration.violation?.path };
+}
+
+/** The result of searching a mutant with the invariant that must catch it. */
+interface MutantSearch {
+  readonly mutant: Mutant;
+  readonly states: number;
+  /**
+   * A shortest path to the violation; for liveness, a path into a cycle and once around it.
+   * Undefined if the mutant survived.
+   */
+  readonly path: readonly string[] | undefined;
+}
+
+/** The padded columns of the table: each a heading, and the field of a mutant below it. */
+const COLUMNS = [
+  ["Mutant", "name"],
+  ["Rule replaced", "rule"],
+  ["Scope", "scope"],
+  ["By", "caughtBy"],
+] as const;
+
+/** A table whose rows can be printed one by one, as the searches of `mutants` end. */
+function mutantTable(mutants: readonly Mutant[], { style }: Page) {
+  const widths = COLUMNS.map(([title, field]) =>
+    Math.max(title.length, ...mutants.map((mutant) => mutant[field].length))
+  );
+  const padded = (cells: readonly string[]) =>
+    cells.map((cell, i) => cell.padEnd(widths[i]! + 2)).join("");
+  return {
+    heading: `${style.strong(`${padded(COLUMNS.map(([title]) => title))}Steps`)}\n`,
+    row({ mutant, path }: MutantSearch): string {
+      const steps = path ? style.good(`${path.length}`.padStart(5)) : style.bad("MISSED");
+      return `${padded(COLUMNS.map(([, field]) => mutant[field]))}${steps}\n`;
+    },
+    summary(missed: number): string {
+      const result = missed === 0 ? style.good("all caught") : style.bad(`${missed} missed`);
+      return `\n${countOf(mutants.length, "mutant")}, ${result}\n`;
+    },
+  };
+}
+
+/** Converts the search of one mutant to the `--json` format. */
+function mutantToJson({ mutant, states, path }: MutantSearch): unknown {
+  const { name, number, summary, rule, scope, caughtBy } = mutant;
+  const found = { caught: path !== undefined, path, states };
+  return { name, number, summary, rule, scope, caughtBy, ...found };
 }

@@ -13,8 +13,7 @@ import {
   UsageError,
 } from "../../cli/command.ts";
 import type { Io } from "../../cli/terminal.ts";
-import { columnListing } from "./columns.ts";
-import { openLogs } from "./logs.ts";
+import { columnListing, openLogs } from "./logs.ts";
 import { traceOf } from "./mapping.ts";
 import { readPart } from "../../cli/file_system.ts";
 import {

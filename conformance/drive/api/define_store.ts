@@ -14,10 +14,9 @@ import type {
   StorageNode,
   Variant,
 } from "./adapter.ts";
-import type { Bucket, ServerPlace } from "./bucket.ts";
 import { mistakeInDefinition } from "./mistakes.ts";
 
-export type { Bucket, Command, ServerPlace };
+export type { Command };
 
 /** The list that each read of a transaction returned, in order. An absent key reads as `[]`. */
 export type Reads = readonly (readonly (number | string)[])[];
@@ -297,4 +296,30 @@ export function defineStore(store: ServerStore | EmbeddedStore<unknown>): StoreD
 /** Did {@link defineStore} return this value? */
 export function isStoreDefinition(value: unknown): value is StoreDefinition {
   return typeof value === "object" && value !== null && "isStoreDefinition" in value;
+}
+
+/** How one connection reaches the bucket of its run. */
+export interface Bucket {
+  /** The name of the bucket, which is empty when the run begins. */
+  readonly name: string;
+  /** The bucket as `s3://NAME`. */
+  readonly url: string;
+  /** The connection's own endpoint, as `http://HOST:PORT`. It takes the bucket in the path. */
+  readonly endpoint: string;
+  /** The `AWS_*` variables for that endpoint. They are also in the process's environment. */
+  readonly variables: Readonly<Record<string, string>>;
+}
+
+/** Where an S3 server is to run, and the one key that it is to accept. */
+export interface ServerPlace {
+  /** The address to listen on. */
+  readonly host: string;
+  /** The port for S3. The next nine ports are also free. */
+  readonly port: number;
+  /** An empty folder for the server's data. */
+  readonly dir: string;
+  /** The id of the key. */
+  readonly accessKey: string;
+  /** The secret of the key. */
+  readonly secretKey: string;
 }

@@ -5,7 +5,7 @@
  * @module
  */
 import { HELLO_DEFAULTS } from "./adapter.ts";
-import { isKinded } from "./operations.ts";
+import { isKinded } from "./kinds.ts";
 
 type Fields = Readonly<Record<string, unknown>>;
 

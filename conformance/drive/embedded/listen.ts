@@ -4,8 +4,7 @@
  *
  * @module
  */
-import { bufferWrites } from "../protocol/gathering.ts";
-import { splitLines } from "../protocol/json_lines.ts";
+import { bufferWrites, splitLines } from "../protocol/json_lines.ts";
 import { SerialQueue } from "../protocol/serial_queue.ts";
 import type { ServingPlace } from "./calls.ts";
 

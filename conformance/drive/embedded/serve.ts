@@ -5,8 +5,8 @@
  */
 import { type EmbeddedStore, Rejected } from "../api/define_store.ts";
 import { messageWithCauses } from "../protocol/errors.ts";
-import { stringifyWithBigints } from "../protocol/json.ts";
-import { performOn } from "../api/operations.ts";
+import { stringifyWithBigints } from "../protocol/json_lines.ts";
+import { performOn } from "../api/kinds.ts";
 import { SerialQueue } from "../protocol/serial_queue.ts";
 import {
   type CallReply,

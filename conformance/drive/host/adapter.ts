@@ -29,7 +29,7 @@ import { jobsFor, memoryFor } from "./resources.ts";
 import { messageWithCauses, withAdviceOnFiles } from "../protocol/errors.ts";
 import type { TestbedNode } from "./node.ts";
 import { OpenTransactions } from "./open_transactions.ts";
-import { kindsOf, ON_VOLUMES, performOn } from "../api/operations.ts";
+import { kindsOf, ON_VOLUMES, performOn } from "../api/kinds.ts";
 import { IS_EMBEDDED, Rejected, type ServerStore, Unsupported } from "../api/define_store.ts";
 import { frontendsAmong, nodesOf, tolerancesOf } from "./roles.ts";
 import { copyTree } from "../testbed/files.ts";

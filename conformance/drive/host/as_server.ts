@@ -14,7 +14,7 @@ import {
   type Reads,
   type ServerStore,
 } from "../api/define_store.ts";
-import { ON_VOLUMES, withKindsOf } from "../api/operations.ts";
+import { ON_VOLUMES, withKindsOf } from "../api/kinds.ts";
 import {
   FIRST_CONNECTION,
   type ServingPlace,

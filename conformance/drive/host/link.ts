@@ -6,8 +6,7 @@
 import { once } from "node:events";
 import { connect, type Socket } from "node:net";
 import { type Reads, Rejected } from "../api/define_store.ts";
-import { bufferWrites } from "../protocol/gathering.ts";
-import { splitLines } from "../protocol/json_lines.ts";
+import { bufferWrites, splitLines } from "../protocol/json_lines.ts";
 import type { CallReply, CallRequest, ServingPlace, Site } from "../embedded/calls.ts";
 
 /** A connection that ends with its process, so that no call reaches a later process. */

@@ -17,7 +17,7 @@ import {
   Unsupported,
 } from "../api/define_store.ts";
 import { messageWithCauses } from "../protocol/errors.ts";
-import { ON_VOLUMES, withKindsOf } from "../api/operations.ts";
+import { ON_VOLUMES, withKindsOf } from "../api/kinds.ts";
 import { MAIN_ROLE } from "./roles.ts";
 import { takeLine } from "../protocol/transport.ts";
 

@@ -5,9 +5,7 @@
  */
 import process from "node:process";
 import type { Adapter } from "../api/adapter.ts";
-import { bufferWrites } from "./gathering.ts";
-import { stringifyWithBigints } from "./json.ts";
-import { splitLines } from "./json_lines.ts";
+import { bufferWrites, splitLines, stringifyWithBigints } from "./json_lines.ts";
 
 /**
  * Answers requests until standard input ends. The adapter is not closed.

@@ -12,8 +12,7 @@ import { runToEnd } from "../../cli/processes.ts";
 import type { Adapter, Reply } from "../api/adapter.ts";
 import { OPTIONAL_REQUESTS } from "./schema/requests.ts";
 import type { Request } from "./schema/validate.ts";
-import { bufferWrites } from "./gathering.ts";
-import { splitLines } from "./json_lines.ts";
+import { bufferWrites, splitLines } from "./json_lines.ts";
 
 /** Receives the replies and failures of an adapter. */
 export interface Listener {

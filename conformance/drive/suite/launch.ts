@@ -5,6 +5,9 @@
  */
 import process from "node:process";
 import { fileURLToPath } from "node:url";
+import { existsSync } from "node:fs";
+import { homedir } from "node:os";
+import { dirname, join, resolve } from "node:path";
 import { ROOT } from "../../cli/installation.ts";
 import { runToEnd } from "../../cli/processes.ts";
 import { commandOf, denoConfig, download } from "../../cli/programs.ts";
@@ -12,10 +15,10 @@ import type { HostTask, StoreSource } from "../host/task.ts";
 import { AdapterError } from "../api/adapter.ts";
 import type { FileSystem } from "../testbed/disk.ts";
 import type { Command } from "../api/define_store.ts";
-import { readableFor } from "./readable.ts";
 import { SETS_OWN_USER } from "../testbed/own_user.ts";
 import { whyNoStrace } from "../testbed/strace.ts";
 import { type Isolation, missingTools, NAMESPACE_TOOLS } from "../testbed/system.ts";
+import type { Readable } from "../testbed/confinement.ts";
 
 /**
  * When `drive` dies, so does process 1 of the PID namespace, even if the store's client is blocked.
@@ -76,4 +79,35 @@ async function bestIsolation(isRoot: boolean): Promise<Isolation> {
   const isolation = isRoot ? "root" : "user";
   const [program, ...args] = PREFIXES[isolation];
   return (await runToEnd(program!, [...args, "true"])).success ? isolation : "none";
+}
+
+/** The files that mark the top of a project. */
+const MANIFESTS = ["package.json", "deno.json", "deno.jsonc"];
+
+/**
+ * Finds what a node must read to import a store: the runtime, Redoubt, and the store's project.
+ *
+ * @param config The configuration file that Deno is given, if any.
+ */
+function readableFor(source: StoreSource, config: string | undefined): Readable {
+  const files = [process.execPath];
+  if (config !== undefined) files.push(config);
+  if ("url" in source) files.push(fileURLToPath(source.url));
+  const folders = files.map((file) => dirname(file));
+  if (ROOT.protocol === "file:") folders.push(resolve(fileURLToPath(ROOT)));
+  const projects = folders.flatMap(ancestorsOf).filter((folder) =>
+    [...MANIFESTS, "node_modules"].some((name) => existsSync(join(folder, name)))
+  );
+  return { files, folders: [...new Set([...folders, ...projects])], denoDir: denoDir() };
+}
+
+function ancestorsOf(folder: string): string[] {
+  const parent = dirname(folder);
+  return parent === folder ? [] : [parent, ...ancestorsOf(parent)];
+}
+
+/** Where Deno keeps its caches on Linux. */
+function denoDir(): string {
+  const { DENO_DIR, XDG_CACHE_HOME = join(homedir(), ".cache") } = process.env;
+  return resolve(DENO_DIR ?? join(XDG_CACHE_HOME, "deno"));
 }

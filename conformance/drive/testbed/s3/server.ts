@@ -11,7 +11,7 @@ import { AwsClient } from "aws4fetch";
 import { AdapterError, type Command } from "../../api/adapter.ts";
 import type { Machine } from "../machine.ts";
 import { backOff, PATH } from "../system.ts";
-import type { ServerPlace } from "../../api/bucket.ts";
+import type { ServerPlace } from "../../api/define_store.ts";
 
 /** The region that every S3 server takes by default. */
 export const REGION = "us-east-1";

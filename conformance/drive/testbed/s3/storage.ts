@@ -5,7 +5,7 @@
  */
 import type { BucketReport, Command } from "../../api/adapter.ts";
 import type { Testbed } from "../testbed.ts";
-import type { Bucket, ServerPlace } from "../../api/bucket.ts";
+import type { Bucket, ServerPlace } from "../../api/define_store.ts";
 import { type LoggedWrite, Proxy } from "./proxy.ts";
 import { minio, REGION, S3Server } from "./server.ts";
 
