@@ -69,10 +69,10 @@ interface Team extends Group {
   hasShrunk: boolean;
 }
 
-/** A run, and its verdict unless it has violated a rule. */
+/** A run, and its verdict. */
 interface Trial {
   readonly run: Run;
-  readonly verdict?: RunVerdict;
+  readonly verdict: RunVerdict;
 }
 
 /** An adapter under test. */
@@ -174,7 +174,7 @@ export class Suite implements AsyncDisposable {
     let shown: Cause | undefined;
     for await (const { run, verdict } of trials) {
       tally.add(run, verdict);
-      if (verdict === undefined && !shown?.unexpected.length) {
+      if (verdict.verdict === "violated" && !shown?.unexpected.length) {
         const cause = await causeOf(
           run,
           this.store.knownFailures,
@@ -214,7 +214,9 @@ export class Suite implements AsyncDisposable {
         ? undefined
         : await this.#runner.takeFromBatch([...plans.slice(i), ...later], onPlace);
       const inBatch = run && this.#trialOf(scenario, run);
-      if (inBatch?.verdict !== undefined && inBatch.verdict.verdict !== "unknown") {
+      if (
+        inBatch && inBatch.verdict.verdict !== "violated" && inBatch.verdict.verdict !== "unknown"
+      ) {
         yield inBatch;
         continue;
       }
@@ -222,14 +224,16 @@ export class Suite implements AsyncDisposable {
       const alone = await this.#settle(scenario, plan, place);
       const isIdle = !scenario.about.some((action) => alone.run.happened.has(action));
       if (plan.family !== undefined && isIdle) exhausted.add(plan.family);
-      const isOnlyInBatch = run !== undefined && run.violated.length > 0 && alone.verdict;
-      if (isOnlyInBatch) this.#runner.endBatches();
-      yield isOnlyInBatch && doubtAbout(run) || alone;
+      if (inBatch?.verdict.verdict === "violated" && alone.verdict.verdict !== "violated") {
+        this.#runner.endBatches();
+        yield doubtAbout(inBatch.run) ?? alone;
+      } else {
+        yield alone;
+      }
     }
   }
 
   #trialOf(scenario: Scenario, run: Run): Trial {
-    if (run.violated.length > 0) return { run };
     return { run, verdict: verdictOf(scenario, run, this.store) };
   }
 
@@ -242,7 +246,7 @@ export class Suite implements AsyncDisposable {
     for (let attempt = 1;; attempt++) {
       const seed = plan.seed + (scenario.isReplay ? 0 : ATTEMPT_STRIDE * (attempt - 1));
       const trial = this.#trialOf(scenario, await this.#run(scenario, { ...plan, seed }, place));
-      const isFinal = trial.verdict?.verdict !== "unknown" || mayHaveLost(trial.run) ||
+      const isFinal = trial.verdict.verdict !== "unknown" || mayHaveLost(trial.run) ||
         plan.seconds !== undefined;
       if (isFinal || attempt === ATTEMPTS) return trial;
     }

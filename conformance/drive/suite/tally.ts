@@ -13,8 +13,14 @@ import { hasCrashStates, lackFor, untestableIn } from "../schedule/support.ts";
 import { variantText } from "../schedule/variety.ts";
 import { type RunVerdict, testable } from "./verdict.ts";
 
-/** Of the verdicts on the runs of a scenario, the one that comes first here stands. */
-const PRECEDENCE: readonly RunVerdict["verdict"][] = ["unknown", "passed", "skipped", "idle"];
+/** Of the verdicts on the runs without a violation, the one that comes first here stands. */
+const PRECEDENCE = ["unknown", "passed", "skipped", "idle"] as const;
+
+type Ranked = typeof PRECEDENCE[number];
+
+function outranks(verdict: Ranked, other: Ranked | undefined): boolean {
+  return other === undefined || PRECEDENCE.indexOf(verdict) < PRECEDENCE.indexOf(other);
+}
 
 /** What the runs of a scenario have shown so far. */
 export class Tally {
@@ -37,7 +43,7 @@ export class Tally {
   readonly #untested = new Set<string>();
   #commits = 0;
   #last: Run | undefined;
-  #verdict: RunVerdict | undefined;
+  #verdict: { readonly verdict: Ranked; readonly reason: string } | undefined;
 
   constructor(scenario: Scenario, store: Store) {
     this.#scenario = scenario;
@@ -60,15 +66,14 @@ export class Tally {
     for (const action of untestableIn(plan, this.#store)) this.#untested.add(action);
   }
 
-  /** Adds a run with its verdict, or without one if it has violated a rule. */
-  add(run: Run, verdict?: RunVerdict): void {
-    const rank = (one: RunVerdict) => PRECEDENCE.indexOf(one.verdict);
+  /** Adds a run with its verdict. */
+  add(run: Run, { verdict, reason = "" }: RunVerdict): void {
     this.#last = run;
-    if (verdict?.verdict === "unknown") this.inconclusive ??= run;
-    if (verdict && (!this.#verdict || rank(verdict) < rank(this.#verdict))) this.#verdict = verdict;
-    if (verdict && verdict.verdict !== "passed") return;
+    if (verdict === "unknown") this.inconclusive ??= run;
+    if (verdict === "violated") this.failures++;
+    else if (outranks(verdict, this.#verdict?.verdict)) this.#verdict = { verdict, reason };
+    if (verdict !== "passed" && verdict !== "violated") return;
     this.runs++;
-    if (verdict === undefined) this.failures++;
     this.#commits += run.commits;
     for (const [action, count] of run.happened) {
       this.#faults[action] = (this.#faults[action] ?? 0) + count;

@@ -1,5 +1,6 @@
 /**
- * What a run shows: whether it passes its scenario, and which mechanisms a failure counts against.
+ * The verdict on a run, and the mechanisms that a failure counts against. `cause.ts` then decides
+ * whether a violation is a known failure, and `tally.ts` adds up the runs of a scenario.
  *
  * @module
  */
@@ -9,11 +10,11 @@ import type { Run } from "../run/run.ts";
 import { hasMechanism, type Mechanism, MECHANISMS, type Scenario } from "../schedule/scenario.ts";
 import { actionsIn, stepText } from "../schedule/step.ts";
 
-/** The verdict on a run that has violated no rule. */
+/** The verdict on a run. */
 export interface RunVerdict {
   /** `idle` if nothing is wrong with the run, but it has none of what its scenario is about. */
-  readonly verdict: "passed" | "unknown" | "skipped" | "idle";
-  /** Why the run has not passed. */
+  readonly verdict: "passed" | "violated" | "unknown" | "skipped" | "idle";
+  /** Why a run without a violation has not passed. */
   readonly reason?: string;
 }
 
@@ -63,11 +64,12 @@ export function blamedFor(all: Iterable<KnownFailure>): readonly Mechanism[] {
 }
 
 /**
- * Decides the verdict of a run without a violation. To pass, a run of a script must take all its
- * steps. Any other run must take the steps that the store's claims promise, and one of the actions
- * that its scenario is about.
+ * Decides the verdict of a run whose history has been checked. To pass, a run must violate no rule. A
+ * run of a script must also take all its steps. Any other run must take the steps that the store's
+ * claims promise, and one of the actions that its scenario is about.
  */
 export function verdictOf(scenario: Scenario, run: Run, store: Store): RunVerdict {
+  if (run.violated.length > 0) return { verdict: "violated" };
   const { script, about } = scenario;
   const isIdle = !script && about.length > 0 && !about.some((action) => run.happened.has(action));
   const misses = run.misses.filter(({ wasPromised, kind, step }) =>
