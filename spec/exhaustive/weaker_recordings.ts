@@ -3,14 +3,22 @@ import fc from "fast-check";
 import { histories } from "../testing/simulators/branching_store.ts";
 import { Dice } from "../testing/simulators/run.ts";
 import { STORES, Trial } from "../testing/simulators/trials.ts";
-import { FullRecording } from "../testing/weakenings.ts";
+import { avoidsFalseAlarms, CATCHES, correctTraces, faultyTrace } from "../testing/swarm_traces.ts";
+import { FullRecording, type Weakening } from "../testing/weakenings.ts";
 
 /**
  * Asserts that no verdict is reversed by two random weakenings (less exact traces) of each kind.
  */
-function assertSomeKeepVerdicts(trace: string, dice: Dice, name: string): void {
+function assertSomeKeepVerdicts(
+  trace: string,
+  dice: Dice,
+  name: string,
+  isUsable = (_: Weakening) => true,
+): void {
   const full = new FullRecording(trace);
-  const some = Object.values(full.weakenings).flatMap((all) => dice.shuffled(all).slice(0, 2));
+  const some = Object.values(full.weakenings).flatMap((all) =>
+    dice.shuffled(all.filter(isUsable)).slice(0, 2)
+  );
   full.assertNoReversal(some, name);
 }
 
@@ -19,6 +27,14 @@ describe("omitting events or widening the clock error never flips the trace chec
     fc.sample(histories, { numRuns: 300, seed: 1 }).forEach(({ lines }, i) => {
       assertSomeKeepVerdicts(`${lines.join("\n")}\n`, new Dice(i), `history ${i}`);
     });
+  });
+
+  it("omitting events or widening the clock error reverses no verdict on swarm runs, with and without mutants", () => {
+    for (const trace of [...correctTraces(25), ...CATCHES.map(faultyTrace)]) {
+      const { seed, text, violated = "correct" } = trace;
+      const isUsable = (weakening: Weakening) => avoidsFalseAlarms(trace, weakening);
+      assertSomeKeepVerdicts(text, new Dice(seed), `seed ${seed}, ${violated}`, isUsable);
+    }
   });
 
   for (const [name, store] of Object.entries(STORES)) {
@@ -36,9 +52,13 @@ describe("omitting events or widening the clock error never flips the trace chec
 });
 
 describe("omitting events or widening the clock error never flips pass and fail on traces of subtle bugs", () => {
+  it("no weakening reverses a verdict on a swarm run whose recovery annuls an acked commit", () => {
+    const { seed, text } = faultyTrace(CATCHES.find(([, code]) => code === "D1a")!);
+    const full = new FullRecording(text);
+    full.assertNoReversal(Object.values(full.weakenings).flat(), `seed ${seed}`);
+  });
+
   const runs = [
-    ["Aurora", 3170, "low-cut"],
-    ["Aurora", 3533, "low-cut"],
     ["Kafka", 1221, "unclean-election"],
     ["Kafka", 1512, "early-ack"],
     ["PostgreSQL", 1212, "early-ack"],

@@ -1,5 +1,5 @@
 /**
- * Chooses how many random examples a property-based test runs.
+ * Chooses how many random examples a property-based test runs, and lets tests share them.
  *
  * @module
  */
@@ -14,4 +14,13 @@ export function tryAllExamples(): void {
 /** The number of examples to run: `all` after {@link tryAllExamples}, and otherwise `few`. */
 export function examples(all: number, few = Math.ceil(all / 5)): number {
   return isExhaustive ? all : few;
+}
+
+/** Computes a value lazily and once, so that tests can share runs that are made only if needed. */
+export function once<T>(make: () => T): () => T {
+  let made: T | undefined;
+  return () => {
+    made ??= make();
+    return made;
+  };
 }

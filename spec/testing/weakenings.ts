@@ -10,18 +10,23 @@ import {
   locate,
   type Located,
   print,
+  recorderOf,
   TraceError,
   type TraceEvent,
   TraceValidator,
 } from "../../traces/mod.ts";
 import { invariants } from "../invariants/catalogue.ts";
+import { getOrAdd } from "../monitor/collections.ts";
 import { and, type Finding, isFalse, Monitor, Violation } from "../monitor/mod.ts";
+import type { Dice } from "./simulators/run.ts";
 
 /** A way to record less. Each remaining line keeps its number. */
 export interface Weakening {
   readonly name: string;
   /** True if the weakening drops the start of the trace, and so may hide a violation. */
   readonly isCut?: true;
+  /** The event kind that the weakening omits, or `order` if it replaces one clock by wall clocks. */
+  readonly loses?: EventKind | "order";
   apply(lines: readonly Located[]): Located[];
 }
 
@@ -81,7 +86,7 @@ function withoutKind(kind: EventKind, declared: readonly string[]): Weakening {
     );
     return { ...fields, kinds, ...polled.length > 0 && { polled } };
   };
-  return { name: `without ${kind}`, apply: (lines) => mapEvents(lines, change) };
+  return { name: `without ${kind}`, loses: kind, apply: (lines) => mapEvents(lines, change) };
 }
 
 /** Starts the recording at a later line. The header is kept, with the groups as of that line. */
@@ -113,7 +118,30 @@ function widenedBy(micros: number): Weakening {
       kind === "end" || line < first && kind !== "trace";
     return mapEvents(lines, (event, line) => isUntimed(event, line) ? event : change(event, line));
   };
-  return { name: `with ${micros} µs more clock error`, apply };
+  return { name: `with ${micros} µs more clock error`, loses: "order", apply };
+}
+
+/**
+ * Gives each node a wall clock with a random offset. The monitor sorts lines by time, so it takes
+ * the lines of different nodes in another order than they happened.
+ */
+export function skewedBy(dice: Dice): Weakening {
+  const error = 3 * TICK;
+  const offsets = new Map<string, bigint>();
+  const skew = (event: TraceEvent): TraceEvent => {
+    if (event.t === undefined || event.kind === "trace") return event;
+    const offset = getOrAdd(offsets, recorderOf(event), () => BigInt(dice.below(error)));
+    return { ...event, t: event.t + offset };
+  };
+  const apply = (lines: readonly Located[]) => mapEvents(widenedBy(error).apply(lines), skew);
+  return { name: "with skewed clocks", loses: "order", apply };
+}
+
+/** One weakening for each internal kind that a trace declares. */
+export function omissionsOf(lines: readonly Located[]): Weakening[] {
+  const declared = lines.flatMap(({ event }) => event.kind === "declares" ? event.kinds : []);
+  return [...INTERNAL_KINDS].filter((kind) => declared.includes(kind) && declared.length > 1)
+    .map((kind) => withoutKind(kind, declared));
 }
 
 /** Whether some volume's first record from this line on has `prev=0`, which claims an empty log. */
@@ -175,15 +203,13 @@ export class FullRecording {
   get weakenings(): Record<"kinds" | "cuts" | "clocks", Weakening[]> {
     const { lines } = this;
     const events = lines.map(({ event }) => event);
-    const declared = events.flatMap((event) => event.kind === "declares" ? event.kinds : []);
     const body = lines.filter(({ event }) => !HEADER_KINDS.has(event.kind)).map(({ line }) => line);
     const isWall = events.some((event) => event.kind === "trace" && event.clock === "wall");
     const canWiden = body.length > 0 && (isWall || events.every(({ t }) => t === undefined));
     // Do not cut after a violation, or with wall clocks, where line numbers do not order events.
     const lastCut = isWall ? 0 : this.#firstViolation;
     return {
-      kinds: [...INTERNAL_KINDS].filter((kind) => declared.includes(kind) && declared.length > 1)
-        .map((kind) => withoutKind(kind, declared)),
+      kinds: omissionsOf(lines),
       cuts: body.filter((line, i) => line <= lastCut && (i === 0 || !startsEmpty(lines, line))).map(
         startingAt,
       ),

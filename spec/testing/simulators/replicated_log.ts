@@ -5,8 +5,19 @@
  *
  * @module
  */
-import type { LogFault } from "./faults.ts";
 import { type Dice, Process, Run } from "./run.ts";
+
+/** The faults that can be planted in a simulator: each breaks one rule of the protocol. */
+export type LogFault =
+  | "early-ack" // A commit does not wait for the whole write quorum.
+  | "lagging-leader" // Any voter wins, whatever its log.
+  | "no-fence" // The voters keep following the old leader.
+  | "failed-in-doubt" // A commit with an unknown outcome is reported as failed.
+  | "empty-voter" // A server votes though it has lost its disk.
+  | "members-jump" // The membership changes arbitrarily in one step.
+  | "unclean-election" // A replica that is not in sync is elected.
+  | "cut-to-watermark" // A follower of a new leader truncates to its high watermark.
+  | "cold-join"; // A replica counts as in sync before it has caught up.
 
 interface Entry {
   /** The position of the entry in the log, counted from 1. */

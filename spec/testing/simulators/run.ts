@@ -42,16 +42,12 @@ export type Trait =
   | "lost-disks"
   | "changes" // The members change.
   | "snapshots"
-  | "async-commits"
-  | "gossip"
-  | "back-links"; // A record links to the previous record of its volume and of its page.
+  | "async-commits";
 
 /** The base class of the simulators, which collects their events and the ground truth. */
 export class Run {
   /** Does a new leader reuse LSNs, and does the trace say so? */
   hasTerms = false;
-  /** The `profile` field of the trace header. */
-  profile: string | undefined;
   /** Whether the run is quiescent, so that the trace may close with `end`. */
   hasEnded = false;
   readonly header: string[] = [];
@@ -83,29 +79,6 @@ export class Run {
     this.traits.add(trait);
     if (kind !== undefined) this.needed.add(kind);
   }
-}
-
-/**
- * Interleaves single-volume runs into one run, adding `volume=` to their lines. If `areApart`, the
- * volumes use separate nodes, and lines about a node get no `volume=`.
- */
-export function sideBySide(runs: readonly Run[], areApart: boolean): Run {
-  const all = new Run(runs[0]!.dice);
-  all.profile = runs[0]!.profile;
-  const queues = runs.map(({ header, events, traits, needed, optional, broken }, i) => {
-    const named = (line: string) =>
-      areApart && line.includes(" node=") ? line : `${line} volume=v${i}`;
-    all.header.push(...header.map(named));
-    for (const trait of traits) all.traits.add(trait);
-    for (const kind of needed) all.needed.add(kind);
-    for (const kind of optional) all.optional.add(kind);
-    for (const [code, how] of broken) all.broken.set(code, how);
-    return events.map(({ by, line }) => ({ by, line: named(line) }));
-  });
-  while (queues.some(({ length }) => length > 0)) {
-    all.events.push(...all.dice.pick(queues).splice(0, 5));
-  }
-  return all;
 }
 
 /** A server, an instance or a client. */
@@ -194,9 +167,8 @@ export function traceOf(run: Run, { kinds, names, repeatsTerms, clock, seed }: R
     return seen.has(line.split(" ", 1)[0]!) ? [{ time, text }] : [];
   });
   const error = isWall ? ` error=${CLOCK_ERROR}` : "";
-  const profile = run.profile === undefined ? "" : ` profile=${run.profile}`;
   return [
-    `trace version=2 clock=${clock}${error}${run.hasTerms ? " terms" : ""}${profile}`,
+    `trace version=2 clock=${clock}${error}${run.hasTerms ? " terms" : ""}`,
     `declares kinds=${kinds}`,
     ...run.header,
     ...lines.sort((one, other) => one.time - other.time).map(({ text }) => text),

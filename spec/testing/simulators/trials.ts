@@ -6,9 +6,7 @@
 import { TraceError } from "../../../traces/mod.ts";
 import type { Verdict } from "../../monitor/mod.ts";
 import { verdictsOn } from "../verdicts.ts";
-import { auroraRun } from "./aurora_store.ts";
-import { AURORA_FAULTS, type AuroraFault, type LogFault } from "./faults.ts";
-import { KafkaLog, PostgresLog, ZooKeeperLog } from "./replicated_log.ts";
+import { KafkaLog, type LogFault, PostgresLog, ZooKeeperLog } from "./replicated_log.ts";
 import {
   type Clock,
   Dice,
@@ -20,28 +18,24 @@ import {
 } from "./run.ts";
 
 /** A simulator, and the faults that can be planted in it. */
-export interface Store<Fault extends string = string> {
-  readonly faults: readonly Fault[];
-  simulate(dice: Dice, steps: number, fault?: Fault): Run;
+export interface Store {
+  readonly faults: readonly LogFault[];
+  simulate(dice: Dice, steps: number, fault?: LogFault): Run;
 }
 
 export const STORES: Readonly<Record<string, Store>> = {
   PostgreSQL: {
     faults: ["early-ack", "lagging-leader", "no-fence", "failed-in-doubt"],
     simulate: (dice, steps, fault) => new PostgresLog(dice, fault).play(steps),
-  } satisfies Store<LogFault>,
+  },
   ZooKeeper: {
     faults: ["early-ack", "lagging-leader", "no-fence", "empty-voter", "members-jump"],
     simulate: (dice, steps, fault) => new ZooKeeperLog(dice, fault).play(steps),
-  } satisfies Store<LogFault>,
+  },
   Kafka: {
     faults: ["early-ack", "unclean-election", "cut-to-watermark", "cold-join"],
     simulate: (dice, steps, fault) => new KafkaLog(dice, fault).play(steps),
-  } satisfies Store<LogFault>,
-  Aurora: {
-    faults: AURORA_FAULTS,
-    simulate: (dice, steps, fault) => auroraRun(dice, 2 * steps, fault),
-  } satisfies Store<AuroraFault>,
+  },
 };
 
 /** The inputs that determine one trace. The seed chooses the steps and the recorder by default. */
@@ -49,7 +43,7 @@ export interface Plan {
   readonly store: Store;
   readonly seed: number;
   readonly clock: Clock;
-  readonly fault?: string | undefined;
+  readonly fault?: LogFault | undefined;
   readonly steps?: number;
   readonly recorder?: Recorder;
 }

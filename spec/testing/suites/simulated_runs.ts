@@ -6,21 +6,14 @@
 import { assert, assertEquals, fail } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { TraceError } from "../../../traces/mod.ts";
+import { once } from "../runs.ts";
+import type { LogFault } from "../simulators/replicated_log.ts";
 import { type Plan, STORES, Trial } from "../simulators/trials.ts";
 
 /** For each kind of clock, the number of correct runs, and of harmful runs of each fault. */
 type Runs = Record<Plan["clock"], { readonly correct: number; readonly faulty: number }>;
 
 const CLOCKS = ["order", "wall"] as const;
-
-/** Computes a value lazily and once, so that tests can share runs that are made only if needed. */
-function once<T>(make: () => T): () => T {
-  let made: T | undefined;
-  return () => {
-    made ??= make();
-    return made;
-  };
-}
 
 /**
  * The first `count` runs from seed 1. With a fault, only runs in which the fault does harm count.
@@ -92,7 +85,7 @@ export function testSimulatedRuns(runs: Runs): void {
         assertShare(faulty(), 0.7, ({ isCaught }) => isCaught);
         const caught = new Set(faulty().filter((it) => it.isCaught).map(({ plan }) => plan.fault));
         // Not every recording shows the harm, so a fault that a small sample missed gets five runs.
-        const isMissed = (fault: string) =>
+        const isMissed = (fault: LogFault) =>
           !caught.has(fault) &&
           !trialsOf({ store, clock: "order", fault }, 5).some((it) => it.isCaught);
         assertEquals(store.faults.filter(isMissed), []);
